@@ -82,9 +82,9 @@ impl FromStr for Currency {
         let typed = typed::code(text).to_ascii_uppercase();
         let alias = ALIASES.iter().find(|(alias, _)| *alias == typed);
         let code = alias.map_or(typed.as_str(), |(_, meant)| meant);
-        let known = UNUSUAL_EXPONENTS.iter().any(|(known, _)| *known == code)
-            || (code.len() == 3 && HUNDREDTHS.split(' ').any(|known| known == code));
         let bytes: [u8; 3] = code.as_bytes().try_into().map_err(|_| ParseCurrencyError)?;
+        let known = HUNDREDTHS.as_bytes().chunks(4).any(|known| known.starts_with(&bytes))
+            || UNUSUAL_EXPONENTS.iter().any(|(known, _)| *known == code);
         if known { Ok(Self(bytes)) } else { Err(ParseCurrencyError) }
     }
 }

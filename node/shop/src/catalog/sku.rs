@@ -69,13 +69,17 @@ impl Sku {
 
     /// Reads a SKU exactly as it was stored. Apply uses this.
     fn exactly(text: &str) -> Result<Self, ParseSkuError> {
-        let ends = text.starts_with(is_space) || text.ends_with(is_space);
-        let length = text.chars().count();
-        if length == 0 || length > MAX_SKU_LEN || ends || !text.chars().all(is_printable) {
-            return Err(ParseSkuError);
-        }
-        Ok(Self(text.to_owned()))
+        is_sku(text).then(|| Self(text.to_owned())).ok_or(ParseSkuError)
     }
+}
+
+fn is_sku(text: &str) -> bool {
+    // Each order is decoded several times, and most SKUs are plain.
+    if text.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return (1..=MAX_SKU_LEN).contains(&text.len());
+    }
+    let ends = text.starts_with(is_space) || text.ends_with(is_space);
+    !ends && text.chars().count() <= MAX_SKU_LEN && text.chars().all(is_printable)
 }
 
 impl fmt::Display for Sku {
@@ -96,8 +100,10 @@ impl<'de> Deserialize<'de> for Sku {
         let text = String::deserialize(deserializer)?;
         if is_typed {
             text.parse().map_err(|error| D::Error::custom(typed::refused(&text, error)))
+        } else if is_sku(&text) {
+            Ok(Self(text))
         } else {
-            Self::exactly(&text).map_err(D::Error::custom)
+            Err(D::Error::custom(ParseSkuError))
         }
     }
 }

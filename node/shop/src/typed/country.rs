@@ -1,6 +1,6 @@
 //! Reads countries: the codes of ISO 3166-1, and other codes that people use for them.
 
-/// The assigned codes: each with two letters, then with three.
+/// The assigned codes, sorted: each with two letters, then with three, then a space.
 const ASSIGNED: &str = "ADAND AEARE AFAFG AGATG AIAIA ALALB AMARM AOAGO AQATA ARARG ASASM ATAUT AUAUS AWABW AXALA AZAZE BABIH BBBRB \
 BDBGD BEBEL BFBFA BGBGR BHBHR BIBDI BJBEN BLBLM BMBMU BNBRN BOBOL BQBES BRBRA BSBHS BTBTN BVBVT BWBWA BYBLR \
 BZBLZ CACAN CCCCK CDCOD CFCAF CGCOG CHCHE CICIV CKCOK CLCHL CMCMR CNCHN COCOL CRCRI CUCUB CVCPV CWCUW CXCXR \
@@ -14,7 +14,7 @@ NFNFK NGNGA NINIC NLNLD NONOR NPNPL NRNRU NUNIU NZNZL OMOMN PAPAN PEPER PFPYF PG
 PNPCN PRPRI PSPSE PTPRT PWPLW PYPRY QAQAT REREU ROROU RSSRB RURUS RWRWA SASAU SBSLB SCSYC SDSDN SESWE SGSGP \
 SHSHN SISVN SJSJM SKSVK SLSLE SMSMR SNSEN SOSOM SRSUR SSSSD STSTP SVSLV SXSXM SYSYR SZSWZ TCTCA TDTCD TFATF \
 TGTGO THTHA TJTJK TKTKL TLTLS TMTKM TNTUN TOTON TRTUR TTTTO TVTUV TWTWN TZTZA UAUKR UGUGA UMUMI USUSA UYURY \
-UZUZB VAVAT VCVCT VEVEN VGVGB VIVIR VNVNM VUVUT WFWLF WSWSM YEYEM YTMYT ZAZAF ZMZMB ZWZWE";
+UZUZB VAVAT VCVCT VEVEN VGVGB VIVIR VNVNM VUVUT WFWLF WSWSM YEYEM YTMYT ZAZAF ZMZMB ZWZWE ";
 
 /// Codes of two letters that are not assigned, but are used for mail and parcels. They are Kosovo, and those
 /// that the standard reserves for Ascension, Clipperton, Diego Garcia, Ceuta and Melilla, the Canary Islands,
@@ -36,9 +36,12 @@ pub fn country(typed: &str) -> Option<&'static str> {
     let alias = ALIASES.iter().find(|(alias, _)| *alias == code).map(|(_, meant)| *meant);
     let reserved = RESERVED.into_iter().find(|reserved| *reserved == code);
     let assigned = || {
-        let pairs = ASSIGNED.split(' ').filter_map(|pair| pair.split_at_checked(2));
-        let mut found = pairs.filter(|(two, three)| [*two, *three].contains(&code.as_str()));
-        found.next().map(|(two, _)| two)
+        let (entries, _) = ASSIGNED.as_bytes().as_chunks::<6>();
+        let at = match code.as_bytes() {
+            two @ [_, _] => entries.binary_search_by(|entry| entry[..2].cmp(two)).ok(),
+            other => entries.iter().position(|entry| entry[2..5] == *other),
+        }?;
+        ASSIGNED.get(at * 6..at * 6 + 2)
     };
     alias.or(reserved).or_else(assigned)
 }
@@ -69,7 +72,7 @@ mod tests {
 
     #[test]
     fn the_list_is_whole_and_no_alias_is_in_it() {
-        let codes: Vec<_> = ASSIGNED.split(' ').collect();
+        let codes: Vec<_> = ASSIGNED.split_whitespace().collect();
         assert!(codes.len() == 249 && codes.is_sorted() && codes.iter().all(|code| code.len() == 5));
         for (alias, code) in ALIASES {
             assert!(!codes.iter().any(|pair| [&pair[..2], &pair[2..]].contains(&alias)), "{alias}");

@@ -110,7 +110,7 @@ impl Execute for PlaceOrder {
             currency: ordered.currency,
             lines: known.into_iter().zip(&breakdown.lines).map(line).collect(),
             totals,
-            promotion_uses: uses::of_order(&*ctx.tx, &breakdown, &shopper)?,
+            promotion_uses: uses::of_order(&*ctx.tx, &rules, &breakdown, &shopper)?,
             pricing: breakdown.for_order(),
             hold: if certain { Hold::Committed } else { Hold::Active { expires_at: held_until } },
             cancel_wanted: false,

@@ -8,7 +8,7 @@ use storage::{Fault, Read, Txn};
 use super::{Promotion, PromotionStatus, Promotions};
 use crate::catalog::Slug;
 use crate::order::{self, Status};
-use crate::pricing::{Breakdown, Shopper};
+use crate::pricing::{Breakdown, Rules, Shopper};
 use crate::table;
 use crate::user::CustomersByEmail;
 
@@ -62,12 +62,15 @@ pub(crate) fn bar(
 /// Returns the counters in which a new order counts.
 pub(crate) fn of_order(
     read: &impl Read,
+    rules: &Rules,
     breakdown: &Breakdown,
     shopper: &Shopper<'_>,
 ) -> Result<Vec<Counter>, Fault> {
     let mut all = Vec::new();
     for result in breakdown.promotions.iter().filter(|result| result.status == PromotionStatus::Applied) {
-        if let Some(promotion) = read.get::<Promotions>(&result.name)? {
+        if let Some(promotion) = rules.automatic.iter().find(|promotion| promotion.name == result.name) {
+            all.extend(counters(promotion, shopper));
+        } else if let Some(promotion) = read.get::<Promotions>(&result.name)? {
             all.extend(counters(&promotion, shopper));
         }
     }
