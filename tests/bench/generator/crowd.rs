@@ -12,7 +12,8 @@ use crate::closed_loop::{Client, PATIENCE, Work};
 use crate::figures::Times;
 use crate::http::Overloaded;
 
-const RETRY_AFTER: Duration = Duration::from_secs(1);
+/// The time over which the clients arrive.
+const ARRIVAL: Duration = Duration::from_secs(1);
 /// Does not count: the clients arrive, and the shop adapts its limit.
 const WARM_UP: Duration = Duration::from_secs(3);
 
@@ -25,7 +26,7 @@ pub async fn measure<W: Work + 'static>(work: &W, clients: usize, length: Durati
     let (local, from) = (LocalSet::new(), Instant::now() + WARM_UP);
     let ask = move |(number, mut client): (u32, W::Client)| async move {
         let (mut served, mut refused) = (Times::default(), Times::default());
-        sleep(RETRY_AFTER * number / clients as u32).await;
+        sleep(ARRIVAL * number / clients as u32).await;
         for turn in (0..).take_while(|_| Instant::now() < from + length) {
             let began = Instant::now();
             let done = timeout(PATIENCE, client.operate(turn)).await.context("no answer within a minute")?;
@@ -33,8 +34,8 @@ pub async fn measure<W: Work + 'static>(work: &W, clients: usize, length: Durati
                 if done.is_ok() { &mut served } else { &mut refused }.add(began.elapsed());
             }
             if let Err(error) = done {
-                error.downcast::<Overloaded>()?;
-                sleep(RETRY_AFTER).await;
+                let Overloaded(wait) = error.downcast()?;
+                sleep(wait.min((from + length).saturating_duration_since(Instant::now()))).await;
             }
         }
         anyhow::Ok((served, refused))

@@ -1,6 +1,8 @@
 //! A small HTTP/1.1 client for benchmarks: one keep-alive connection, one request at a time, and only answers
 //! with a length.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, bail};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -8,9 +10,9 @@ use tokio::net::TcpStream;
 const MAX_ANSWER_BYTES: usize = 1 << 20;
 const OVERLOADED: &[u8] = b"\"overloaded\"";
 
-/// The error of a request that a shop has refused because of its load.
+/// The error of a request that a shop has refused because of its load, with its `Retry-After`.
 #[derive(Debug)]
-pub struct Overloaded;
+pub struct Overloaded(pub Duration);
 
 impl std::fmt::Display for Overloaded {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -24,9 +26,10 @@ pub struct Connection {
     buffer: Vec<u8>,
 }
 
-/// The status and the whole body.
+/// A whole answer.
 pub struct Answer<'a> {
     pub status: u16,
+    head: &'a [u8],
     pub body: &'a [u8],
 }
 
@@ -59,7 +62,11 @@ impl Connection {
         while self.buffer.len() < whole {
             self.read_more().await?;
         }
-        Ok(Answer { status: head.status, body: &self.buffer[head.bytes..whole] })
+        Ok(Answer {
+            status: head.status,
+            head: &self.buffer[..head.bytes],
+            body: &self.buffer[head.bytes..whole],
+        })
     }
 
     async fn read_more(&mut self) -> Result<()> {
@@ -77,7 +84,8 @@ impl Answer<'_> {
     /// Returns an error that shows the answer, unless it has the expected status.
     pub fn expect(&self, status: u16) -> Result<()> {
         if self.status == 503 && self.body.windows(OVERLOADED.len()).any(|part| part == OVERLOADED) {
-            bail!(Overloaded);
+            let seconds = number(std::str::from_utf8(self.head)?, "retry-after");
+            bail!(Overloaded(Duration::from_secs(seconds.context("a refusal without Retry-After")? as u64)));
         }
         if self.status != status {
             bail!("wanted {status}, got {}: {}", self.status, String::from_utf8_lossy(self.body));
@@ -91,17 +99,20 @@ impl Head {
     fn parse(bytes: &[u8]) -> Result<Option<Head>> {
         let Some(end) = bytes.windows(4).position(|four| four == b"\r\n\r\n") else { return Ok(None) };
         let text = std::str::from_utf8(&bytes[..end]).context("an answer's head is not text")?;
-        let mut lines = text.split("\r\n");
-        let status = lines.next().and_then(|line| line.split(' ').nth(1)).and_then(|code| code.parse().ok());
-        let length = lines.find_map(|line| {
-            let (name, value) = line.split_once(':')?;
-            name.eq_ignore_ascii_case("content-length").then(|| value.trim().parse().ok())?
-        });
-        match (status, length) {
+        let status = text.split([' ', '\r']).nth(1).and_then(|code| code.parse().ok());
+        match (status, number(text, "content-length")) {
             (Some(status), Some(body_bytes)) => Ok(Some(Head { bytes: end + 4, status, body_bytes })),
             _ => bail!("an answer without status or length: {text}"),
         }
     }
+}
+
+/// Returns the value of a header field that is a number.
+fn number(head: &str, field: &str) -> Option<usize> {
+    head.split("\r\n").find_map(|line| {
+        let (name, value) = line.split_once(':')?;
+        name.eq_ignore_ascii_case(field).then(|| value.trim().parse().ok())?
+    })
 }
 
 #[cfg(test)]

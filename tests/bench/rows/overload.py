@@ -10,6 +10,7 @@ from subjects.shop import Shop
 
 ROW = "overload"
 AT_THE_LIMIT = "384 buyers, 384 guests"
+REFUSAL = "p50 ms of a refusal"
 ENVIRONMENT = {"SHOPNODE_RATE_LIMIT__ENABLED": "false", "SHOPNODE_CACHE__MEMORY_MB": "0"}
 
 
@@ -17,8 +18,9 @@ def run(bench: Bench) -> list[Figure]:
     """Orders at one node at its limit, and with twice as many clients.
 
     Buyers place orders and guests read products, both without a pause. The cache and the rate limits are off, so each read is work. A node takes
-    guests while at most 768 requests are under way: that is the first line. A client that gets `503 overloaded` waits for a second. The row fails
-    when twice the clients leave less than 0.9 of the orders, or make their p99 more than three times as long.
+    guests while at most 768 requests are under way: that is the first line. A client that gets `503 overloaded` waits as `Retry-After` says.
+    The row fails when twice the clients leave less than 0.9 of the orders, or make their p99 more than three times as long, or when the usual
+    refusal takes more than half as long as the usual order.
     """
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
@@ -34,7 +36,7 @@ def run(bench: Bench) -> list[Figure]:
                     reads = load.finish(reading, within=120)
                 orders["further"] = {
                     "orders refused a second": orders["refused"]["per_second"], "reads a second": reads["per_second"],
-                    "reads refused a second": reads["refused"]["per_second"], "p50 ms of a refusal": reads["refused"]["p50_ms"],
+                    "reads refused a second": reads["refused"]["per_second"], REFUSAL: reads["refused"]["p50_ms"],
                 }
                 return orders
             subject = f"{buyers} buyers, {guests} guests"
@@ -43,4 +45,6 @@ def run(bench: Bench) -> list[Figure]:
         usual, *doubled = figures = interleaved([case(384, 384), case(768, 768), case(384, 1152)], bench.rounds, bench.seconds)
     bench.notes += [f"FAILED: {ROW} / {figure['subject']}: p99 is more than three times that at the limit"
                     for figure in doubled if known(figure["p99_ms"]) > 3 * known(usual["p99_ms"])]
+    bench.notes += [f"FAILED: {ROW} / {figure['subject']}: a refusal takes more than half as long as an order"
+                    for figure in doubled if known(figure["further"][REFUSAL]) > known(figure["p50_ms"]) / 2]
     return figures

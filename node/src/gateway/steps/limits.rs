@@ -82,7 +82,8 @@ fn enter(app: &App, importance: Importance) -> Result<OwnedSemaphorePermit, Prob
     slot.filter(|_| admits()).ok_or_else(|| {
         app.metrics.http.shed(importance.as_str());
         let detail = "this node has more requests under way than it can answer quickly";
-        Problem::new(Code::Overloaded, detail).retry_after(1)
+        Problem::new(Code::Overloaded, detail)
+            .retry_after(app.load.retry_after(importance, std::time::Instant::now()))
     })
 }
 

@@ -11,6 +11,8 @@
 //!
 //! A read never waits once it runs. Without more, reads would wait unseen in the runtime's queue, ahead of orders. So
 //! guests [wait for a turn](Load::wait_for_turn), where they are counted and timed.
+//!
+//! A refusal costs processor time, too. So the more guests are refused, the [later](Load::retry_after) they should return.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -36,6 +38,10 @@ const LEAST: usize = 64;
 const KEPT_FOR_ORDERS: usize = 64;
 /// The most requests of guests that stand in the runtime's queue.
 const TURNS: usize = 16;
+/// The time between the returns of two refused guests: 200 a second.
+const RETURNS_APART_MS: u64 = 5;
+/// The longest time that a refused guest is asked to wait.
+const LONGEST_WAIT_MS: u64 = 10_000;
 /// The shortest time between two changes of the limit.
 const WINDOW: Duration = Duration::from_millis(100);
 /// A limit is given up when no window has ended for so long: too few reads say whether it is still right.
@@ -113,6 +119,9 @@ pub struct Load {
     paying: Semaphore,
     /// The second of the last refusal.
     refused_s: AtomicU64,
+    /// When the guest who was refused last should return, in milliseconds since `began`.
+    last_return_ms: AtomicU64,
+    began: Instant,
     measured: Mutex<Measured>,
     metrics: Metrics,
 }
@@ -142,6 +151,8 @@ impl Load {
             turns,
             paying,
             refused_s: AtomicU64::new(0),
+            last_return_ms: AtomicU64::new(0),
+            began: Instant::now(),
             measured: Mutex::new(measured),
             metrics,
         }
@@ -160,6 +171,18 @@ impl Load {
     /// Returns whether a refusal is the first of its second. A log line for each would add to the load.
     pub fn logs_refusal(&self, now_ms: u64) -> bool {
         self.refused_s.swap(now_ms / 1_000, Ordering::Relaxed) != now_ms / 1_000
+    }
+
+    /// Returns the seconds after which a refused client should return. A guest gets the next free place behind those who
+    /// were refused before.
+    pub fn retry_after(&self, importance: Importance, now: Instant) -> u64 {
+        if importance != Importance::Browsing {
+            return 1;
+        }
+        let now_ms = now.saturating_duration_since(self.began).as_millis() as u64;
+        let behind = |last_ms: u64| (last_ms.max(now_ms) + RETURNS_APART_MS).min(now_ms + LONGEST_WAIT_MS);
+        let last_ms = self.last_return_ms.update(Ordering::Relaxed, Ordering::Relaxed, behind);
+        (behind(last_ms) - now_ms).div_ceil(1_000)
     }
 
     /// Returns how many of the requests under way are no orders. Many orders alone must not close carts and the console.
@@ -306,6 +329,15 @@ mod tests {
         assert!(node.load.admits(Importance::Shopping, 901, node.now));
         assert!(!node.load.admits(Importance::Shopping, 961, node.now));
         assert!(!node.load.admits(Importance::Browsing, 901, node.now));
+    }
+
+    #[test]
+    fn the_more_guests_are_refused_the_later_they_should_return() {
+        let Node { load, now } = Node::new();
+        let waits: Vec<u64> = (0..3_000).map(|_| load.retry_after(Importance::Browsing, now)).collect();
+        assert_eq!([waits[0], waits[199], waits[200], waits[999], waits[2_999]], [1, 1, 2, 5, 10]);
+        assert_eq!([Importance::Shopping, Importance::Paying].map(|it| load.retry_after(it, now)), [1, 1]);
+        assert_eq!(load.retry_after(Importance::Browsing, now + Duration::from_secs(10)), 1);
     }
 
     #[test]
