@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result, ensure};
 use reqwest::Method;
+use shopnode_tests::shopctl::shopctl;
 use shopnode_tests::{Dev, api};
 
 /// A server that answers each request with its name, and notes the heads of requests.
@@ -59,10 +60,11 @@ fn answer(mut stream: TcpStream, name: &str, heads: &Mutex<String>) -> std::io::
     let mut reader = BufReader::new(stream.try_clone()?);
     while reader.read_line(&mut head)? > 2 {}
     heads.lock().unwrap_or_else(PoisonError::into_inner).push_str(&head.to_ascii_lowercase());
-    let length = name.len();
+    let (length, control) =
+        (name.len(), if head.starts_with("GET /kept") { "max-age=600" } else { "no-store" });
     write!(
         stream,
-        "HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{name}"
+        "HTTP/1.1 200 OK\r\nCache-Control: {control}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{name}"
     )
 }
 
@@ -104,5 +106,26 @@ async fn a_storefront_outlives_one_of_its_servers() -> Result<()> {
     let products = guest.get("/store/v1/products").await.context("the shop itself")?;
     ensure!(products.status == 200, "{}", products.text);
     ensure!(guest.get("/store/v1/nothing").await?.status == 404, "unknown routes stay the shop's");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_operator_sees_and_empties_the_stored_pages() -> Result<()> {
+    let server = Server::start("page")?;
+    let dev =
+        Dev::empty_with(&[("SHOPNODE_EDGE__UPSTREAM__ADDRESSES", &format!("http://{}", server.address))])
+            .await?;
+    let cache =
+        |verb| shopctl(&[("SHOPNODE_DEV_JSON", &dev.home().join("dev.json"))], &["cache", verb], "")?.done();
+    for round in 1..=2 {
+        for _ in 0..3 {
+            dev.guest().get("/kept").await?;
+        }
+        ensure!(server.heads().matches("get /kept").count() == round, "{}", server.heads());
+        let shown = cache("show")?.split_whitespace().collect::<Vec<_>>().join(" ");
+        let expect = ["storefront's answers 1 ".to_owned(), format!("storefront's hits {}", round * 2)];
+        ensure!(expect.iter().all(|part| shown.replace(':', "").contains(part)), "{shown}");
+        cache("empty")?;
+    }
     Ok(())
 }

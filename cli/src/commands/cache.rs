@@ -21,12 +21,20 @@ pub enum Cache {
 #[derive(Debug, Deserialize)]
 struct View {
     node: u64,
+    #[serde(flatten)]
+    shop: Part,
+    collapsed: u64,
+    #[serde(default)]
+    storefront: Option<Part>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Part {
     entries: u64,
     bytes: u64,
     limit_bytes: u64,
     hits: u64,
     misses: u64,
-    collapsed: u64,
 }
 
 impl Cache {
@@ -45,13 +53,23 @@ impl Cache {
 }
 
 fn table(view: &View) -> Table {
-    let kib = |bytes: u64| bytes.div_ceil(1024);
-    Table::details([
-        ("node", Cell::number(view.node)),
-        ("answers", Cell::number(view.entries)),
-        ("memory", Cell::text(format!("{} of {} KiB", kib(view.bytes), kib(view.limit_bytes)))),
-        ("hits", Cell::number(view.hits)),
-        ("misses", Cell::number(view.misses)),
-        ("waited for another", Cell::number(view.collapsed)),
-    ])
+    let mut details = vec![("node", Cell::number(view.node))];
+    details.extend(view.shop.details(["answers", "memory", "hits", "misses"]));
+    details.push(("waited for another", Cell::number(view.collapsed)));
+    let names = ["storefront's answers", "storefront's memory", "storefront's hits", "storefront's misses"];
+    details.extend(view.storefront.iter().flat_map(|storefront| storefront.details(names)));
+    Table::details(details)
+}
+
+impl Part {
+    fn details(&self, names: [&'static str; 4]) -> impl Iterator<Item = (&'static str, Cell)> + use<> {
+        let memory = format!("{} of {} KiB", self.bytes.div_ceil(1024), self.limit_bytes.div_ceil(1024));
+        let cells = [
+            Cell::number(self.entries),
+            Cell::text(memory),
+            Cell::number(self.hits),
+            Cell::number(self.misses),
+        ];
+        names.into_iter().zip(cells)
+    }
 }

@@ -4,6 +4,7 @@
 
 mod builders;
 mod directives;
+pub mod encoding;
 mod fields;
 mod policy;
 mod proxy;

@@ -5,12 +5,13 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use http::header::{
-    AGE, AUTHORIZATION, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_RANGE, DATE, ETAG, EXPIRES,
-    IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, PRAGMA, SET_COOKIE, VARY,
+    AGE, AUTHORIZATION, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_RANGE, COOKIE, DATE, ETAG,
+    EXPIRES, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, PRAGMA, SET_COOKIE, VARY,
 };
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 
 use crate::directives::{Directives, MAX_SECONDS, seconds};
+use crate::encoding::{self, Encoding};
 
 /// The directives for content delivery networks alone (RFC 9213).
 pub const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
@@ -24,6 +25,8 @@ pub struct Stored {
     pub status: StatusCode,
     pub headers: HeaderMap,
     pub body: Bytes,
+    /// The body as this cache has compressed it.
+    pub compressed: Vec<(Encoding, Bytes)>,
     /// The request's fields that `Vary` names, with the values that the request had.
     pub varies: Vec<(HeaderName, Vec<HeaderValue>)>,
     /// When the request was sent.
@@ -120,10 +123,21 @@ impl Stored {
         self.varies.iter().all(|(name, values)| normal(request, name) == *values)
     }
 
+    /// Returns whether the cache may compress the body. An answer that depends on a visitor's credentials may hold a secret.
+    pub fn is_compressible(&self) -> bool {
+        let headers = &self.headers;
+        let is_personal = headers.contains_key(SET_COOKIE)
+            || self.varies.iter().any(|(name, _)| [COOKIE, AUTHORIZATION].contains(name));
+        let is_fixed = headers.contains_key(CONTENT_ENCODING)
+            || Directives::of(headers, &CACHE_CONTROL).has("no-transform");
+        encoding::is_text(headers) && self.body.len() >= encoding::LEAST_BYTES && !is_personal && !is_fixed
+    }
+
     /// Returns the size in the store.
     pub fn bytes(&self) -> usize {
         let fields = self.headers.iter().map(|(name, value)| name.as_str().len() + value.len() + 64);
-        self.body.len() + fields.sum::<usize>() + 256
+        let compressed = self.compressed.iter().map(|(_, body)| body.len());
+        self.body.len() + fields.chain(compressed).sum::<usize>() + 256
     }
 
     /// Returns how old the answer is (RFC 9111, section 4.2.3).
@@ -227,6 +241,9 @@ impl Stored {
                     updated.headers.append(name.clone(), value.clone());
                 }
             }
+        }
+        if !updated.is_compressible() {
+            updated.compressed.clear();
         }
         updated
     }

@@ -7,16 +7,19 @@ use std::time::{Duration, SystemTime};
 
 use bytes::{Bytes, BytesMut};
 use http::header::{
-    AGE, CACHE_CONTROL, CONTENT_LENGTH, CONTENT_LOCATION, CONTENT_RANGE, DATE, ETAG, IF_MATCH,
-    IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, LAST_MODIFIED, LOCATION, RANGE, UPGRADE,
+    ACCEPT_ENCODING, AGE, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_LOCATION, CONTENT_RANGE,
+    DATE, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, LAST_MODIFIED,
+    LOCATION, RANGE, UPGRADE, VARY,
 };
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri};
-use http_body_util::{BodyExt, Empty, Full, Limited};
+use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Body as HttpBody, Incoming};
+use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
 use crate::builders::Builders;
 use crate::directives::Directives;
+use crate::encoding::Encoding;
 use crate::fields::{self, Client};
 use crate::policy::{self, Stored, Use};
 use crate::store::Store;
@@ -29,6 +32,11 @@ const ATTEMPTS: usize = 3;
 /// How long a request waits for the answer to another one. After that it asks an upstream itself.
 const COLLAPSED_WAIT: Duration = Duration::from_secs(2);
 
+/// How long an answer waits until another one is compressed.
+const COMPRESS_WAIT: Duration = Duration::from_millis(100);
+/// The largest body that is held in memory, so that its request can be repeated.
+const REPEATED_BYTES: u64 = 64 << 10;
+
 /// A proxy with its cache. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Proxy(Arc<Inner>);
@@ -39,6 +47,8 @@ struct Inner {
     store: Store,
     builders: Builders,
     upstreams: Upstreams,
+    /// One answer at a time, so that pages leave processors to orders.
+    compressing: Arc<Semaphore>,
     hits: AtomicU64,
     misses: AtomicU64,
     failures: AtomicU64,
@@ -66,7 +76,9 @@ impl Proxy {
         let upstreams = Upstreams::new(&settings)?;
         let store = Store::new(settings.cache_bytes, settings.cache_entries);
         let (builders, hits, misses, failures) = Default::default();
-        let inner = Arc::new(Inner { settings, store, builders, upstreams, hits, misses, failures });
+        let compressing = Arc::new(Semaphore::new(1));
+        let inner =
+            Arc::new(Inner { settings, store, builders, upstreams, compressing, hits, misses, failures });
         if let Some(path) = inner.settings.health_path.clone() {
             let (weak, interval) = (Arc::downgrade(&inner), inner.settings.health_interval);
             tokio::spawn(async move {
@@ -257,8 +269,8 @@ impl Proxy {
         let plain = HeaderMap::new();
         let is_shared = policy::is_storable(&plain, head.status, &head.headers) && {
             let (status, headers) = (head.status, head.headers.clone());
-            let stored =
-                Stored { status, headers, body: Bytes::new(), varies: Vec::new(), requested, received };
+            let (body, compressed, varies) = Default::default();
+            let stored = Stored { status, headers, body, compressed, varies, requested, received };
             stored.usage(&plain, received) != Use::Revalidate
         };
         if head.status == StatusCode::OK && !is_shared {
@@ -275,7 +287,11 @@ impl Proxy {
         read.iter().for_each(|bytes| whole.extend_from_slice(bytes));
         let varies = policy::varies(&asked.headers, &head.headers);
         let (status, headers, body) = (head.status, head.headers, whole.freeze());
-        let stored = Stored { status, headers, body, varies, requested, received };
+        let mut stored =
+            Stored { status, headers, body, compressed: Vec::new(), varies, requested, received };
+        if is_shared && stored.is_compressible() {
+            stored.compressed = self.compress(stored.body.clone()).await;
+        }
         let mut response = answer(&stored, &asked, received, "shopnode; fwd=miss; stored");
         // It comes from the origin, not from this cache.
         match stored.headers.get(AGE) {
@@ -284,6 +300,19 @@ impl Proxy {
         };
         self.0.store.put(&asked.key, &asked.headers, stored);
         Ok(response)
+    }
+
+    /// Returns the forms of a body that are shorter than it. When many answers come at once, some get none.
+    async fn compress(&self, body: Bytes) -> Vec<(Encoding, Bytes)> {
+        let Ok(Ok(turn)) = timeout(COMPRESS_WAIT, self.0.compressing.clone().acquire_owned()).await else {
+            return Vec::new();
+        };
+        let forms = move || {
+            let _turn = turn;
+            let form = |encoding: Encoding| Some((encoding, encoding.compress(&body).ok()?));
+            Encoding::ALL.into_iter().filter_map(form).filter(|(_, form)| form.len() < body.len()).collect()
+        };
+        tokio::task::spawn_blocking(forms).await.unwrap_or_default()
     }
 
     /// Stores an answer with new header fields. They may be for one visitor, as a cookie is: then the answer goes.
@@ -339,7 +368,8 @@ impl Proxy {
         Ok(self.pass(head, VecDeque::new(), body))
     }
 
-    /// Sends a request to an upstream. A safe one without a body is repeated at others.
+    /// Sends a request to an upstream. An idempotent one (RFC 9110, section 9.2.2) is repeated at others, unless its body may
+    /// be large.
     async fn send(
         &self,
         method: &Method,
@@ -347,13 +377,19 @@ impl Proxy {
         headers: HeaderMap,
         mut body: Option<Body>,
     ) -> Result<Response<Incoming>, Error> {
-        let attempts = if method.is_safe() && body.is_none() { ATTEMPTS } else { 1 };
+        let is_small =
+            |body: &mut Body| body.size_hint().upper().is_some_and(|bytes| bytes <= REPEATED_BYTES);
+        let held = match body.take_if(|body| method.is_idempotent() && is_small(body)) {
+            Some(body) => body.collect().await.map_err(|_| Error::Body)?.to_bytes(),
+            None => Bytes::new(),
+        };
+        let attempts = if method.is_idempotent() && body.is_none() { ATTEMPTS } else { 1 };
         let (mut tried, mut last) = (Vec::new(), Err(Error::Unreachable));
         while tried.len() < attempts {
             let Some(index) = self.0.upstreams.choose(&tried) else { break };
             tried.push(index);
-            let none = || Empty::new().map_err(|never| match never {}).boxed_unsync();
-            let mut request = Request::new(body.take().unwrap_or_else(none));
+            let again = || Full::new(held.clone()).map_err(|never| match never {}).boxed_unsync();
+            let mut request = Request::new(body.take().unwrap_or_else(again));
             *request.method_mut() = method.clone();
             *request.uri_mut() = uri.clone();
             *request.headers_mut() = headers.clone();
@@ -417,7 +453,7 @@ fn answer(stored: &Stored, asked: &Asked, now: SystemTime, status: &'static str)
     headers.insert(AGE, stored.age(now).as_secs().into());
     headers.append(CACHE_STATUS, HeaderValue::from_static(status));
     fields::add_via(headers);
-    let mut body = stored.body.clone();
+    let mut body = encoded(stored, &asked.headers, headers).clone();
     if stored.is_known(&asked.headers) {
         headers.remove(CONTENT_LENGTH);
         *response.status_mut() = StatusCode::NOT_MODIFIED;
@@ -435,6 +471,25 @@ fn answer(stored: &Stored, asked: &Asked, now: SystemTime, status: &'static str)
         body = Bytes::new();
     }
     response.map(|()| Full::new(body).map_err(|never| match never {}).boxed_unsync())
+}
+
+/// Returns the body in an encoding that the client takes, and says so in the answer's fields. Parts are never encoded.
+fn encoded<'a>(stored: &'a Stored, request: &HeaderMap, headers: &mut HeaderMap) -> &'a Bytes {
+    if !stored.compressed.is_empty() {
+        headers.append(VARY, ACCEPT_ENCODING.into());
+    }
+    let mut forms = stored.compressed.iter().filter(|_| !request.contains_key(RANGE));
+    let Some((encoding, body)) = forms.find(|(encoding, _)| encoding.is_accepted(request)) else {
+        return &stored.body;
+    };
+    headers.insert(CONTENT_ENCODING, HeaderValue::from_static(encoding.name()));
+    headers.insert(CONTENT_LENGTH, body.len().into());
+    // A strong tag promises the same bytes (RFC 9110, section 8.8.1). The origin still knows the weak one.
+    let strong = headers.get(ETAG).map(HeaderValue::as_bytes).filter(|tag| !tag.starts_with(b"W/"));
+    if let Some(weak) = strong.and_then(|tag| HeaderValue::from_bytes(&[b"W/", tag].concat()).ok()) {
+        headers.insert(ETAG, weak);
+    }
+    body
 }
 
 /// Returns the first and last byte that the request wants. Several ranges, and those that do not fit, get the whole

@@ -155,7 +155,15 @@ mod tests {
     fn answer(bytes: usize) -> Stored {
         let now = SystemTime::UNIX_EPOCH;
         let (headers, body) = (HeaderMap::new(), Bytes::from(vec![0; bytes]));
-        Stored { status: StatusCode::OK, headers, body, varies: Vec::new(), requested: now, received: now }
+        Stored {
+            status: StatusCode::OK,
+            headers,
+            body,
+            compressed: Vec::new(),
+            varies: Vec::new(),
+            requested: now,
+            received: now,
+        }
     }
 
     #[test]

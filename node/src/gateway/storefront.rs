@@ -10,6 +10,7 @@ use http::HeaderMap;
 use http::header::{AUTHORIZATION, COOKIE, HOST, HeaderName, HeaderValue, SET_COOKIE};
 use shop::Code;
 
+use super::cache::StorefrontCacheView;
 use super::connection::listener::Channel;
 use super::handler::cookies;
 use super::handler::problem::{OwnErrorBody, Problem};
@@ -28,6 +29,7 @@ const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 #[derive(Debug)]
 pub struct Storefront {
     proxy: edge::Proxy,
+    cache_bytes: u64,
     gets_credentials: bool,
 }
 
@@ -51,12 +53,22 @@ impl Storefront {
             body_bytes: LARGEST_BODY_BYTES as usize,
             ..edge::Settings::default()
         })?;
-        Ok(Some(Self { proxy, gets_credentials: settings.forward_credentials }))
+        Ok(Some(Self {
+            proxy,
+            cache_bytes: settings.cache_mb << 20,
+            gets_credentials: settings.forward_credentials,
+        }))
     }
 
     /// Returns whether the storefront gets the credentials of requests.
     pub fn gets_credentials(&self) -> bool {
         self.gets_credentials
+    }
+
+    pub fn cache_view(&self) -> StorefrontCacheView {
+        let edge::Counts { hits, misses, cache_bytes, cache_entries, .. } = self.proxy.counts();
+        let (entries, bytes) = (cache_entries as u64, cache_bytes as u64);
+        StorefrontCacheView { entries, bytes, limit_bytes: self.cache_bytes, hits, misses }
     }
 
     /// Drops all stored answers.

@@ -14,7 +14,15 @@ fn fields(lines: &[(&'static str, &'static str)]) -> HeaderMap {
 fn stored(request: &HeaderMap, headers: HeaderMap) -> Stored {
     let now = SystemTime::UNIX_EPOCH;
     let varies = varies(request, &headers);
-    Stored { status: StatusCode::OK, headers, body: Bytes::new(), varies, requested: now, received: now }
+    Stored {
+        status: StatusCode::OK,
+        headers,
+        body: Bytes::new(),
+        compressed: Vec::new(),
+        varies,
+        requested: now,
+        received: now,
+    }
 }
 
 #[test]

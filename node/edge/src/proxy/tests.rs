@@ -1,4 +1,5 @@
 use std::convert::Infallible;
+use std::io::Read;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -53,17 +54,26 @@ fn sendable<F: Future + Send>(future: F) -> F {
 }
 
 async fn ask(proxy: &Proxy, method: Method, fields: &[(&str, &str)]) -> Result<(StatusCode, String), Error> {
+    let answer = exchange(proxy, method, fields, Bytes::new()).await?;
+    Ok((answer.status(), String::from_utf8(answer.body().to_vec()).unwrap()))
+}
+
+async fn exchange(
+    proxy: &Proxy,
+    method: Method,
+    fields: &[(&str, &str)],
+    body: Bytes,
+) -> Result<Response<Bytes>, Error> {
     let client = Client { address: [127, 0, 0, 1].into(), scheme: "http", host: "shop.example".to_owned() };
     let mut request = Request::builder().method(method).uri("/page");
     for (name, value) in fields {
         request = request.header(*name, *value);
     }
     // The node's own bodies are `Send` only, and its handlers have to be `Send`.
-    let body = Full::new(Bytes::new()).map_err(Into::into).boxed_unsync();
+    let body = Full::new(body).map_err(Into::into).boxed_unsync();
     let answer = sendable(proxy.answer::<Body>(request.body(body).unwrap(), &client)).await?;
-    let status = answer.status();
-    let body = answer.into_body().collect().await.unwrap().to_bytes();
-    Ok((status, String::from_utf8(body.to_vec()).unwrap()))
+    let (head, body) = answer.into_parts();
+    Ok(Response::from_parts(head, body.collect().await.unwrap().to_bytes()))
 }
 
 #[tokio::test]
@@ -94,6 +104,68 @@ async fn a_read_goes_to_another_upstream_when_one_is_gone() {
     }
     assert_eq!(count.load(Ordering::Relaxed), 20);
     assert_eq!(proxy.counts().upstreams_available, 1);
+}
+
+/// An upstream that answers with these fields, and with the request's body or else with `PAGE`.
+async fn echo(status: u16, fields: &'static [(&str, &str)]) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let service = service_fn(move |request: Request<Incoming>| async move {
+        let sent = request.into_body().collect().await.unwrap().to_bytes();
+        let head = Response::builder().status(status);
+        let head = fields.iter().fold(head, |head, (name, value)| head.header(*name, *value));
+        head.body(Full::new(if sent.is_empty() { Bytes::from_static(PAGE) } else { sent }))
+    });
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service));
+        }
+    });
+    address
+}
+
+const PAGE: &[u8] = &[b'a'; 2_000];
+
+#[tokio::test]
+async fn only_idempotent_requests_are_repeated_with_their_bodies() {
+    let upstreams = [echo(503, &[]).await, echo(200, &[]).await];
+    for (method, bytes, expect) in
+        [(Method::PUT, 9, 200), (Method::DELETE, 9, 200), (Method::POST, 9, 503), (Method::PUT, 70_000, 503)]
+    {
+        let sent = Bytes::from(vec![b'x'; bytes]);
+        let answer = exchange(&proxy(&upstreams), method.clone(), &[], sent.clone()).await.unwrap();
+        assert_eq!((answer.status().as_u16(), answer.body()), (expect, &sent), "{method} {bytes}");
+    }
+}
+
+#[tokio::test]
+async fn a_page_for_all_is_compressed() {
+    const SHARED: [(&str, &str); 3] =
+        [("cache-control", "public, max-age=60"), ("content-type", "text/html"), ("etag", "\"a\"")];
+    let get = async |proxy: &Proxy, fields: &[(&str, &str)]| {
+        exchange(proxy, Method::GET, fields, Bytes::new()).await.unwrap()
+    };
+    let (gzip, shared) = (("accept-encoding", "gzip"), proxy(&[echo(200, &SHARED).await]));
+    for _miss_and_hit in 0..2 {
+        let (answer, mut page) = (get(&shared, &[gzip]).await, Vec::new());
+        flate2::read::GzDecoder::new(&answer.body()[..]).read_to_end(&mut page).unwrap();
+        assert_eq!(page, PAGE);
+        let fields =
+            ["content-encoding", "vary", "etag", "content-length"].map(|name| &answer.headers()[name]);
+        assert_eq!(fields, ["gzip", "accept-encoding", "W/\"a\"", &answer.body().len().to_string()]);
+    }
+    assert_eq!(get(&shared, &[]).await.body(), PAGE);
+    assert_eq!(get(&shared, &[gzip, ("range", "bytes=0-2")]).await.body(), "aaa");
+    assert_eq!(get(&shared, &[gzip, ("if-none-match", "W/\"a\"")]).await.status(), 304);
+    for fields in [
+        &[SHARED[0], SHARED[1], ("vary", "cookie")],
+        &[SHARED[0], SHARED[1], ("set-cookie", "a=b")],
+        &[SHARED[0], SHARED[1], ("cache-control", "no-transform")],
+        &[SHARED[0], SHARED[1], ("cache-control", "private")],
+        &[SHARED[0], SHARED[2], ("content-type", "image/png")],
+    ] {
+        assert_eq!(get(&proxy(&[echo(200, fields).await]), &[gzip]).await.body(), PAGE, "{fields:?}");
+    }
 }
 
 #[tokio::test]

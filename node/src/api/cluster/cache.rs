@@ -20,7 +20,8 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "The cache of the node that answers", body = CacheView))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
-    json(StatusCode::OK, &call.app.response_cache.view(call.app.node), None)
+    let storefront = call.app.storefront.as_ref().map(|storefront| storefront.cache_view());
+    json(StatusCode::OK, &call.app.response_cache.view(call.app.node, storefront), None)
 }
 
 /// Drops all answers that this node keeps, those of a storefront too. It makes them anew when they are asked for.

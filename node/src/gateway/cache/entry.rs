@@ -4,13 +4,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::body::{Body, Bytes};
 use axum::response::Response;
+use edge::encoding::{self, Encoding};
 use http::HeaderMap;
 use http::header::{
-    ACCEPT_ENCODING, AGE, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG, HeaderName, HeaderValue,
-    IF_MATCH, IF_NONE_MATCH, VARY,
+    ACCEPT_ENCODING, AGE, CONTENT_ENCODING, CONTENT_LENGTH, ETAG, HeaderName, HeaderValue, IF_MATCH,
+    IF_NONE_MATCH, VARY,
 };
 
-use super::encoding::Encoding;
 use crate::gateway::handler::answer::{INDEX, LAG};
 use crate::gateway::handler::conditional::{body_tag, tagged};
 use crate::gateway::handler::problem::Problem;
@@ -25,10 +25,6 @@ pub const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 
 /// The memory that an entry needs besides its bodies: mostly for the header fields.
 const ENTRY_BYTES: usize = 2_048;
-/// Shorter bodies fit into one packet in any case.
-const LEAST_COMPRESSED_BYTES: usize = 512;
-/// Media types that compress well, by their beginnings.
-const TEXT: [&str; 3] = ["text/", "application/json", "image/svg+xml"];
 /// Fields that differ from hit to hit. They have a place in the kept map, so that setting them never moves the others to
 /// new memory.
 const OF_EACH_HIT: [HeaderName; 5] = [INDEX, LAG, AGE, REQUEST_ID, CACHE_STATUS];
@@ -73,9 +69,8 @@ impl Entry {
         let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
         let tag = text(&ETAG).map_or_else(|| body_tag(&body), str::to_owned);
         let slots = text(&SURROGATE_KEY).into_iter().flat_map(str::split_whitespace).map(Slot::of).collect();
-        let is_text =
-            text(&CONTENT_TYPE).is_some_and(|media| TEXT.iter().any(|text| media.starts_with(text)));
-        let is_compressible = is_text && body.len() >= LEAST_COMPRESSED_BYTES;
+        let is_text = encoding::is_text(&headers);
+        let is_compressible = is_text && body.len() >= encoding::LEAST_BYTES;
         if is_text {
             headers.insert(VARY, HeaderValue::from(ACCEPT_ENCODING));
         }
@@ -161,7 +156,7 @@ impl Entry {
     #[cfg(test)]
     pub fn example(body: &str) -> Entry {
         let headers = HeaderMap::from_iter([
-            (CONTENT_TYPE, HeaderValue::from_static("application/json")),
+            (http::header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
             (SURROGATE_KEY, HeaderValue::from_static("tea products")),
         ]);
         let made_at = MadeAt { index: 5, states: 0, until: None };

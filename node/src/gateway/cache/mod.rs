@@ -5,14 +5,13 @@
 //! applied, on no node, and nobody has to send word of a change. Only scheduled prices end by time. A node that is cut off
 //! from the others answers what it knows, and says since when in `Shopnode-Lag` and `Age`.
 //!
-//! - `entry.rs` has one answer, ready to be sent, and `encoding.rs` compresses it.
+//! - `entry.rs` has one answer, ready to be sent, also compressed.
 //! - `memory.rs` bounds the memory.
 //! - [`Builders`] lets one request build an answer for all that wait for it.
 //! - `outside.rs` says what the caches of others may do.
 //!
 //! The step [`cache`](crate::gateway::steps::cache) asks it.
 
-mod encoding;
 mod entry;
 mod memory;
 mod outside;
@@ -75,6 +74,21 @@ pub struct CacheView {
     pub misses: u64,
     /// Requests that waited for the answer to another one.
     pub collapsed: u64,
+    /// The answers of the merchant's own storefront; null without `[edge.upstream]`.
+    #[serde(default)]
+    pub storefront: Option<StorefrontCacheView>,
+}
+
+/// The part of a node's cache that holds the answers of a storefront.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StorefrontCacheView {
+    /// The addresses with stored answers.
+    pub entries: u64,
+    pub bytes: u64,
+    /// `edge.upstream.cache_mb`.
+    pub limit_bytes: u64,
+    pub hits: u64,
+    pub misses: u64,
 }
 
 impl Cache {
@@ -128,7 +142,7 @@ impl Cache {
     }
 
     /// Returns what the cache of this node holds.
-    pub fn view(&self, node: u64) -> CacheView {
+    pub fn view(&self, node: u64, storefront: Option<StorefrontCacheView>) -> CacheView {
         let metrics = &self.metrics.cache;
         CacheView {
             node,
@@ -138,6 +152,7 @@ impl Cache {
             hits: metrics.hits.get(),
             misses: metrics.misses.get(),
             collapsed: metrics.collapsed.get(),
+            storefront,
         }
     }
 }

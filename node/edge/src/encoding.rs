@@ -5,16 +5,27 @@
 
 use std::io::{self, Write};
 
-use axum::body::Bytes;
+use bytes::Bytes;
 use flate2::write::GzEncoder;
 use http::HeaderMap;
-use http::header::ACCEPT_ENCODING;
+use http::header::{ACCEPT_ENCODING, CONTENT_TYPE};
 
+/// Shorter bodies fit into one packet in any case.
+pub const LEAST_BYTES: usize = 512;
+/// Media types that compress well, by their beginnings.
+const TEXT: [&str; 5] =
+    ["text/", "application/json", "application/javascript", "application/xml", "image/svg+xml"];
 /// The quality at which brotli takes as long as gzip, and gives shorter answers.
 const BROTLI_QUALITY: u32 = 5;
-/// The window of brotli, as a power of 2: no answer that the node keeps is longer.
+/// The window of brotli, as a power of 2. Few answers are longer.
 const BROTLI_WINDOW: u32 = 20;
 const BUFFER_BYTES: usize = 4096;
+
+/// Returns whether an answer with these fields compresses well.
+pub fn is_text(headers: &HeaderMap) -> bool {
+    let media = headers.get(CONTENT_TYPE).map_or(&[][..], |media| media.as_bytes());
+    TEXT.iter().any(|text| media.starts_with(text.as_bytes()))
+}
 
 /// An encoding, the preferred one first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
