@@ -12,6 +12,8 @@ use super::app::App;
 
 /// How long they are kept before the node reads them again.
 const KEPT: Duration = Duration::from_secs(2);
+/// How long a request waits for them. It has no deadline yet.
+const READ_LIMIT: Duration = Duration::from_secs(2);
 /// The most apps that are read. Pages of further ones cannot call the shop.
 const MOST_APPS: usize = 10_000;
 
@@ -25,12 +27,17 @@ impl Origins {
     pub async fn has(&self, app: &App, origin: &str) -> bool {
         let mut known = self.0.lock().await;
         if known.as_ref().is_none_or(|(read_at, _)| read_at.elapsed() >= KEPT) {
-            match app.read_local(|view| Ok(redirect_uris(view, MOST_APPS)?)).await {
-                Ok(read) => {
+            let reading = app.read_local(|view| Ok(redirect_uris(view, MOST_APPS)?));
+            match tokio::time::timeout(READ_LIMIT, reading).await {
+                Ok(Ok(read)) => {
                     let origins = read.value.iter().filter_map(|uri| origin_of(uri)).collect();
                     *known = Some((Instant::now(), origins));
                 }
-                Err(problem) => tracing::debug!(code = problem.code().as_str(), "the apps cannot be read"),
+                Ok(Err(problem)) => {
+                    tracing::debug!(code = problem.code().as_str(), "the apps cannot be read")
+                }
+                // The requests that wait for the lock do not try again.
+                Err(_) => known.get_or_insert_with(|| (Instant::now(), BTreeSet::new())).0 = Instant::now(),
             }
         }
         known.as_ref().is_some_and(|(_, origins)| origins.contains(origin))
