@@ -121,6 +121,9 @@ pub struct FindingView {
     pub code: String,
     /// The node that it is about; null if it is about the whole cluster.
     pub node: Option<u64>,
+    /// What it is about, where a code and a node may have several findings: a consumer group, or a certificate.
+    #[serde(default)]
+    pub subject: Option<String>,
     /// What is wrong, in words.
     pub cause: String,
     /// Since when; null if unknown.

@@ -25,7 +25,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(30);
 /// How often a mail is tried that the server defers. Greylisting takes some minutes.
 const MOST_TRIES: u32 = 30;
 
-/// A code, and the node that it is about.
+/// A code with its subject, and the node that it is about.
 type Key = (String, Option<u64>);
 
 #[derive(Clone)]
@@ -64,7 +64,8 @@ fn not_over(mailed: &BTreeSet<Key>, found: BTreeSet<Key>) -> BTreeSet<Key> {
 }
 
 fn key(finding: &FindingView) -> Key {
-    (finding.code.clone(), finding.node)
+    let FindingView { code, subject, node, .. } = finding;
+    (subject.as_ref().map_or_else(|| code.clone(), |subject| format!("{code} {subject}")), *node)
 }
 
 impl FindingMails {
@@ -181,7 +182,25 @@ mod tests {
     use std::collections::BTreeSet;
     use std::time::{Duration, Instant};
 
-    use super::{Changes, not_over};
+    use super::{Changes, FindingView, compose, key, not_over};
+
+    #[test]
+    fn a_second_group_that_lags_is_news() {
+        let behind = |group: &str| FindingView {
+            code: "group_behind".to_owned(),
+            node: None,
+            subject: Some(group.to_owned()),
+            cause: format!("{group} lags"),
+            since: None,
+            command: String::new(),
+        };
+        let found = [behind("erp"), behind("crm")];
+        let (mailed, keys) = ([key(&found[0])].into(), found.iter().map(key).collect());
+        let begun = Changes::default().lasting(&mailed, &keys, Instant::now(), Duration::ZERO);
+        let mail = compose("Tea", &found, &begun, &BTreeSet::new());
+        assert_eq!(mail.subject, "Tea needs attention: group_behind crm");
+        assert!(mail.text.contains("crm lags") && !mail.text.contains("erp"), "{}", mail.text);
+    }
 
     #[test]
     fn a_full_disk_is_not_over_because_its_node_has_died() {

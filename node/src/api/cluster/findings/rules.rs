@@ -79,7 +79,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
 }
 
 fn finding(code: &str, node: Option<u64>, cause: String, command: impl Into<String>) -> FindingView {
-    FindingView { code: code.to_owned(), node, cause, since: None, command: command.into() }
+    FindingView { code: code.to_owned(), node, subject: None, cause, since: None, command: command.into() }
 }
 
 /// Returns the command that shows what a node's log has about `word`.
@@ -151,11 +151,15 @@ fn disk_low(node: &NodeView) -> Option<FindingView> {
 }
 
 fn certificates_end(node: &NodeView, now: Timestamp) -> Vec<FindingView> {
-    let certificates = [("clients", node.certificates.https), ("the other nodes", node.certificates.cluster)];
-    let ending = certificates.into_iter().filter_map(|(readers, expires)| {
+    let certificates = [
+        ("https", "clients", node.certificates.https),
+        ("cluster", "the other nodes", node.certificates.cluster),
+    ];
+    let ending = certificates.into_iter().filter_map(|(subject, readers, expires)| {
         let expires = expires.filter(|expires| expires.since(now) < CERTIFICATE_LEFT_MS)?;
         let cause = format!("the certificate of node {} for {readers} expires at {expires}", node.id);
-        Some(finding("certificate_ends", Some(node.id), cause, in_log("certificate")))
+        let found = finding("certificate_ends", Some(node.id), cause, in_log("certificate"));
+        Some(FindingView { subject: Some(subject.to_owned()), ..found })
     });
     ending.collect()
 }
@@ -185,7 +189,8 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
     });
     let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MOST_GROUP_LAG).map(|(group, lag)| {
         let cause = format!("the consumer group {group} is {lag} events behind");
-        finding("group_behind", None, cause, format!("shopctl group get {group}"))
+        let found = finding("group_behind", None, cause, format!("shopctl group get {group}"));
+        FindingView { subject: Some(group.to_string()), ..found }
     });
     payments.into_iter().chain(refunds).chain(groups).collect()
 }
