@@ -91,6 +91,7 @@ impl Logs {
     ) -> Result<(), Failure> {
         context.interrupt.means(Meaning::End);
         (self.oldest_first, self.search.limit) = (true, 1_000);
+        let began = looked;
         let mut from_us = printed.first().map_or(0, |(time_us, _)| *time_us);
         loop {
             // A node that is back brings the lines that it wrote meanwhile.
@@ -103,7 +104,10 @@ impl Logs {
                 self.cursor = Some(from_us.to_string());
                 // Without this bound, a rare word would be sought in all files each time.
                 let unseen = std::mem::replace(&mut looked, Instant::now()).elapsed();
-                self.search.since = Some(format!("{}s", (unseen + LONGEST_SEARCH).as_secs()));
+                // Before the first line, no cursor keeps out what is older than `--since`.
+                let back =
+                    if printed.is_empty() { began.elapsed() + Duration::from_secs(2) } else { Duration::MAX };
+                self.search.since = Some(format!("{}s", back.min(unseen + LONGEST_SEARCH).as_secs()));
             }
             let page: Page = output::read(&context.client.watch(&LOGS, &self).await?.body)?;
             page.data.iter().try_for_each(|line| print(context, line, &mut printed))?;
