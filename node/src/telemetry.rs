@@ -4,6 +4,7 @@
 //! they travel in [`Redacted`], which has no text form.
 
 mod export;
+mod journal;
 mod json;
 mod log;
 pub mod metrics;
@@ -15,9 +16,9 @@ pub mod store;
 mod traceparent;
 mod tracestate;
 
-pub use log::{Guard, LogError, install};
+pub use log::{Guard, LogError, OfNode, install};
 pub use metrics::Metrics;
-pub use recorder::{adopt, current_trace, if_collected, mark_failed, mark_routine};
+pub use recorder::{CommandSpan, adopt, current_trace, if_collected, mark_failed, mark_routine};
 pub use redacted::Redacted;
-pub use traceparent::{format_traceparent, parse_traceparent};
-pub use tracestate::{remember_tracestate, trace_of_caller, tracestate_for_command, tracestate_of};
+pub use traceparent::{format_traceparent, parse_traceparent, trace_fields};
+pub use tracestate::{remember_tracestate, trace_of_caller, tracestate_for_command};

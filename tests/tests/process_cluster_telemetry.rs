@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::process::Stdio;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use reqwest::Method;
@@ -166,6 +166,38 @@ async fn a_finding_is_mailed_once_and_its_end_too_whichever_node_sends() -> Resu
         items(&lines["data"]).filter(|it| it["message"] == "serving").count() == 2
     })
     .await?;
+    Ok(())
+}
+
+/// Prints the longest time. `SHOPNODE_TEST_BOUNDS=1` checks it against the promise, on a machine without other work.
+#[tokio::test]
+async fn a_line_of_any_node_is_found_from_any_other() -> Result<()> {
+    let (dev, mut longest) = (Dev::cluster(3, &[VERBOSE]).await?, Duration::ZERO);
+    for (writing, asking) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+        let began = Instant::now();
+        let answer = dev.admin_at(writing).get("/errors/not_found").await?;
+        let id = answer.header("shopnode-request-id").context("an id")?;
+        let is_there = |lines: &Value| lines["data"][0]["node"] == writing + 1;
+        until(&dev.admin_at(asking), &format!("/admin/v1/logs?request_id={id}"), is_there).await?;
+        longest = longest.max(began.elapsed());
+    }
+    println!("a line is found after at most {longest:?}");
+    ensure!(!wait::bounds_are_wanted() || longest < Duration::from_secs(2));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_node_that_keeps_nothing_sells_and_says_that_its_part_is_missing() -> Result<()> {
+    let dev = Dev::empty_with(&[("SHOPNODE_TELEMETRY__KEEP_MB", "0")]).await?;
+    orders::sell(&dev.admin(), "TEA-1", 1).await?;
+    dev.admin()
+        .post("/store/v1/orders", &orders::order("TEA-1", 1, "sandbox", "card_ok"))
+        .await?
+        .expect(201)?;
+    for kind in ["logs", "traces"] {
+        let found = dev.admin().get(&format!("/admin/v1/{kind}")).await?.expect(200)?;
+        ensure!(found["data"] == json!([]) && found["missing"][0]["node"] == 1, "{found:#}");
+    }
     Ok(())
 }
 

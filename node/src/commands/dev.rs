@@ -41,7 +41,7 @@ pub fn dev(arguments: &DevArguments) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     // The log filter of the parent process. The nodes' own configuration sets theirs.
     let settings = Telemetry { log_filter: "warn".to_owned(), ..Telemetry::default() };
-    let _logs = telemetry::install(&settings, "dev", None, None)?;
+    let _logs = telemetry::install(&settings, None)?;
     runtime.block_on(serve(arguments))
 }
 

@@ -34,7 +34,7 @@ use crate::node::{Node, duplicate_node, outside_services, sampler};
 use crate::replica::images::ScaledImages;
 use crate::replica::{ReplicaError, fresh_copy, scrub};
 use crate::telemetry::store::Store;
-use crate::telemetry::{self, Metrics};
+use crate::telemetry::{self, Metrics, OfNode};
 use crate::workers::notifications::FindingMails;
 use crate::workers::{self, Workers};
 use crate::{api, pages};
@@ -65,8 +65,10 @@ pub fn run(arguments: &RunArguments) -> Result<()> {
         .context("cannot start threads")?;
     let metrics = Metrics::new()?;
     let kept = Store::new(&data, &config.telemetry, metrics.clone());
-    let logs =
-        telemetry::install(&config.telemetry, &node_name(&config), Some(runtime.handle()), kept.clone())?;
+    let name = node_name(&config);
+    let node =
+        OfNode { name: &name, runtime: runtime.handle(), store: kept.clone(), metrics: metrics.clone() };
+    let logs = telemetry::install(&config.telemetry, Some(node))?;
     let ended = runtime.block_on(async {
         serve(Node::open(config, &data, &arguments.peers, metrics).await?, &data, kept).await
     });

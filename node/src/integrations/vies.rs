@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use shop::pricing::tax::VatResult;
 
 use super::stripe::is_loopback;
+use crate::telemetry::trace_fields;
 
 const MAX_ANSWER_BYTES: usize = 64 * 1024;
 
@@ -43,6 +44,7 @@ impl Vies {
         let mut response = self
             .http
             .post(self.url.clone())
+            .headers(trace_fields(None))
             .json(&question)
             .send()
             .await

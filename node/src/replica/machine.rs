@@ -13,7 +13,7 @@ use tokio::sync::broadcast;
 use crate::auth::{CredentialCache, changes_signing};
 use crate::base::clock::wall_us;
 use crate::replica::changes::Changes;
-use crate::telemetry::{Metrics, adopt, if_collected, remember_tracestate};
+use crate::telemetry::{CommandSpan, Metrics, remember_tracestate};
 
 /// The most messages that a slow subscriber may be behind. After that it gets an error, and reads the state instead.
 const LISTENER_BACKLOG: usize = 1024;
@@ -119,16 +119,12 @@ impl Machine for ShopMachine {
 }
 
 /// Returns the span of a command in its trace. A node that replays old commands adds nothing to their traces.
-fn span_of(envelope: &Envelope, entry: &EntryInfo) -> tracing::Span {
+fn span_of(envelope: &Envelope, entry: &EntryInfo) -> CommandSpan {
     const RECENT_MS: u64 = 60_000;
     let trace =
         envelope.trace.as_ref().filter(|_| (wall_us() / 1_000).saturating_sub(entry.now_ms) < RECENT_MS);
     remember_tracestate(trace, envelope.tracestate.as_deref());
-    if_collected(trace, || {
-        let span = tracing::info_span!("apply", command = envelope.command.name(), index = entry.index);
-        adopt(&span, trace);
-        span
-    })
+    CommandSpan::apply(envelope.command.name(), trace, entry.index)
 }
 
 #[cfg(test)]

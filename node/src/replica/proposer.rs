@@ -19,7 +19,7 @@ use crate::base::terms::STORE;
 use crate::base::unavailable::Unavailable;
 use crate::peers::Peers;
 use crate::telemetry::metrics::CommandOutcome;
-use crate::telemetry::{Metrics, current_trace, if_collected, mark_failed, tracestate_for_command};
+use crate::telemetry::{CommandSpan, Metrics, current_trace, tracestate_for_command};
 
 use submission::Submission;
 
@@ -71,10 +71,7 @@ impl Proposer {
     /// See [`Unavailable`].
     pub async fn submit(&self, envelope: &Envelope, deadline: Instant) -> Result<Reply, Unavailable> {
         let command = envelope.command.name();
-        // It is never entered: nothing stands within it, and entering costs at each poll.
-        let span = if_collected(envelope.trace.as_ref(), || {
-            tracing::info_span!("propose", command, index = tracing::field::Empty)
-        });
+        let span = CommandSpan::propose(command, envelope.trace.as_ref());
         let started = Instant::now();
         self.metrics.commands.in_flight.inc();
         let result = self.propose(envelope, deadline).await;
@@ -87,14 +84,9 @@ impl Proposer {
             Err(_) => CommandOutcome::Unavailable,
         };
         self.metrics.commands.ended(command, outcome, started.elapsed());
-        match &result {
-            Ok(reply) => {
-                span.record("index", reply.index);
-            }
-            Err(error) => {
-                mark_failed(&span);
-                tracing::warn!(command, code = %error.code(), %error, "command not answered");
-            }
+        span.end(result.as_ref().ok().map(|reply| reply.index));
+        if let Err(error) = &result {
+            tracing::warn!(command, code = %error.code(), %error, "command not answered");
         }
         result
     }

@@ -7,12 +7,15 @@ use opentelemetry_otlp::ExporterBuildError;
 use tokio::runtime::Handle;
 use tracing::{Metadata, Subscriber};
 use tracing_subscriber::filter::{FilterExt, FilterFn, LevelFilter, filter_fn};
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::fmt::{self, MakeWriter};
 use tracing_subscriber::layer::{Layer, SubscriberExt};
 use tracing_subscriber::util::{SubscriberInitExt, TryInitError};
 use tracing_subscriber::{EnvFilter, Registry, filter::ParseError};
 
+use super::Metrics;
 use super::export::Exporters;
+use super::journal::Journal;
 use super::recorder::{Recorder, WriteLine};
 use super::store::Store;
 use crate::config::{LogFormat, Telemetry};
@@ -35,6 +38,8 @@ pub enum LogError {
     Filter(#[from] ParseError),
     #[error("an OTLP endpoint in [telemetry] cannot be used: {0}")]
     Exporter(#[from] ExporterBuildError),
+    #[error("standard error cannot be used: {0}")]
+    Journal(#[from] std::io::Error),
     #[error("logs are installed already: {0}")]
     Twice(#[from] TryInitError),
 }
@@ -52,19 +57,27 @@ impl Guard {
     }
 }
 
-/// Installs logs on standard error. With a `runtime` it also exports logs and traces, and with a `store` it keeps them.
+/// What a node adds to plain logs.
+pub struct OfNode<'a> {
+    pub name: &'a str,
+    /// Runs the exporters.
+    pub runtime: &'a Handle,
+    pub store: Option<Arc<Store>>,
+    pub metrics: Metrics,
+}
+
+/// Installs logs on standard error. A `node` also exports and keeps logs and traces.
 ///
 /// # Errors
 /// When the filter or an endpoint cannot be used, or when this was called before in this process.
-pub fn install(
-    settings: &Telemetry,
-    node_name: &str,
-    runtime: Option<&Handle>,
-    store: Option<Arc<Store>>,
-) -> Result<Guard, LogError> {
-    let exporters = runtime.map(|runtime| Exporters::start(settings, node_name, runtime)).transpose()?;
-    let exporters = Arc::new(exporters.unwrap_or_default());
-    subscriber(settings, stderr, store, exporters.clone())?.try_init()?;
+pub fn install(settings: &Telemetry, node: Option<OfNode<'_>>) -> Result<Guard, LogError> {
+    let exporters = node.as_ref().map(|node| Exporters::start(settings, node.name, node.runtime));
+    let exporters = Arc::new(exporters.transpose()?.unwrap_or_default());
+    let (writer, store) = match node {
+        Some(node) => (BoxMakeWriter::new(Arc::new(Journal::new(stderr(), node.metrics)?)), node.store),
+        None => (BoxMakeWriter::new(stderr), None),
+    };
+    subscriber(settings, writer, store, exporters.clone())?.try_init()?;
     std::panic::set_hook(Box::new(log_panic));
     Ok(Guard(exporters))
 }

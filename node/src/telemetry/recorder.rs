@@ -4,6 +4,8 @@
 //! store keeps a trace, so all nodes decide alike. The spans of other traces wait in the adopted span. They are kept if
 //! one of them has failed, or if that span was slow.
 
+mod command_span;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -16,6 +18,7 @@ use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::{LookupSpan, SpanRef};
 use tracing_subscriber::{Layer, Registry};
 
+pub use self::command_span::CommandSpan;
 use super::export::Exporters;
 use super::json::Members;
 use super::store::{Kind, Store};
@@ -101,14 +104,25 @@ impl Recorder {
         Traced { is_adopted: true, ..Traced::begin(trace_id, flags, parent.map(|it| it.span_id), is_kept) }
     }
 
-    fn keep(&self, store: &Store, span: &SpanRef<'_, Registry>, mut traced: Traced, mut fields: Members) {
+    /// Exports and keeps a span that has ended. `parent` finds the span of this node in which it stands.
+    fn end<'a>(
+        &self,
+        name: &'static str,
+        mut traced: Traced,
+        mut fields: Members,
+        parent: impl FnOnce() -> Option<SpanRef<'a, Registry>>,
+    ) {
+        if traced.trace.is_sampled() {
+            self.exporters.span(name, &traced, &fields);
+        }
+        let Some(store) = &self.store else { return };
         let duration_us = wall_us().saturating_sub(traced.start_us);
         let is_slow = duration_us >= self.settings.slow_ms * 1_000;
         let is_kept = traced.is_kept || traced.has_failed || is_slow;
         if traced.is_adopted && !is_kept {
             return;
         }
-        fields.text("span", span.name());
+        fields.text("span", name);
         fields.put("duration_us", duration_us);
         fields.hex("trace_id", &traced.trace.trace_id);
         fields.hex("span_id", &traced.trace.span_id);
@@ -126,7 +140,7 @@ impl Recorder {
         } else {
             traced.waiting.push((traced.start_us, fields));
         }
-        if let Some(parent) = (!traced.is_adopted).then(|| span.parent()).flatten() {
+        if let Some(parent) = (!traced.is_adopted).then(parent).flatten() {
             with_traced(&parent, |parent| {
                 parent.is_kept |= is_kept;
                 let room = MOST_WAITING.saturating_sub(parent.waiting.len());
@@ -156,12 +170,7 @@ impl Layer<Registry> for Recorder {
         let Some(span) = context.span(&id) else { return };
         let open = span.extensions_mut().remove::<Open>();
         let Some(Open { fields, traced: Some(traced) }) = open else { return };
-        if traced.trace.is_sampled() {
-            self.exporters.span(span.name(), &traced, &fields);
-        }
-        if let Some(store) = &self.store {
-            self.keep(store, &span, traced, fields);
-        }
+        self.end(span.name(), traced, fields, || span.parent());
     }
 
     fn on_event(&self, event: &Event<'_>, context: Context<'_, Registry>) {
@@ -228,8 +237,11 @@ pub fn adopt(span: &Span, parent: Option<&Trace>) {
 
 /// Returns the span of a step within a trace, if the store or a collector may want it.
 pub fn if_collected(trace: Option<&Trace>, span: impl FnOnce() -> Span) -> Span {
-    let is_wanted = trace.is_some_and(|trace| trace.is_sampled() || KEEPS.load(Ordering::Relaxed));
-    if is_wanted { span() } else { Span::none() }
+    if trace.is_some_and(is_collected) { span() } else { Span::none() }
+}
+
+fn is_collected(trace: &Trace) -> bool {
+    trace.is_sampled() || KEEPS.load(Ordering::Relaxed)
 }
 
 /// Returns the trace of the current span, for commands and for calls of outside services.

@@ -1,7 +1,11 @@
 //! W3C Trace Context, level 1: reads `traceparent` from clients and commands, and writes it for outside
 //! services.
 
+use http::{HeaderMap, HeaderValue};
 use shop::command::Trace;
+
+use super::current_trace;
+use super::tracestate::cached;
 
 /// Reads a `traceparent`. An unreadable one counts as absent: the standard says to begin a new trace.
 pub fn parse_traceparent(text: &str) -> Option<Trace> {
@@ -25,6 +29,21 @@ pub fn format_traceparent(trace: &Trace) -> String {
     let trace_id = u128::from_be_bytes(trace.trace_id);
     let span_id = u64::from_be_bytes(trace.span_id);
     format!("00-{trace_id:032x}-{span_id:016x}-{:02x}", trace.flags)
+}
+
+/// Returns `traceparent` and `tracestate` for a call of an outside service: of the given trace, or else of the current span.
+pub fn trace_fields(traceparent: Option<&str>) -> HeaderMap {
+    let Some(trace) = traceparent.and_then(parse_traceparent).or_else(current_trace) else {
+        return HeaderMap::new();
+    };
+    let (parent, state) = (format_traceparent(&trace), cached(&trace.trace_id));
+    let mut fields = HeaderMap::new();
+    for (name, text) in [("traceparent", Some(parent.as_str())), ("tracestate", state.as_deref())] {
+        if let Some(value) = text.and_then(|text| HeaderValue::from_str(text).ok()) {
+            fields.insert(name, value);
+        }
+    }
+    fields
 }
 
 /// Reads exactly `N` bytes in lower-case hexadecimal, as the standard demands.

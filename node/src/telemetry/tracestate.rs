@@ -72,11 +72,6 @@ pub(super) fn cached(trace_id: &[u8; 16]) -> Option<Arc<str>> {
     CACHE.lock().unwrap_or_else(PoisonError::into_inner).states.get(trace_id).cloned()
 }
 
-/// Returns the `tracestate` for a call with this `traceparent`.
-pub fn tracestate_of(traceparent: &str) -> Option<HeaderValue> {
-    HeaderValue::from_str(&cached(&parse_traceparent(traceparent)?.trace_id)?).ok()
-}
-
 /// Returns the members of all fields, up to the limits. One invalid member makes the whole list invalid, as the
 /// standard says.
 fn bounded<'a>(fields: impl IntoIterator<Item = &'a HeaderValue>) -> Option<String> {
@@ -116,7 +111,8 @@ mod tests {
 
     use http::{HeaderMap, HeaderValue};
 
-    use super::{MOST_TRACES, StateCache, bounded, trace_of_caller, tracestate_of};
+    use super::{MOST_TRACES, StateCache, bounded, trace_of_caller};
+    use crate::telemetry::trace_fields;
 
     const PARENT: &str = "00-5e1f92f3577b34da6a3ce929d0e0e473-00f067aa0ba902b7-01";
 
@@ -132,8 +128,8 @@ mod tests {
     #[test]
     fn what_came_with_a_trace_goes_on_with_it() {
         assert!(call(PARENT, &["rojo=00f067aa0ba902b7", "congo=t61rcWkgMzE"]));
-        assert_eq!(tracestate_of(PARENT).unwrap(), "rojo=00f067aa0ba902b7,congo=t61rcWkgMzE");
-        assert_eq!(tracestate_of(&PARENT.replace("5e1f", "5e20")), None);
+        assert_eq!(trace_fields(Some(PARENT))["tracestate"], "rojo=00f067aa0ba902b7,congo=t61rcWkgMzE");
+        assert_eq!(trace_fields(Some(&PARENT.replace("5e1f", "5e20"))).get("tracestate"), None);
         assert!(!call("nonsense", &["a=1"]));
     }
 

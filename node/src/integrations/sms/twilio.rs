@@ -29,6 +29,7 @@ use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::{SmsError, Text};
+use crate::telemetry::trace_fields;
 
 /// The largest answer that is read. No answer of this API comes near it.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
@@ -223,7 +224,7 @@ impl Twilio {
     }
 
     async fn exchange(&self, request: RequestBuilder) -> Result<Answer, SmsError> {
-        let request = request.header(AUTHORIZATION, self.authorization.clone());
+        let request = request.headers(trace_fields(None)).header(AUTHORIZATION, self.authorization.clone());
         let mut response = request.send().await.map_err(|error| classify_failure(&error))?;
         let status = response.status().as_u16();
         let retry_after = retry_after(response.headers());

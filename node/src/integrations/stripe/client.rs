@@ -10,7 +10,7 @@ use secrecy::{ExposeSecret, SecretString};
 use super::API_VERSION;
 use super::config::{ConfigError, StripeConfig, checked_base};
 use crate::integrations::provider::{CallError, IdempotencyKey, codes};
-use crate::telemetry::tracestate_of;
+use crate::telemetry::trace_fields;
 
 /// The largest answer that is read. No object of this protocol comes near it, but a list may: see `pages`.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
@@ -21,8 +21,6 @@ const STRIPE_VERSION: HeaderName = HeaderName::from_static("stripe-version");
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// Source: <https://docs.stripe.com/error-low-level#idempotency>.
 const IDEMPOTENT_REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
-const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
-const TRACESTATE: HeaderName = HeaderName::from_static("tracestate");
 
 /// Names and values of a form or a query, in the order in which they are sent.
 pub(super) type Fields = Vec<(&'static str, String)>;
@@ -124,15 +122,9 @@ impl Client {
         request: RequestBuilder,
         traceparent: Option<&str>,
     ) -> Result<Option<Answer>, CallError> {
-        let mut headers = HeaderMap::new();
+        let mut headers = trace_fields(traceparent);
         headers.insert(AUTHORIZATION, self.authorization.clone());
         headers.insert(STRIPE_VERSION, HeaderValue::from_static(API_VERSION));
-        if let Some(trace) = traceparent.and_then(|text| HeaderValue::from_str(text).ok()) {
-            headers.insert(TRACEPARENT, trace);
-        }
-        if let Some(state) = traceparent.and_then(tracestate_of) {
-            headers.insert(TRACESTATE, state);
-        }
         let mut response = request.headers(headers).send().await.map_err(|error| classify_failure(&error))?;
         let status = response.status().as_u16();
         let headers = response.headers();

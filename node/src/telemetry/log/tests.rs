@@ -12,7 +12,8 @@ use crate::config::{LogFormat, Telemetry};
 use crate::telemetry::store::tests::Kept;
 use crate::telemetry::store::{Kind, Query};
 use crate::telemetry::{
-    Redacted, adopt, current_trace, mark_failed, mark_routine, parse_traceparent, trace_of_caller,
+    CommandSpan, Redacted, adopt, current_trace, mark_failed, mark_routine, parse_traceparent,
+    trace_of_caller,
 };
 
 #[derive(Clone, Default)]
@@ -147,7 +148,8 @@ async fn spans_and_lines_reach_their_collectors() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = |path: &str| format!("http://{}{path}", listener.local_addr().unwrap()).parse().ok();
     let settings = Telemetry {
-        otlp_endpoint: url("/"),
+        otlp_endpoint: url("/not/for/traces"),
+        otlp_traces_endpoint: url("/otlp/spans"),
         otlp_logs_endpoint: url("/otlp/v1/logs"),
         ..Telemetry::default()
     };
@@ -169,7 +171,7 @@ async fn spans_and_lines_reach_their_collectors() {
 
     let arrivals = arrivals.lock().unwrap();
     for (path, parts) in
-        [("/v1/traces", ["placing", "rojo=1,congo=2"]), ("/otlp/v1/logs", ["stock is low", "WARN"])]
+        [("/otlp/spans", ["placing", "rojo=1,congo=2"]), ("/otlp/v1/logs", ["stock is low", "WARN"])]
     {
         for part in parts.into_iter().chain(["service.name", "shopnode", "node-7", "ord_1"]) {
             assert!(arrivals[path].contains(part), "{part} is not in {path}");
@@ -213,6 +215,19 @@ fn a_request_is_kept_whole_by_the_ratio_or_because_it_failed_or_was_slow() {
     );
     assert_eq!(kept_spans(with(1.0, never), mark_routine, |_| {}), [""; 0]);
     assert_eq!(kept_spans(with(1.0, never), mark_routine, mark_failed), whole);
+}
+
+#[test]
+fn a_proposal_is_kept_with_its_request_and_its_failure_keeps_the_request() {
+    let with = |keep_ratio| Telemetry { keep_ratio, slow_ms: 3_600_000, ..Telemetry::default() };
+    fn propose(index: Option<u64>) {
+        CommandSpan::propose("place_order", current_trace().as_ref()).end(index);
+    }
+    let whole = ["first", "propose", "request", "second"];
+    assert_eq!(kept_spans(with(1.0), |_| propose(Some(7)), |_| {}), whole);
+    assert_eq!(kept_spans(with(0.0), |_| propose(Some(7)), |_| {}), [""; 0]);
+    assert_eq!(kept_spans(with(0.0), |_| propose(Some(7)), mark_failed), whole);
+    assert_eq!(kept_spans(with(0.0), |_| propose(None), |_| {}), whole);
 }
 
 #[test]
