@@ -93,8 +93,18 @@ class Visitor:
         page = self.page
         assert not self.errors, (page.url, self.errors)
         expect(page.locator("h1")).to_have_count(1)
-        if not self.with_scripts:
+        if self.with_scripts:
+            self.examine()
             return
+        # axe needs timers. The page's own scripts were skipped when it loaded, and do not run now.
+        tools = self.context.new_cdp_session(page)
+        for is_off in (True, False):
+            tools.send("Emulation.setScriptExecutionDisabled", {"value": is_off})
+        self.examine()
+        tools.send("Emulation.setScriptExecutionDisabled", {"value": True})
+
+    def examine(self) -> None:
+        page = self.page
         wide = page.evaluate("document.documentElement.scrollWidth - innerWidth")
         assert wide <= 0, f"{page.url} is {wide} pixels too wide"
         for scheme in ("dark", "light"):
