@@ -84,7 +84,7 @@ class Row:
     run: Callable[[Bench], list[Figure]]
     #: The Debian packages that the row needs, by the program that each brings.
     packages: dict[str, str] = field(default_factory=dict)
-    #: Programs that must be built besides the released binary: names of `harness.load.FURTHER`.
+    #: Programs that must be built besides the released binary: names of `harness.load.FURTHER`, or `EARLIER`.
     programs: tuple[str, ...] = ()
     #: The value of its figures in the column "row", if that is not the row's name here.
     heading: str = ""

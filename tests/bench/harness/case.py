@@ -48,6 +48,10 @@ class Case:
         told["others_cores"] = max(0.0, busy - client) / wall
         self.samples.append(told)
 
+    def paired(self, other: "Case", value: Callable[[Sample], float]) -> float:
+        """Returns the median of the ratios of samples from the same turn. A machine that changes its speed distorts it least."""
+        return statistics.median(value(ours) / value(theirs) for ours, theirs in zip(self.samples, other.samples))
+
     def figure(self) -> Figure:
         """Returns the medians of the samples."""
         medians: dict[str, object] = {}

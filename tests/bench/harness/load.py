@@ -3,7 +3,7 @@
 import json
 import os
 import subprocess
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from .figures import Sample
@@ -18,14 +18,18 @@ Option = str | float | bool | None
 #: Programs that some rows need besides the released binary and the generator. They are built separately, so
 #: that they change nothing in the released binary.
 FURTHER = {"commits": ["-p", "shopnode-commits"], "cost": ["-p", "shop", "--example", "cost"], "price": ["-p", "shop", "--example", "price"]}
+#: The node of the last release.
+EARLIER = "shopnode-earlier"
 
 
-def build(further: Iterable[str] = ()) -> None:
+def build(further: Collection[str] = ()) -> None:
     """Builds the released binary, the generator, and the programs that rows need besides."""
     command = ["cargo", "build", "--profile", PROFILE, "--locked"]
     for what in (["--bin", "shopnode"], ["-p", "shopnode-tests", "--bin", "shopnode-load"],
-                 *(FURTHER[name] for name in sorted(further))):
+                 *(FURTHER[name] for name in sorted(further) if name != EARLIER)):
         subprocess.run([*command, *what], cwd=ROOT, check=True)
+    if EARLIER in further:
+        subprocess.run([ROOT / "tests" / "earlier", *(["--dist"] if PROFILE == "dist" else [])], check=True, stdout=subprocess.DEVNULL)
 
 
 def _arguments(command: list[str], options: Mapping[str, Option]) -> list[str]:

@@ -20,7 +20,6 @@ LEAST = {
     f"catalogue reads / {THREE}, all products / 64": 0.3,
     "overload / 768 buyers, 768 guests / 0": 0.9,
     "overload / 384 buyers, 1152 guests / 0": 0.9,
-    "keeping / every trace kept, as shipped / 64": 0.97,
     # At most twice the usual p99.
     f"sign-ins / {ONE}, 200 wrong sign-ins a second / 0": 0.5,
 }

@@ -1,6 +1,7 @@
 """The rows of the table, in their order."""
 
 from harness.bench import Row
+from harness.load import EARLIER
 from rows import (
     alongside,
     catalogue,
@@ -36,6 +37,6 @@ ROWS = {
     "overload": Row(overload.run),
     "keeping": Row(telemetry.keeping),
     "search": Row(telemetry.search, heading="log search"),
-    "priced": Row(pricing.orders),
+    "priced": Row(pricing.orders, programs=(EARLIER,)),
     "large-cart": Row(pricing.large_cart, programs=("price",), heading="large cart"),
 }

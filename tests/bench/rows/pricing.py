@@ -1,6 +1,5 @@
 """Measures what promotions, tax and shipping cost."""
 
-import statistics
 import subprocess
 
 from harness import load
@@ -10,14 +9,16 @@ from harness.figures import Figure, Sample
 from rows import cost
 from subjects.shop import Shop
 
-PLAIN, PRICED = "base prices alone", "a promotion, tax and shipping"
+RELEASED, PLAIN, PRICED = "the last release", "base prices alone", "a promotion, tax and shipping"
 MOST_TIMES, MOST_MICROS = 1.15, 1000
 
 
 def orders(bench: Bench) -> list[Figure]:
-    """Orders of three lines at a node with an automatic promotion, the default tax table and a flat rate, beside one without rules.
+    """Orders of three lines at a node with an automatic promotion, the default tax table and a flat rate. Beside it stand a node without rules,
+    and the last release, which has none.
 
-    Each round has two fresh nodes. The row fails when the node needs more than 1.15 times the processor time for an order: the median of all pairs.
+    Each round has fresh nodes. The row fails when a priced order takes more than 1.15 times the processor time that the last release needs for
+    an order: the median of all pairs.
     """
     shops: dict[str, Shop] = {}
 
@@ -25,15 +26,17 @@ def orders(bench: Bench) -> list[Figure]:
         def operate(seconds: float) -> Sample:
             shop = shops[subject]
             return load.run("orders", seconds, to=shop.addresses(), token=shop.token(), skus=shop.skus, clients=64)
-        return Case("priced", subject, 64, operate, lambda: shops[subject].roles(), PLAIN if subject == PRICED else None)
+        return Case("priced", subject, 64, operate, lambda: shops[subject].roles(), None if subject == RELEASED else RELEASED)
 
-    plain, priced, figures = case(PLAIN), case(PRICED), []
+    released, plain, priced, figures = case(RELEASED), case(PLAIN), case(PRICED), []
     for _ in range(bench.rounds):
-        with bench.open(Shop, "plain", 1, bench.skus) as shops[PLAIN], bench.open(Shop, "priced", 1, bench.skus) as shops[PRICED]:
+        with bench.open(Shop, "released", 1, bench.skus, program=load.EARLIER) as shops[RELEASED], \
+                bench.open(Shop, "plain", 1, bench.skus) as shops[PLAIN], bench.open(Shop, "priced", 1, bench.skus) as shops[PRICED]:
             _set_rules(shops[PRICED])
-            figures = interleaved([plain, priced], 4, bench.seconds)
-    times = statistics.median(_processor_time(one) / _processor_time(other) for one, other in zip(priced.samples, plain.samples))
-    bench.notes.append(f"{'FAILED: ' if times > MOST_TIMES else ''}priced: {times:.2f} times the processor time, at most {MOST_TIMES}")
+            figures = interleaved([released, plain, priced], 3, bench.seconds)
+    times, times_plain = (priced.paired(other, _processor_time) for other in (released, plain))
+    bench.notes.append(f"{'FAILED: ' if times > MOST_TIMES else ''}priced: {times:.2f} times the processor time of the last release, "
+                       f"at most {MOST_TIMES}; {times_plain:.2f} times that of base prices alone")
     return figures
 
 

@@ -16,13 +16,14 @@ KEPT, NOT_KEPT = "every trace kept, as shipped", "telemetry.keep_mb = 0"
 VERBOSE = {"SHOPNODE_TELEMETRY__LOG_FILTER": "info,shopnode::gateway=debug", "SHOPNODE_TELEMETRY__KEEP_MB": "4096",
            "SHOPNODE_TELEMETRY__KEEP_RATIO": "0", "SHOPNODE_CACHE__MEMORY_MB": "0", "SHOPNODE_RATE_LIMIT__ENABLED": "false"}
 PRODUCT = "/store/v1/products/bench-0"
-MOST_MB = 64
+MOST_MB, LEAST_KEPT = 64, 0.97
 
 
 def keeping(bench: Bench) -> list[Figure]:
     """Orders of three lines at a node that keeps all its logs, traces and samples, beside one that keeps none.
 
-    Each round has two fresh nodes, because one start of a node differs from the next by more than the cost that is sought. The row fails below 0.97.
+    Each round has two fresh nodes, because one start of a node differs from the next by more than the cost that is sought. The row fails
+    when the median of all pairs is below 0.97.
     """
     shops: dict[str, Shop] = {}
 
@@ -37,6 +38,8 @@ def keeping(bench: Bench) -> list[Figure]:
         with bench.open(Shop, "kept", 1, bench.skus) as shops[KEPT], \
                 bench.open(Shop, "not-kept", 1, bench.skus, {"SHOPNODE_TELEMETRY__KEEP_MB": "0"}) as shops[NOT_KEPT]:
             figures = interleaved(cases, 4, bench.seconds)
+    times = cases[1].paired(cases[0], lambda sample: sample["per_second"])
+    bench.notes.append(f"{'FAILED: ' if times < LEAST_KEPT else ''}keeping: {times:.3f} times the orders in {len(cases[0].samples)} pairs, at least {LEAST_KEPT}")
     return figures
 
 

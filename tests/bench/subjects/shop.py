@@ -60,7 +60,8 @@ class Answer(TypedDict, total=False):
 class Shop:
     """A shop. `environment` overrides configuration keys: `{"SHOPNODE_RAFT__PROFILE": "fast"}`."""
 
-    def __init__(self, directory: Path, nodes: int, skus: int, environment: Mapping[str, str] | None = None) -> None:
+    def __init__(self, directory: Path, nodes: int, skus: int, environment: Mapping[str, str] | None = None, program: str = "shopnode") -> None:
+        self.program = load.TARGET / program
         self.directory, self.environment, self.skus = directory, environment or {}, skus
         self.nodes: dict[int, Node] = {}
         directory.mkdir(parents=True)
@@ -110,7 +111,7 @@ class Shop:
 
     def _make(self, verb: str, node: Node, *arguments: str) -> str:
         made = subprocess.run(
-            [load.TARGET / "shopnode", verb, *arguments, "--data", node["data"],
+            [self.program, verb, *arguments, "--data", node["data"],
              "--http", f"127.0.0.1:{node['http']}", "--cluster", f"127.0.0.1:{node['cluster']}"],
             capture_output=True, text=True, check=False, timeout=60)
         if made.returncode:
@@ -122,7 +123,7 @@ class Shop:
         node = self.nodes[number]
         began = time.monotonic()
         node["process"] = processes.start(
-            [load.TARGET / "shopnode", "run", "--data", node["data"]],
+            [self.program, "run", "--data", node["data"]],
             self.directory / f"node-{node['http']}.log", {**_inherited(), **self.environment})
         processes.until("a node to be ready", lambda: self._is_ready(node), within, node["process"], 0.005)
         return time.monotonic() - began
