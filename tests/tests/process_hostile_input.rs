@@ -353,6 +353,7 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
     const NONE: &str = "00000000000000000000000000";
     const QUANTITY: &str = "/lines/0/quantity";
     const LINE: &str = "/lines/0/line";
+    const OF_AN_ORDER: [&str; 2] = ["another currency", "more than there is"];
     let payment =
         |order: &Value| order["payment_attempt"]["id"].as_str().map(str::to_owned).context("a payment");
     let (order, paid, authorized) =
@@ -381,6 +382,13 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
     ];
     let mut routes = vec![
         post_if_any(format!("/admin/v1/payments/{paid}/refunds"), 201, amount.clone(), bad_amounts(&amount)),
+        post_if_any(format!("/admin/v1/orders/{order}/refunds"), 200, amount.clone(), bad_amounts(&amount)),
+        post(
+            "/admin/v1/gift-cards",
+            201,
+            amount.clone(),
+            bad_amounts(&amount).into_iter().filter(|(what, ..)| !OF_AN_ORDER.contains(what)).collect(),
+        ),
         post_if_any(
             format!("/admin/v1/payments/{authorized}/capture"),
             202,
@@ -681,7 +689,7 @@ async fn bad_bodies_of_money_staff_and_people_are_refused_and_change_nothing() -
 }
 
 /// Operations that change money or stock, by `operationId`. They need an idempotency key.
-const WANT_A_KEY: [&str; 17] = [
+const WANT_A_KEY: [&str; 20] = [
     "adjust_stock",
     "cancel_order",
     "cancel_own_order",
@@ -689,10 +697,13 @@ const WANT_A_KEY: [&str; 17] = [
     "deliver_fulfilment",
     "fulfil_order",
     "import_products",
+    "issue_gift_card",
     "mark_order_paid",
     "pay_order",
     "place_cart",
     "place_order",
+    "refund_order",
+    "renew_gift_card",
     "refund_payment",
     "resolve_unmatched_payment",
     "set_stock",
@@ -702,7 +713,7 @@ const WANT_A_KEY: [&str; 17] = [
 ];
 
 /// Operations that need no key.
-const WANT_NONE: [&str; 65] = [
+const WANT_NONE: [&str; 67] = [
     "add_cart_item",
     "add_my_address",
     "claim_order",
@@ -722,12 +733,14 @@ const WANT_NONE: [&str; 65] = [
     "create_topic",
     "demote_node",
     "device_authorization",
+    "disable_gift_card",
     "disable_staff",
     "drain_node",
     "enable_staff",
     "erase_customer",
     "erase_order",
     "finalize_upgrade",
+    "get_gift_card_balance",
     "introspect_token",
     "invite_staff",
     "join_group",

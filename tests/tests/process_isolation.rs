@@ -65,6 +65,7 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("POST", "/store/v1/orders", Who::Public, ""),
     ("POST", "/store/v1/carts", Who::Public, ""),
     ("POST", "/store/v1/quotes", Who::Public, ""),
+    ("POST", "/store/v1/gift-cards/balance", Who::Public, ""),
     ("POST", "/store/v1/customers", Who::Public, ""),
     // A bank sends customers to this page without credentials. It shows the order's status, and no personal
     // data.

@@ -1,4 +1,4 @@
-//! Prices with real nodes: a code's limit in a rush, and a merchant's files through `shopctl`.
+//! Prices with real nodes: a code's limit and a gift card in a rush, and a merchant's files through `shopctl`.
 
 use std::time::Duration;
 
@@ -135,5 +135,112 @@ async fn a_merchant_sets_up_prices_from_files() -> Result<()> {
     ctl("price delete bulk", "")?.done()?;
     ctl("tax delete", "")?.done()?;
     ensure!(total()? == 5395);
+    Ok(())
+}
+
+fn eur(amount: i64) -> Value {
+    json!({"amount": amount, "currency": "EUR"})
+}
+
+/// Returns the balance of a gift card.
+async fn left_on(dev: &Dev, card: &Value) -> Result<Value> {
+    let path = format!("/admin/v1/gift-cards/{}", card["id"].as_str().context("an id")?);
+    let asked = dev.admin().request(Method::GET, &path).header("Consistency", "linearizable");
+    Ok(api::answer(asked).await?.expect(200)?["balance"].take())
+}
+
+#[tokio::test]
+async fn a_gift_card_pays_no_more_than_it_has_when_the_leader_dies() -> Result<()> {
+    let mut dev = Dev::cluster(3, &[]).await?;
+    orders::sell(&dev.admin(), "TEA-1", 1_000).await?;
+    let card =
+        dev.admin().post("/admin/v1/gift-cards", &json!({"amount": eur(40 * 999 + 5)})).await?.expect(201)?;
+    let code = card["code"].as_str().context("a code")?;
+    let mut buyers = tokio::task::JoinSet::new();
+    for number in 0..100 {
+        let nodes = [0, 1, 2].map(|step| dev.admin_at((number + step) % 3));
+        let order = orders::order("TEA-1", 1, "gift_card", code);
+        buyers.spawn(async move {
+            tokio::time::sleep(Duration::from_millis(10 * number as u64)).await;
+            ask(&nodes, "/store/v1/orders", Some(&order)).await
+        });
+    }
+    let (leader, first) = (dev.leader().await?, buyers.join_next().await.context("a buyer")??);
+    dev.kill(leader).await?;
+    let mut paid = Vec::new();
+    for answer in tokio::time::timeout(WITHIN, buyers.join_all()).await?.into_iter().chain([first]) {
+        if answer.code() != "gift_card_not_usable" {
+            paid.push(
+                answer.expect(201)?["payment_attempt"]["captured"]["amount"].as_i64().context("an amount")?,
+            );
+        }
+    }
+    paid.sort_unstable();
+    ensure!(paid == [vec![5], vec![999; 40]].concat(), "{paid:?}");
+    ensure!(!dev.output().contains(code), "a log has the code");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_refund_goes_to_the_bank_card_first_and_then_to_the_gift_card() -> Result<()> {
+    let dev = Dev::empty().await?;
+    let admin = dev.admin();
+    let run = |arguments: &[&str]| {
+        shopctl(&[("SHOPNODE_DEV_JSON", &dev.home().join("dev.json"))], arguments, "")?.done()
+    };
+    let variant = json!({"sku": "POT-1", "prices": [eur(8_000)], "details": {"tracks_stock": false}});
+    admin
+        .post("/admin/v1/products", &json!({"title": "Pot", "status": "published", "variants": [variant]}))
+        .await?
+        .expect(201)?;
+    let card: Value = serde_json::from_str(&run(&["gift-card", "issue", "50EUR", "-o", "json"])?)?;
+    let body = orders::order("POT-1", 1, "gift_card", card["code"].as_str().context("a code")?);
+    let placed = admin.post("/store/v1/orders", &body).await?.expect(201)?;
+    ensure!(
+        [&placed["status"], &placed["payment_status"]] == ["pending_payment", "partially_paid"],
+        "{placed:#}"
+    );
+    let id = placed["id"].as_str().context("an id")?;
+    let rest = json!({"provider": "sandbox", "method": "card_ok"});
+    ensure!(
+        admin.post(&format!("/store/v1/orders/{id}/payment-attempts"), &rest).await?.expect(201)?["amount"]
+            == eur(3_000)
+    );
+    orders::settled(&admin, id, "open", "paid").await?;
+    ensure!(left_on(&dev, &card).await? == eur(0));
+
+    run(&["order", "refund", id, "--amount", "40EUR"])?;
+    let order = wait::until("both refunds", WITHIN, || async {
+        let order = admin.get(&format!("/admin/v1/orders/{id}")).await.ok()?.json();
+        order["refunds"].as_array()?.iter().all(|refund| refund["status"] == "succeeded").then_some(order)
+    });
+    let attempts = order.await?["payment_attempts"].take();
+    ensure!(
+        [&attempts[0]["refunded"], &attempts[1]["refunded"]] == [&eur(1_000), &eur(3_000)],
+        "{attempts:#}"
+    );
+    ensure!(left_on(&dev, &card).await? == eur(1_000));
+    let card = card["id"].as_str().context("an id")?;
+    ensure!(run(&["gift-card", "get", card])?.contains(id) && run(&["gift-card", "list"])?.contains("10.00"));
+    run(&["gift-card", "disable", card])?;
+    ensure!(admin.post("/store/v1/orders", &body).await?.text.contains("disabled"));
+    let renewed: Value = serde_json::from_str(&run(&["gift-card", "renew", card, "-o", "json"])?)?;
+    ensure!(admin.post("/store/v1/orders", &body).await?.text.contains("no gift card has this code"));
+    let body = orders::order("POT-1", 1, "gift_card", renewed["code"].as_str().context("a code")?);
+    ensure!(
+        admin.post("/store/v1/orders", &body).await?.expect(201)?["payment_attempt"]["captured"]
+            == eur(1_000)
+    );
+    wait::until("a mail that names the gift card", WITHIN, || async {
+        let mails = dev.mail().get("/mail").await.ok()?.json();
+        for number in mails["data"].as_array()?.iter().map(|mail| &mail["number"]) {
+            if dev.mail().get(&format!("/mail/{number}")).await.ok()?.text.contains("back on your gift card")
+            {
+                return Some(());
+            }
+        }
+        None
+    })
+    .await?;
     Ok(())
 }

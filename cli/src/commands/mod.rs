@@ -9,6 +9,7 @@ mod client;
 mod clock;
 mod doctor;
 mod explain;
+mod gift_card;
 mod group;
 mod guard;
 mod job;
@@ -59,6 +60,8 @@ pub enum Noun {
     Order(order::Order),
     #[command(subcommand)]
     Payment(payment::Payment),
+    #[command(subcommand)]
+    GiftCard(gift_card::GiftCard),
     #[command(subcommand)]
     Notification(notification::Notification),
     #[command(subcommand)]
@@ -124,6 +127,7 @@ impl Noun {
             Self::Product(verb) => verb.run(context).await,
             Self::Stock(verb) => verb.run(context).await,
             Self::Price(verb) => verb.run(context).await,
+            Self::GiftCard(verb) => verb.run(context).await,
             Self::Promotion(verb) => verb.run(context).await,
             Self::Tax(verb) => verb.run(context).await,
             Self::Shipping(verb) => verb.run(context).await,

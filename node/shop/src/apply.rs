@@ -239,7 +239,7 @@ pub fn not_to_be_proposed(command: &Command, active_version: u32) -> Option<Reje
     }
     if active_version < EXTENDED_SINCE && is_extended(command) {
         let detail = format!(
-            "details, codes, shipping methods, and an address's company and district need active version {EXTENDED_SINCE}, \
+            "details, codes, shipping methods, gift cards, and an address's company and district need active version {EXTENDED_SINCE}, \
              and the cluster's is {active_version}: finish its upgrade first"
         );
         return Some(Rejection::new(Code::LevelTooLow, detail));

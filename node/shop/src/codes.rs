@@ -130,6 +130,7 @@ codes! {
     CouponHeld, "coupon_held", 409, "Unpaid orders hold the last uses of the code", "Try again later: a use comes back when its order is canceled or expires. If that order is your own, pay or cancel it.";
     NoDelivery, "no_delivery", 409, "The shop does not deliver this order in this way", "The detail names the destinations or the methods that there are.";
     TaxUnavailable, "tax_unavailable", 503, "The tax provider has not answered: nothing was accepted", "Check the postal code, and retry with the same key. The node's log has the reason; with the provider `outside_or_own` the shop's own rates stand in.";
+    GiftCardNotUsable, "gift_card_not_usable", 422, "The gift card does not pay for this order", "The detail says why. Correct the code, or pay in another way.";
 }
 
 impl Code {

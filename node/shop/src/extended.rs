@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::{Backorder, Command as Catalog, Content};
-use crate::{Command, order, user};
+use crate::{Command, order, payment, user};
 
 /// The active version from which on records may have their second form.
 pub const EXTENDED_SINCE: u32 = 8;
@@ -142,7 +142,13 @@ pub(crate) fn is_extended(command: &Command) -> bool {
         Command::Order(order::Command::PlaceOrder(place)) => {
             let personal = place.personal.reveal();
             let mut addresses = personal.shipping_address.iter().chain(&personal.billing_address);
-            place.is_extended() || personal.is_extended() || addresses.any(user::Address::is_extended)
+            place.is_extended()
+                || personal.is_extended()
+                || addresses.any(user::Address::is_extended)
+                || place.payment.as_ref().is_some_and(|choice| choice.provider == payment::Provider::GiftCard)
+        }
+        Command::Payment(payment::Command::OpenAttempt(open)) => {
+            open.choice.provider == payment::Provider::GiftCard
         }
         _ => false,
     }

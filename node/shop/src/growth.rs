@@ -52,6 +52,7 @@ impl Command {
                 Cart::CreateCart(_) | Cart::AddItem(_) | Cart::ChangeItem(_) | Cart::ReplaceItems(_),
             )
             | Self::Order(Order::PlaceOrder(_))
+            | Self::Payment(Payment::IssueGiftCard(_))
             | Self::Broker(Broker::CreateTopic(_) | Broker::PublishEvent(_) | Broker::CreateJob(_))
             | Self::Passkey(Passkey::AddPasskey(_) | Passkey::SignInWithPasskey(_)) => true,
 
@@ -98,7 +99,10 @@ impl Command {
                 | Payment::ReportKeptError(_)
                 | Payment::IndexStates(_)
                 | Payment::IndexFailedRefunds(_)
-                | Payment::GiveBackWithinLimit(_),
+                | Payment::GiveBackWithinLimit(_)
+                | Payment::DisableGiftCard(_)
+                | Payment::RenewGiftCard(_)
+                | Payment::RefundOrder(_),
             ) => false,
             // Consumers continue to read, and a shorter retention frees space.
             Self::Broker(

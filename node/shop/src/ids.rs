@@ -240,6 +240,8 @@ id!(/// What a person has granted to an app: the family of its refresh tokens.
     GrantId, "grt_");
 id!(/// A passkey.
     PasskeyId, "pky_");
+id!(/// A gift card.
+    GiftCardId, "gft_");
 id!(/// An event, as the outside knows it.
     EventId, "evt_");
 
@@ -274,7 +276,8 @@ fresh!(
     StaffSessionId,
     GrantId,
     PasskeyId,
-    AccountMailId
+    AccountMailId,
+    GiftCardId
 );
 of_order!(PaymentId, RefundId, FulfilmentId);
 

@@ -20,7 +20,8 @@
 //! |   | `staff.link_account`); an index of guests' orders by mail address (`order.index_guest_orders`); |
 //! |   | the guard's rules (`broker.set_guard_rules`) and the waiting room (`broker.set_waiting_room`); envelopes and |
 //! |   | events with a `tracestate`; mails about findings (`notification.set_mailed_findings`); price rules, promotions, |
-//! |   | tax and shipping (`pricing`); the second form of products, orders, customers and addresses (`extended`) |
+//! |   | tax and shipping (`pricing`); the second form of products, orders, customers and addresses (`extended`); |
+//! |   | gift cards (`payment.issue_gift_card`), and refunds of a whole order (`payment.refund_order`) |
 //!
 //! A new cluster's log begins at [`FIRST_LEVEL`], and its first commands raise it. Nothing but these raises is in a log below
 //! [`FOUNDED_AT`].

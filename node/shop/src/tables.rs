@@ -165,6 +165,9 @@ prefixes! {
     PRICE_HISTORIES = 0xbf;
     // metadata
     BY_METADATA = 0xc0;
+    // payment, continued
+    GIFT_CARDS = 0xc8;
+    GIFT_CARDS_BY_CODE = 0xc9;
 }
 
 /// The value of an index whose keys hold everything.

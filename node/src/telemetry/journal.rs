@@ -34,7 +34,8 @@ impl Write for &Journal {
     }
 }
 
-/// Asks poll(2). `O_NONBLOCK` is no way: it would hold for all processes that share the pipe or the terminal.
+/// Asks poll(2). systemd's socket then takes any line, and a pipe at least 4,096 bytes. `O_NONBLOCK` is no way: it would hold for all
+/// processes that share the pipe or the terminal.
 #[expect(unsafe_code, reason = "the standard library has no poll")]
 fn has_room(file: &File) -> bool {
     let mut asked = libc::pollfd { fd: file.as_raw_fd(), events: libc::POLLOUT, revents: 0 };

@@ -10,9 +10,10 @@ use shop::order::Status;
 use shop::order::http::{
     CancelInput, FulfilmentLineInput, OrderView, OrdersQuery, RefundFilter, TimelineStepView,
 };
-use shop::payment::http::{AttemptView, RefundView};
+use shop::payment::http::{AttemptView, RefundInput, RefundView};
 use shop::time::Timestamp;
 
+use super::payment::{self, Part};
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
@@ -23,7 +24,7 @@ use crate::table::{format_money, word_of};
 
 const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
 
-/// List, show, cancel, ship and erase orders
+/// List, show, cancel, refund, ship and erase orders
 #[derive(Debug, clap::Subcommand)]
 pub enum Order {
     /// List orders, the newest first
@@ -62,6 +63,13 @@ pub enum Order {
         #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
         lines: Vec<FulfilmentLineInput>,
     },
+    /// Give money back from all payments of an order; gift cards get what the others cannot take
+    Refund {
+        /// Its id, like ord_…
+        id: OrderId,
+        #[command(flatten)]
+        part: Part,
+    },
     Ship(ship::Ship),
     /// Show each step of an order with the index of its log entry
     Timeline {
@@ -95,6 +103,16 @@ impl Order {
                 })?;
                 failed.iter().for_each(|sentence| context.output.say(sentence));
                 Ok(())
+            }
+            Self::Refund { id, part } => {
+                let body = Payload::json(&RefundInput { amount: part.amount })?;
+                let answer = context.client.post(&of(&id.to_string(), &["refunds"]), &(), body).await?;
+                context.changed(&answer, |order: &OrderView| {
+                    (
+                        format!("the refunds of order {} are now these", order.number),
+                        vec![payment::view::refunds(&order.refunds)],
+                    )
+                })
             }
             Self::Cancel { id, rest, lines } => {
                 let is_whole = !rest && lines.is_empty();

@@ -1,6 +1,6 @@
 //! `shopctl payment`: lists, shows, captures, voids and refunds payments.
 
-mod amount;
+pub mod amount;
 pub mod view;
 
 use serde::Serialize;
@@ -80,7 +80,7 @@ struct ListQuery {
 pub struct Part {
     /// How much, with its currency, like 12.50EUR; all of it unless given
     #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
-    amount: Option<Money>,
+    pub amount: Option<Money>,
 }
 
 impl Payment {

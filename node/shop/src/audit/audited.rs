@@ -63,7 +63,11 @@ impl Command {
                 | Payment::RequestRefund(_)
                 | Payment::MarkPaid(_)
                 | Payment::ResolveUnmatched(_)
-                | Payment::GiveBackWithinLimit(_),
+                | Payment::GiveBackWithinLimit(_)
+                | Payment::IssueGiftCard(_)
+                | Payment::DisableGiftCard(_)
+                | Payment::RenewGiftCard(_)
+                | Payment::RefundOrder(_),
             )
             | Self::Broker(
                 Broker::CreateTopic(_)

@@ -316,6 +316,11 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
         ),
         tables::GUARD => of::<broker::GuardTable, _>(key, bytes, |(), guard| guard),
         tables::PROMOTIONS => of::<promotion::Promotions, _>(key, bytes, |_, promotion| promotion),
+        tables::GIFT_CARDS => of::<crate::payment::gift_card::GiftCards, _>(
+            key,
+            bytes,
+            crate::payment::http::gift_card::GiftCardView::of,
+        ),
         tables::TAX => of::<tax::Tax, _>(key, bytes, |(), table| table),
         tables::SHIPPING => of::<shipping::Shipping, _>(key, bytes, |(), table| table),
         _ => Ok(Value::Object(serde_json::Map::new())),

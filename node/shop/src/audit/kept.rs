@@ -57,6 +57,7 @@ pub const TABLES: &[u8] = &[
     tables::PROMOTIONS,
     tables::TAX,
     tables::SHIPPING,
+    tables::GIFT_CARDS,
 ];
 
 /// Makes the trail's record of a change.
@@ -114,6 +115,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::PASSKEYS => key_of::<passkey::Passkeys>(key)?.1.to_string(),
         tables::GUARD => "guard".to_owned(),
         tables::PROMOTIONS => format!("promotions/{}", key_of::<Promotions>(key)?),
+        tables::GIFT_CARDS => key_of::<payment::gift_card::GiftCards>(key)?.to_string(),
         tables::TAX => "tax".to_owned(),
         tables::SHIPPING => "shipping".to_owned(),
         other => tables::called(other),
@@ -181,6 +183,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
             passkey.public_key.clear();
             passkey.name = Private(String::new());
         }),
+        tables::GIFT_CARDS => empty::<payment::gift_card::GiftCards>(bytes, |card| card.code.hash.clear()),
         tables::PRODUCTS
         | tables::STAFF_ROLES
         | tables::STAFF_SETTINGS

@@ -16,15 +16,18 @@ use crate::event::Event;
 use crate::ids::{LocationId, OrderId, PaymentId, RefundId};
 use crate::inventory::{self, AdjustStock, CreateLocation, Levels, SetStock, Stock, TransferStock};
 use crate::level::LEVELS;
+use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, card, fence, lines, refund_report, report, sku};
 use crate::order::{
-    self, CancelOrder, CancelUnits, ExpireOrder, FulfilOrder, Hold, Order, Orders, OrdersByStatus, Status,
+    self, CancelOrder, CancelUnits, ExpireOrder, FulfilOrder, Hold, Order, Orders, OrdersByStatus,
+    PlaceOrder, Status,
 };
+use crate::payment::gift_card::{GiftCards, GiftCode};
 use crate::payment::{
-    self, CaptureMode, FailedRefunds, IndexFailedRefunds, IndexStates, MarkPaid, MarkSending, Observe,
-    OpenAttempt, PaymentStatus, PaymentWork, PaymentsByState, Provider, RefundState, RefundStatus, Report,
-    ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid,
-    Source, State, Step, has_failed_refund, next_step,
+    self, CaptureMode, Choice, FailedRefunds, IndexFailedRefunds, IndexStates, IssueGiftCard, MarkPaid,
+    MarkSending, Observe, OpenAttempt, PaymentStatus, PaymentWork, PaymentsByState, Provider, RefundOrder,
+    RefundState, RefundStatus, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused,
+    RequestCapture, RequestRefund, RequestVoid, Source, State, Step, has_failed_refund, next_step,
 };
 use crate::testing::Bench;
 
@@ -66,6 +69,11 @@ enum Action {
     Cancel(usize),
     Pay(usize),
     PayByHand(usize),
+    /// Issues a gift card with this amount.
+    Issue(i64),
+    /// Pays an order with the newest gift card, or places one with it.
+    PayByGiftCard(Option<usize>),
+    RefundOrder(usize, Option<i64>),
     Capture(usize, Option<i64>),
     Void(usize),
     Refund(usize, Option<i64>),
@@ -120,6 +128,9 @@ fn action() -> impl Strategy<Value = Action> {
         1 => order().prop_map(Action::PayByHand),
         1 => (order(), some()).prop_map(|(order, amount)| Action::Capture(order, amount)),
         1 => order().prop_map(Action::Void),
+        2 => (1..4_000i64).prop_map(Action::Issue),
+        3 => proptest::option::of(order()).prop_map(Action::PayByGiftCard),
+        1 => (order(), some()).prop_map(|(order, amount)| Action::RefundOrder(order, amount)),
         1 => (order(), some()).prop_map(|(order, amount)| Action::Refund(order, amount)),
         2 => (order(), proptest::option::of((0..3u8, 1..4u32))).prop_map(|(order, part)| Action::Ship(order, part)),
         2 => (order(), proptest::option::of((0..3u8, 1..4u32)))
@@ -142,6 +153,7 @@ struct World {
     desk: Desk,
     second: LocationId,
     orders: Vec<OrderId>,
+    gift_cards: u32,
 }
 
 impl World {
@@ -153,7 +165,7 @@ impl World {
         let crate::Outcome::Inventory(inventory::Outcome::LocationCreated(second)) = outcome else {
             panic!("{outcome:?}")
         };
-        Self { desk, second: second.id, orders: Vec::new() }
+        Self { desk, second: second.id, orders: Vec::new(), gift_cards: 0 }
     }
 
     /// Runs a command, and checks that a rejection changes nothing.
@@ -243,6 +255,21 @@ impl World {
                     self.run(MarkPaid { order });
                 }
             }
+            Action::Issue(amount) => {
+                self.gift_cards += 1;
+                let (hash, amount) = (self.gift_cards.to_string(), Money::new(*amount, Currency::EUR));
+                self.run(IssueGiftCard {
+                    code: GiftCode { hash, ending: "ABCD".into() },
+                    amount,
+                    expires_at: None,
+                });
+            }
+            Action::PayByGiftCard(at) => self.pay_by_gift_card(at.and_then(|at| order_at(&self.orders, at))),
+            Action::RefundOrder(at, amount) => {
+                if let Some(order) = order_at(&self.orders, *at) {
+                    self.run(RefundOrder { order, amount: *amount });
+                }
+            }
             Action::Capture(at, amount) => {
                 if let Some(order) = order_at(&self.orders, *at) {
                     self.run(RequestCapture { payment: first(order), amount: *amount });
@@ -268,6 +295,18 @@ impl World {
                     self.run(FulfilOrder { order, lines: part.iter().copied().collect(), tracking: None });
                 }
             }
+        }
+    }
+
+    fn pay_by_gift_card(&mut self, order: Option<OrderId>) {
+        let choice =
+            Choice { provider: Provider::GiftCard, method: self.gift_cards.to_string(), capture: None };
+        let outcome = match order {
+            Some(order) => self.run(OpenAttempt { order, caller: Caller::Staff, choice }),
+            None => self.run(PlaceOrder { payment: Some(choice), ..lines(&[(SKUS[0], 2)]) }),
+        };
+        if let Some(crate::Outcome::Order(order::Outcome::Order(id, _))) = outcome {
+            self.orders.push(id);
         }
     }
 
@@ -367,6 +406,7 @@ impl World {
             view.scan(Span::<Orders>::all()).map(|found| found.expect("an order")).collect();
         check_feed(&self.desk.bench, &orders);
         check_stock(&self.desk.bench, &orders);
+        check_gift_cards(&view, &orders);
         for (id, order) in &orders {
             check_money(*id, order);
             check_given_back_once(*id, order);
@@ -483,6 +523,26 @@ fn check_money(id: OrderId, order: &Order) {
     for line in &order.lines {
         let units = line.shipped() + line.outstanding() + order.canceled_units(line);
         assert!(order.status == Status::Expired || units == line.quantity, "{order:?}");
+    }
+}
+
+/// Checks that each gift card has what it had at first, less what orders have kept of it.
+fn check_gift_cards(view: &storage::View<'_>, orders: &BTreeMap<OrderId, Order>) {
+    let mut kept: BTreeMap<&str, i64> = BTreeMap::new();
+    for (id, order) in orders {
+        for (ordinal, attempt) in (1..).zip(&order.attempts) {
+            let refunds = order.refunds.iter().filter(|refund| refund.payment == PaymentId::of(*id, ordinal));
+            *kept.entry(&attempt.method).or_default() +=
+                attempt.captured - refunds.map(|refund| refund.amount).sum::<i64>();
+        }
+    }
+    for entry in view.scan(Span::<GiftCards>::all()) {
+        let (id, card) = entry.expect("a card");
+        let spent = kept.get(id.to_string().as_str()).copied().unwrap_or(0);
+        assert!(
+            card.balance.amount >= 0 && card.balance.amount + spent == card.amount.amount,
+            "{spent} of {card:?}"
+        );
     }
 }
 

@@ -7,7 +7,13 @@ impl Order {
     /// Returns the payment status.
     pub fn payment_status(&self) -> PaymentStatus {
         let captured = self.captured();
-        if captured > 0 {
+        // What gift cards have paid does not hide the payment of the rest.
+        let by_gift_cards = self.attempts.iter().filter(|attempt| attempt.provider == Provider::GiftCard);
+        let is_rest_under_way =
+            self.open_attempt().is_some_and(|(_, attempt)| attempt.provider != Provider::Manual)
+                && by_gift_cards.map(|attempt| attempt.captured).sum::<i64>() == captured
+                && self.refunds.is_empty();
+        if captured > 0 && !is_rest_under_way {
             let succeeded = self.refunds.iter().filter(|refund| refund.state == RefundState::Succeeded);
             let refunded: i64 = succeeded.map(|refund| refund.amount).sum();
             return if refunded >= captured {

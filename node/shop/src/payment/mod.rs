@@ -8,6 +8,7 @@ mod call;
 mod commands;
 mod event;
 pub(crate) mod failed_refunds;
+pub mod gift_card;
 #[cfg(feature = "http")]
 pub mod http;
 mod model;
@@ -21,15 +22,15 @@ mod transition;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
+use crate::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::Order;
 
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use commands::{
-    Command, GiveBackWithinLimit, GivesBack, IndexFailedRefunds, IndexStates, MarkPaid, MarkSending, Observe,
-    OpenAttempt, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund,
-    RequestVoid, ResolveUnmatched,
+    Command, DisableGiftCard, GiveBackWithinLimit, GivesBack, IndexFailedRefunds, IndexStates, IssueGiftCard,
+    MarkPaid, MarkSending, Observe, OpenAttempt, RefundOrder, RenewGiftCard, ReportAbsent, ReportKeptError,
+    ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid, ResolveUnmatched,
 };
 pub use event::Event;
 pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed, has_failed_refund, not_given_back};
@@ -50,7 +51,8 @@ pub use step::{
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Choice {
     pub provider: Provider,
-    /// The provider's name of the payment method, at most 255 bytes; empty if the provider needs none.
+    /// The provider's name of the payment method, at most 255 bytes; empty if the provider needs none. Of a gift card
+    /// it is the hash of the code.
     pub method: String,
     /// When the payment is captured; `None`: as the settings say.
     pub capture: Option<CaptureMode>,
@@ -69,4 +71,6 @@ pub enum Outcome {
     NothingNew,
     /// A reported object was listed as unmatched.
     Quarantined(UnmatchedId),
+    /// A gift card was issued or changed.
+    GiftCard(GiftCardId, gift_card::GiftCard),
 }

@@ -36,6 +36,8 @@ pub enum Provider {
     Stripe,
     /// The shop's staff: invoice, cash on delivery.
     Manual,
+    /// A gift card of this shop.
+    GiftCard,
 }
 
 impl Provider {
@@ -45,6 +47,7 @@ impl Provider {
             Self::Sandbox => "sandbox",
             Self::Stripe => "stripe",
             Self::Manual => "manual",
+            Self::GiftCard => "gift_card",
         }
     }
 }
@@ -193,7 +196,7 @@ pub struct Sent {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
     pub provider: Provider,
-    /// The provider's name of the payment method.
+    /// The provider's name of the payment method, or the id of the gift card.
     pub method: String,
     pub capture: CaptureMode,
     pub state: State,
@@ -215,6 +218,36 @@ pub struct Attempt {
     pub sequence: u16,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
+}
+
+impl Attempt {
+    /// Makes an attempt that was not sent yet.
+    pub(crate) fn new(
+        now: Timestamp,
+        provider: Provider,
+        method: String,
+        capture: CaptureMode,
+        amount: i64,
+    ) -> Self {
+        Self {
+            provider,
+            method,
+            capture,
+            state: State::Created,
+            amount,
+            authorized: 0,
+            captured: 0,
+            object: None,
+            next_action: None,
+            act_until: None,
+            failure: None,
+            intent: None,
+            sent: None,
+            sequence: 0,
+            created_at: now,
+            updated_at: now,
+        }
+    }
 }
 
 /// The state of a refund. Append-only.
@@ -251,6 +284,8 @@ pub enum RefundCause {
     PaidTwice,
     /// Units that had not shipped were canceled.
     UnitsCanceled,
+    /// The order has expired, and a gift card had paid a part of it.
+    OrderExpired,
 }
 
 /// A refund of one attempt.

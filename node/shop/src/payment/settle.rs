@@ -95,14 +95,7 @@ pub(crate) fn check_at_rest(id: OrderId, order: &Order) -> Result<(), Rejection>
 /// for these units is refunded, unless it was refunded before. A payment by hand asks for less.
 pub(crate) fn settle_lower_total(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, price: i64) -> Result<(), Halt> {
     let kept = draft.order.captured() - draft.order.refunding();
-    let mut owed = price.min(kept - draft.order.totals.total);
-    for position in 0..draft.order.attempts.len() {
-        let part = owed.min(refundable(draft, position));
-        if part > 0 {
-            give_back(ctx, draft, position, part, RefundCause::UnitsCanceled)?;
-            owed -= part;
-        }
-    }
+    give_back_of_all(ctx, draft, price.min(kept - draft.order.totals.total), RefundCause::UnitsCanceled)?;
     let due = draft.order.totals.total - draft.order.captured();
     let by_hand =
         |attempt: &&mut Attempt| attempt.state == State::Created && attempt.provider == Provider::Manual;
@@ -142,8 +135,27 @@ fn not_returned(draft: &Draft, position: usize, counts: impl Fn(&Refund) -> bool
     draft.order.attempts.get(position).map_or(0, |attempt| attempt.captured) - returned
 }
 
-/// Opens a refund of `amount` minor units; 0 opens none. Money that was paid by hand is refunded by hand, so
-/// such a refund succeeds at once.
+/// Refunds `owed` minor units from as many attempts as it takes, those of gift cards last. Returns the last refund.
+pub(crate) fn give_back_of_all(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    mut owed: i64,
+    cause: RefundCause,
+) -> Result<Option<RefundId>, Halt> {
+    let (mut positions, mut last) = (Vec::from_iter(0..draft.order.attempts.len()), None);
+    positions.sort_by_key(|position| draft.order.attempts[*position].provider == Provider::GiftCard);
+    for position in positions {
+        let part = owed.min(refundable(draft, position));
+        if part > 0 {
+            last = give_back(ctx, draft, position, part, cause)?;
+            owed -= part;
+        }
+    }
+    Ok(last)
+}
+
+/// Opens a refund of `amount` minor units; 0 opens none. Money that was paid by hand is refunded by hand, and a gift card
+/// gets its money here. Such refunds succeed at once.
 pub(crate) fn give_back(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
@@ -166,12 +178,20 @@ pub(crate) fn give_back(
         return Err(Rejection::new(Code::LimitReached, detail).into());
     }
     let payment = payment_id(draft.id, position);
-    let by_hand = provider == Provider::Manual;
+    if provider == Provider::GiftCard {
+        // The part would still count as paid.
+        if cause == RefundCause::Requested && draft.order.status == Status::PendingPayment {
+            let detail = "the order waits for the rest of its payment: cancel it, and the gift card gets its money back";
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
+        payment::gift_card::credit(ctx, &draft.order.attempts[position], amount)?;
+    }
+    let is_done = matches!(provider, Provider::Manual | Provider::GiftCard);
     draft.order.refunds.push(Refund {
         payment,
         amount,
         cause,
-        state: if by_hand { RefundState::Succeeded } else { RefundState::Created },
+        state: if is_done { RefundState::Succeeded } else { RefundState::Created },
         object: None,
         failure: None,
         sent: None,
@@ -188,7 +208,7 @@ pub(crate) fn give_back(
         amount,
         cause,
     }));
-    if by_hand {
+    if is_done {
         ctx.emit(Event::Payment(payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount }));
     }
     Ok(Some(refund_id))
@@ -204,24 +224,8 @@ pub(crate) fn open(
     due: i64,
 ) -> usize {
     let by_settings = if settings.automatic_capture { CaptureMode::Automatic } else { CaptureMode::Manual };
-    order.attempts.push(Attempt {
-        provider: choice.provider,
-        method: choice.method.clone(),
-        capture: choice.capture.unwrap_or(by_settings),
-        state: State::Created,
-        amount: due,
-        authorized: 0,
-        captured: 0,
-        object: None,
-        next_action: None,
-        act_until: None,
-        failure: None,
-        intent: None,
-        sent: None,
-        sequence: 0,
-        created_at: now,
-        updated_at: now,
-    });
+    let capture = choice.capture.unwrap_or(by_settings);
+    order.attempts.push(Attempt::new(now, choice.provider, choice.method.clone(), capture, due));
     order.attempts.len() - 1
 }
 

@@ -185,6 +185,8 @@ fn every_table_s_value_has_golden_bytes() {
         pricing::shipping::Shipping,
         pricing::history::PriceHistories,
         metadata::ByMetadata,
+        payment::gift_card::GiftCards,
+        payment::gift_card::GiftCardsByCode,
     ];
     let lines = lines();
     let has_line = |value: &str| {

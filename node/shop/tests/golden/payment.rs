@@ -1,14 +1,15 @@
 use shop::actor::Caller;
 use shop::broker::Fence;
-use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
+use shop::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::order::{Hold, Status};
+use shop::payment::gift_card::{GiftCard, GiftCode};
 use shop::payment::{
-    Answer, Attempt, Call, CaptureMode, Choice, Command, Event, GiveBackWithinLimit, GivesBack,
-    IndexFailedRefunds, IndexProgress, IndexStates, Intent, MarkPaid, MarkSending, Mismatch, NextAction,
-    Observe, OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Refund, RefundCause,
-    RefundReport, RefundState, RefundStatus, Report, ReportAbsent, ReportKeptError, ReportNoAnswer,
-    ReportRefused, RequestCapture, RequestRefund, RequestVoid, ResolveUnmatched, Sent, Source, State,
-    Unmatched,
+    Answer, Attempt, Call, CaptureMode, Choice, Command, DisableGiftCard, Event, GiveBackWithinLimit,
+    GivesBack, IndexFailedRefunds, IndexProgress, IndexStates, Intent, IssueGiftCard, MarkPaid, MarkSending,
+    Mismatch, NextAction, Observe, OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider,
+    Refund, RefundCause, RefundOrder, RefundReport, RefundState, RefundStatus, RenewGiftCard, Report,
+    ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid,
+    ResolveUnmatched, Sent, Source, State, Unmatched,
 };
 use shop::{Currency, Money, Private, Timestamp};
 
@@ -123,6 +124,18 @@ fn events() -> Vec<Event> {
 #[test]
 fn payments() {
     let choice = Choice { provider: Provider::Manual, method: String::new(), capture: None };
+    let (gift_card, expires_at) =
+        (GiftCardId(sixteen(3)), Some(shop::Timestamp::from_millis(1_900_000_000_000)));
+    let (amount, balance) = (money(), Money::new(5, money().currency));
+    let card = GiftCard {
+        code: GiftCode { hash: "ab".into(), ending: "H6WN".into() },
+        amount,
+        balance,
+        expires_at,
+        is_disabled: true,
+        orders: vec![ORDER],
+    };
+    let refund_order = RefundOrder { order: ORDER, amount: Some(600) };
     let unmatched = Unmatched {
         provider: Provider::Stripe,
         object: "pi_2".into(),
@@ -154,6 +167,16 @@ fn payments() {
         command(GiveBackWithinLimit {
             change: GivesBack::Refund(RequestRefund { payment: payment(), amount: Some(600) }),
         }),
+        command(IssueGiftCard { code: card.code.clone(), amount: money(), expires_at }),
+        command(DisableGiftCard { id: gift_card }),
+        command(RenewGiftCard { id: gift_card, code: card.code.clone(), expires_at }),
+        command(refund_order.clone()),
+        part("gives back of an order", &GivesBack::RefundOrder(refund_order)),
+        part("outcome gift_card", &answer(Outcome::GiftCard(gift_card, card.clone()))),
+        part("provider gift_card", &Provider::GiftCard),
+        part("refund cause order_expired", &RefundCause::OrderExpired),
+        value("GiftCard", &card),
+        value("GiftCardId", &gift_card),
         part(
             "observe a refund",
             &shop::Command::from(observe(Source::Poll, refund_report(RefundStatus::Failed))),

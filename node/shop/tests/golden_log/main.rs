@@ -17,6 +17,7 @@ mod copied_keys;
 mod customers;
 mod failed_refunds;
 mod findings;
+mod gift_cards;
 mod guard;
 mod indexes;
 mod kept_errors;
@@ -55,7 +56,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 23] = [
+const LOGS: [(&str, Script); 24] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -79,6 +80,7 @@ const LOGS: [(&str, Script); 23] = [
     ("from7_findings", findings::play),
     ("from7_pricing", pricing::play),
     ("from7_copied_keys", copied_keys::play),
+    ("from7_gift_cards", gift_cards::play),
 ];
 
 /// Logs whose first orders are at levels below 7, at which no released program sells. Only their entries are

@@ -15,7 +15,7 @@ use sha2::{Digest, Sha256};
 use shop::broker;
 use shop::ids::OrderId;
 use shop::order::{Order, Status, queries};
-use shop::payment::State;
+use shop::payment::{Provider, State};
 use utoipa_axum::routes;
 
 use crate::gateway::{Call, OwnErrorBody, PathId, Policy, Problem, Routes};
@@ -72,6 +72,7 @@ enum PageStatus {
     Confirmed,
     Waiting,
     NotPaid,
+    PartlyPaid,
     Over,
 }
 
@@ -81,8 +82,12 @@ impl PageStatus {
             Status::Open | Status::Completed => PageStatus::Confirmed,
             Status::Canceled | Status::Expired => PageStatus::Over,
             Status::PendingPayment => match order.attempts.last() {
+                Some(attempt) if attempt.provider == Provider::GiftCard => PageStatus::PartlyPaid,
                 Some(attempt) if !attempt.state.is_final() || attempt.state == State::Captured => {
                     PageStatus::Waiting
+                }
+                _ if order.attempts.iter().any(|attempt| attempt.provider == Provider::GiftCard) => {
+                    PageStatus::PartlyPaid
                 }
                 _ => PageStatus::NotPaid,
             },
@@ -99,6 +104,10 @@ impl PageStatus {
             PageStatus::NotPaid => (
                 "not paid",
                 "The payment did not go through, and nothing was charged. Go back to the shop to try again or to pay in another way.",
+            ),
+            PageStatus::PartlyPaid => (
+                "the rest is not paid",
+                "Your gift card has paid a part. Go back to the shop to pay the rest. Otherwise the gift card gets its money back.",
             ),
             PageStatus::Over => (
                 "not carried out",

@@ -27,6 +27,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(capture), write)
         .add(routes!(void), write)
         .add(routes!(refund), write)
+        .add(routes!(refund_order), write)
         .add(routes!(mark_paid), write)
         .add(routes!(resolve), write)
 }
@@ -43,11 +44,11 @@ pub struct PaymentsQuery {
     pub status: Option<State>,
 }
 
-/// The query of `GET /admin/v1/payments/unmatched`.
+/// The query of a list without filters.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
-pub struct UnmatchedQuery {
+pub struct PageQuery {
     pub limit: Option<Limit>,
     pub cursor: Option<Cursor>,
 }
@@ -84,10 +85,10 @@ async fn list(call: Call, Query(query): Query<PaymentsQuery>) -> Result<Response
 /// Lists payments and refunds of providers that belong to no order.
 #[utoipa::path(
     get, path = "/admin/v1/payments/unmatched", tag = "payments", operation_id = "list_unmatched_payments",
-    params(UnmatchedQuery),
+    params(PageQuery),
     responses((status = 200, description = "Objects of providers", body = Page<UnmatchedView>))
 )]
-async fn unmatched(call: Call, Query(query): Query<UnmatchedQuery>) -> Result<Response, Problem> {
+async fn unmatched(call: Call, Query(query): Query<PageQuery>) -> Result<Response, Problem> {
     let after: Option<UnmatchedId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let limit = query.limit.unwrap_or_default().get();
     let seen = call.read(move |view| {
@@ -162,6 +163,30 @@ async fn refund(
         Outcome::Payment(payment::Outcome::Refund(refund, order)) => {
             let view = RefundView::of(*refund, order).ok_or_else(|| unexpected(&done.outcome))?;
             done.created(&format!("/admin/v1/payments/{id}"), &view)
+        }
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Refunds an amount from all payments of an order. Gift cards get what the other payments cannot take.
+#[utoipa::path(
+    post, path = "/admin/v1/orders/{id}/refunds", tag = "payments", operation_id = "refund_order",
+    params(("id" = OrderId, Path)),
+    request_body = Option<RefundInput>,
+    responses((status = 200, description = "The order with its refunds", body = order::http::OrderView))
+)]
+async fn refund_order(
+    call: Call,
+    PathId(id): PathId<OrderId>,
+    body: MaybeJson<RefundInput>,
+) -> Result<Response, Problem> {
+    let missing = || Problem::new(Code::NotFound, format!("there is no order {id}"));
+    let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(missing)).await?.value;
+    let command = body.value.unwrap_or_default().of_order(id, order.currency)?;
+    let done = give_back(&call, GivesBack::RefundOrder(command), body.fingerprint).await?;
+    match &done.outcome {
+        Outcome::Payment(payment::Outcome::Refund(_, order)) => {
+            done.answer(StatusCode::OK, &order::http::OrderView::of(id, order))
         }
         other => Err(unexpected(other)),
     }

@@ -1,11 +1,12 @@
 //! Routes for payments. Workers call the provider, never these routes.
 
 mod admin;
+mod gift_cards;
 mod hooks;
 
 use crate::gateway::Routes;
 
 pub fn routes(routes: Routes) -> Routes {
     let routes = admin::routes(routes);
-    hooks::routes(routes)
+    hooks::routes(gift_cards::routes(routes))
 }

@@ -288,7 +288,7 @@ const fn about(scope: Scope) -> &'static str {
         Scope::OrdersRead => "See all orders",
         Scope::OrdersWrite => "Cancel and ship any order",
         Scope::PaymentsRead => "See all payments",
-        Scope::PaymentsWrite => "Capture, void and refund payments",
+        Scope::PaymentsWrite => "Capture, void and refund payments, and issue gift cards",
         Scope::CustomersRead => "See customers: one's own, and as staff all",
         Scope::CustomersWrite => "Change and erase customers: one's own, and as staff all",
         Scope::ClientsWrite => "Create and revoke API clients and keys",

@@ -32,6 +32,8 @@ pub enum Occasion {
     Shipped { tracking: Option<Tracking> },
     /// The shop refunds money, in minor units of the order's currency.
     Refunded { amount_minor: i64 },
+    /// As `Refunded`, to the gift card that has paid.
+    Credited { amount_minor: i64 },
     /// The whole order is canceled. The shop refunds what was paid, and confirms that in a mail of its own.
     Canceled { is_paid: bool },
     /// Units that had not shipped are canceled. The mail shows the order without them.
@@ -142,6 +144,9 @@ impl View {
             Occasion::Shipped { .. } => ("shipped", "Your order is on its way.".to_owned()),
             Occasion::Refunded { amount_minor } => {
                 ("refunded", format!("We have refunded {} to you.", money(*amount_minor)))
+            }
+            Occasion::Credited { amount_minor } => {
+                ("refunded", format!("{} is back on your gift card. Keep its code.", money(*amount_minor)))
             }
             Occasion::Canceled { is_paid } => {
                 let money = if *is_paid { " You get back what you have paid." } else { "" };

@@ -3,6 +3,7 @@
 use shop::broker::settings;
 use shop::notification::{Kind, Notification};
 use shop::order::{Order, Orders};
+use shop::payment::{self, Provider, RefundCause};
 use storage::{Fault, Read, View};
 
 use crate::integrations::mail::templates::{Address, Line, Occasion, OrderMail, Tracking, render};
@@ -77,9 +78,15 @@ fn occasion(order: &Order, kind: Kind) -> Option<Occasion> {
             Occasion::Shipped { tracking }
         }
         Kind::Refunded(ordinal) => {
-            Occasion::Refunded { amount_minor: order.refunds.get(position(ordinal)?)?.amount }
+            let refund = order.refunds.get(position(ordinal)?)?;
+            match payment::queries::attempt(order, refund.payment)?.provider {
+                Provider::GiftCard => Occasion::Credited { amount_minor: refund.amount },
+                _ => Occasion::Refunded { amount_minor: refund.amount },
+            }
         }
         Kind::Canceled => Occasion::Canceled { is_paid: order.captured() > 0 },
-        Kind::PartlyCanceled => Occasion::PartlyCanceled { is_paid: order.captured() > 0 },
+        Kind::PartlyCanceled => Occasion::PartlyCanceled {
+            is_paid: order.refunds.iter().any(|refund| refund.cause == RefundCause::UnitsCanceled),
+        },
     })
 }

@@ -37,6 +37,7 @@ impl Execute for ExpireOrder {
         }
         payment::drop_unsent(ctx, &mut draft);
         lifecycle::expire(ctx, &mut draft)?;
+        payment::gift_card::release(ctx, &mut draft)?;
         Ok(order::Outcome::of(draft.save(ctx)?))
     }
 }

@@ -14,12 +14,13 @@ use crate::inventory::{self, Claim, Demand, Held};
 use crate::metadata::{self, Holder};
 use crate::money::{Currency, Money};
 use crate::order::guest_orders::list_new;
+use crate::order::record::Draft;
 use crate::order::{
     self, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, Personal,
     Placed, Status, Told,
 };
 use crate::outcome::Outcome;
-use crate::payment::{self, Choice, Provider};
+use crate::payment::{self, Choice, Provider, gift_card};
 use crate::pricing::promotion::uses;
 use crate::pricing::{self, Area, Checkout, Priced, PricedLine, Rules, Shopper};
 use crate::private::Private;
@@ -31,7 +32,7 @@ use crate::time::Timestamp;
 /// closes its cart. It does all of this or nothing.
 ///
 /// Rejected with the first of these that applies: `cart_changed`, an obstacle of its quote, `total_changed`,
-/// `sku_not_sellable`, `out_of_stock`.
+/// `sku_not_sellable`, `out_of_stock`, `gift_card_not_usable`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlaceOrder {
     pub wanted: Wanted,
@@ -123,9 +124,9 @@ impl Execute for PlaceOrder {
             personal: Some(self.personal.clone()),
         };
         claim_stock(ctx, id, &mut order, &records, if certain { Claim::Commit } else { Claim::Hold })?;
-        if let Some(choice) = &self.payment
-            && order.totals.total > 0
-        {
+        let choice = self.payment.as_ref().filter(|_| order.totals.total > 0);
+        let by_gift_card = choice.filter(|choice| choice.provider == Provider::GiftCard);
+        if let Some(choice) = choice.filter(|_| by_gift_card.is_none()) {
             let due = order.totals.total;
             payment::open(ctx.now, &settings, &mut order, choice, due);
         }
@@ -134,6 +135,11 @@ impl Execute for PlaceOrder {
             ctx.tx.put::<Carts>(&cart_id, &cart.placed_as(id, ctx.now))?;
         }
         store(ctx, id, &order)?;
+        if let Some(choice) = by_gift_card {
+            let mut draft = Draft::load(ctx, id)?;
+            gift_card::pay(ctx, &mut draft, &choice.method, "/payment/method")?;
+            return Ok(order::Outcome::of(draft.save(ctx)?));
+        }
         order.personal = None;
         Ok(order::Outcome::of((id, order)))
     }

@@ -1,6 +1,6 @@
 use serde::{Deserialize, Serialize};
 
-use super::RequestRefund;
+use super::{RefundOrder, RequestRefund};
 use crate::codes::Code;
 use crate::command::{Command, Execute};
 use crate::ctx::Ctx;
@@ -23,6 +23,7 @@ pub enum GivesBack {
     Refund(RequestRefund),
     Cancel(CancelOrder),
     CancelUnits(CancelUnits),
+    RefundOrder(RefundOrder),
 }
 
 impl GivesBack {
@@ -38,6 +39,7 @@ impl From<GivesBack> for Command {
             GivesBack::Refund(command) => command.into(),
             GivesBack::Cancel(command) => command.into(),
             GivesBack::CancelUnits(command) => command.into(),
+            GivesBack::RefundOrder(command) => command.into(),
         }
     }
 }
@@ -48,6 +50,7 @@ impl Execute for GiveBackWithinLimit {
             GivesBack::Refund(command) => command.execute(ctx),
             GivesBack::Cancel(command) => command.execute(ctx),
             GivesBack::CancelUnits(command) => command.execute(ctx),
+            GivesBack::RefundOrder(command) => command.execute(ctx),
         }?;
         let given_back = match &outcome {
             Outcome::Payment(payment::Outcome::Refund(_, order)) => order.refunding(),

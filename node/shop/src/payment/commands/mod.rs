@@ -19,6 +19,10 @@ crate::commands! { "payment":
     "report_kept_error" => report_kept_error::ReportKeptError since 8,
     "index_failed_refunds" => index_failed_refunds::IndexFailedRefunds since 8,
     "give_back_within_limit" => give_back_within_limit::GiveBackWithinLimit since 8,
+    "issue_gift_card" => issue_gift_card::IssueGiftCard since 8,
+    "disable_gift_card" => disable_gift_card::DisableGiftCard since 8,
+    "renew_gift_card" => renew_gift_card::RenewGiftCard since 8,
+    "refund_order" => refund_order::RefundOrder since 8,
 }
 
 pub use give_back_within_limit::GivesBack;

@@ -10,7 +10,7 @@ use crate::order::record::Draft;
 use crate::order::{Status, lifecycle, payment_id};
 use crate::outcome::Outcome;
 use crate::payment::settle::{by_hand_not_enabled, in_progress};
-use crate::payment::{self, Choice, MAX_ATTEMPTS, Provider};
+use crate::payment::{self, Choice, MAX_ATTEMPTS, Provider, gift_card};
 use crate::rejection::{Halt, Rejection};
 
 /// Opens another attempt to pay an unpaid order. Rejected with `payment_in_progress`, which names the
@@ -44,7 +44,10 @@ impl Execute for OpenAttempt {
             let detail = format!("an order has at most {MAX_ATTEMPTS} payment attempts");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
-        let position = payment::open(ctx.now, &settings, &mut draft.order, &self.choice, due);
+        let position = match self.choice.provider {
+            Provider::GiftCard => gift_card::pay(ctx, &mut draft, &self.choice.method, "/method")?,
+            _ => payment::open(ctx.now, &settings, &mut draft.order, &self.choice, due),
+        };
         if self.choice.provider == Provider::Manual && draft.order.status == Status::PendingPayment {
             lifecycle::confirm(ctx, &mut draft)?;
         }

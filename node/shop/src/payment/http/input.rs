@@ -3,9 +3,9 @@ use utoipa::ToSchema;
 
 use crate::codes::Code;
 use crate::http::Checks;
-use crate::ids::PaymentId;
+use crate::ids::{OrderId, PaymentId};
 use crate::money::Money;
-use crate::payment::{CaptureMode, Choice, Provider, RequestCapture, RequestRefund};
+use crate::payment::{CaptureMode, Choice, Provider, RefundOrder, RequestCapture, RequestRefund};
 use crate::rejection::Rejection;
 
 /// The card processors in this node's configuration. Whether the shop accepts payments by hand is one of its
@@ -23,7 +23,7 @@ pub struct Providers {
 pub struct PaymentInput {
     pub provider: Provider,
     /// The provider's id of a payment method. Sandbox: `card_ok`, `card_declined`, `card_3ds`, `card_slow` or
-    /// `card_drop_response`. Not for `manual`.
+    /// `card_drop_response`. For `gift_card` the code: the card pays as much as it has. Not for `manual`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255, example = "card_ok")]
     pub method: Option<String>,
@@ -38,7 +38,7 @@ impl PaymentInput {
         let on = match self.provider {
             Provider::Sandbox => enabled.sandbox,
             Provider::Stripe => enabled.stripe,
-            Provider::Manual => true,
+            Provider::Manual | Provider::GiftCard => true,
         };
         if !on {
             let detail = "this provider is not configured here";
@@ -53,7 +53,10 @@ impl PaymentInput {
             (None, _) => checks.fail(at, "name the payment method"),
         }
         checks.finish()?;
-        let method = self.method.unwrap_or_default();
+        let mut method = self.method.unwrap_or_default();
+        if self.provider == Provider::GiftCard {
+            method = super::gift_card::hash_of(&method, &format!("{pointer}/method"))?;
+        }
         Ok(Choice { provider: self.provider, method, capture: self.capture })
     }
 }
@@ -78,7 +81,7 @@ impl CaptureInput {
     }
 }
 
-/// The body of `POST /admin/v1/payments/{id}/refunds`.
+/// The body of `POST /admin/v1/payments/{id}/refunds` and of `POST /admin/v1/orders/{id}/refunds`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundInput {
@@ -95,6 +98,11 @@ impl RefundInput {
         order_currency: crate::Currency,
     ) -> Result<RequestRefund, Rejection> {
         Ok(RequestRefund { payment, amount: minor(self.amount, order_currency)? })
+    }
+
+    /// Returns the command for a refund from all payments of an order in this currency.
+    pub fn of_order(self, order: OrderId, currency: crate::Currency) -> Result<RefundOrder, Rejection> {
+        Ok(RefundOrder { order, amount: minor(self.amount, currency)? })
     }
 }
 

@@ -1,6 +1,7 @@
 //! Prices at the API, to the cent. Each example is quoted first, and then placed at the quoted total.
 
 mod discounts;
+mod gift_cards;
 mod limits;
 mod prices;
 mod records;

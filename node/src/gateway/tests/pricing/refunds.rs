@@ -54,8 +54,11 @@ async fn a_withdrawal_includes_standard_delivery() {
     shop.change("PUT /admin/v1/shipping", json!({"methods": [method("post", 605), method("express", 1210)]}))
         .await;
     assert_eq!(give_back(&shop, &mut paid(&shop, to("NL")).await, 0, 1).await.1, 1815);
-    let express = shop.order(merge_patch(to("NL"), json!({"shipping_method": "express"}))).await;
+    let express = paid(&shop, merge_patch(to("NL"), json!({"shipping_method": "express"}))).await;
     assert_eq!((&express["total"], &express["withdrawal_value"]), (&eur(2420), &eur(1815)));
+    let refund = format!("POST /admin/v1/orders/{}/refunds", id(&express));
+    let refunded = shop.send(&refund, json!({"amount": express["withdrawal_value"]})).await.expect(200);
+    assert_eq!(refunded["refunds"][0]["amount"], eur(1815));
 }
 
 #[tokio::test]

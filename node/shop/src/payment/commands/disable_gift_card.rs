@@ -1,0 +1,23 @@
+use serde::{Deserialize, Serialize};
+
+use crate::command::Execute;
+use crate::ctx::Ctx;
+use crate::ids::GiftCardId;
+use crate::outcome::Outcome;
+use crate::payment;
+use crate::payment::gift_card::{self, GiftCard, GiftCards};
+use crate::rejection::Halt;
+
+/// Stops a gift card until it is renewed. Its balance stays.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DisableGiftCard {
+    pub id: GiftCardId,
+}
+
+impl Execute for DisableGiftCard {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let card = GiftCard { is_disabled: true, ..gift_card::get(&*ctx.tx, self.id)? };
+        ctx.tx.put::<GiftCards>(&self.id, &card)?;
+        Ok(Outcome::Payment(payment::Outcome::GiftCard(self.id, card)))
+    }
+}

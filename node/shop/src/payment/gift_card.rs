@@ -1,0 +1,167 @@
+//! Gift cards: a way to pay, never a discount. The command that pays also lowers the balance, so no card pays more than it
+//! has, under any load. Each refund of such a payment goes back to its card.
+
+use serde::{Deserialize, Serialize};
+use storage::Read;
+
+use crate::codes::Code;
+use crate::ctx::Ctx;
+use crate::event::Event;
+use crate::ids::{GiftCardId, OrderId};
+use crate::money::Money;
+use crate::order::payment_id;
+use crate::order::record::Draft;
+use crate::outcome::Outcome;
+use crate::payment::settle::{give_back, refundable, settle};
+use crate::payment::{self, Attempt, CaptureMode, Provider, RefundCause, State};
+use crate::rejection::{Halt, Rejection};
+use crate::table;
+use crate::time::Timestamp;
+
+/// The most orders that a card lists.
+const MAX_ORDERS: usize = 100;
+
+table!(
+    /// Gift cards. They are never deleted, because refunds go back to them.
+    GiftCards, GIFT_CARDS, GiftCardId => GiftCard
+);
+
+table!(
+    /// Gift cards by the hash of each code that they have or had.
+    GiftCardsByCode, GIFT_CARDS_BY_CODE, String => GiftCardId
+);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GiftCard {
+    pub code: GiftCode,
+    /// What it had at first.
+    pub amount: Money,
+    pub balance: Money,
+    /// The first moment at which it no longer pays.
+    pub expires_at: Option<Timestamp>,
+    pub is_disabled: bool,
+    /// The latest 100 orders that it has paid for. Their payments have the amounts.
+    pub orders: Vec<OrderId>,
+}
+
+storage::versioned!(GiftCard, 1);
+
+/// What the shop keeps of a card's code.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GiftCode {
+    /// Its SHA-256, in hexadecimal.
+    pub hash: String,
+    /// Its last four characters.
+    pub ending: String,
+}
+
+impl GiftCard {
+    /// Returns why the card pays for nothing now.
+    pub fn obstacle(&self, now: Timestamp) -> Option<String> {
+        match self.expires_at {
+            _ if self.is_disabled => Some("this gift card is disabled".to_owned()),
+            Some(at) if at <= now => Some(format!("this gift card has expired at {at}")),
+            _ => (self.balance.amount == 0).then(|| "this gift card is used up".to_owned()),
+        }
+    }
+}
+
+/// Returns the card whose code has this hash, or rejects the member at `pointer`.
+pub fn by_code(read: &impl Read, hash: &str, pointer: &str) -> Result<(GiftCardId, GiftCard), Halt> {
+    if let Some(id) = read.get::<GiftCardsByCode>(&hash.to_owned())?
+        && let Some(card) = read.get::<GiftCards>(&id)?.filter(|card| card.code.hash == hash)
+    {
+        return Ok((id, card));
+    }
+    Err(Rejection::at(Code::GiftCardNotUsable, pointer, "no gift card has this code").into())
+}
+
+/// Stores a card that has a new code.
+pub(super) fn store_with_new_code(
+    ctx: &mut Ctx<'_, '_>,
+    id: GiftCardId,
+    card: GiftCard,
+) -> Result<Outcome, Halt> {
+    if card.expires_at.is_some_and(|at| at <= ctx.now) {
+        return Err(Rejection::at(
+            Code::InvalidValue,
+            "/expires_at",
+            "the card needs an end that is not over",
+        )
+        .into());
+    }
+    // The code follows from the request, whose answer is kept for some days only.
+    if ctx.tx.contains::<GiftCardsByCode>(&card.code.hash)? {
+        let detail = "this request has made a code before: use a new Idempotency-Key";
+        return Err(Rejection::new(Code::Conflict, detail).into());
+    }
+    ctx.tx.insert::<GiftCardsByCode>(&card.code.hash, &id)?;
+    ctx.tx.put::<GiftCards>(&id, &card)?;
+    Ok(Outcome::Payment(payment::Outcome::GiftCard(id, card)))
+}
+
+/// Returns a card, or rejects with `not_found`.
+pub fn get(read: &impl Read, id: GiftCardId) -> Result<GiftCard, Halt> {
+    let missing = || Rejection::new(Code::NotFound, format!("there is no gift card {id}")).into();
+    read.get::<GiftCards>(&id)?.ok_or_else(missing)
+}
+
+/// Pays as much of what is due as the card has, and returns the position of the attempt. The caller has checked that
+/// something is due, and that no other attempt is open.
+pub(crate) fn pay(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    hash: &str,
+    pointer: &str,
+) -> Result<usize, Halt> {
+    let ((id, mut card), currency) = (by_code(&*ctx.tx, hash, pointer)?, draft.order.currency);
+    let other_currency = (card.balance.currency != currency)
+        .then(|| format!("this gift card is in {}, and the order in {currency}", card.balance.currency));
+    if let Some(why) = card.obstacle(ctx.now).or(other_currency) {
+        return Err(Rejection::at(Code::GiftCardNotUsable, pointer, why).into());
+    }
+    let amount = card.balance.amount.min(draft.order.totals.total - draft.order.captured());
+    card.balance.amount -= amount;
+    card.orders.retain(|order| *order != draft.id);
+    card.orders.drain(..card.orders.len().saturating_sub(MAX_ORDERS - 1));
+    card.orders.push(draft.id);
+    ctx.tx.put::<GiftCards>(&id, &card)?;
+
+    let position = draft.order.attempts.len();
+    let unsent = Attempt::new(ctx.now, Provider::GiftCard, id.to_string(), CaptureMode::Automatic, amount);
+    draft.order.attempts.push(Attempt {
+        state: State::Captured,
+        authorized: amount,
+        captured: amount,
+        ..unsent
+    });
+    let (order_id, payment_id) = (draft.id, payment_id(draft.id, position));
+    ctx.emit(Event::Payment(payment::Event::Captured {
+        order_id,
+        payment_id,
+        amount: Money::new(amount, currency),
+    }));
+    settle(ctx, draft, position, amount)?;
+    Ok(position)
+}
+
+/// Puts money back on the card that an attempt has used, also on one that has ended: staff can renew it.
+pub(super) fn credit(ctx: &mut Ctx<'_, '_>, attempt: &Attempt, amount: i64) -> Result<(), Halt> {
+    let id = attempt
+        .method
+        .parse()
+        .map_err(|_| Rejection::new(Code::Conflict, "the payment names no gift card"))?;
+    let mut card = get(&*ctx.tx, id)?;
+    card.balance.amount += amount;
+    Ok(ctx.tx.put::<GiftCards>(&id, &card)?)
+}
+
+/// Gives back what gift cards have paid for an order that expires.
+pub(crate) fn release(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt> {
+    for position in 0..draft.order.attempts.len() {
+        if draft.order.attempts[position].provider == Provider::GiftCard {
+            give_back(ctx, draft, position, refundable(draft, position), RefundCause::OrderExpired)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,143 @@
+//! Routes for gift cards. Shoppers pay with them as with any other provider.
+
+use axum::response::Response;
+use http::StatusCode;
+use shop::http::{Cursor, Page};
+use shop::ids::GiftCardId;
+use shop::page::Found;
+use shop::payment::gift_card::{self, GiftCards, GiftCode};
+use shop::payment::http::gift_card::{
+    GiftBalanceView, GiftCardInput, GiftCardView, GiftCodeInput, RenewalInput, code_of, hash_of,
+};
+use shop::payment::{self, DisableGiftCard, RenewGiftCard};
+use shop::private::Private;
+use shop::user::Scope;
+use shop::{Code, Outcome};
+use storage::{Read, Span};
+use utoipa_axum::routes;
+
+use super::admin::PageQuery;
+use crate::gateway::{
+    Call, CommandResult, Empty, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
+};
+
+pub fn routes(routes: Routes) -> Routes {
+    let shows_a_code = Policy::only(Scope::PaymentsWrite).key_required().recent();
+    routes
+        .add(routes!(issue), shows_a_code)
+        .add(routes!(renew), shows_a_code)
+        .add(routes!(list), Policy::only(Scope::PaymentsRead))
+        .add(routes!(get), Policy::only(Scope::PaymentsRead))
+        .add(routes!(disable), Policy::only(Scope::PaymentsWrite))
+        .add(routes!(balance), Policy::guest_or(Scope::OrdersPlace))
+}
+
+/// Issues a gift card. Only this answer contains its code.
+#[utoipa::path(
+    post, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "issue_gift_card",
+    request_body = GiftCardInput,
+    responses((status = 201, description = "The card with its code", body = GiftCardView))
+)]
+async fn issue(call: Call, body: Json<GiftCardInput>) -> Result<Response, Problem> {
+    let (code, kept) = new_code(&call, body.fingerprint)?;
+    let done = call.execute(body.value.command(kept)?, body.fingerprint).await?;
+    let view = GiftCardView { code: Some(code), ..view_of(&done)? };
+    done.created(&format!("/admin/v1/gift-cards/{}", view.id), &view)
+}
+
+/// Gives a gift card a new code, and lets it pay again. Only this answer contains the code; the old one is void.
+#[utoipa::path(
+    post, path = "/admin/v1/gift-cards/{id}/renew", tag = "payments", operation_id = "renew_gift_card",
+    params(("id" = GiftCardId, Path)),
+    request_body = Option<RenewalInput>,
+    responses((status = 200, description = "The card with its new code", body = GiftCardView))
+)]
+async fn renew(
+    call: Call,
+    PathId(id): PathId<GiftCardId>,
+    body: MaybeJson<RenewalInput>,
+) -> Result<Response, Problem> {
+    let (code, kept) = new_code(&call, body.fingerprint)?;
+    let command = RenewGiftCard { id, code: kept, expires_at: body.value.unwrap_or_default().expires_at };
+    let done = call.execute(command, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &GiftCardView { code: Some(code), ..view_of(&done)? })
+}
+
+/// Lists the gift cards, the oldest first.
+#[utoipa::path(
+    get, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "list_gift_cards",
+    params(PageQuery),
+    responses((status = 200, description = "Gift cards", body = Page<GiftCardView>))
+)]
+async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Response, Problem> {
+    let after: Option<GiftCardId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let seen = call.read(move |view| {
+        let cards = view.scan::<GiftCards>(after.as_ref().map_or_else(Span::all, Span::after));
+        Ok(Page::of(Found::of(cards, query.limit.unwrap_or_default().get())?, |(id, card)| {
+            GiftCardView::of(id, card)
+        }))
+    });
+    seen.await?.answer()
+}
+
+/// Returns a gift card.
+#[utoipa::path(
+    get, path = "/admin/v1/gift-cards/{id}", tag = "payments", operation_id = "get_gift_card",
+    params(("id" = GiftCardId, Path)),
+    responses((status = 200, description = "The card", body = GiftCardView))
+)]
+async fn get(call: Call, PathId(id): PathId<GiftCardId>) -> Result<Response, Problem> {
+    call.read_records(|view| Ok(GiftCardView::of(id, gift_card::get(view, id)?))).await?.answer()
+}
+
+/// Stops a gift card until it is renewed.
+#[utoipa::path(
+    post, path = "/admin/v1/gift-cards/{id}/disable", tag = "payments", operation_id = "disable_gift_card",
+    params(("id" = GiftCardId, Path)),
+    request_body = Option<Empty>,
+    responses((status = 200, description = "The card with what it had left", body = GiftCardView))
+)]
+async fn disable(
+    call: Call,
+    PathId(id): PathId<GiftCardId>,
+    body: MaybeJson<Empty>,
+) -> Result<Response, Problem> {
+    let done = call.execute(DisableGiftCard { id }, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view_of(&done)?)
+}
+
+/// Says what a gift card has left. It changes nothing; the code is in the body so that no log has it.
+#[utoipa::path(
+    post, path = "/store/v1/gift-cards/balance", tag = "store", operation_id = "get_gift_card_balance",
+    request_body = GiftCodeInput,
+    responses((status = 200, description = "The balance", body = GiftBalanceView))
+)]
+async fn balance(call: Call, body: Json<GiftCodeInput>) -> Result<Response, Problem> {
+    let (hash, now) = (hash_of(body.value.code.reveal(), "/code")?, call.app.clock.now());
+    let seen = call.read_records(|view| {
+        let (id, card) = gift_card::by_code(view, &hash, "/code")?;
+        Ok(GiftBalanceView {
+            id,
+            balance: card.balance,
+            expires_at: card.expires_at,
+            obstacle: card.obstacle(now),
+        })
+    });
+    seen.await?.answer()
+}
+
+fn view_of(done: &CommandResult) -> Result<GiftCardView, Problem> {
+    match &done.outcome {
+        Outcome::Payment(payment::Outcome::GiftCard(id, card)) => Ok(GiftCardView::of(*id, card.clone())),
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Makes a code. A repeated request gets the same one.
+fn new_code(call: &Call, fingerprint: [u8; 32]) -> Result<(Private<String>, GiftCode), Problem> {
+    let secret = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
+        tracing::error!(%error, "no code could be created");
+        Problem::new(Code::Internal, "no code could be created")
+    })?;
+    Ok(code_of(&secret)?)
+}
