@@ -15,6 +15,9 @@ pub const MAX_VALUE_BYTES: usize = 1 << 20;
 /// The most that decoding one value may allocate, in bytes. A malicious length cannot ask for more.
 const MAX_DECODED_BYTES: usize = 16 << 20;
 
+/// The room with which an encoding begins. Growing to the size of an order would cost more than writing it.
+const USUAL_BYTES: usize = 512;
+
 /// Varint, little-endian. This encoding is on disk, in the log and between nodes: never change it.
 const CONFIG: bincode::config::Configuration<
     bincode::config::LittleEndian,
@@ -61,7 +64,9 @@ macro_rules! versioned {
 /// Encodes a value with bincode, in the one configuration of this program. Commands use it too. The result
 /// has at most [`MAX_VALUE_BYTES`].
 pub fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, Fault> {
-    let bytes = bincode::serde::encode_to_vec(value, CONFIG).map_err(|error| encode_fault::<T>(&error))?;
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    bincode::serde::encode_into_std_write(value, &mut bytes, CONFIG)
+        .map_err(|error| encode_fault::<T>(&error))?;
     within_bounds::<T>(bytes)
 }
 
@@ -92,7 +97,7 @@ pub fn encode_versioned<T: Serialize>(version: u8, value: &T) -> Result<Vec<u8>,
 /// Encodes a version, a value and a tail, for types that implement [`Value`] by hand. [`decode_front`]
 /// returns the tail.
 pub fn encode_with_tail<T: Serialize>(version: u8, value: &T, tail: &[u8]) -> Result<Vec<u8>, Fault> {
-    let mut bytes = Vec::with_capacity(128 + tail.len());
+    let mut bytes = Vec::with_capacity(USUAL_BYTES + tail.len());
     bytes.push(version);
     bincode::serde::encode_into_std_write(value, &mut bytes, CONFIG)
         .map_err(|error| encode_fault::<T>(&error))?;

@@ -55,6 +55,22 @@ pub struct Reply {
     pub replayed: bool,
 }
 
+impl Reply {
+    /// Returns what [`storage::encode`] does. `emitted` has the events of this command, and may have its outcome encoded already.
+    pub fn encode(&self, emitted: Option<&Batch>) -> Result<Vec<u8>, Fault> {
+        match emitted.and_then(|batch| batch.answer.as_ref()) {
+            Some(answer) => {
+                let (ok, rest) = (
+                    storage::encode(&Ok::<(), ()>(()))?,
+                    storage::encode(&(self.index, self.at, self.replayed))?,
+                );
+                Ok([&ok, answer.bytes(), &rest].concat())
+            }
+            None => storage::encode(self),
+        }
+    }
+}
+
 /// The state machine. Everything that it caches between entries comes from the state, and can be dropped at
 /// any time.
 #[derive(Debug, Default)]

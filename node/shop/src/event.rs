@@ -110,6 +110,10 @@ impl Answer {
         storage::encode(outcome).map(Self)
     }
 
+    pub(crate) fn bytes(&self) -> &[u8] {
+        &self.0
+    }
+
     /// # Errors
     /// When these are not the bytes of an outcome.
     pub fn outcome(&self) -> Result<Outcome, Fault> {

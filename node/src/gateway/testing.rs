@@ -102,7 +102,8 @@ impl Direct {
 }
 
 impl Core for Direct {
-    fn submit(&self, envelope: Envelope, _: Instant) -> BoxFuture<'_, Result<Reply, Unavailable>> {
+    fn submit<'a>(&'a self, envelope: &'a Envelope, _: Instant) -> BoxFuture<'a, Result<Reply, Unavailable>> {
+        let envelope = envelope.clone();
         Box::pin(async move {
             let _open = self.gate.read().await;
             if let Some(error) = self.refuse.lock().unwrap().clone() {

@@ -25,12 +25,16 @@ use crate::replica::images::Image;
 use crate::telemetry::store::Query;
 
 impl Core for Node {
-    fn submit(&self, envelope: Envelope, deadline: Instant) -> BoxFuture<'_, Result<Reply, Unavailable>> {
+    fn submit<'a>(
+        &'a self,
+        envelope: &'a Envelope,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<Reply, Unavailable>> {
         Box::pin(async move {
             if self.replica.quarantine.reason().is_some() {
                 return Err(Unavailable::NotReady);
             }
-            self.replica.proposer.submit(&envelope, deadline).await
+            self.replica.proposer.submit(envelope, deadline).await
         })
     }
 

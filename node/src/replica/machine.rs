@@ -88,9 +88,10 @@ impl Machine for ShopMachine {
         let reply = self.shop.apply_envelope(tx, &info, &envelope)?;
         drop(span);
         // Here and not in `committed`: between the two, readers already see the change.
-        self.changes.record(entry.index, self.shop.emitted().get(before..).unwrap_or_default());
+        let emitted = self.shop.emitted().get(before..).unwrap_or_default();
+        self.changes.record(entry.index, emitted);
         self.signing_changed |= changes_signing(&envelope.command);
-        let outcome = if entry.is_awaited { storage::encode(&reply)? } else { Vec::new() };
+        let outcome = if entry.is_awaited { reply.encode(emitted.first())? } else { Vec::new() };
         self.metrics.commands.applied(command, started.elapsed());
         Ok(outcome)
     }

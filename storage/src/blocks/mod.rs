@@ -42,6 +42,10 @@ use scan::BlockScan;
 /// The approximate size limit of a block with more than one record, in bytes. Larger blocks make each change
 /// more expensive. Smaller blocks make it more expensive to change neighbouring records.
 const MAX_BLOCK_BYTES: usize = 1_536;
+/// A block may have so many records whatever [`MAX_BLOCK_BYTES`] says, up to [`FEW_RECORDS_BYTES`]. Otherwise each order would be a
+/// value of its own. 16 such blocks stay below the size at which sled moves a page into a file.
+const FEW_RECORDS: usize = 6;
+const FEW_RECORDS_BYTES: usize = 4_096;
 /// The size of the pieces of a split block. It leaves room for later changes.
 const SPLIT_BYTES: usize = MAX_BLOCK_BYTES / 4 * 3;
 /// The writer skips at most this many unchanged blocks before it searches for the next changed one.
@@ -267,7 +271,8 @@ fn split<'e, 'a>(entries: &'e [Entry<'a>], is_appended: bool) -> Vec<&'e [Entry<
     let (mut pieces, mut start, mut bytes) = (Vec::new(), 0, 0);
     for (number, entry) in entries.iter().enumerate() {
         bytes += entry.bytes();
-        if bytes > most && number > start {
+        let are_few = number - start < FEW_RECORDS && bytes <= FEW_RECORDS_BYTES;
+        if bytes > most && number > start && !are_few {
             pieces.push(&entries[start..number]);
             (start, bytes) = (number, entry.bytes_as_first());
         }

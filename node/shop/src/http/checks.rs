@@ -1,6 +1,7 @@
 //! Checks the bounds of input before a command is proposed. One answer has all errors of a body, each with
 //! its pointer.
 
+use std::fmt::Display;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
@@ -26,15 +27,20 @@ impl Checks {
     }
 
     /// Checks a line of text: its number of characters, and that it has no control characters.
-    pub fn line(&mut self, pointer: &str, text: &str, chars: RangeInclusive<usize>) {
+    pub fn line(&mut self, pointer: &(impl Display + ?Sized), text: &str, chars: RangeInclusive<usize>) {
         self.length(pointer, text.chars().count(), chars, "characters");
         if text.chars().any(char::is_control) {
-            self.fail(pointer, "control characters are not allowed");
+            self.fail(pointer.to_string(), "control characters are not allowed");
         }
     }
 
     /// As [`Checks::line`], for an optional text.
-    pub fn optional_line(&mut self, pointer: &str, text: Option<&str>, chars: RangeInclusive<usize>) {
+    pub fn optional_line(
+        &mut self,
+        pointer: &(impl Display + ?Sized),
+        text: Option<&str>,
+        chars: RangeInclusive<usize>,
+    ) {
         if let Some(text) = text {
             self.line(pointer, text, chars);
         }
@@ -49,10 +55,16 @@ impl Checks {
     }
 
     /// Checks a number of items, characters or bytes.
-    pub fn length(&mut self, pointer: &str, found: usize, allowed: RangeInclusive<usize>, of_what: &str) {
+    pub fn length(
+        &mut self,
+        pointer: &(impl Display + ?Sized),
+        found: usize,
+        allowed: RangeInclusive<usize>,
+        of_what: &str,
+    ) {
         if !allowed.contains(&found) {
             let (least, most) = (allowed.start(), allowed.end());
-            self.fail(pointer, format!("{found} {of_what}: {least} to {most} are allowed"));
+            self.fail(pointer.to_string(), format!("{found} {of_what}: {least} to {most} are allowed"));
         }
     }
 

@@ -1,5 +1,6 @@
 //! Parts of the world, for rates, zones and markets.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
@@ -16,11 +17,33 @@ use crate::user::Address;
 pub struct Area(Parts);
 
 /// An empty part stands for any.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Eq, Serialize, Deserialize)]
 struct Parts {
     country: [u8; 2],
     region: String,
     postal: String,
+}
+
+/// The order of the fields, byte by byte. Most parts are empty, and `memcmp` is slow for these on processors with AVX-512.
+impl Ord for Parts {
+    fn cmp(&self, other: &Self) -> Ordering {
+        let by_bytes = |ours: &str, theirs: &str| ours.bytes().cmp(theirs.bytes());
+        (self.country.cmp(&other.country))
+            .then_with(|| by_bytes(&self.region, &other.region))
+            .then_with(|| by_bytes(&self.postal, &other.postal))
+    }
+}
+
+impl PartialOrd for Parts {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Parts {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
 }
 
 impl Area {
@@ -76,7 +99,7 @@ impl Area {
         let (area, place) = (&self.0, &place.0);
         (area.country == place.country || self.is_everywhere())
             && (area.region.is_empty() || area.region == place.region)
-            && place.postal.starts_with(&area.postal)
+            && (area.postal.is_empty() || place.postal.starts_with(&area.postal))
     }
 
     pub fn is_in(&self, areas: &[Self]) -> bool {

@@ -4,6 +4,9 @@
 /// characters without a meaning. Full-width forms stay, because Japanese addresses use them. Control
 /// characters stay too: a later check rejects them.
 pub fn line(typed: &str) -> String {
+    if is_plain(typed) {
+        return typed.to_owned();
+    }
     let (mut line, mut held, mut is_apart) = (String::with_capacity(typed.len()), String::new(), false);
     for c in typed.chars().filter(|c| !is_nothing(*c)) {
         if c.is_whitespace() {
@@ -23,6 +26,14 @@ pub fn line(typed: &str) -> String {
     }
     end_word(&mut line, &held);
     line
+}
+
+/// Returns whether a text is words of ASCII with one space between them, as most are.
+fn is_plain(typed: &str) -> bool {
+    let bytes = typed.as_bytes();
+    bytes.iter().all(|byte| (b' '..=b'~').contains(byte))
+        && bytes.trim_ascii().len() == bytes.len()
+        && bytes.windows(2).all(|two| two != b"  ")
 }
 
 /// Ends a word. A joiner at its end shapes the last letter in some Indian scripts, where it is a part of the
@@ -56,6 +67,9 @@ fn is_line_end(c: char) -> bool {
 
 /// Returns a cleaned code: a line whose full-width forms and dashes are those of ASCII.
 pub fn code(typed: &str) -> String {
+    if is_plain(typed) {
+        return typed.to_owned();
+    }
     let plain = |c: char| match c {
         '\u{ff01}'..='\u{ff5e}' => char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c),
         // The last one is the long vowel of Japanese, which Japanese keyboards write for a dash.

@@ -99,7 +99,7 @@ struct Replay {
 impl Replay {
     fn new() -> Self {
         let store = Store::open(Arc::new(MemoryEngine::new())).expect("an empty store");
-        Self { store, shop: Shop::default(), answers: Sha256::new(), active_version: FIRST_LEVEL }
+        Self { store, shop: Shop::telling(), answers: Sha256::new(), active_version: FIRST_LEVEL }
     }
 
     fn run(&mut self, entries: &[Entry]) -> Vec<Reply> {
@@ -108,8 +108,10 @@ impl Replay {
         for entry in entries {
             let info = EntryInfo { active_version: self.active_version, ..entry.info };
             let reply = self.shop.apply(&mut tx, &info, &entry.payload).expect("no fault");
+            let encoded = reply.encode(self.shop.take_emitted().first()).expect("a reply");
+            assert_eq!(encoded, storage::encode(&reply).expect("a reply"));
             self.active_version = self.shop.take_raised().unwrap_or(self.active_version);
-            self.answers.update(storage::encode(&reply).expect("a reply"));
+            self.answers.update(encoded);
             replies.push(reply);
         }
         self.store.commit(tx).expect("a commit");

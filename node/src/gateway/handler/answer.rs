@@ -1,6 +1,8 @@
 //! Writes answers. The answer to a command is made from its stored outcome alone; the answer to a read has an index
 //! and a tag.
 
+use std::borrow::Cow;
+
 use axum::body::Body;
 use axum::response::Response;
 use http::StatusCode;
@@ -79,8 +81,7 @@ impl CommandResult {
     pub fn created(&self, location: &str, value: &impl Serialize) -> Result<Response, Problem> {
         let mut response = self.answer(StatusCode::CREATED, value)?;
         // A slug may have letters that a URI must encode (RFC 3986, section 2.1).
-        let location = utf8_percent_encode(location, CONTROLS).to_string();
-        if let Ok(location) = HeaderValue::try_from(location) {
+        if let Ok(location) = HeaderValue::from_str(&Cow::from(utf8_percent_encode(location, CONTROLS))) {
             response.headers_mut().insert(LOCATION, location);
         }
         Ok(response)
@@ -165,7 +166,9 @@ pub fn json(status: StatusCode, value: &impl Serialize, index: Option<u64>) -> R
 }
 
 fn to_json(value: &impl Serialize) -> Result<Vec<u8>, Problem> {
-    serde_json::to_vec(value).map_err(|error| {
+    // Room for a usual order.
+    let mut body = Vec::with_capacity(4_096);
+    serde_json::to_writer(&mut body, value).map(|()| body).map_err(|error| {
         tracing::error!(%error, "an answer cannot be serialized");
         Problem::new(Code::Internal, "the answer cannot be serialized")
     })

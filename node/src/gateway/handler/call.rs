@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use axum::extract::FromRequestParts;
+use futures::FutureExt;
 use http::request::Parts;
 use http::{HeaderMap, Method, StatusCode};
 use sha2::{Digest, Sha256};
@@ -135,35 +136,41 @@ impl Call {
     ///
     /// # Errors
     /// The reason why the command has no reply. A rejection is a reply.
-    pub async fn submit(&self, command: impl Into<Command>, fingerprint: [u8; 32]) -> Result<Reply, Problem> {
-        let dedupe = self.dedupe(fingerprint);
-        let _running = self.app.in_flight.begin(&dedupe)?;
-        let command = command.into();
-        let typed = names_skus(&command).then(|| (command.clone(), dedupe.clone()));
-        let reply = self.propose(dedupe, command).await?;
-        if let Some((command, _)) = &typed {
-            record_wanted(command, &reply);
-        }
-        let lacks_sku = |refused: &Rejection| matches!(refused.code, Code::SkuNotSellable | Code::NotFound);
-        let Some((mut command, dedupe)) = typed.filter(|_| reply.result.as_ref().is_err_and(lacks_sku))
-        else {
-            return Ok(reply);
-        };
-        // The correction comes after the rejection, so that requests with exact SKUs do not wait for it, and a new
-        // SKU is never replaced by an older one. A rejection is not stored, so the second command can use the same
-        // key.
-        let corrected = self
-            .read_after(reply.index, move |view| Ok(correct_skus(view, &mut command)?.then_some(command)));
-        // If this node is behind, the client gets the rejection.
-        match corrected.await.ok().and_then(|seen| seen.value) {
-            Some(command) => self.propose(dedupe, command).await,
-            None => Ok(reply),
+    pub fn submit(
+        &self,
+        command: impl Into<Command>,
+        fingerprint: [u8; 32],
+    ) -> impl Future<Output = Result<Reply, Problem>> {
+        // A command is large. In an `async fn`, each caller's future would hold a copy of it.
+        let envelope = Box::new(self.envelope(self.dedupe(fingerprint), command.into()));
+        async move {
+            let _running = self.app.in_flight.begin(&envelope.dedupe)?;
+            let reply = self.propose(&envelope).await?;
+            record_wanted(&envelope.command, &reply);
+            let lacks_sku =
+                |refused: &Rejection| matches!(refused.code, Code::SkuNotSellable | Code::NotFound);
+            if reply.result.as_ref().is_err_and(lacks_sku) && names_skus(&envelope.command) {
+                return Box::pin(self.submit_corrected(envelope, reply)).await;
+            }
+            Ok(reply)
         }
     }
 
-    async fn propose(&self, dedupe: Dedupe, command: Command) -> Result<Reply, Problem> {
-        let is_public = matches!(command, Command::Catalog(_) | Command::Pricing(_));
-        let envelope = self.envelope(dedupe, command);
+    /// The correction comes after the rejection, so that requests with exact SKUs do not wait for it, and a new SKU is never
+    /// replaced by an older one. A rejection is not stored, so the second command can use the same key.
+    async fn submit_corrected(&self, mut envelope: Box<Envelope>, rejected: Reply) -> Result<Reply, Problem> {
+        let corrected = self.read_after(rejected.index, move |view| {
+            Ok(correct_skus(view, &mut envelope.command)?.then_some(envelope))
+        });
+        // If this node is behind, the client gets the rejection.
+        match corrected.await.ok().and_then(|seen| seen.value) {
+            Some(envelope) => self.propose(&envelope).await,
+            None => Ok(rejected),
+        }
+    }
+
+    async fn propose(&self, envelope: &Envelope) -> Result<Reply, Problem> {
+        let is_public = matches!(envelope.command, Command::Catalog(_) | Command::Pricing(_));
         let reply = self.app.core.submit(envelope, self.submit_deadline()).await?;
         record_order(&reply);
         if is_public {
@@ -192,12 +199,12 @@ impl Call {
     ///
     /// # Errors
     /// As [`Call::submit`].
-    pub async fn execute(
+    pub fn execute(
         &self,
         command: impl Into<Command>,
         fingerprint: [u8; 32],
-    ) -> Result<CommandResult, Problem> {
-        CommandResult::of(self.submit(command, fingerprint).await?)
+    ) -> impl Future<Output = Result<CommandResult, Problem>> {
+        self.submit(command, fingerprint).map(|reply| CommandResult::of(reply?))
     }
 
     /// As [`Call::execute`], whatever `Idempotency-Key` the request has: each request is carried out.
@@ -205,7 +212,7 @@ impl Call {
     /// # Errors
     /// As [`Call::submit`].
     pub async fn execute_without_key(&self, command: impl Into<Command>) -> Result<CommandResult, Problem> {
-        CommandResult::of(self.propose(Dedupe::Request, command.into()).await?)
+        CommandResult::of(self.propose(&self.envelope(Dedupe::Request, command.into())).await?)
     }
 
     /// Executes a command that compares the revision of a resource. `with` puts the expected revision into the
@@ -255,7 +262,7 @@ impl Call {
         command: impl Into<Command>,
     ) -> Result<CommandResult, Problem> {
         let envelope = Envelope { actor, ..self.envelope(Dedupe::Idempotent, command.into()) };
-        CommandResult::of(self.app.core.submit(envelope, self.submit_deadline()).await?)
+        CommandResult::of(self.app.core.submit(&envelope, self.submit_deadline()).await?)
     }
 
     fn envelope(&self, dedupe: Dedupe, command: Command) -> Envelope {

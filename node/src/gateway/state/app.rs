@@ -207,7 +207,7 @@ impl App {
         let tracestate = tracestate_for_command(trace.as_ref(), || self.health.active_version());
         let envelope =
             Envelope { store: STORE.0, request, actor, trace, tracestate, dedupe, command, address: None };
-        Ok(self.core.submit(envelope, deadline).await?)
+        Ok(self.core.submit(&envelope, deadline).await?)
     }
 }
 

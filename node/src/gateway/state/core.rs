@@ -23,7 +23,11 @@ use crate::telemetry::store::Query;
 /// Submits commands and reads the state.
 pub trait Core: Send + Sync + 'static {
     /// Proposes a command and waits until it is applied.
-    fn submit(&self, envelope: Envelope, deadline: Instant) -> BoxFuture<'_, Result<Reply, Unavailable>>;
+    fn submit<'a>(
+        &'a self,
+        envelope: &'a Envelope,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<Reply, Unavailable>>;
 
     /// Waits until the state of this node is as fresh as asked, and has applied `min_index`.
     fn barrier(

@@ -144,7 +144,8 @@ async fn admit(
             let key = request.uri().path_and_query().map_or_else(String::new, ToString::to_string);
             let (route, is_stateful) = (name.clone(), contract.policy.stateful);
             let asked = cache::Asked { key, route, is_stateful, conditions };
-            cache::serve(&contract.app, asked, build(&contract, call, request, next)).await
+            // Its future is large, and other routes need not carry it.
+            Box::pin(cache::serve(&contract.app, asked, build(&contract, call, request, next))).await
         }
         (Ok(call), None) => build(&contract, call, request, next).await,
         (Err(problem), _) => problem.into_response(),

@@ -123,7 +123,7 @@ impl Submission<'_> {
         if reply.result.is_err() && !is_final(self.dedupe, doubtful, by) {
             return Err(Unavailable::OutcomeUnknown(why));
         }
-        let replayed = reply.replayed && !self.is_own(reply.index).await;
+        let replayed = reply.replayed && !Box::pin(self.is_own(reply.index)).await;
         Ok(Reply { replayed, ..reply })
     }
 

@@ -50,6 +50,13 @@ pub fn after(view: &View<'_>, seen: u64, now: Timestamp, limit: usize) -> Result
     Ok(found)
 }
 
+/// Passes all events without reading them: a shop without a provider sends no text.
+pub fn nothing(view: &View<'_>) -> Result<Found, Fault> {
+    let committed = queries::cursor(view)?.unwrap_or(0);
+    let up_to = broker::queries::last_seq(view)?.max(committed);
+    Ok(Found { items: Vec::new(), up_to, committed, lag: 0, more: false })
+}
+
 /// Returns `None` for an order without a phone number. An unusable number still makes a text message: it fails,
 /// and staff see that.
 fn message(view: &View<'_>, seq: u64, event: &Event) -> Result<Option<Item>, Fault> {

@@ -72,10 +72,10 @@ impl Sms {
     /// Derives text messages from new events. Returns whether more events may wait.
     async fn derive(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
         let (seen, now) = (self.seen, context.now());
-        let mut found = context.read(move |view| derive::after(view, seen, now, BATCHES_PER_PASS)).await?;
-        if self.provider.is_none() {
-            found.items.clear();
-        }
+        let found = match self.provider {
+            Some(_) => context.read(move |view| derive::after(view, seen, now, BATCHES_PER_PASS)).await?,
+            None => context.read(derive::nothing).await?,
+        };
         context.metrics.shop.queue_lag(QUEUE, found.lag);
         if found.items.is_empty() && found.up_to.saturating_sub(found.committed) < IDLE_EVENTS {
             self.seen = found.up_to;

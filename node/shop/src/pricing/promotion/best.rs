@@ -29,6 +29,13 @@ pub(super) fn combination<'a>(
     let subtotal: i64 = subtotals.iter().sum();
     // A discount that costs the shopper free shipping, and more than it saves, is left out.
     let (mut least, mut best) = (subtotal + delivery.price(subtotal) + 1, Vec::new());
+    // The usual case needs no search.
+    if let [only] = eligible
+        && only.class() == Order
+    {
+        let goods = goods_after(&[only], subtotals);
+        return if goods + delivery.price(goods) < least { vec![only] } else { best };
+    }
     let is_there = |class: &PromotionClass| eligible.iter().any(|discount| discount.class() == *class);
     for classes in CLASSES.into_iter().filter(|classes| classes.iter().all(is_there)) {
         let [products, orders, shippings] = [Product, Order, Shipping]

@@ -6,11 +6,12 @@ use crate::user::{Address, normalize_email};
 
 /// The address that somebody has typed.
 pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Address {
-    let at = |name: &str| format!("{pointer}/{name}");
+    // Written out only for an error.
+    let at = |name: &'static str| std::fmt::from_fn(move |f| write!(f, "{pointer}/{name}"));
     let known = country(&typed.country);
     if known.is_none() {
         let expected = "expected the ISO 3166-1 alpha-2 code of a country, like DE";
-        checks.fail(at("country"), refused(&typed.country, expected));
+        checks.fail(at("country").to_string(), refused(&typed.country, expected));
     }
     let (line1, line2) = lines(&typed.line1, typed.line2.as_deref());
     let address = Address {
@@ -23,7 +24,7 @@ pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Addr
         district: typed.district.as_deref().map(line),
         postal_code: typed.postal_code.as_deref().map(code),
         country: known.unwrap_or_default().to_owned(),
-        phone: typed.phone.as_deref().map(|typed| read_phone(checks, &at("phone"), typed, known)),
+        phone: typed.phone.as_deref().map(|typed| read_phone(checks, &at("phone").to_string(), typed, known)),
     };
     checks.line(&at("name"), &address.name, 1..=200);
     checks.line(&at("line1"), &address.line1, 1..=200);
