@@ -387,13 +387,23 @@ fn texts<const N: usize>(records: [(&str, Option<u16>); N]) -> BTreeMap<Raw, Opt
     records.map(|(key, length)| (Raw::from(key.as_bytes()), length.map(|length| value(length, 0)))).into()
 }
 
+#[test]
+fn a_few_large_records_share_a_block() {
+    for (bytes, blocks) in [(600, 10), (900, 15), (3_000, 60)] {
+        let engine = Blocks::new(MemoryEngine::new());
+        write(&engine, &(0..60).map(|number| (Raw::from([number]), Some(value(bytes, 0)))).collect())
+            .unwrap();
+        assert_eq!(all(&engine.inner, Direction::Forward).len(), blocks, "{bytes}");
+    }
+}
+
 /// A crash during a split, and later changes that do not touch the split block.
 #[test]
 fn duplicates_left_by_a_crash_do_not_reappear() {
     let engine = Blocks::new(MemoryEngine::with_crashes());
-    write(&engine, &texts([("a", Some(400)), ("b", Some(400)), ("d", Some(600))])).unwrap();
+    write(&engine, &texts([("a", Some(1_600)), ("b", Some(1_600)), ("d", Some(800))])).unwrap();
     engine.flush().unwrap();
-    let divides = texts([("c", Some(300))]);
+    let divides = texts([("c", Some(3_400))]);
     write(&engine, &divides).unwrap();
     // The pieces with c and d exist, and the split block still has all its records.
     assert_eq!(engine.inner.crash(2), 3);
@@ -412,9 +422,9 @@ fn a_reverse_scan_goes_back_for_records_that_moved_right() {
     let leaves = [Raw::from(*b"a15")].into();
     let interleaved = Arc::new(Interleaved { leaves, ..Interleaved::default() });
     let engine = Blocks::new(interleaved.clone());
-    write(&engine, &texts([("a1", Some(700)), ("a2", Some(700)), ("c", Some(900))])).unwrap();
+    write(&engine, &texts([("a1", Some(2_000)), ("a2", Some(2_000)), ("c", Some(900))])).unwrap();
     interleaved.start_noting();
-    write(&engine, &texts([("a15", Some(700))])).unwrap();
+    write(&engine, &texts([("a15", Some(2_200))])).unwrap();
     write(&engine, &texts([("a1", None)])).unwrap();
     // The scan first looks up the block where it will end, and then reads the rightmost leaf.
     interleaved.write_between(vec![0, 100]);

@@ -297,6 +297,8 @@ async fn orders_and_carts_of_a_customer_need_no_token() {
     let (ada, phone) = (app(&bench, "ada@example.com").await, app(&bench, "ada@example.com").await);
     let eve = app(&bench, "eve@example.com").await;
     let call = async |line: &str, fields: &[&str], body: &str| {
+        // Orders of one millisecond are listed in any order.
+        tokio::time::sleep(std::time::Duration::from_millis(2)).await;
         let key = format!("idempotency-key: {line} {}", fields.join(" ").len());
         bench.call(line, &[fields, &[&key]].concat(), body).await
     };
