@@ -17,8 +17,8 @@ def orders(bench: Bench) -> list[Figure]:
     """Orders of three lines at a node with an automatic promotion, the default tax table and a flat rate. Beside it stand a node without rules,
     and the last release, which has none.
 
-    Each round has fresh nodes. The row fails when a priced order takes more than 1.15 times the processor time that the last release needs for
-    an order: the median of all pairs.
+    Each round has fresh nodes. The row fails when a priced order takes more than 1.15 times the processor time that either of the others needs
+    for an order: the median of all pairs.
     """
     shops: dict[str, Shop] = {}
 
@@ -35,8 +35,8 @@ def orders(bench: Bench) -> list[Figure]:
             _set_rules(shops[PRICED])
             figures = interleaved([released, plain, priced], 3, bench.seconds)
     times, times_plain = (priced.paired(other, _processor_time) for other in (released, plain))
-    bench.notes.append(f"{'FAILED: ' if times > MOST_TIMES else ''}priced: {times:.2f} times the processor time of the last release, "
-                       f"at most {MOST_TIMES}; {times_plain:.2f} times that of base prices alone")
+    bench.notes.append(f"{'FAILED: ' if max(times, times_plain) > MOST_TIMES else ''}priced: {times:.2f} times the processor time of the "
+                       f"last release, {times_plain:.2f} times that of base prices alone, at most {MOST_TIMES}")
     return figures
 
 
