@@ -46,5 +46,5 @@ def run(bench: Bench) -> list[Figure]:
     bench.notes += [f"FAILED: {ROW} / {figure['subject']}: p99 is more than three times that at the limit"
                     for figure in doubled if known(figure["p99_ms"]) > 3 * known(usual["p99_ms"])]
     bench.notes += [f"FAILED: {ROW} / {figure['subject']}: a refusal takes more than half as long as an order"
-                    for figure in doubled if known(figure["further"][REFUSAL]) > known(figure["p50_ms"]) / 2]
+                    for figure in doubled if known((figure["further"] or {}).get(REFUSAL)) > known(figure["p50_ms"]) / 2]
     return figures
