@@ -17,7 +17,8 @@ table!(
     ByMetadata, BY_METADATA, ([u8; 32], [u8; 16]) => Present
 );
 
-/// At most 20 keys of up to 64 characters, each with a text of up to 500 characters, a whole number or a boolean.
+/// Up to 20 keys of up to 64 characters. Each value is a string of up to 500 characters, an integer or a
+/// boolean.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Metadata(pub BTreeMap<String, MetadataValue>);

@@ -20,8 +20,8 @@ use crate::{
     user,
 };
 
-/// Members that are not compared: those that every change changes, a copy of another member, and those that the trail
-/// has emptied.
+/// Fields that are not compared: those that every write changes, copies of other fields, and those that the
+/// audit trail has cleared.
 const LEFT_OUT: [&str; 10] = [
     "updated_at",
     "revision",
@@ -44,11 +44,11 @@ pub struct AuditQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Only changes by this member of staff, client or API key: its id, email address or name.
+    /// Only changes by this staff member, client or API key, specified by id, email address or name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
-    /// Only changes of this object: an id, an order number, or a path below `/admin/v1` such as `products/green-tea`,
-    /// `stock/TEA-1` or `settings`.
+    /// Only changes to this object: an id, an order number, or a path under `/admin/v1` such as
+    /// `products/green-tea`, `stock/TEA-1` or `settings`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
     /// Only this command, such as `catalog.update_product`.
@@ -71,23 +71,23 @@ impl AuditQuery {
     }
 }
 
-/// What one request changed by commands of one name.
+/// The changes that one request made with one type of command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuditEntryView {
     /// The entry's id: the index of the change in the log, as in `Shopnode-Index`.
     pub index: u64,
     pub at: Timestamp,
-    /// When the last command of the request was carried out. Imports take a while.
+    /// When the last command of the request was executed. Imports can take a while.
     pub until: Timestamp,
-    /// The id of the member of staff, the client or the API key.
+    /// The id of the staff member, client or API key.
     #[schema(example = "key_01kcy5b8m8e2r9r8rj6e4x1t2v")]
     pub actor: String,
-    /// The name of the client or the key, as it is now.
+    /// The current name of the client or API key.
     pub actor_name: Option<String>,
-    /// The address that the request came from. Null after 90 days.
+    /// The IP address that the request came from. Null after 90 days.
     pub address: Option<String>,
     pub request_id: RequestId,
-    /// The trace of the request, in hexadecimal.
+    /// The trace id of the request, in hexadecimal.
     pub trace_id: Option<String>,
     #[schema(example = "catalog.update_product")]
     pub command: String,
@@ -95,7 +95,7 @@ pub struct AuditEntryView {
     pub commands: u32,
     /// The number of changed records.
     pub records: u32,
-    /// The changed objects: ids, and paths below `/admin/v1`. Those of the first 10 records.
+    /// The objects of the first 10 changed records, as ids or as paths under `/admin/v1`.
     pub objects: Vec<String>,
 }
 
@@ -129,7 +129,7 @@ fn name_of(read: &impl Read, actor: Actor) -> Result<Option<String>, Fault> {
     })
 }
 
-/// An entry with what changed.
+/// An audit entry with its changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuditEntryDetail {
     #[serde(flatten)]
@@ -150,26 +150,26 @@ pub enum AuditAction {
 /// A changed record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuditChangeView {
-    /// An id, or a path below `/admin/v1`.
+    /// An id, or a path under `/admin/v1`.
     #[schema(example = "prd_01kcy5b8m8e2r9r8rj6e4x1t2v")]
     pub object: String,
     pub action: AuditAction,
-    /// Whether the record is too large for the trail. Then it has no members here.
+    /// Whether the record is too large for the audit trail. If so, `members` is empty.
     pub omitted: bool,
     pub members: Vec<AuditMemberView>,
 }
 
-/// A member that differs.
+/// A changed field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuditMemberView {
-    /// The place in the object, as the API shows it: a JSON Pointer (RFC 6901).
+    /// A JSON Pointer (RFC 6901) to the field in the object's API representation.
     #[schema(example = "/variants/0/prices/0/amount")]
     pub pointer: String,
-    /// Null if the member was not there.
+    /// The old value. Null if the field was absent.
     pub before: Value,
-    /// Null if the member is not there any more.
+    /// The new value. Null if the field was removed.
     pub after: Value,
-    /// Whether the member is personal data. The trail does not have its values.
+    /// Whether the field is personal data. The audit trail does not store such values.
     pub private: bool,
 }
 
@@ -196,7 +196,7 @@ impl AuditChangeView {
     }
 }
 
-/// Adds the members in which two values differ.
+/// Adds the fields in which two values differ.
 fn differences(pointer: &str, before: &Value, after: &Value, found: &mut Vec<AuditMemberView>) {
     match (before, after) {
         (before, after) if before == after => {}
@@ -337,7 +337,7 @@ fn of<T: Table, V: Serialize>(
     serde_json::to_value(view).map_err(|error| Fault::corrupt(T::NAME, error.to_string()))
 }
 
-/// How long the trail is kept.
+/// The retention period of the audit trail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AuditRetention {

@@ -29,7 +29,7 @@ pub struct CartInput {
 }
 
 impl CartInput {
-    /// Returns the command that creates the cart. `owner` is the client that asks; `None`: a guest.
+    /// Returns the command that creates the cart. `owner` is the calling client, or `None` for a guest.
     pub fn command(self, owner: Option<ClientId>) -> Result<CreateCart, Rejection> {
         let mut checks = Checks::new();
         let items = LineInput::all(&mut checks, "/items", self.items, 0);
@@ -103,17 +103,17 @@ impl ItemPatch {
 pub struct CartView {
     pub id: CartId,
     pub status: CartStatus,
-    /// The order that the cart became.
+    /// The order that was placed from the cart.
     pub order_id: Option<OrderId>,
     pub currency: Currency,
     pub items: Vec<ItemView>,
-    /// What the items cost that can be bought now, with discounts, shipping and tax; null if it is out of bounds.
+    /// The total of the sellable items, including discounts, shipping and tax. Null if it is out of range.
     pub total: Option<Money>,
-    /// How that total comes about. Its lines are the sellable items.
+    /// The breakdown of `total`. Its lines are the sellable items.
     pub quote: Option<QuoteView>,
     pub client_id: Option<ClientId>,
-    /// The token for all later requests about the cart. Only the answer to a guest's `POST /store/v1/carts`
-    /// has it.
+    /// The token for all later requests to this cart. Returned only in the response to a guest's
+    /// `POST /store/v1/carts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub cart_token: Option<Private<String>>,
@@ -131,7 +131,7 @@ pub enum CartStatus {
     Placed,
 }
 
-/// An item of a cart: units of a SKU.
+/// A cart item: a quantity of one SKU.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemView {
     pub id: CartItemId,
@@ -142,36 +142,37 @@ pub struct ItemView {
     pub title: Option<String>,
     pub unit_price: Option<Money>,
     pub subtotal: Option<Money>,
-    /// What has changed since the item was put into the cart, and what the shopper can do; empty if nothing
-    /// has.
+    /// Changes since the item was added to the cart, and what the shopper can do about them. Empty if nothing
+    /// has changed.
     pub problems: Vec<ItemProblem>,
 }
 
-/// A change that the shopper should know of before the order is placed.
+/// A change that the shopper should see before placing the order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemProblem {
     pub code: ItemProblemCode,
-    /// The change in words, and what the shopper can do.
+    /// A human-readable description of the change, and what the shopper can do.
     #[schema(example = "Only 3 are left: reduce the quantity.")]
     pub detail: String,
-    /// With `fewer_left`: the number of units that are left.
+    /// For `fewer_left`: the number of units left.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<i64>,
-    /// With `price_changed`: the unit price when the item was put into the cart.
+    /// For `price_changed`: the unit price when the item was added to the cart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Money>,
-    /// With `price_changed`: the current unit price.
+    /// For `price_changed`: the current unit price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub now: Option<Money>,
 }
 
-/// The kind of a change. New releases may add more.
+/// The type of change. Future releases may add values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ItemProblemCode {
     /// The item is sold out. An order with it is rejected with `out_of_stock`.
     SoldOut,
-    /// Fewer units are left than the cart has. An order for all of them is rejected with `out_of_stock`.
+    /// Fewer units are left than the cart contains. An order for the full quantity is rejected with
+    /// `out_of_stock`.
     FewerLeft,
     PriceChanged,
     /// The item is no longer for sale. An order with it is rejected with `sku_not_sellable`.

@@ -16,7 +16,7 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct JoinTokenInput {
-    /// How long the token can be used. The default is an hour.
+    /// How long the token is valid, in seconds. Defaults to one hour.
     #[schema(minimum = 60, maximum = 86_400, example = 3600)]
     pub expires_in_seconds: Option<u64>,
 }
@@ -37,11 +37,11 @@ impl JoinTokenInput {
     }
 }
 
-/// The answer to `POST /admin/v1/cluster/tokens`. No other answer shows the token.
+/// The response to `POST /admin/v1/cluster/tokens`. The token is returned only in this response.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JoinTokenCreated {
     pub id: JoinTokenId,
-    /// The whole token, for `shopnode join HOST:PORT --token`.
+    /// The full token, for `shopnode join HOST:PORT --token`.
     pub token: String,
     pub expires_at: Timestamp,
 }
@@ -51,7 +51,7 @@ pub struct JoinTokenCreated {
 pub struct JoinTokenView {
     pub id: JoinTokenId,
     pub state: TokenState,
-    /// The node that used it.
+    /// The node that used the token.
     pub node: Option<u64>,
     pub created_at: Timestamp,
     pub expires_at: Timestamp,
@@ -72,36 +72,36 @@ impl JoinTokenView {
     }
 }
 
-/// Whether nodes trust an authority.
+/// Whether nodes trust a certificate authority (CA).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum AuthorityState {
-    /// The authority signs new certificates.
+    /// The CA signs new certificates.
     Signing,
-    /// Its certificates are trusted; another authority signs new ones.
+    /// The CA's certificates are trusted, but another CA signs new ones.
     Trusted,
-    /// Its certificates are no longer trusted.
+    /// The CA's certificates are no longer trusted.
     Retired,
 }
 
 /// A certificate authority of the cluster, without its private key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuthorityView {
-    /// SHA-256 of the authority's public key (SubjectPublicKeyInfo), in hexadecimal. Join tokens pin it.
+    /// The SHA-256 hash of the CA's public key (SubjectPublicKeyInfo), in hexadecimal. Join tokens pin it.
     pub fingerprint: String,
     pub state: AuthorityState,
     pub added_at: Timestamp,
     pub retired_at: Option<Timestamp>,
-    /// The nodes that report a certificate of this authority.
+    /// The nodes that report a certificate issued by this CA.
     pub nodes: Vec<u64>,
 }
 
-/// The answer to `GET /admin/v1/cluster/authorities`.
+/// The response to `GET /admin/v1/cluster/authorities`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuthoritiesView {
     /// Oldest first.
     pub data: Vec<AuthorityView>,
-    /// The members that did not report the authority of their certificate.
+    /// The members that did not report which CA issued their certificate.
     pub silent: Vec<u64>,
 }
 
@@ -109,9 +109,8 @@ pub struct AuthoritiesView {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RetireAuthorityInput {
-    /// Retires the authority even if some nodes did not report the authority of their certificate. A node
-    /// that still has a certificate of this authority is then locked out for good. Its machine has to join
-    /// anew.
+    /// Retires the CA even if some nodes did not report which CA issued their certificate. A node that still
+    /// uses this CA is locked out permanently, and its machine must join the cluster again.
     pub ignore_silent: bool,
 }
 

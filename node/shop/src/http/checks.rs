@@ -1,5 +1,5 @@
-//! Checks the bounds of input before a command is proposed. One answer has all errors of a body, each with
-//! its pointer.
+//! Validates input before a command is proposed. One response reports all errors in a body, each with its
+//! pointer.
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;
@@ -118,7 +118,7 @@ pub fn item(pointer: &str, index: usize) -> String {
     format!("{pointer}/{index}")
 }
 
-/// Returns the JSON Pointer to a member, with its name escaped (RFC 6901, section 3).
+/// Returns the JSON Pointer to a field, with its name escaped (RFC 6901, section 3).
 pub fn member(pointer: &str, name: &str) -> String {
     format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"))
 }

@@ -22,21 +22,21 @@ pub struct CloudEvent {
     #[serde(rename = "type")]
     #[schema(example = "shopnode.order.placed.v1")]
     pub kind: String,
-    /// The id of the thing that the event is about. It also decides the partition.
+    /// The id of the object that the event is about. It also determines the partition.
     pub subject: String,
     pub time: Timestamp,
     /// Always `application/json`.
     #[schema(example = "application/json")]
     pub datacontenttype: String,
-    /// Any JSON value (section 3.1 of the JSON Event Format for CloudEvents 1.0). Events of the shop's own
-    /// topics have an object; events of other topics have what the publisher sent.
+    /// Any JSON value (section 3.1 of the JSON Event Format for CloudEvents 1.0). For built-in topics it is
+    /// an object. For other topics it is the value that the publisher sent.
     pub data: Value,
-    /// The event's sequence number in the feed: gapless, from 1.
+    /// The event's sequence number in the feed. Numbers start at 1 and have no gaps.
     pub seq: u64,
     /// The index of the log entry that caused the event.
     pub index: u64,
     pub topic: String,
-    /// W3C Trace Context of the request that caused it.
+    /// The W3C Trace Context of the request that caused the event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traceparent: Option<String>,
     /// The `tracestate` of that request, if it had one.

@@ -31,11 +31,11 @@ impl IfMatch {
     }
 }
 
-/// The most tags that are read.
+/// The maximum number of tags that are read.
 const MOST_TAGS: usize = 16;
 
-/// Reads `If-Match` (RFC 9110, section 13.1.1). Without the header the answer is `precondition_required`.
-/// Weak tags, and tags that this shop did not make, match nothing; without any others the answer is
+/// Reads `If-Match` (RFC 9110, section 13.1.1). Without the header the error is `precondition_required`. Weak
+/// tags, and tags that this shop did not issue, match nothing; if there are no others the error is
 /// `precondition_failed`.
 pub fn if_match(header: Option<&str>) -> Result<IfMatch, Rejection> {
     let Some(header) = header.map(str::trim) else {

@@ -10,14 +10,14 @@ use crate::codes::Code;
 use crate::page::{Found, MAX_LIMIT};
 use crate::rejection::Rejection;
 
-/// The number of items on a page, unless the request names another.
+/// The default number of items on a page.
 pub const DEFAULT_LIMIT: u16 = 20;
 
 /// One page of a list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Page<T> {
     pub data: Vec<T>,
-    /// The cursor of the next page: send it as `cursor`. Null on the last page.
+    /// The cursor for the next page. Pass it as `cursor`. Null on the last page.
     pub next_cursor: Option<Cursor>,
 }
 
@@ -60,8 +60,8 @@ impl<'de> Deserialize<'de> for Limit {
     }
 }
 
-/// The place after which a page continues. It is opaque to clients: `1` (the version) and base64url of the
-/// last item's key.
+/// A pagination cursor. Clients must treat it as opaque. It consists of `1` (the version) and the last item's
+/// key in base64url.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Cursor(String);
@@ -102,7 +102,7 @@ impl Cursor {
     }
 }
 
-/// The order of a list.
+/// The sort order of a list.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub enum Sort {
     /// Oldest first.

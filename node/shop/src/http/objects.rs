@@ -1,7 +1,7 @@
-//! Makes serde read a type with named members from an object only.
+//! Makes serde read a type with named fields only from an object.
 //!
-//! What serde derives also accepts an array of the members' values, for formats without names. In JSON, an
-//! array from another version would put values into the wrong members.
+//! Derived implementations also accept an array of the field values, for formats without names. In JSON, an
+//! array from another version would put values into the wrong fields.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use serde::de::{
     DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, SeqAccess, VariantAccess, Visitor,
 };
 
-/// Deserializes as `D` does, at any depth, but rejects an array where a type has named members.
+/// Deserializes as `D` does, at any depth, but rejects an array where a type has named fields.
 pub struct ObjectsOnly<D>(pub D);
 
 /// Forwards to the inner deserializer, with a visitor of this module around the type's own.
@@ -63,7 +63,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for ObjectsOnly<D> {
     }
 }
 
-/// A visitor that accepts only named members.
+/// A visitor that accepts only named fields.
 struct Members<V>(V);
 
 impl<'de, V: Visitor<'de>> Visitor<'de> for Members<V> {

@@ -6,31 +6,31 @@ use utoipa::ToSchema;
 use crate::codes::Code;
 use crate::rejection::Rejection;
 
-/// An error for clients. Its code is a text, so that an older client can read a newer server's codes.
+/// An error response. `code` is a string, so that older clients can read the codes of newer servers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Problem {
-    /// A page about this code, relative to the server's address.
+    /// The URL of the documentation for this error code, relative to the server's address.
     #[serde(rename = "type")]
     #[schema(example = "/errors/out_of_stock")]
     pub kind: String,
-    /// The title of the code: the same for every problem with it.
+    /// A short summary, which is the same for every error with this code.
     pub title: String,
-    /// The HTTP status.
+    /// The HTTP status code.
     pub status: u16,
-    /// What failed, on which object.
+    /// A human-readable description of what failed, and on which object.
     pub detail: String,
-    /// The stable code, for programs.
+    /// The stable, machine-readable error code.
     #[schema(example = "out_of_stock")]
     pub code: String,
-    /// The places in the request that have errors; at most 100.
+    /// The errors in individual fields of the request, up to 100.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<ProblemAt>,
-    /// The request's id. Quote it when you ask for help.
+    /// The request id. Include it when you ask for support.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub request_id: Option<String>,
 }
 
-/// One place in the request.
+/// An error in one field of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemAt {
     /// A JSON Pointer (RFC 6901) into the body.

@@ -1,4 +1,4 @@
-//! An id, or the name that people have in hand instead.
+//! A reference to an object by id or by name.
 
 use std::fmt;
 use std::marker::PhantomData;

@@ -20,14 +20,15 @@ use crate::time::Timestamp;
 #[serde(deny_unknown_fields)]
 pub struct SetStockInput {
     pub sku: Sku,
-    /// The id or the name of the location; the default one if it is left out.
+    /// The id or name of the location. If omitted, the default location is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub location_id: Option<Reference<LocationId>>,
     #[serde(deserialize_with = "crate::typed::whole")]
     #[schema(minimum = 0, maximum = 1000000000)]
     pub on_hand: i64,
-    /// The units on hand that the change expects: rejected with `stock_changed` if there are others.
+    /// The expected number of units on hand. If the actual number differs, the request is rejected with
+    /// `stock_changed`.
     #[serde(
         default,
         deserialize_with = "crate::typed::optional_whole",
@@ -51,14 +52,14 @@ impl SetStockInput {
 #[serde(deny_unknown_fields)]
 pub struct AdjustStockInput {
     pub sku: Sku,
-    /// The id or the name of the location; the default one if it is left out.
+    /// The id or name of the location. If omitted, the default location is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub location_id: Option<Reference<LocationId>>,
     #[serde(deserialize_with = "crate::typed::whole")]
     #[schema(minimum = -1000000000, maximum = 1000000000, example = -3)]
     pub by: i64,
-    /// A word for the reason. Events have it, so it must not be personal.
+    /// A short reason for the adjustment. It appears in events, so it must not contain personal data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 64, example = "damaged")]
     pub reason: Option<String>,
@@ -80,10 +81,10 @@ impl AdjustStockInput {
 #[serde(deny_unknown_fields)]
 pub struct TransferStockInput {
     pub sku: Sku,
-    /// The id or the name of a location.
+    /// The id or name of the source location.
     #[schema(value_type = String)]
     pub from_location_id: Reference<LocationId>,
-    /// The id or the name of a location.
+    /// The id or name of the destination location.
     #[schema(value_type = String)]
     pub to_location_id: Reference<LocationId>,
     #[serde(deserialize_with = "crate::typed::whole")]
@@ -108,11 +109,11 @@ impl TransferStockInput {
 #[serde(deny_unknown_fields)]
 pub struct ThresholdsInput {
     pub sku: Sku,
-    /// The id or the name of the location; the default one if it is left out.
+    /// The id or name of the location. If omitted, the default location is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub location_id: Option<Reference<LocationId>>,
-    /// Units kept back from sale.
+    /// The safety stock: units withheld from sale.
     #[serde(
         default,
         deserialize_with = "crate::typed::optional_whole",
@@ -120,7 +121,7 @@ pub struct ThresholdsInput {
     )]
     #[schema(minimum = 0, maximum = 1000000000)]
     pub safety: Option<i64>,
-    /// The available units at or below which the shop emits `stock.low`.
+    /// The shop emits `stock.low` when the available units fall to this number or below.
     #[serde(
         default,
         deserialize_with = "crate::typed::optional_whole",
@@ -167,12 +168,12 @@ fn check_units(checks: &mut Checks, pointer: &str, units: i64, least: i64) {
     }
 }
 
-/// A place with stock.
+/// A location that holds stock.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LocationView {
     pub id: LocationId,
     pub name: String,
-    /// Whether this location is used where a request names none.
+    /// Whether this location is used when a request specifies none.
     pub is_default: bool,
     pub created_at: Timestamp,
 }
@@ -220,11 +221,11 @@ impl From<&StockLevel> for StockView {
     }
 }
 
-/// The answer of `GET /store/v1/availability`: what customers can order of a SKU.
+/// The response to `GET /store/v1/availability`: how much of a SKU customers can order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AvailabilityView {
     pub sku: Sku,
-    /// The available units over all locations; not below 0.
+    /// The available units across all locations. Never negative.
     pub available: i64,
     /// Whether a customer can order a unit now, from stock or as a backorder.
     pub orderable: bool,
@@ -236,12 +237,12 @@ impl AvailabilityView {
     }
 }
 
-/// A change of a stock row.
+/// A change to the stock of a SKU at a location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MovementView {
     /// The sequence number of the movement's event.
     pub seq: u64,
-    /// The index of the log entry that caused it.
+    /// The index of the log entry that caused the movement.
     pub index: u64,
     pub at: Timestamp,
     /// The principal: `system`, `guest`, `worker`, `provider`, or the id of a client, an API key or a customer.
@@ -282,18 +283,19 @@ pub struct StockQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Only of this SKU.
+    /// Only the stock of this SKU.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sku: Option<Sku>,
 }
 
-/// The query of `GET /admin/v1/stock/movements`, which lists one row's movements, newest first.
+/// The query of `GET /admin/v1/stock/movements`, which lists the movements of one SKU at one location, newest
+/// first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct MovementsQuery {
     pub sku: Sku,
-    /// The id or the name of the location; the default one if it is left out.
+    /// The id or name of the location. If omitted, the default location is used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     #[param(value_type = Option<String>)]

@@ -30,7 +30,7 @@ impl NotificationsQuery {
     }
 }
 
-/// A notification as the admin sees it.
+/// An email notification, as the admin API shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NotificationView {
     /// The notification's id: the sequence number of the event that caused it.
@@ -41,7 +41,8 @@ pub struct NotificationView {
     pub status: Status,
     pub tries: u32,
     pub created_at: Timestamp,
-    /// When the next try is due, if the notification is `pending`; otherwise when it ended.
+    /// If the status is `pending`, the time of the next attempt. Otherwise, when the notification was sent or
+    /// failed.
     pub at: Timestamp,
     /// The reason for a failure.
     pub reason: Option<String>,

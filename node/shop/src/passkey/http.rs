@@ -14,7 +14,7 @@ use crate::private::Private;
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
-/// The most transports that the shop keeps, and the most characters of one.
+/// The maximum number of stored transports, and the maximum length of each.
 const MAX_TRANSPORTS: usize = 8;
 const MAX_TRANSPORT_CHARS: usize = 32;
 
@@ -37,16 +37,17 @@ impl<'de> Deserialize<'de> for Base64Url {
     }
 }
 
-/// A passkey of the person who asks.
+/// One of the caller's passkeys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PasskeyView {
     pub id: PasskeyId,
     #[schema(value_type = String, example = "Firefox on Linux")]
     pub name: Private<String>,
-    /// Whether the passkey is backed up, and so on other devices too. Otherwise it is lost with its device.
+    /// Whether the passkey is backed up, and therefore available on other devices. If not, it is lost with
+    /// its device.
     pub is_backed_up: bool,
     pub created_at: Timestamp,
-    /// The last sign-in with it, exact to a day.
+    /// When the passkey was last used to sign in, accurate to one day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_used_at: Option<Timestamp>,
 }
@@ -63,7 +64,7 @@ impl PasskeyView {
     }
 }
 
-/// The answer to a request that adds a passkey.
+/// The response to adding a passkey.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PasskeyAddedView {
     pub id: PasskeyId,
@@ -92,14 +93,15 @@ impl PasskeyNameInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PasskeyInput {
-    /// Without it the passkey is named after the browser.
+    /// The passkey's name. Defaults to the name of the browser.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 60)]
     pub name: Option<Private<String>>,
     pub credential: NewCredential,
 }
 
-/// What `navigator.credentials.create()` returned: a `RegistrationResponseJSON`. The shop ignores its other members.
+/// The result of `navigator.credentials.create()`: a `RegistrationResponseJSON`. Fields not listed here are
+/// ignored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NewCredential {
     pub response: NewCredentialResponse,
@@ -116,7 +118,7 @@ pub struct NewCredentialResponse {
 }
 
 impl NewCredentialResponse {
-    /// Returns the transports that have the form of one. Browsers may name ones that are newer than this program.
+    /// Returns the well-formed transports. Browsers may report transports that are newer than this release.
     pub fn known_transports(&self) -> Vec<String> {
         let has_form = |text: &&String| {
             (1..=MAX_TRANSPORT_CHARS).contains(&text.len())
@@ -133,7 +135,8 @@ pub struct PasskeySignInInput {
     pub credential: SignedCredential,
 }
 
-/// What `navigator.credentials.get()` returned: an `AuthenticationResponseJSON`. The shop ignores its other members.
+/// The result of `navigator.credentials.get()`: an `AuthenticationResponseJSON`. Fields not listed here are
+/// ignored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SignedCredential {
@@ -148,7 +151,7 @@ pub struct SignedCredentialResponse {
     pub client_data: Base64Url,
     pub authenticator_data: Base64Url,
     pub signature: Base64Url,
-    /// Names the person. A passkey always has it.
+    /// Identifies the user. Passkeys always provide it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_handle: Option<Base64Url>,
 }
@@ -161,7 +164,7 @@ pub struct PasskeyCreationOptions {
     pub user: PasskeyUserView,
     pub challenge: Base64Url,
     pub pub_key_cred_params: Vec<PasskeyAlgorithm>,
-    /// Milliseconds.
+    /// The timeout in milliseconds.
     #[schema(example = 300_000)]
     pub timeout: u64,
     pub exclude_credentials: Vec<KnownCredential>,
@@ -170,7 +173,7 @@ pub struct PasskeyCreationOptions {
     pub attestation: String,
 }
 
-/// The shop, as authenticators know it.
+/// The relying party: the shop, as authenticators identify it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelyingPartyView {
     #[schema(example = "shop.example")]
@@ -178,7 +181,7 @@ pub struct RelyingPartyView {
     pub name: String,
 }
 
-/// The person, as authenticators show them.
+/// The user account, as authenticators display it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PasskeyUserView {
@@ -189,7 +192,7 @@ pub struct PasskeyUserView {
     pub display_name: Private<String>,
 }
 
-/// An algorithm that the shop accepts, by its number at IANA (COSE).
+/// An algorithm that the shop accepts, by its IANA COSE identifier.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PasskeyAlgorithm {
     #[serde(rename = "type")]
@@ -198,7 +201,7 @@ pub struct PasskeyAlgorithm {
     pub alg: i32,
 }
 
-/// A passkey that the person has already.
+/// A passkey that the user has already registered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KnownCredential {
     #[serde(rename = "type")]
@@ -213,7 +216,7 @@ pub struct KnownCredential {
 pub struct AuthenticatorSelection {
     #[schema(example = "required")]
     pub resident_key: String,
-    /// As `residentKey`, for browsers that know only the first level of the specification.
+    /// Equivalent to `residentKey`, for browsers that support only WebAuthn Level 1.
     pub require_resident_key: bool,
     #[schema(example = "preferred")]
     pub user_verification: String,
@@ -224,7 +227,7 @@ pub struct AuthenticatorSelection {
 #[serde(rename_all = "camelCase")]
 pub struct PasskeyRequestOptions {
     pub challenge: Base64Url,
-    /// Milliseconds.
+    /// The timeout in milliseconds.
     #[schema(example = 300_000)]
     pub timeout: u64,
     #[schema(example = "shop.example")]

@@ -17,7 +17,7 @@ pub struct SmsQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Only with this status.
+    /// Only messages with this status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<Status>,
 }
@@ -30,10 +30,10 @@ impl SmsQuery {
     }
 }
 
-/// A text message as the admin sees it.
+/// An SMS message, as the admin API shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SmsView {
-    /// The text message's id: the sequence number of the event that caused it.
+    /// The message's id: the sequence number of the event that caused it.
     pub cause_seq: u64,
     /// `order_shipped`.
     pub kind: String,
@@ -41,8 +41,8 @@ pub struct SmsView {
     pub status: Status,
     pub tries: u32,
     pub created_at: Timestamp,
-    /// When the next try is due, if the message is `pending`; when its next look-up is due, if it is
-    /// `sending`; otherwise when it ended.
+    /// If the status is `pending`, the time of the next attempt. If it is `sending`, the time of the next
+    /// status check. Otherwise, when the message was sent or failed.
     pub at: Timestamp,
     /// The reason for a failure.
     pub reason: Option<String>,

@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 use super::text::{MAX_ROW_BYTES, PIECE_BYTES};
 use super::unreadable;
 
-/// The most bytes from which an encoding is guessed.
+/// The maximum number of bytes used to detect an encoding.
 const MAX_SAMPLE_BYTES: usize = 256 * 1024;
 /// A line in another encoding is rarely valid UTF-8 by chance. One in this many means that encodings are mixed.
 const MIXED_ONE_IN: u32 = 10;
@@ -39,7 +39,7 @@ impl Encoding {
         }
     }
 
-    /// Returns the encoding of a whole file, and words about it.
+    /// Returns the encoding of a whole file, and a note for the user.
     pub(super) fn detect(
         file: &mut (impl Read + Seek),
         charset: Option<Self>,
@@ -111,7 +111,7 @@ fn is_utf8(mut file: impl Read) -> io::Result<bool> {
     }
 }
 
-/// Returns the first lines that are not UTF-8. It refuses a file with mixed encodings, because any one of them would
+/// Returns the first lines that are not UTF-8. It rejects a file with mixed encodings, because any one of them would
 /// garble a part.
 fn sample(file: impl Read) -> io::Result<Vec<u8>> {
     let (mut file, mut line, mut sample) = (BufReader::new(file), Vec::new(), Vec::new());

@@ -1,4 +1,4 @@
-//! Reads every table that merchants bring: CSV in any encoding and with any separator, and `.xlsx` workbooks.
+//! Reads the tables that merchants upload: CSV in any encoding and with any separator, and `.xlsx` workbooks.
 //!
 //! The module turns a file into rows of text, and knows nothing about their meaning. It never replaces or skips
 //! what it cannot read: that is an [`Unreadable`] error. Callers read all rows before they change anything.
@@ -22,7 +22,7 @@ const ROWS_ABOVE: usize = 20;
 /// vertical bar.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
-/// A fault of the file's content. It travels inside an [`io::Error`], which `downcast` gives it back from.
+/// An error in the file's content. It is wrapped in an [`io::Error`]; use `downcast` to extract it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{detail}")]
 pub struct Unreadable {

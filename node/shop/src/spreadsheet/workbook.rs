@@ -25,7 +25,7 @@ pub(super) fn is_one(first: &[u8]) -> bool {
     first == ZIP || first == COMPOUND_FILE
 }
 
-/// Returns the CSV, and words about which worksheet it is.
+/// Returns the CSV, and a note about which worksheet was read.
 pub(super) fn to_csv(file: &mut impl Read) -> io::Result<(Vec<u8>, String)> {
     let mut bytes = Vec::new();
     file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)?;

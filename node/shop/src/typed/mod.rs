@@ -22,7 +22,7 @@ pub use sku::{correct_skus, names_skus, sku};
 pub use text::{code, line, lines, visible};
 pub use whole::{NOT_WHOLE, optional_whole, whole};
 
-/// The most characters of a value that a rejection quotes.
+/// The maximum number of characters of a value that a rejection quotes.
 const MAX_TOLD: usize = 40;
 
 /// Returns the text of a rejection: the value, and what is expected in its place.

@@ -1,4 +1,4 @@
-//! Finds SKUs that were typed in another letter case than the shop's.
+//! Finds SKUs that were typed in a different case from the stored SKU.
 
 use storage::{Fault, Read, Span};
 
@@ -6,7 +6,7 @@ use crate::catalog::{Sku, Skus};
 use crate::order::Wanted;
 use crate::{Command, cart, order};
 
-/// The most candidates that may differ by letter case alone. With more, the text is not a typing error.
+/// The maximum number of candidates that may differ only in case. With more, the text is not a typo.
 const MAX_BEGINNINGS: usize = 16;
 
 /// Returns the shop's SKU for a typed one: the same one, or else the only one that differs by letter case and

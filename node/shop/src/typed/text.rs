@@ -1,4 +1,4 @@
-//! Cleans texts of one line from invisible characters.
+//! Removes invisible characters from single-line text.
 
 /// Returns a cleaned line: one space for each run of white space, none at the ends, and no invisible
 /// characters without a meaning. Full-width forms stay, because Japanese addresses use them. Control

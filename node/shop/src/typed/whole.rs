@@ -1,4 +1,4 @@
-//! Reads whole numbers, such as quantities. Spreadsheets write `2.0`, and forms send every value as a text.
+//! Reads whole numbers, such as quantities. Spreadsheets write `2.0`, and forms send every value as a string.
 
 use std::fmt;
 

@@ -3,25 +3,25 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::http::{Cursor, Limit};
 
-/// A backup that a node keeps.
+/// A backup stored on a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BackupView {
     pub name: String,
-    /// The node that keeps the backup: the one that answers.
+    /// The node that stores the backup, which is the node that served this request.
     pub node: u64,
     pub bytes: u64,
-    /// What the file says about itself; null if that cannot be read. Only a verification shows whether it is
-    /// true.
+    /// The manifest in the backup file, or null if it cannot be read. Verify the backup to confirm that the
+    /// manifest is correct.
     pub manifest: Option<BackupManifest>,
 }
 
-/// What a backup says about itself.
+/// The metadata that a backup file contains.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BackupManifest {
     pub cluster: String,
-    /// In hexadecimal.
+    /// The cluster id, in hexadecimal.
     pub cluster_id: String,
-    /// The index of the log at which the state was copied.
+    /// The log index at which the state was copied.
     pub index: u64,
     /// The number of records in all tables.
     pub records: u64,
@@ -29,7 +29,7 @@ pub struct BackupManifest {
     pub digest: String,
     /// The time of the backup, by the clock of the node that wrote it (RFC 3339).
     pub created_at: String,
-    /// The version of the program that wrote the backup.
+    /// The release of `shopnode` that wrote the backup.
     pub shopnode: String,
 }
 

@@ -12,14 +12,14 @@ use crate::rejection::Rejection;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PublishInput {
-    /// CloudEvents `type`. It must not begin with `shopnode.`.
+    /// CloudEvents `type`. It must not start with `shopnode.`.
     #[serde(rename = "type")]
     #[schema(min_length = 1, max_length = 128, example = "acme.parcel.delivered.v1")]
     pub kind: String,
-    /// The id of the thing that the event is about. Events with the same subject stay in order.
+    /// The id of the object that the event is about. Events with the same subject stay in order.
     #[schema(min_length = 1, max_length = 128, example = "parcel-17")]
     pub subject: String,
-    /// Any JSON value, at most 64 KiB of it.
+    /// Any JSON value, up to 64 KiB.
     pub data: Value,
 }
 
@@ -39,7 +39,7 @@ impl PublishInput {
     }
 }
 
-/// The answer to a published event.
+/// The response to publishing an event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Published {
     /// The event's sequence number in the feed.
@@ -51,7 +51,7 @@ pub struct Published {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct FeedQuery {
-    /// Returns only events after this sequence number. 0 begins at the oldest that is kept.
+    /// Returns only events after this sequence number. 0 starts at the oldest retained event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -84,9 +84,10 @@ impl FeedQuery {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FeedView {
     pub data: Vec<CloudEvent>,
-    /// Send it as `after` for the next page, even if this page is empty: a page reads 1,000 events at most.
+    /// Pass this as `after` to get the next page, even if this page is empty: a request scans at most 1,000
+    /// events.
     pub next_after: u64,
-    /// Whether more events follow `next_after` now.
+    /// Whether there are currently more events after `next_after`.
     pub more: bool,
     /// The last sequence number of the whole feed. Send it as `after` to get only new events.
     pub last_seq: u64,

@@ -7,11 +7,11 @@ use crate::http::{Checks, Cursor, Limit};
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
-/// How long a member may be silent before it is removed from its group.
+/// How long a member may go without a heartbeat before it is removed from its group.
 pub const SESSION_SECONDS: u32 = 30;
-/// The most topics that a member reads at once.
+/// The maximum number of topics that a member reads.
 pub const MAX_MEMBER_TOPICS: usize = 20;
-/// The most positions of one commit.
+/// The maximum number of positions in one commit.
 const MAX_POSITIONS: usize = 500;
 
 /// A consumer group as the API shows it.
@@ -30,11 +30,11 @@ pub struct GroupView {
 pub struct PositionView {
     pub topic: String,
     pub partition: u16,
-    /// The member that reads the partition now; null if none does.
+    /// The member that the partition is currently assigned to, or null if it is unassigned.
     pub member: Option<String>,
-    /// The last sequence number that the group has finished.
+    /// The last sequence number that the group has processed.
     pub seq: u64,
-    /// The number of events in the whole feed, of all topics, that follow that one.
+    /// The number of events after `seq` in the whole feed, across all topics.
     pub lag: u64,
     pub updated_at: Timestamp,
 }
@@ -75,7 +75,7 @@ impl GroupsQuery {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JoinInput {
-    /// The consumer's own name: one for each process, and the same one after a restart.
+    /// The consumer's name. It must be unique to each process and stay the same across restarts.
     #[schema(min_length = 1, max_length = 64, pattern = "^[A-Za-z0-9._-]+$", example = "erp-1")]
     pub member: String,
 }
@@ -97,19 +97,19 @@ impl JoinInput {
 
 const NAME_RULE: &str = "expected 1 to 64 letters, digits, `.`, `_`, `-`";
 
-/// Checks a name, because names are parts of paths and stand in logs.
+/// Checks a name, because names appear in paths and logs.
 fn is_name(text: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     (1..=MAX_NAME_BYTES).contains(&text.len()) && text.bytes().all(allowed)
 }
 
-/// The answer to a consumer that has joined a group.
+/// The response to joining a group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MembershipView {
     pub group: String,
     pub member: String,
     pub epoch: u64,
-    /// The membership ends if no heartbeat arrives for this long.
+    /// The membership expires if no heartbeat arrives for this many seconds.
     pub session_seconds: u32,
 }
 
@@ -117,7 +117,7 @@ pub struct MembershipView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HeartbeatInput {
-    /// The topics that the group reads. All members name the same ones.
+    /// The topics that the group reads. All members must specify the same topics.
     #[schema(min_items = 1, max_items = 20, example = json!(["orders"]))]
     pub topics: Vec<String>,
 }
@@ -135,7 +135,7 @@ impl HeartbeatInput {
     }
 }
 
-/// The partitions that a member has to read now.
+/// The partitions currently assigned to a member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AssignmentView {
     /// The group's epoch. Send it with each commit.
@@ -149,7 +149,8 @@ pub struct AssignmentView {
 pub struct AssignedPartition {
     pub topic: String,
     pub partition: u16,
-    /// The last sequence number that the group has finished: read `after` it. 0 if nothing was committed yet.
+    /// The last sequence number that the group has processed. Pass it as `after`. 0 if nothing has been
+    /// committed yet.
     pub seq: u64,
 }
 
@@ -171,14 +172,14 @@ pub struct CommitInput {
     pub positions: Vec<PositionInput>,
 }
 
-/// A position in a partition. Alone it is the body of `POST /admin/v1/groups/{group}/offsets/reset`.
+/// A position in a partition. Also the body of `POST /admin/v1/groups/{group}/offsets/reset`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PositionInput {
     #[schema(example = "orders")]
     pub topic: String,
     pub partition: u16,
-    /// The last sequence number that is finished in this partition: the `next_after` of a page.
+    /// The last sequence number processed in this partition: the `next_after` of a page.
     pub seq: u64,
 }
 

@@ -8,19 +8,20 @@ use crate::http::{Checks, item, member};
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
-/// Header fields with secrets, which no rule may hold.
+/// Headers that contain secrets, which rules must not use.
 const SECRET_HEADERS: [&str; 5] =
     ["authorization", "cookie", "proxy-authorization", "shopnode-order-token", "shopnode-cart-token"];
 
-/// All rules, in the order in which nodes ask them.
+/// All rules, in the order in which nodes evaluate them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GuardInput {
     #[schema(max_items = 32)]
     pub rules: Vec<GuardRule>,
-    /// The revision of the rules that these are made from. Without it, they replace any.
+    /// The revision that these rules are based on. If omitted, they replace the current rules
+    /// unconditionally.
     pub revision: Option<u64>,
-    /// Whether a rule may refuse staff, payment providers or probes.
+    /// Confirms that a rule may reject requests from staff, payment providers or health probes.
     #[serde(default)]
     pub confirmed: bool,
 }
@@ -109,30 +110,32 @@ fn is_network(text: &str) -> bool {
     bits.is_none_or(|bits| bits.parse::<u8>().is_ok_and(|bits| bits <= most))
 }
 
-/// The rules, with what one node has seen of them.
+/// The rules, with one node's counters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct GuardView {
     pub revision: u64,
     pub updated_at: Timestamp,
-    /// The node that has counted.
+    /// The node that the counters come from.
     pub node: u64,
     pub rules: Vec<GuardRuleView>,
-    /// How many visitors a minute the waiting room admits; null without one.
+    /// The number of visitors that the waiting room admits per minute, or null if the waiting room is off.
     pub admitted_per_minute: Option<u32>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct GuardRuleView {
     pub rule: GuardRule,
-    /// The requests of the last hour that this node refused by the rule, or would have refused without `log`.
+    /// The number of requests that this node rejected under the rule in the last hour. For a `log` rule, the
+    /// number that it would have rejected.
     pub refused_last_hour: u64,
 }
 
-/// How many visitors may begin to buy.
+/// The rate at which the waiting room admits visitors.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WaitingRoomInput {
-    /// So many a minute, at all nodes together. Null closes the waiting room: all may buy.
+    /// Visitors admitted per minute, across all nodes. Null turns the waiting room off, so that everyone can
+    /// buy.
     #[schema(minimum = 1, maximum = 1000000)]
     pub admitted_per_minute: Option<u32>,
 }
@@ -149,19 +152,19 @@ impl WaitingRoomInput {
     }
 }
 
-/// A visitor's ticket for the waiting room. Every node takes it.
+/// A visitor's ticket for the waiting room. It is valid on every node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WaitingRoomView {
-    /// Whether the shop has a waiting room at the moment. If not, there is no ticket.
+    /// Whether the waiting room is currently on. If it is off, no ticket is issued.
     pub is_open: bool,
     /// Send it as `Shopnode-Ticket` with the request that creates a cart or places an order.
     pub ticket: Option<String>,
-    /// From when on it is good.
+    /// The time from which the ticket is valid.
     pub admitted_at: Option<Timestamp>,
     pub expires_at: Option<Timestamp>,
 }
 
-/// A request to try the rules with. Nothing is counted.
+/// A sample request to test the rules against. The test does not affect counters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -170,18 +173,18 @@ pub struct GuardTestQuery {
     pub method: String,
     #[param(example = "/store/v1/products")]
     pub path: String,
-    /// The client's address.
+    /// The client's IP address.
     #[param(example = "203.0.113.9")]
     pub address: String,
-    /// One header field, as `Name: value`.
+    /// One header, as `Name: value`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
 }
 
-/// The rules that are for a request, in their order. The first that is not `log` decides.
+/// The rules that match a request, in order. The first rule whose action is not `log` applies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct GuardTestView {
-    /// The country of the address, if this node knows it.
+    /// The country of the IP address, if this node can determine it.
     pub country: Option<String>,
     pub rules: Vec<GuardRule>,
 }

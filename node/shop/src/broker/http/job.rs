@@ -7,10 +7,10 @@ use crate::ids::JobId;
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
-/// The answer (202) to a request that starts a job.
+/// The response (202) to a request that starts a job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JobAccepted {
-    /// The job's id. Follow the job at `/admin/v1/jobs/{id}`.
+    /// The job's id. Poll `/admin/v1/jobs/{id}` for its progress.
     pub id: JobId,
 }
 
@@ -22,12 +22,12 @@ pub struct JobView {
     pub status: JobStatus,
     pub dry_run: bool,
     pub progress: Progress,
-    /// The reasons why items were left out: the first 100.
+    /// The first 100 errors that caused items to be skipped.
     pub errors: Vec<JobError>,
-    /// Items that were read differently from how they are written: some of them.
+    /// A sample of the warnings about items that were adjusted during the import.
     #[serde(default)]
     pub warnings: Vec<JobError>,
-    /// The result in words.
+    /// A human-readable summary of the result.
     pub detail: Option<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,

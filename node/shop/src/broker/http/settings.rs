@@ -17,24 +17,26 @@ pub struct SettingsInput {
     #[schema(min_length = 1, max_length = 100)]
     pub store_name: String,
     pub currency: Currency,
-    /// How long stock is held for an order that is not paid.
+    /// How long stock is held for an unpaid order.
     #[schema(minimum = 1, maximum = 10080)]
     pub hold_minutes: u32,
     /// How long a payment may wait for the customer before it is canceled.
     #[schema(minimum = 1, maximum = 10080)]
     pub payment_deadline_minutes: u32,
     pub automatic_capture: bool,
-    /// Whether orders may be paid outside: provider `manual`.
+    /// Whether orders may be paid outside the shop, with the provider `manual`.
     pub manual_payments: bool,
-    /// Who may use the provider `manual`. Null: everyone. It needs active version 9, like the next two.
+    /// Who may use the provider `manual`. Null means everyone. Requires active version 9, as do
+    /// `manual_payment_groups` and `manual_payment_days`.
     #[serde(default)]
     pub manual_payments_for: Option<ManualPayers>,
-    /// With `customers`: only those of these groups. Empty: all.
+    /// If `manual_payments_for` is `customers`, restricts manual payments to these customer groups. Empty
+    /// means all customers.
     #[serde(default)]
     #[schema(max_items = 20)]
     pub manual_payment_groups: Vec<Slug>,
-    /// After how many days a new order with the provider `manual` is canceled, if it is neither paid nor shipped.
-    /// Null: never.
+    /// The number of days after which a new order with the provider `manual` is canceled if it is neither
+    /// paid nor shipped. Null means never.
     #[serde(default)]
     #[schema(minimum = 1, maximum = 365)]
     pub manual_payment_days: Option<u32>,
@@ -42,8 +44,8 @@ pub struct SettingsInput {
     pub cart_days: u32,
     #[schema(minimum = 1, maximum = 3650)]
     pub event_days: u32,
-    /// How customers make a manual payment, such as the shop's bank details: plain text. Emails and the account page
-    /// show it while money is due. Needs active version 9.
+    /// Plain-text instructions for manual payments, such as the shop's bank details. Emails and the account
+    /// page show them while payment is due. Requires active version 9.
     #[schema(max_length = 2000)]
     #[serde(default)]
     pub payment_instructions: Option<String>,

@@ -10,14 +10,15 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TopicInput {
-    /// Lower-case letters, digits, `.`, `_` and `-`; begins with a letter.
+    /// Lowercase letters, digits, `.`, `_` and `-`, starting with a letter.
     #[schema(min_length = 1, max_length = 64, pattern = "^[a-z][a-z0-9._-]*$", example = "acme")]
     pub name: String,
-    /// The number of partitions. It never changes.
+    /// The number of partitions. It cannot be changed later.
     #[serde(default)]
     #[schema(minimum = 1, maximum = 256, default = 8)]
     pub partitions: Option<u16>,
-    /// The minimum retention of its events, if it is longer than that of the settings.
+    /// The minimum retention of the topic's events, in days. Applies only if it is longer than the
+    /// `event_days` setting.
     #[serde(default)]
     #[schema(minimum = 1, maximum = 3650)]
     pub retention_days: Option<u32>,
@@ -47,7 +48,7 @@ impl TopicInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TopicView {
     pub name: String,
-    /// Whether the topic is the shop's own: only the shop writes to it.
+    /// Whether this is a built-in topic. Only the shop publishes to built-in topics.
     pub standard: bool,
     pub partitions: u16,
     pub retention_days: Option<u32>,

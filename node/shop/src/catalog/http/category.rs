@@ -12,7 +12,7 @@ use crate::time::Timestamp;
 pub struct CategoryInput {
     #[schema(min_length = 1, max_length = 100, example = "Tea")]
     pub title: String,
-    /// The category's name in URLs. If it is missing, it is made from the title.
+    /// The category's name in URLs. If omitted, it is derived from the title.
     #[serde(default)]
     #[schema(min_length = 1, max_length = 100, example = "tea")]
     pub slug: Option<String>,

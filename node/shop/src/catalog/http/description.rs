@@ -45,7 +45,7 @@ static CLEANER: LazyLock<Builder<'static>> = LazyLock::new(|| {
 
 /// Returns the description without scripts, forms and event handlers. It keeps its bytes if no tag has to change.
 pub fn clean_description(text: String) -> String {
-    // `check_content` refuses the first two.
+    // `check_content` rejects the first two.
     if text.len() > MAX_DESCRIPTION_BYTES || is_too_tangled(&text) || tags(&text).next().is_none() {
         return text;
     }

@@ -70,8 +70,8 @@ impl VariantDetails {
     }
 }
 
-/// Merges the stored details into the variants of a patch. A merge patch replaces a list whole, so a client that knows
-/// nothing of details would delete them with each change of a price.
+/// Merges the stored details into the variants of a patch. A merge patch replaces a whole list, so a client
+/// that is unaware of details would delete them with each price change.
 pub(super) fn keep_unsaid(current: &Product, patch: &mut Value) {
     let stored: BTreeMap<&str, &Variant> =
         current.variants.iter().map(|variant| (variant.sku.as_str(), variant)).collect();

@@ -4,7 +4,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::catalog::{Content, ImageType, image_in, image_url};
 
-/// The bytes of an image, unchanged.
+/// The raw bytes of an image.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct ImageBytes(pub Vec<u8>);
@@ -12,11 +12,11 @@ pub struct ImageBytes(pub Vec<u8>);
 /// An image that the shop stores.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ImageView {
-    /// The SHA-256 of the file as it was sent.
+    /// The SHA-256 hash of the file as uploaded.
     #[schema(pattern = "^[0-9a-f]{64}$")]
     pub hash: String,
-    /// The image's address on every node of this shop: a product names it. It can have another hash, because a photo is shown
-    /// without its metadata.
+    /// The image's URL, valid on every node of this shop. Use it in a product's `images`. The hash in the URL
+    /// can differ from `hash`, because photos are served without their metadata.
     pub url: String,
     #[schema(example = "image/png")]
     pub content_type: String,
@@ -35,13 +35,14 @@ impl ImageView {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct ImageQuery {
-    /// The width in pixels. The image is upright then and has no metadata. It is never enlarged.
+    /// The width in pixels. If set, the image is rotated upright and its metadata is removed. Images are
+    /// never enlarged.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(inline)]
     pub width: Option<ImageWidth>,
 }
 
-/// The widths in which the shop shows its images. There are few, so that nobody can fill the disks with sizes.
+/// The supported image widths. The set is small, so that resized copies cannot fill the disks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub enum ImageWidth {
     #[serde(rename = "160")]

@@ -77,7 +77,7 @@ impl StoreProductsQuery {
     }
 }
 
-/// The query of the lists of categories.
+/// The query parameters for listing categories.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]

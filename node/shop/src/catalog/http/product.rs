@@ -20,17 +20,17 @@ use crate::rejection::Rejection;
 pub struct ProductInput {
     #[schema(min_length = 1, max_length = 255, example = "Green tea")]
     pub title: String,
-    /// The product's name in URLs. If it is missing, it is made from the title.
+    /// The product's name in URLs. If omitted, it is derived from the title.
     #[serde(default)]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 100, example = "green-tea")]
     pub slug: Option<String>,
-    /// The description, at most 32 KiB. HTML loses scripts, forms and event handlers.
+    /// The description, up to 32 KiB. Scripts, forms and event handlers are removed from HTML.
     #[serde(default)]
     #[schema(max_length = 32768)]
     pub description: String,
     #[serde(default)]
     pub status: Status,
-    /// A category, by slug or title. One that does not exist yet is created.
+    /// A category, by slug or title. The category is created if it does not exist.
     #[serde(default)]
     #[schema(max_length = 100, example = "tea")]
     pub category: Option<String>,
@@ -40,15 +40,15 @@ pub struct ProductInput {
     #[serde(default)]
     #[schema(max_items = 250)]
     pub tags: Vec<String>,
-    /// The names of the product's options, in the order in which they are shown. If they are missing, the
-    /// variants' options name them.
+    /// The names of the product's options, in display order. If omitted, they are taken from the variants'
+    /// options.
     #[serde(default)]
     #[schema(max_items = 5)]
     pub options: Option<Vec<String>>,
     #[schema(min_items = 1, max_items = 2048)]
     pub variants: Vec<VariantInput>,
-    /// The product's images: URLs that begin with `https://` or `http://`, or addresses of images that this
-    /// shop stores.
+    /// The product's images: URLs that start with `https://` or `http://`, or the URLs of images uploaded to
+    /// this shop.
     #[serde(default)]
     #[schema(max_items = 250)]
     pub images: Vec<String>,
@@ -70,13 +70,13 @@ pub struct VariantInput {
     pub prices: Vec<Money>,
     #[serde(default)]
     pub backorder: Backorder,
-    /// In a patch, a variant keeps the details that it does not name.
+    /// In a patch, details that are omitted keep their current values.
     #[serde(default)]
     pub details: VariantDetails,
 }
 
 impl ProductInput {
-    /// Returns the command that creates the product, or `invalid_value` with all wrong places.
+    /// Returns the command that creates the product, or `invalid_value` with all invalid fields.
     pub fn command(self) -> Result<CreateProduct, Rejection> {
         Ok(CreateProduct { content: self.content()? })
     }
@@ -149,10 +149,10 @@ impl VariantInput {
     }
 }
 
-/// The most variants with equal options that one variant is compared with.
+/// The maximum number of variants with equal options that one variant is compared with.
 const MOST_ALIKE: usize = 10;
 
-/// Checks the bounds of a product. They are the same for the API and for imports.
+/// Checks the limits of a product. They are the same for the API and for imports.
 pub fn check_content(content: &Content, checks: &mut Checks) {
     checks.line("/title", &content.title, 1..=255);
     checks.prose("/description", &content.description, MAX_DESCRIPTION_BYTES);

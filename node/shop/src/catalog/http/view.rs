@@ -22,18 +22,19 @@ pub struct ProductView {
     pub category: Option<Slug>,
     pub vendor: Option<String>,
     pub tags: Vec<String>,
-    /// The names of the product's options, in the order in which they are shown.
+    /// The names of the product's options, in display order.
     pub options: Vec<String>,
     pub variants: Vec<VariantView>,
-    /// URLs.
+    /// Image URLs.
     pub images: Vec<String>,
-    /// For each of `images` the value of the HTML attribute `srcset`. It is empty for images that the shop does not store.
+    /// The value of the HTML `srcset` attribute for each entry in `images`. Empty for images that the shop
+    /// does not store.
     #[serde(default)]
     pub image_srcsets: Vec<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub revision: u64,
-    /// Missing if it has none.
+    /// Omitted if the product has no details.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub details: ProductDetails,
 }
@@ -46,10 +47,11 @@ pub struct VariantView {
     pub options: BTreeMap<String, String>,
     pub prices: Vec<Money>,
     pub backorder: Backorder,
-    /// Missing if all have their defaults.
+    /// Omitted if all details have their default values.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub details: VariantDetails,
-    /// What everybody pays now. Only the store's routes have it, for variants with price rules or compare-at prices.
+    /// The current public prices. Returned only by the store API, for variants with price rules or compare-at
+    /// prices.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub current_prices: Vec<CurrentPrice>,
 }
@@ -74,7 +76,7 @@ impl ProductView {
         Ok((view, rules.flat_map(|rule| [rule.from, rule.until]).flatten().filter(|at| now < *at).min()))
     }
 
-    /// Removes costs, the prices of groups, and those that do not count now.
+    /// Removes costs, customer group prices, and prices that do not currently apply.
     pub fn without_secrets(mut self, now: Timestamp) -> Self {
         for VariantView { details, .. } in &mut self.variants {
             details.cost = None;

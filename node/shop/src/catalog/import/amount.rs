@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use crate::inventory::MAX_UNITS;
 use crate::money::{Currency, MAX_AMOUNT_MINOR};
 
-/// The sign between whole units and decimals.
+/// The decimal separator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = DecimalSign)]

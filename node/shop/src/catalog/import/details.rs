@@ -1,4 +1,5 @@
-//! The columns with details of a variant. A cell that cannot be read is a warning, and costs no product.
+//! The columns with details of a variant. An unreadable cell causes a warning, and the product is still
+//! imported.
 
 use super::amount::{ROUNDED, is_rounded, minor_units, whole_part};
 use super::columns::{Column, Columns};

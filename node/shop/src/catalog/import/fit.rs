@@ -1,4 +1,5 @@
-//! Makes texts fit the shop's limits, so that a long or unclean cell costs no product. Each change is a warning.
+//! Adjusts text to the shop's limits, so that a long or malformed cell does not fail its product. Each change
+//! is a warning.
 
 use super::columns::{Column, Columns};
 use super::notes::Notes;

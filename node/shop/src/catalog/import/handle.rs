@@ -1,4 +1,4 @@
-//! Gives each handle a slug of its own, and finds its product in the shop.
+//! Gives each handle a unique slug, and finds its product in the shop.
 //!
 //! Most handles are slugs. Others lose something when they become one: their end, tone marks, symbols. Their slugs end
 //! with a hash of the handle, so that two products never merge.

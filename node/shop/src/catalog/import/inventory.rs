@@ -15,7 +15,7 @@ use crate::catalog::{Content, Sku, Slug, VariantContent};
 use crate::inventory::{MAX_UNITS, queries};
 use crate::typed;
 
-/// The most counts of one product.
+/// The maximum number of stock counts for one product.
 const MAX_LEVELS: usize = 50_000;
 
 /// The rows of one product in an inventory export.

@@ -40,7 +40,7 @@ pub use survey::{Hints, Survey};
 
 /// The largest file: 256 MiB.
 pub const MAX_FILE_BYTES: u64 = 256 * 1024 * 1024;
-/// The most rows of a file.
+/// The maximum number of rows in a file.
 pub const MAX_ROWS: u32 = 500_000;
 
 /// A product of the file.

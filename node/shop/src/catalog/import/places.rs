@@ -1,4 +1,4 @@
-//! The places in the file where a product's data stands.
+//! Maps a product's fields to rows and columns of the file.
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ impl Places {
         (self.line_of(Some(variant)), self.columns.name(column))
     }
 
-    /// Returns the row and the column of a member of the product.
+    /// Returns the row and the column of a product field.
     pub(super) fn at(&self, pointer: &str) -> (u32, &'static str) {
         let mut parts = pointer.split('/').skip(1);
         let (line, column) = match parts.next() {

@@ -11,7 +11,7 @@ use super::rows::{Next, Rows};
 use super::{Found, Inventory, Survey};
 use crate::money::Currency;
 
-/// The most memory for products that wait for rows further down.
+/// The memory limit for products that wait for later rows.
 const MAX_PARKED_BYTES: usize = 64 << 20;
 
 /// The data of one part of the file: a product, or rows that belong to no product.
@@ -37,7 +37,7 @@ pub struct Products<R> {
     /// Products that continue further down, by the key of the handle, and the memory that they take.
     parked: BTreeMap<u64, Group>,
     parked_bytes: usize,
-    /// For products whose rows do not follow each other: the number of places that are still to come.
+    /// For products with non-consecutive rows: the number of runs of rows still to come.
     to_come: BTreeMap<u64, u32>,
     /// The hashes of the SKUs so far.
     seen: BTreeSet<u64>,

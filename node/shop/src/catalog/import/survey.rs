@@ -32,7 +32,7 @@ pub struct Survey {
     pub(super) columns: Arc<Columns>,
     /// The decimal sign of its numbers, if a number shows it clearly.
     pub(super) decimal: Option<Decimal>,
-    /// Products whose rows do not follow each other: the number of places, by the key of the handle.
+    /// Products with non-consecutive rows: the number of runs of rows, by the key of the handle.
     pub(super) scattered: BTreeMap<u64, u32>,
     pub(super) clashes: Clashes,
     /// The hashes of the SKUs that several rows have.

@@ -8,30 +8,32 @@ use crate::rejection::Rejection;
 use crate::time::Timestamp;
 use crate::user::Scopes;
 
-/// The longest redirect address, in bytes.
+/// The maximum length of a redirect URI, in bytes.
 const MAX_URI_BYTES: usize = 512;
 
-/// How people sign in for an API client.
+/// The sign-in settings of an API client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AppSettings {
-    /// Where answers may go, compared letter by letter. The port of `http://127.0.0.1/…` and `http://[::1]/…` is free.
+    /// The allowed redirect URIs. They must match exactly, except that `http://127.0.0.1/…` and
+    /// `http://[::1]/…` match any port.
     #[schema(max_items = 20, example = json!(["https://app.example/callback"]))]
     pub redirect_uris: Vec<String>,
-    /// Where the browser may go after signing out.
+    /// The URIs that the browser may be redirected to after sign-out.
     #[serde(default)]
     #[schema(max_items = 20)]
     pub post_logout_redirect_uris: Vec<String>,
-    /// Whether the app cannot keep a secret, because it runs on a phone, a desk or in a browser. It gets none, and needs PKCE.
+    /// Whether the app is a public client: a mobile, desktop or browser app that cannot keep a secret. A
+    /// public client gets no secret and must use PKCE.
     #[serde(default)]
     pub public: bool,
-    /// Whether the app is the shop's own. People are asked for consent only for apps of others.
+    /// Whether this is a first-party app. Users are asked for consent only for third-party apps.
     #[serde(default)]
     pub own: bool,
     /// Who signs in: `customers` or `staff`.
     #[serde(default = "customers")]
     pub audience: Audience,
-    /// Whether an app with a secret needs PKCE as well (RFC 7636).
+    /// Whether an app with a secret must also use PKCE (RFC 7636).
     #[serde(default = "yes")]
     pub requires_pkce: bool,
 }
@@ -86,7 +88,7 @@ impl From<App> for AppSettings {
     }
 }
 
-/// Checks a redirect address (RFC 6749, section 3.1.2; RFC 8252, section 7).
+/// Checks a redirect URI (RFC 6749, section 3.1.2; RFC 8252, section 7).
 fn check_uri(uri: &str, is_public: bool) -> Result<(), &'static str> {
     if uri.len() > MAX_URI_BYTES || !uri.bytes().all(|byte| byte.is_ascii_graphic()) || uri.contains('#') {
         return Err("expected an address of at most 512 visible ASCII characters, without #");
@@ -127,9 +129,9 @@ pub struct GrantedAppView {
     pub client_id: ClientId,
     #[schema(example = "Loyalty card")]
     pub name: String,
-    /// What the app may do on its devices together.
+    /// The scopes granted to the app, across all devices.
     pub scopes: Scopes,
-    /// When the customer signed in to it last.
+    /// When the customer last signed in to the app.
     pub signed_in_at: Timestamp,
 }
 

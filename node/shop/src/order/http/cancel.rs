@@ -9,8 +9,8 @@ use crate::order::{CancelOrder, CancelUnits};
 use crate::payment::GivesBack;
 use crate::rejection::Rejection;
 
-/// The body of `POST /admin/v1/orders/{id}/cancel`. Without a body, or with an empty one, the whole order is
-/// canceled. That is rejected when a part of it has shipped.
+/// The body of `POST /admin/v1/orders/{id}/cancel`. If the body is omitted or empty, the whole order is
+/// canceled. Such a request is rejected if part of the order has shipped.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CancelInput {

@@ -22,7 +22,7 @@ pub struct UnclaimedOrdersQuery {
     pub cursor: Option<Cursor>,
 }
 
-/// What a customer sees of an order that was placed as a guest, before the customer claims it.
+/// The fields of a guest order that a customer can see before claiming it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnclaimedOrderView {
     pub id: OrderId,
@@ -40,10 +40,10 @@ impl UnclaimedOrderView {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct ClaimInput {
-    /// The postal code of the delivery or billing address. Orders without one need none.
+    /// The postal code of the shipping or billing address. Not required for orders without a postal code.
     #[schema(max_length = 32, example = "10115", value_type = Option<String>)]
     pub postal_code: Option<Private<String>>,
-    /// The number of one order, as mails show it. Without it, all orders with this postal code are claimed.
+    /// The number of one order, as shown in emails. If omitted, all orders with this postal code are claimed.
     #[schema(example = 1001)]
     pub number: Option<u64>,
 }

@@ -10,7 +10,7 @@ use crate::rejection::Rejection;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FulfilmentInput {
-    /// The units to ship. Without it, all units that have not shipped.
+    /// The units to ship. Defaults to all unshipped units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Option<Vec<FulfilmentLineInput>>,
@@ -18,11 +18,11 @@ pub struct FulfilmentInput {
     pub tracking: Option<Tracking>,
 }
 
-/// Units of one of the order's lines.
+/// A quantity of one order line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FulfilmentLineInput {
-    /// The line's position in the order, from 0.
+    /// The zero-based index of the line in the order.
     #[schema(maximum = 99)]
     pub line: u8,
     #[serde(deserialize_with = "crate::typed::whole")]

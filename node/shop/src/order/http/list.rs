@@ -16,12 +16,12 @@ pub struct OrdersQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Only with this status.
+    /// Only orders with this status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<Status>,
-    /// `failed`: returns only orders with money that should have been refunded and was not. Their refund has
-    /// failed, and no later one covers it. Before an upgrade to active version 8 is finished and its index
-    /// complete, a page may be short or empty and still have a `next_cursor`.
+    /// `failed`: returns only orders with a failed refund that no later refund covers. Until the upgrade to
+    /// active version 8 is finished and its index is complete, a page may be short or empty and still have a
+    /// `next_cursor`.
     ///
     /// `to_send`: returns only orders with a refund of a manual payment that staff have not recorded as sent.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -54,7 +54,7 @@ impl OrdersQuery {
     }
 }
 
-/// The result of an order's refunds.
+/// Filters orders by the state of their refunds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RefundFilter {
@@ -84,8 +84,8 @@ pub struct OwnOrdersQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Returns only orders for this customer. Without it, orders without a customer come first or last, then
-    /// the others customer by customer.
+    /// Returns only orders for this customer. If omitted, orders are grouped by customer, and orders without
+    /// a customer come first or last.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub customer_id: Option<CustomerId>,
     #[serde(skip_serializing_if = "Option::is_none")]

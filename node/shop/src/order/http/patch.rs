@@ -9,7 +9,7 @@ use crate::private::Private;
 use crate::rejection::Rejection;
 use crate::user::{BuyerDetails, InternalDetails};
 
-/// What `PATCH /admin/v1/orders/{id}` changes, by a merge patch.
+/// The fields that `PATCH /admin/v1/orders/{id}` can change with a merge patch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderPatch {

@@ -18,7 +18,7 @@ use crate::user::{Address, BuyerDetails};
 /// Facts about the caller that are not in the body.
 #[derive(Debug, Clone, Copy)]
 pub struct Placing {
-    /// The client that asks; `None`: a guest, or staff.
+    /// The calling client, or `None` for a guest or staff.
     pub owner: Option<ClientId>,
     /// Whether the caller is a guest. A guest cannot prove a right to any customer, not even to one that a
     /// guest has created.
@@ -46,7 +46,7 @@ impl Placing {
     }
 }
 
-/// Units of a SKU.
+/// A quantity of one SKU.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LineInput {
@@ -77,7 +77,7 @@ impl LineInput {
     }
 }
 
-/// The body of `POST /store/v1/orders`: an order in one request.
+/// The body of `POST /store/v1/orders`, which places an order in one request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PlaceOrderInput {
@@ -92,25 +92,25 @@ pub struct PlaceOrderInput {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Address>)]
     pub billing_address: Option<Private<Address>>,
-    /// The customer that the order is for: one of the client's own. Guests have none. An order of a signed-in customer always
-    /// belongs to that customer.
+    /// The customer that the order is for. The customer must belong to the calling client. Guests cannot
+    /// specify a customer. An order placed by a signed-in customer always belongs to that customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_id: Option<CustomerId>,
-    /// The total that the customer was shown. If the order costs something else, it is rejected with
+    /// The total that was shown to the customer. If the actual total differs, the order is rejected with
     /// `total_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<Money>,
-    /// How the order is paid. Without it, the order waits for `POST /store/v1/orders/{id}/payment-attempts`.
+    /// How the order is paid. If omitted, the order waits for `POST /store/v1/orders/{id}/payment-attempts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<PaymentInput>,
-    /// Promotion codes, in any letter case.
+    /// Promotion codes (case-insensitive).
     #[schema(max_items = 5)]
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub codes: Vec<String>,
-    /// One of the quote's `shipping_options`. Without it, the cheapest delivery.
+    /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub shipping_method: Option<Slug>,
-    /// The buyer's own number. Text messages go to that of the address.
+    /// The buyer's own phone number. SMS messages are sent to the phone number in the address instead.
     #[schema(value_type = Option<String>, max_length = 32)]
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub phone: Option<Private<String>>,
@@ -153,24 +153,25 @@ pub struct PlaceCartInput {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Address>)]
     pub billing_address: Option<Private<Address>>,
-    /// The customer that the order is for: one of the client's own. Guests have none.
+    /// The customer that the order is for. The customer must belong to the calling client. Guests cannot
+    /// specify a customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_id: Option<CustomerId>,
-    /// The total that the customer was shown. If the order costs something else, it is rejected with
+    /// The total that was shown to the customer. If the actual total differs, the order is rejected with
     /// `total_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<Money>,
-    /// How the order is paid. Without it, the order waits for `POST /store/v1/orders/{id}/payment-attempts`.
+    /// How the order is paid. If omitted, the order waits for `POST /store/v1/orders/{id}/payment-attempts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<PaymentInput>,
-    /// Promotion codes, in any letter case.
+    /// Promotion codes (case-insensitive).
     #[schema(max_items = 5)]
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub codes: Vec<String>,
-    /// One of the quote's `shipping_options`. Without it, the cheapest delivery.
+    /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub shipping_method: Option<Slug>,
-    /// The buyer's own number. Text messages go to that of the address.
+    /// The buyer's own phone number. SMS messages are sent to the phone number in the address instead.
     #[schema(value_type = Option<String>, max_length = 32)]
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub phone: Option<Private<String>>,

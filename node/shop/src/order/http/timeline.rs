@@ -17,15 +17,15 @@ pub struct TimelineStepView {
     /// The principal: `system`, `guest`, `worker`, `provider`, or the id of a client, an API key or a customer.
     pub actor: String,
     pub request_id: RequestId,
-    /// The trace of the command, for `GET /admin/v1/traces/{id}`.
+    /// The trace id of the command, for `GET /admin/v1/traces/{id}`.
     #[serde(default)]
     pub trace_id: Option<String>,
     pub events: Vec<CloudEvent>,
-    /// The mails that these events caused, each with its current state.
+    /// The emails that these events triggered, each with its current status.
     #[serde(default)]
     #[schema(required)]
     pub notifications: Vec<NotificationView>,
-    /// The text messages that these events caused.
+    /// The SMS messages that these events triggered.
     #[serde(default)]
     #[schema(required)]
     pub sms: Vec<SmsView>,

@@ -13,50 +13,53 @@ use crate::private::Private;
 use crate::time::Timestamp;
 use crate::user::{Address, BuyerDetails, InternalDetails};
 
-/// An order. `email`, `phone`, `details` and the addresses are empty after an erasure, and in the answers to commands.
+/// An order. `email`, `phone`, `details` and the addresses are empty after an erasure, and in responses to
+/// write requests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderView {
     pub id: OrderId,
-    /// The order's number for people: gapless, in the order of placing.
+    /// The human-readable order number. Numbers are sequential and have no gaps.
     #[schema(example = 1001)]
     pub number: u64,
     pub status: Status,
     pub payment_status: PaymentStatus,
     pub fulfilment_status: FulfilmentStatus,
     pub return_status: ReturnStatus,
-    /// Whether the order is to be canceled as soon as the payment in flight has ended.
+    /// Whether the order will be canceled as soon as the payment in flight finishes.
     pub cancel_requested: bool,
     pub currency: Currency,
     pub lines: Vec<LineView>,
     pub subtotal: Money,
     pub discount: Money,
     pub tax: Money,
-    /// After its own discounts.
+    /// The shipping cost, after shipping discounts.
     pub shipping: Money,
     /// `subtotal − discount + shipping + tax − tax_in_prices`.
     pub total: Money,
-    /// The tax that gross prices contain. It is `tax`, unless the buyer owes another one. Missing with net prices.
+    /// The tax included in gross prices. It equals `tax` unless the buyer owes a different tax. Omitted for
+    /// net prices.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub tax_in_prices: Option<Money>,
-    /// What a consumer in the EU gets back who withdraws from the whole order: the total without the extra cost of a
-    /// dearer delivery. Missing if that is the total.
+    /// The refund due to an EU consumer who withdraws from the whole order: the total minus the surcharge for
+    /// a more expensive delivery method. Omitted if it equals the total.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub withdrawal_value: Option<Money>,
-    /// Missing if the total is the sum of base prices.
+    /// The price breakdown. Omitted if the total is the sum of base prices.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub pricing: Option<Box<Breakdown>>,
-    /// The latest attempt to pay the order.
+    /// The latest payment attempt.
     pub payment_attempt: Option<AttemptView>,
     pub payment_attempts: Vec<AttemptView>,
     pub refunds: Vec<RefundView>,
     pub fulfilments: Vec<FulfilmentView>,
-    /// When the hold on its stock ends, while the order is unpaid and no payment is in flight.
+    /// When the stock hold expires. Set only while the order is unpaid and no payment is in flight.
     pub held_until: Option<Timestamp>,
-    /// When the order is canceled unless it is paid. Only an order with the provider `manual` of which nothing has
-    /// shipped can have it.
+    /// When the order will be canceled if it is still unpaid. Set only for orders with the provider `manual`
+    /// of which nothing has shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pay_by: Option<Timestamp>,
-    /// Why the shop may not get or keep the order's money. Read them before you ship or refund: neither is refused.
+    /// Reasons why the shop might not receive or keep the payment. Check them before you ship or refund,
+    /// because warnings block neither.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WarningView>,
     pub client_id: Option<ClientId>,
@@ -68,7 +71,7 @@ pub struct OrderView {
     pub shipping_address: Option<Private<Address>>,
     #[schema(value_type = Option<Address>)]
     pub billing_address: Option<Private<Address>>,
-    /// The token for reading and paying the order. Only the answer to a guest's order has it.
+    /// The token for reading and paying the order. Returned only when a guest places the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub order_token: Option<Private<String>>,
@@ -148,11 +151,11 @@ impl OrderView {
     }
 }
 
-/// A line of an order, as it was when the order was placed. Units that were canceled while others stayed no
-/// longer count in its subtotal, discount, tax and total.
+/// An order line, as it was when the order was placed. After a partial cancellation, its subtotal, discount,
+/// tax and total exclude the canceled units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LineView {
-    /// Its position in the order, from 0.
+    /// The zero-based index of the line in the order.
     pub line: u8,
     pub sku: Sku,
     pub product_id: ProductId,
@@ -163,8 +166,8 @@ pub struct LineView {
     pub quantity: u32,
     /// The number of units that were shipped.
     pub shipped: u32,
-    /// The number of units that were canceled, with the order or separately. Nodes of older releases leave it
-    /// out.
+    /// The number of units that were canceled, with the order or separately. Nodes that run older releases
+    /// omit this field.
     #[serde(default)]
     #[schema(required = true)]
     pub canceled: u32,
@@ -207,10 +210,10 @@ pub struct FulfilmentView {
     pub delivered_at: Option<Timestamp>,
 }
 
-/// Units of a line in a shipment.
+/// The quantity of one order line in a shipment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FulfilmentLineView {
-    /// The line's position in the order, from 0.
+    /// The zero-based index of the line in the order.
     pub line: u8,
     pub sku: Sku,
     pub quantity: u32,

@@ -25,7 +25,7 @@ const CODE_CHARS: usize = 16;
 #[serde(deny_unknown_fields)]
 pub struct GiftCardInput {
     pub amount: Money,
-    /// Without it the card lasts for ever.
+    /// When the card expires. If omitted, it never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Timestamp>,
 }
@@ -43,12 +43,12 @@ impl GiftCardInput {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RenewalInput {
-    /// Without it the card's end stays.
+    /// The new expiry time. If omitted, the expiry time is unchanged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Timestamp>,
 }
 
-/// Makes a code of a secret. Returns it as people see it, and as the shop keeps it.
+/// Derives a code from a secret. Returns its display form and its stored form.
 pub fn code_of(secret: &[u8; 32]) -> Result<(Private<String>, GiftCode), Rejection> {
     let letter = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
     let groups: Vec<String> =
@@ -72,19 +72,19 @@ pub fn hash_of(code: &str, pointer: &str) -> Result<String, Rejection> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct GiftCardView {
     pub id: GiftCardId,
-    /// Only the answer that issues or renews the card has it.
+    /// The gift card code. Returned only when the card is issued or renewed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "7KQ2-M9XD-4TRB-H6WN")]
     pub code: Option<Private<String>>,
-    /// The last four characters of its code.
+    /// The last four characters of the code.
     pub ending: String,
-    /// What it had at first.
+    /// The initial amount.
     pub amount: Money,
     pub balance: Money,
-    /// The first moment at which it no longer pays; null: never.
+    /// The time from which the card can no longer be used, or null if it never expires.
     pub expires_at: Option<Timestamp>,
     pub is_disabled: bool,
-    /// The latest 100 orders that it has paid for. Their payments have the amounts.
+    /// The last 100 orders paid with the card. See their payments for the amounts.
     pub orders: Vec<OrderId>,
     pub created_at: Timestamp,
 }
@@ -115,12 +115,12 @@ pub struct GiftCodeInput {
     pub code: Private<String>,
 }
 
-/// A gift card, for whoever has its code.
+/// A gift card, as shown to anyone who has its code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct GiftBalanceView {
     pub id: GiftCardId,
     pub balance: Money,
     pub expires_at: Option<Timestamp>,
-    /// Why it pays for nothing now; null if it does.
+    /// The reason why the card cannot currently be used, or null if it can.
     pub obstacle: Option<String>,
 }

@@ -12,27 +12,28 @@ use crate::payment::{
 };
 use crate::rejection::Rejection;
 
-/// The card processors in this node's configuration. Whether the shop accepts payments by hand is one of its
-/// settings.
+/// The card processors in this node's configuration. Whether the shop accepts manual payments is a shop
+/// setting.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Providers {
     pub sandbox: bool,
     pub stripe: bool,
 }
 
-/// How a customer pays: a member of `POST /store/v1/orders`, and the body of `POST
-/// /store/v1/orders/{id}/payment-attempts`.
+/// How a customer pays. A field in the body of `POST /store/v1/orders`, and the whole body of
+/// `POST /store/v1/orders/{id}/payment-attempts`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PaymentInput {
     pub provider: Provider,
     /// The provider's id of a payment method. Sandbox: `card_ok`, `card_declined`, `card_3ds`, `card_slow` or
-    /// `card_drop_response`. For `gift_card` the code: the card pays as much as it has. Not for `manual`.
+    /// `card_drop_response`. For `gift_card`, the gift card code: the card pays up to its balance. Not
+    /// allowed for `manual`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255, example = "card_ok")]
     pub method: Option<String>,
-    /// When the payment is captured. The default is the shop's setting. Only clients and staff choose: from a guest
-    /// or a customer it is ignored.
+    /// When the payment is captured. Defaults to the shop's setting. Only clients and staff can set this
+    /// field: it is ignored for guests and customers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub capture: Option<CaptureMode>,
 }
@@ -70,7 +71,7 @@ impl PaymentInput {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaptureInput {
-    /// The amount to capture. Without it, all that is authorised. The rest is released.
+    /// The amount to capture. Defaults to the full authorized amount. Any remainder is released.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amount: Option<Money>,
 }
@@ -90,7 +91,7 @@ impl CaptureInput {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundInput {
-    /// The amount to refund. Without it, all that can be refunded.
+    /// The amount to refund. Defaults to the full refundable amount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amount: Option<Money>,
 }
@@ -106,20 +107,20 @@ impl RefundInput {
     }
 }
 
-/// The body of `POST /admin/v1/orders/{id}/refunds`. An empty one refunds all that can be refunded. `lines` and
-/// `shipping` need active version 9.
+/// The body of `POST /admin/v1/orders/{id}/refunds`. An empty body refunds the full refundable amount.
+/// `lines` and `shipping` require active version 9.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderRefundInput {
-    /// The amount to refund in all. Without it, what was paid for `lines`, plus `shipping`. What it has beyond those
-    /// is goodwill.
+    /// The total amount to refund. Defaults to the amount paid for `lines`, plus `shipping`. Any excess
+    /// counts as goodwill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amount: Option<Money>,
-    /// Units that have shipped. To refund others, cancel them.
+    /// The shipped units to refund. To refund unshipped units, cancel them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Option<Vec<FulfilmentLineInput>>,
-    /// The amount to refund of the shipping, with its tax.
+    /// The amount of the shipping cost to refund, including tax.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipping: Option<Money>,
 }

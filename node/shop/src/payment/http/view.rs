@@ -11,7 +11,7 @@ use crate::payment::{
 use crate::private::Private;
 use crate::time::Timestamp;
 
-/// An attempt to pay an order.
+/// A payment attempt for an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AttemptView {
     pub id: PaymentId,
@@ -20,17 +20,16 @@ pub struct AttemptView {
     pub method: Option<String>,
     pub capture: CaptureMode,
     pub status: State,
-    /// The step that the customer must take, while the status is `requires_action`.
+    /// The action that the customer must take, while the status is `requires_action`.
     pub next_action: Option<NextActionView>,
-    /// The deadline for that step.
+    /// The deadline for `next_action`.
     pub act_until: Option<Timestamp>,
     pub amount: Money,
     pub authorized: Money,
     pub captured: Money,
-    /// The amount of all refunds that have succeeded or are under way.
+    /// The total of all refunds that have succeeded or are in progress.
     pub refunded: Money,
-    /// The amount that should have been refunded and was not: its refund has failed, and no later one covers
-    /// it. Null if there is none.
+    /// The amount of failed refunds that no later refund covers, or null if there is none.
     pub refund_failed: Option<Money>,
     /// The provider's code for the last failure.
     pub failure: Option<String>,
@@ -41,7 +40,8 @@ pub struct AttemptView {
     /// When the authorization expires, while the status is `authorized`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub capture_before: Option<Timestamp>,
-    /// What was due beyond the amount and is not charged, because the provider charges this currency in larger steps.
+    /// The amount that was due in addition to `amount` but is not charged, because the provider charges this
+    /// currency in larger increments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waived: Option<Money>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -57,7 +57,7 @@ pub struct DisputeView {
     pub amount: Money,
     #[schema(example = "fraudulent")]
     pub reason: String,
-    /// The deadline for evidence.
+    /// The deadline for submitting evidence.
     pub respond_by: Option<Timestamp>,
 }
 
@@ -67,7 +67,7 @@ impl From<Dispute> for DisputeView {
     }
 }
 
-/// A reason why the shop may not get or keep the money of an order.
+/// A reason why the shop might not receive or keep the payment for an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WarningView {
     /// `payment_disputed`, `payment_not_captured` or `authorization_ended`. More may be added.
@@ -83,24 +83,25 @@ impl WarningView {
     }
 }
 
-/// The step that the customer must take.
+/// The action that the customer must take.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum NextActionView {
-    /// Open this page.
+    /// Redirect the customer to this URL.
     Redirect {
         #[schema(value_type = String)]
         url: Private<String>,
     },
-    /// Continue with the provider's own library in the browser. For Stripe.js:
+    /// Continue in the browser with the provider's client library. For Stripe.js:
     /// `stripe.handleNextAction({clientSecret})`.
     ProviderLibrary {
-        /// The secret for that library. Only the client that placed the order gets it, when it reads the
-        /// order by its id. It is absent if the provider did not send it in time: then read the order again.
+        /// The client secret for the library. Returned only to the client that placed the order, when it
+        /// retrieves the order by id. Omitted if the provider did not respond in time: in that case, retrieve
+        /// the order again.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<String>)]
         client_secret: Option<Private<String>>,
-        /// The key with which the library is initialised, if the shop has configured one.
+        /// The publishable key for initializing the library, if one is configured.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         publishable_key: Option<String>,
     },
@@ -167,37 +168,38 @@ pub struct RefundView {
     pub amount: Money,
     pub reason: RefundCause,
     pub status: RefundState,
-    /// True while staff have to send the money, because the payment was manual. Otherwise it is missing.
+    /// True while staff still have to send the money, because the payment was manual. Omitted otherwise.
     #[serde(default, skip_serializing_if = "crate::extended::is_default")]
     pub to_send: bool,
     pub failure: Option<String>,
     pub provider_object: Option<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
-    /// What the refund is for. Missing for money that never paid for the order (see `reason`), and for refunds from
-    /// before active version 9.
+    /// What the refund is for. Omitted for money that was never applied to the order (see `reason`), and for
+    /// refunds created before active version 9.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purpose: Option<PurposeView>,
-    /// The order's warnings. Only the response that creates the refund has them.
+    /// The order's warnings. Returned only when the refund is created.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WarningView>,
 }
 
-/// The parts of a refund, with tax. They add up to its amount.
+/// The breakdown of a refund, including tax. The parts add up to the refund's amount.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PurposeView {
     pub lines: Vec<RefundedLineView>,
     pub shipping: Money,
-    /// The part that is for nothing in particular.
+    /// The part that is not attributed to lines or shipping.
     pub goodwill: Money,
 }
 
 /// Refunded units of a line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RefundedLineView {
-    /// The line's position in the order, from 0.
+    /// The zero-based index of the line in the order.
     pub line: u8,
-    /// 0 if a refund from another payment has these units, and this one has the rest of their price.
+    /// The number of units. 0 if a refund from another payment counts these units, and this refund covers the
+    /// rest of their price.
     pub quantity: u32,
     pub amount: Money,
 }
@@ -246,14 +248,14 @@ impl RefundView {
     }
 }
 
-/// A provider's object that belongs to no order.
+/// An object at the payment provider that matches no order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnmatchedView {
     pub id: UnmatchedId,
     pub provider: Provider,
     pub provider_object: String,
     pub why: Mismatch,
-    /// The payment that the object names.
+    /// The payment that the object refers to.
     pub payment_id: Option<PaymentId>,
     /// The last status that the provider reported.
     pub status: String,

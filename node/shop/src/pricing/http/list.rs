@@ -11,7 +11,7 @@ use crate::page::Found;
 use crate::pricing::promotion::{Promotions, uses};
 use crate::rejection::Halt;
 
-/// The most variants that one page looks at.
+/// The maximum number of variants scanned for one page.
 const MAX_SCANNED: usize = 2_000;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]

@@ -8,14 +8,14 @@ use crate::pricing::{PriceRule, SetPrices};
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
-/// The most areas of one rule or zone.
+/// The maximum number of areas in one rule or zone.
 pub(super) const MAX_AREAS: usize = 2_000;
 
-/// The body of `PUT /admin/v1/prices`. Variants that it does not name keep their rules.
+/// The body of `PUT /admin/v1/prices`. Variants that are not listed keep their rules.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PricesInput {
-    /// The one price list whose rules are replaced. Without it, all rules of the variants are.
+    /// The price list whose rules are replaced. If omitted, all rules of the listed variants are replaced.
     pub list: Option<Slug>,
     #[schema(max_items = 200)]
     pub variants: Vec<VariantPrices>,

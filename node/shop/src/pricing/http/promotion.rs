@@ -9,7 +9,7 @@ use crate::pricing::promotion::{Promotion, PromotionKind as Kind};
 use crate::rejection::Rejection;
 use crate::typed;
 
-/// A promotion and its uses.
+/// A promotion and its usage.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PromotionView {
     pub promotion: Promotion,
@@ -76,7 +76,7 @@ impl Promotion {
         self.check_kind(checks, pointer);
     }
 
-    /// Refuses members that the kind would ignore: an amount must never be taken for a percentage.
+    /// Rejects fields that the kind would ignore: an amount must never be mistaken for a percentage.
     fn check_kind(&self, checks: &mut Checks, pointer: &str) {
         let (needed, optional): (&[&str], &[&str]) = match self.kind {
             Kind::ProductPrice | Kind::ProductAmount | Kind::OrderAmount => (&["amounts"], &[]),

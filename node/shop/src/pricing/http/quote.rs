@@ -19,14 +19,14 @@ use crate::typed;
 use crate::user::http::{read_email, read_vat_id};
 use crate::user::{Address, BuyerDetails};
 
-/// The body of `POST /store/v1/quotes`: that of an order, or as much of it as is known.
+/// The body of `POST /store/v1/quotes`: an order body, which may be incomplete.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuoteInput {
     pub currency: Currency,
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Vec<LineInput>,
-    /// Without it, the quote is for the shop's own country.
+    /// If omitted, the quote is for the shop's home country.
     pub shipping_address: Option<PlaceInput>,
     pub billing_address: Option<PlaceInput>,
     pub shipping_method: Option<Slug>,
@@ -34,13 +34,14 @@ pub struct QuoteInput {
     #[serde(default)]
     pub codes: Vec<String>,
     pub customer_id: Option<CustomerId>,
-    /// It decides promotions with a limit for each customer. From shoppers it counts only if an automatic promotion has one.
+    /// Used to evaluate promotions with a per-customer limit. For shoppers, it is used only if an automatic
+    /// promotion has such a limit.
     #[schema(value_type = Option<String>, max_length = 254)]
     pub email: Option<Private<String>>,
-    /// Short for `details.vat_id`.
+    /// Shorthand for `details.vat_id`.
     #[schema(value_type = Option<String>)]
     pub vat_id: Option<Private<String>>,
-    /// Only its `vat_id` counts.
+    /// Only `vat_id` is used.
     #[schema(value_type = BuyerDetails)]
     #[serde(default)]
     pub details: Private<BuyerDetails>,
@@ -53,7 +54,7 @@ pub struct QuoteInput {
     pub payment: Option<PaymentInput>,
 }
 
-/// An address, as far as it is known. Only country, region and postal code count.
+/// A full or partial address. Only the country, region and postal code are used.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PlaceInput {
@@ -77,17 +78,17 @@ pub struct PlaceInput {
     pub phone: Option<Private<String>>,
 }
 
-/// The query of `GET /store/v1/carts/{id}`: what the shopper has chosen so far.
+/// The query of `GET /store/v1/carts/{id}`: the shopper's choices so far.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct CartQuery {
-    /// Where the goods go.
+    /// The destination country.
     pub country: Option<String>,
     pub region: Option<String>,
     pub postal_code: Option<String>,
     pub shipping_method: Option<Slug>,
-    /// Promotion codes, with commas between them.
+    /// Comma-separated promotion codes.
     pub codes: Option<String>,
     pub customer_id: Option<CustomerId>,
 }
@@ -97,27 +98,28 @@ pub struct CartQuery {
 pub struct QuoteView {
     pub subtotal: Money,
     pub discount: Money,
-    /// After its own discounts.
+    /// The shipping cost, after shipping discounts.
     pub shipping: Money,
     pub tax: Money,
-    /// The tax that gross prices contain; 0 with net prices.
+    /// The tax included in gross prices. 0 for net prices.
     pub tax_in_prices: Money,
     pub total: Money,
-    /// Whether the order's tax may differ, because the tax provider or VIES was not asked or did not respond.
+    /// Whether the order's tax may differ, because the tax provider or VIES was not queried or did not
+    /// respond.
     #[serde(default)]
     pub tax_is_estimate: bool,
     pub pricing: Breakdown,
     pub shipping_options: Vec<ShippingOption>,
-    /// Why such an order would be refused, stock apart. With any of them the total is an estimate.
+    /// Reasons other than stock why this order would be rejected. If there are any, the total is an estimate.
     pub obstacles: Vec<Obstacle>,
 }
 
-/// A refusal that an order would get.
+/// An error that the order would be rejected with.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Obstacle {
     pub code: String,
     pub detail: String,
-    /// The member of the order's body.
+    /// A JSON Pointer to the field in the order's body.
     pub pointer: Option<String>,
 }
 

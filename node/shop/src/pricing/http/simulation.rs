@@ -11,16 +11,17 @@ use crate::pricing::tax::TaxTable;
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
-/// The body of `POST /admin/v1/simulations`: drafts, and the period whose orders are priced with them.
+/// The body of `POST /admin/v1/simulations`: draft rules, and the period whose orders are repriced with them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct SimulationInput {
     pub from: Option<Timestamp>,
     pub until: Option<Timestamp>,
-    /// The time whose rates and promotions count. Without it, now.
+    /// The time at which rates and promotions are evaluated. Defaults to now.
     pub at: Option<Timestamp>,
-    /// They count whatever their dates, and as if every shopper had entered their codes.
+    /// Draft promotions. They apply regardless of their dates, and as if every shopper had entered their
+    /// codes.
     pub promotions: Vec<Promotion>,
     pub tax: Option<TaxTable>,
     pub shipping: Option<ShippingTable>,
@@ -31,7 +32,8 @@ pub struct SimulationInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SimulationView {
     pub result: Simulated,
-    /// If the period has more orders: send the request again with this `cursor`, and add the results.
+    /// Set if the period has more orders. Repeat the request with this value as `cursor`, and add up the
+    /// results.
     pub next_cursor: Option<Cursor>,
 }
 

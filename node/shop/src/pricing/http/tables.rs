@@ -12,7 +12,7 @@ use crate::user::http::read_vat_id;
 
 const MAX_RATES: usize = 5_000;
 const MAX_METHODS: usize = 1_000;
-/// The most registrations, carriers, and tiers of a method.
+/// The maximum number of registrations, of carriers, and of tiers in a method.
 const MAX_LIST: usize = 300;
 
 impl TaxTable {
@@ -63,7 +63,7 @@ impl TaxTable {
         }
     }
 
-    /// Refuses a table with which the shop would owe tax and charge none.
+    /// Rejects a table with which the shop would owe tax and charge none.
     fn check_has_rate(&self, checks: &mut Checks, pointer: String, area: &Area, active_version: u32) {
         let place = self.locate(area, active_version);
         let has_rate =

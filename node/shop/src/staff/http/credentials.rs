@@ -1,4 +1,4 @@
-//! Invitations, and the credentials that a member sets.
+//! Invitations, and the credentials that a staff member sets.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -22,25 +22,26 @@ pub struct InvitationInput {
     pub invitation: Private<String>,
 }
 
-/// An open invitation, for the person who has its link.
+/// A pending invitation, as shown to the person who has its link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InvitationView {
     #[schema(value_type = String)]
     pub email: Private<String>,
     pub role: String,
     pub totp: TotpView,
-    /// The options for `navigator.credentials.create()`, if the shop has passkeys. They are good for 10 minutes.
+    /// The options for `navigator.credentials.create()`, if passkeys are enabled. They are valid for 10
+    /// minutes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passkey: Option<PasskeyCreationOptions>,
 }
 
-/// The secret for an authenticator app. It counts once a code has proven it.
+/// The secret for an authenticator app. It takes effect once it is confirmed with a code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TotpView {
-    /// In base32, as apps let people type it.
+    /// The secret in base32, for manual entry.
     #[schema(value_type = String)]
     pub secret: Private<String>,
-    /// The same as an `otpauth:` address, which a QR code shows.
+    /// The secret as an `otpauth:` URL, for a QR code.
     #[schema(value_type = String)]
     pub url: Private<String>,
 }
@@ -54,10 +55,10 @@ pub struct AcceptInput {
     pub invitation: Private<String>,
     #[schema(value_type = String, min_length = 12, max_length = 128)]
     pub password: Private<String>,
-    /// The six digits that the authenticator app shows.
+    /// The six-digit code from the authenticator app.
     #[schema(value_type = String, example = "123456")]
     pub code: Private<String>,
-    /// Whether the answer contains a session token, for programs. Otherwise it sets a session cookie.
+    /// If true, the response contains a session token, for API clients. Otherwise it sets a session cookie.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub wants_token: bool,
 }
@@ -72,7 +73,7 @@ pub struct AcceptWithPasskeyInput {
     pub credential: NewCredential,
 }
 
-/// The answer to an accepted invitation. Only this answer shows the recovery codes.
+/// The response to accepting an invitation. The recovery codes are returned only in this response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JoinedView {
     #[schema(value_type = Vec<String>)]
@@ -86,8 +87,8 @@ pub struct JoinedView {
 pub struct PasswordInput {
     #[schema(value_type = String, min_length = 12, max_length = 128)]
     pub password: Private<String>,
-    /// Only for a member without a password: the six digits that the authenticator app shows for the secret of
-    /// `GET /admin/v1/staff/me/totp`.
+    /// Only for a staff member without a password: the six-digit code from the authenticator app, for the
+    /// secret from `GET /admin/v1/staff/me/totp`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "123456")]
     pub code: Option<Private<String>>,
@@ -97,12 +98,12 @@ pub struct PasswordInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CodeInput {
-    /// The six digits that the authenticator app shows for the new secret.
+    /// The six-digit code from the authenticator app, for the new secret.
     #[schema(value_type = String, example = "123456")]
     pub code: Private<String>,
 }
 
-/// New recovery codes. Only this answer shows them.
+/// New recovery codes. They are returned only in this response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RecoveryCodesView {
     #[schema(value_type = Vec<String>)]
@@ -114,7 +115,7 @@ pub struct RecoveryCodesView {
 pub enum TypedCode {
     /// The number that an authenticator app shows.
     Totp(u32),
-    /// A recovery code in small letters, without its hyphen.
+    /// A recovery code in lowercase, without its hyphen.
     Recovery(String),
 }
 

@@ -39,11 +39,11 @@ impl StaffInput {
     }
 }
 
-/// The answer that contains an invitation. Only this answer shows its secret.
+/// A new invitation. Its secret is returned only in this response.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 pub struct StaffInvited {
     pub id: StaffId,
-    /// The link to open in a browser. It is good once.
+    /// The link to open in a browser. It can be used once.
     pub url: String,
     pub expires_at: Timestamp,
 }
@@ -65,7 +65,7 @@ pub struct StaffQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Only the member with this mail address.
+    /// Only the staff member with this email address.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
     #[schema(value_type = Option<String>)]
@@ -73,19 +73,19 @@ pub struct StaffQuery {
 }
 
 impl StaffQuery {
-    /// Returns the mail address, normalised.
+    /// Returns the email address, normalised.
     pub fn email(&self) -> Result<Option<String>, Rejection> {
         let email = self.email.as_ref().map(|email| normalize_email(email.reveal())).transpose();
         email.map_err(|error| Rejection::new(Code::InvalidParameter, format!("email: {error}")))
     }
 
-    /// Returns what to ask of [`crate::staff::members`]: `after`, limit.
+    /// Returns the arguments of [`crate::staff::members`]: `after`, limit.
     pub fn read(&self) -> Result<(Option<StaffId>, usize), Rejection> {
         Ok((self.cursor.as_ref().map(Cursor::key).transpose()?, self.limit.unwrap_or_default().get()))
     }
 }
 
-/// A member of staff as the API shows it.
+/// A staff member as the API shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StaffView {
     pub id: StaffId,
@@ -98,9 +98,9 @@ pub struct StaffView {
     pub invited_at: Timestamp,
     pub joined_at: Option<Timestamp>,
     pub disabled_at: Option<Timestamp>,
-    /// How many recovery codes are left.
+    /// The number of unused recovery codes.
     pub recovery_codes: usize,
-    /// How the member can sign in. Lists leave it out.
+    /// The staff member's sign-in methods. Omitted in lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signs_in_with: Option<Ways>,
 }
@@ -125,19 +125,19 @@ impl StaffView {
         }
     }
 
-    /// Returns the view of one member, with the ways to sign in.
+    /// Returns the view of one staff member, with the sign-in methods.
     pub fn whole(id: StaffId, member: &Member, ways: Ways) -> Self {
         Self { signs_in_with: Some(ways), ..Self::of(id, member) }
     }
 }
 
-/// What the shop demands of its staff.
+/// Security settings for staff.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffSettings {
-    /// A member who refunds more than this of one order has to have signed in within the last 15 minutes. In minor units of
-    /// the order's currency. It is also the value of the gift cards that a member without `staff:write` may issue or renew in 24
-    /// hours.
+    /// The refund limit, in minor units of the order's currency. To refund more than this on one order, a
+    /// staff member must have signed in within the last 15 minutes. It is also the maximum value of the gift
+    /// cards that a staff member without `staff:write` may issue or renew in 24 hours.
     #[schema(minimum = 0, example = 20000)]
     pub refund_limit_minor: i64,
 }

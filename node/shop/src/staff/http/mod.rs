@@ -1,4 +1,4 @@
-//! Members of staff, their sessions and roles in the HTTP API.
+//! Staff members, their sessions and roles in the HTTP API.
 
 mod credentials;
 mod member;

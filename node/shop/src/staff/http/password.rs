@@ -1,5 +1,5 @@
-//! What a password has to be: long, and not what a stranger tries first (NIST SP 800-63B, section 3.1.1.2). No rule asks for
-//! digits or signs.
+//! Password rules: a password must be long and not easily guessed (NIST SP 800-63B, section 3.1.1.2). Digits
+//! and symbols are not required.
 
 use std::ops::RangeInclusive;
 

@@ -42,7 +42,7 @@ pub struct RoleView {
     #[schema(example = "support")]
     pub name: String,
     pub scopes: Scopes,
-    /// Whether every shop has it. Then it can neither be changed nor deleted.
+    /// Whether the role is built in. Built-in roles cannot be changed or deleted.
     pub is_built_in: bool,
 }
 

@@ -12,16 +12,16 @@ use crate::time::Timestamp;
 pub struct StaffSignInInput {
     #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
     pub email: Private<String>,
-    /// Empty for a member who has none and signs in with a recovery code.
+    /// Empty for a staff member who has no password and signs in with a recovery code.
     #[schema(value_type = String, max_length = 128)]
     pub password: Private<String>,
-    /// The six digits of the authenticator app, or a recovery code.
+    /// The six-digit code from the authenticator app, or a recovery code.
     #[schema(value_type = String, example = "123456")]
     pub code: Private<String>,
-    /// Whether the answer contains a session token, for programs. Otherwise it sets a session cookie.
+    /// If true, the response contains a session token, for API clients. Otherwise it sets a session cookie.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub wants_token: bool,
-    /// The newest device token that the program received. Browsers send it as a cookie.
+    /// The most recent device token that the client received. Browsers send it as a cookie.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 1024)]
     pub device_token: Option<Private<String>>,
@@ -33,32 +33,32 @@ pub struct StaffSignInInput {
 pub struct ProofInput {
     #[schema(value_type = String, max_length = 128)]
     pub password: Private<String>,
-    /// The six digits of the authenticator app, or a recovery code.
+    /// The six-digit code from the authenticator app, or a recovery code.
     #[schema(value_type = String, example = "123456")]
     pub code: Private<String>,
 }
 
-/// The answer to a sign-in.
+/// The response to a sign-in.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StaffSignedInView {
     pub staff_id: StaffId,
     pub session_id: StaffSessionId,
     pub expires_at: Timestamp,
-    /// Only for programs: send it as `Authorization: Bearer`.
+    /// Only if `wants_token` was set. Send it as `Authorization: Bearer`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub session_token: Option<Private<String>>,
-    /// Only for programs: send it with the next sign-in.
+    /// Only if `wants_token` was set. Send it with the next sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub device_token: Option<Private<String>>,
 }
 
-/// A session of a member of staff.
+/// A staff member's session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StaffSessionView {
     pub id: StaffSessionId,
-    /// Whether the request came with this session.
+    /// Whether this is the session that made the request.
     pub is_current: bool,
     /// The `User-Agent` of the device.
     #[schema(value_type = String)]

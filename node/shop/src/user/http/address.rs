@@ -1,4 +1,4 @@
-//! Postal addresses, mail addresses and phone numbers, read as people type them and then held to their bounds.
+//! Parses and validates postal addresses, email addresses and phone numbers as people type them.
 
 use crate::http::Checks;
 use crate::typed::{Phone, code, country, is_city, line, lines, phone, refused};
@@ -37,8 +37,8 @@ pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Addr
     address
 }
 
-/// A phone number as it is shown: with the digits and signs that were typed. Who sends to it reads it again, with the tables
-/// of that day.
+/// A phone number for display, with the digits and symbols that were typed. The sender parses it again, with
+/// the tables that are current then.
 pub(crate) fn read_phone(checks: &mut Checks, pointer: &str, typed: &str, country: Option<&str>) -> String {
     let shown = line(typed);
     checks.line(pointer, &shown, 0..=32);
@@ -50,7 +50,7 @@ pub(crate) fn read_phone(checks: &mut Checks, pointer: &str, typed: &str, countr
     shown
 }
 
-/// A mail address in the form in which it is stored; empty if it is none.
+/// An email address in its stored form; empty if it is invalid.
 pub fn read_email(checks: &mut Checks, pointer: &str, typed: &str) -> String {
     let email = normalize_email(typed);
     email.map_err(|error| checks.fail(pointer, refused(typed, error))).unwrap_or_default()

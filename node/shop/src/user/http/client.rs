@@ -16,9 +16,9 @@ use crate::user::{ApiKey, Client, CreateApiKey, CreateClient, Scopes};
 pub struct ClientInput {
     #[schema(min_length = 1, max_length = 100, example = "storefront")]
     pub name: String,
-    /// The most that its tokens and keys may allow.
+    /// The maximum scopes that the client's tokens and keys can have.
     pub scopes: Scopes,
-    /// Set if people sign in for this client.
+    /// Set if users sign in through this client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub app: Option<AppSettings>,
 }
@@ -37,9 +37,9 @@ impl ClientInput {
 pub struct ApiKeyInput {
     #[schema(min_length = 1, max_length = 100, example = "nightly export")]
     pub name: String,
-    /// No more than the client has.
+    /// The key's scopes. They must be a subset of the client's scopes.
     pub scopes: Scopes,
-    /// Never, if missing.
+    /// When the key expires. If omitted, it never expires.
     #[serde(default)]
     pub expires_at: Option<Timestamp>,
 }
@@ -66,17 +66,17 @@ fn check_grant(name: &str, scopes: Scopes) -> Result<(), Rejection> {
     checks.finish()
 }
 
-/// The answer to `POST /admin/v1/clients`: the only time that the secret is shown.
+/// The response to `POST /admin/v1/clients`. The secret is returned only in this response.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 pub struct ClientCreated {
     pub client_id: ClientId,
-    /// Empty for a public app, which has none.
+    /// Empty for a public app, which has no secret.
     pub client_secret: String,
     pub name: String,
     pub scopes: Scopes,
 }
 
-/// The answer to `POST /admin/v1/clients/{id}/keys`: the only time that the key is shown.
+/// The response to `POST /admin/v1/clients/{id}/keys`. The key is returned only in this response.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 pub struct ApiKeyCreated {
     pub id: ApiKeyId,
@@ -93,11 +93,11 @@ pub struct ClientView {
     pub id: ClientId,
     pub name: String,
     pub scopes: Scopes,
-    /// Its keys that are not revoked.
+    /// The client's API keys, excluding revoked keys.
     pub keys: Vec<ApiKeyView>,
     pub created_at: Timestamp,
     pub revoked_at: Option<Timestamp>,
-    /// How people sign in for this client, if it is an app.
+    /// The sign-in settings, if the client is an app.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub app: Option<AppSettings>,
 }
@@ -117,7 +117,7 @@ impl ClientView {
     }
 }
 
-/// A key as the API shows it: never its secret.
+/// An API key, without its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ApiKeyView {
     pub id: ApiKeyId,
@@ -148,13 +148,14 @@ pub struct ClientsQuery {
 }
 
 impl ClientsQuery {
-    /// What to ask of [`crate::user::clients`]: `after`, limit.
+    /// Returns the arguments of [`crate::user::clients`]: `after`, limit.
     pub fn read(&self) -> Result<(Option<ClientId>, usize), Rejection> {
         Ok((self.cursor.as_ref().map(Cursor::key).transpose()?, self.limit.unwrap_or_default().get()))
     }
 }
 
-/// Refuses with `forbidden` what would give more than the giver has. Scopes that people grant to apps are nobody's to give.
+/// Rejects with `forbidden` a grant of scopes that the caller lacks. Scopes that users grant to apps are
+/// exempt.
 pub fn check_may_grant(giver: Scopes, granted: Scopes) -> Result<(), Rejection> {
     if giver.covers(granted.without(Scopes::OF_PEOPLE)) {
         return Ok(());

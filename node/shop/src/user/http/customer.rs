@@ -15,7 +15,7 @@ use crate::user::{
     Personal, UpdateCustomer, normalize_email,
 };
 
-/// The body of `POST /store/v1/customers`; a merge patch of it is that of `PATCH`.
+/// The body of `POST /store/v1/customers`. The body of `PATCH` is a merge patch of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerInput {
@@ -27,7 +27,7 @@ pub struct CustomerInput {
     #[serde(default)]
     #[schema(value_type = Option<String>, max_length = 32)]
     pub phone: Option<Private<String>>,
-    /// The first is the default.
+    /// The customer's addresses. The first is the default.
     #[serde(default)]
     #[schema(value_type = Vec<Address>, max_items = 20)]
     pub addresses: Private<Vec<Address>>,
@@ -42,7 +42,8 @@ impl CustomerInput {
         Ok(CreateCustomer { owner, personal: self.personal(None)? })
     }
 
-    /// What is there `before` stays as it was stored, whatever is expected of new values by now.
+    /// Values that are unchanged from `before` stay as stored, even if they fail the current validation
+    /// rules.
     fn personal(self, before: Option<&Personal>) -> Result<Private<Personal>, Rejection> {
         let mut checks = Checks::new();
         let email = read_email(&mut checks, "/email", self.email.reveal());
@@ -110,7 +111,7 @@ pub fn patch_customer(
     })
 }
 
-/// What `PATCH /admin/v1/customers/{id}` changes, by a merge patch.
+/// The fields that `PATCH /admin/v1/customers/{id}` can change with a merge patch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerPatch {
@@ -142,11 +143,11 @@ impl CustomerPatch {
     }
 }
 
-/// A customer as the API shows it; without personal data once it is erased.
+/// A customer as the API shows it. An erased customer has no personal data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CustomerView {
     pub id: CustomerId,
-    /// The client that created it.
+    /// The client that created the customer.
     pub client_id: Option<ClientId>,
     #[schema(value_type = Option<String>)]
     pub email: Option<Private<String>>,
@@ -208,12 +209,12 @@ pub struct CustomersQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// Only with this mail address.
+    /// Only customers with this email address.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
     #[schema(value_type = Option<String>)]
     pub email: Option<Private<String>>,
-    /// Only those that this client created.
+    /// Only customers that this client created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_id: Option<ClientId>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -221,7 +222,7 @@ pub struct CustomersQuery {
 }
 
 impl CustomersQuery {
-    /// What to ask of [`crate::user::customers`]: filter, `after`, limit.
+    /// Returns the arguments of [`crate::user::customers`]: filter, `after`, limit.
     pub fn read(&self) -> Result<(Filter, Option<CustomerId>, usize), Rejection> {
         let email = self.email.as_ref().map(|email| normalize_email(email.reveal())).transpose();
         let filter = Filter {

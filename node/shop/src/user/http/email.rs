@@ -11,13 +11,13 @@ use crate::user::http::session::read_digits;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewEmailInput {
-    /// The new mail address.
+    /// The new email address.
     #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
     pub email: Private<String>,
 }
 
 impl NewEmailInput {
-    /// Returns the mail address, normalised.
+    /// Returns the email address, normalised.
     pub fn address(&self) -> Result<String, Rejection> {
         let mut checks = Checks::new();
         let email = read_email(&mut checks, "/email", self.email.reveal());
@@ -26,10 +26,10 @@ impl NewEmailInput {
     }
 }
 
-/// The answer to `POST /store/v1/me/email/code`.
+/// The response to `POST /store/v1/me/email/code`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NewEmailView {
-    /// Seconds for which the code is valid.
+    /// The number of seconds until the code expires.
     #[schema(example = 600)]
     pub expires_in: u64,
 }
@@ -38,16 +38,16 @@ pub struct NewEmailView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeEmailInput {
-    /// The new mail address, to which the code was mailed.
+    /// The new email address, to which the code was sent.
     #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
     pub email: Private<String>,
-    /// The eight digits of the newest mail.
+    /// The eight-digit code from the most recent email.
     #[schema(value_type = String, example = "12345678")]
     pub code: Private<String>,
 }
 
 impl ChangeEmailInput {
-    /// Returns the normalised mail address, and the digits of the code.
+    /// Returns the normalised email address, and the digits of the code.
     pub fn read(&self, digits: usize) -> Result<(String, String), Rejection> {
         let mut checks = Checks::new();
         let email = read_email(&mut checks, "/email", self.email.reveal());
@@ -61,7 +61,7 @@ impl ChangeEmailInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UndoEmailInput {
-    /// The token in the link that was mailed to the old address.
+    /// The token from the link that was sent to the old email address.
     #[schema(value_type = String, max_length = 200)]
     pub token: Private<String>,
 }

@@ -15,14 +15,14 @@ use crate::user::http::address::read_email;
 pub struct SignInCodeInput {
     #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
     pub email: Private<String>,
-    /// The newest device token that the app received. Browsers send it as a cookie.
+    /// The most recent device token that the app received. Browsers send it as a cookie.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 1024)]
     pub device_token: Option<Private<String>>,
 }
 
 impl SignInCodeInput {
-    /// Returns the mail address, normalised.
+    /// Returns the email address, normalised.
     pub fn address(&self) -> Result<String, Rejection> {
         let mut checks = Checks::new();
         let email = read_email(&mut checks, "/email", self.email.reveal());
@@ -31,13 +31,14 @@ impl SignInCodeInput {
     }
 }
 
-/// The answer to `POST /store/v1/session/code`: the same whether a customer has the address or not.
+/// The response to `POST /store/v1/session/code`. It is the same whether or not a customer has this email
+/// address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignInCodeView {
-    /// Names the device. Apps send it with the code. Browsers also receive it as a cookie.
+    /// Identifies the device. Apps send it with the code. Browsers also receive it as a cookie.
     #[schema(value_type = String)]
     pub device_token: Private<String>,
-    /// Seconds for which the code is valid.
+    /// The number of seconds until the code expires.
     #[schema(example = 600)]
     pub expires_in: u64,
 }
@@ -46,10 +47,11 @@ pub struct SignInCodeView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignInInput {
-    /// The eight digits of the newest mail.
+    /// The eight-digit code from the most recent email.
     #[schema(value_type = String, example = "12345678")]
     pub code: Private<String>,
-    /// The device token of an app. With it the answer contains a session token. Without it the answer sets a session cookie.
+    /// The app's device token. If set, the response contains a session token. Otherwise it sets a session
+    /// cookie.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 1024)]
     pub device_token: Option<Private<String>>,
@@ -65,7 +67,7 @@ impl SignInInput {
     }
 }
 
-/// Reads the digits of a mailed code, without spaces and hyphens.
+/// Reads the digits of an emailed code, without spaces and hyphens.
 pub(super) fn read_digits(checks: &mut Checks, typed: &Private<String>, expected: usize) -> String {
     let typed = typed.reveal().trim();
     let digits: String =
@@ -76,7 +78,7 @@ pub(super) fn read_digits(checks: &mut Checks, typed: &Private<String>, expected
     digits
 }
 
-/// The answer to `POST /store/v1/session`.
+/// The response to `POST /store/v1/session`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignedInView {
     pub customer_id: CustomerId,
@@ -92,11 +94,11 @@ pub struct SignedInView {
     pub device_token: Option<Private<String>>,
 }
 
-/// A session of a customer.
+/// A customer's session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SessionView {
     pub id: SessionId,
-    /// Whether the request came with this session.
+    /// Whether this is the session that made the request.
     pub is_current: bool,
     /// The `User-Agent` of the device.
     #[schema(value_type = String)]

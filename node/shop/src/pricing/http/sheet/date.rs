@@ -1,4 +1,4 @@
-//! Reads dates and times as spreadsheets save them, in the form of the user's country.
+//! Reads dates and times as spreadsheets save them, in the user's locale.
 
 use serde::Deserialize;
 

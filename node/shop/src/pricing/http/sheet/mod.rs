@@ -1,4 +1,5 @@
-//! Promotions, price rules, tax rates and shipping methods as spreadsheets: a row for each, and a column for each member.
+//! Promotions, price rules, tax rates and shipping methods as spreadsheets: a row for each, and a column for
+//! each field.
 
 mod cell;
 mod date;
@@ -24,14 +25,14 @@ use crate::rejection::Rejection;
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable};
 use crate::typed;
 
-/// The most errors that are reported for a file.
+/// The maximum number of errors reported for a file.
 const MAX_ERRORS: usize = 50;
 /// A spreadsheet takes a cell that begins with one of these for a formula, or drops the sign.
 const SPECIAL: [char; 5] = ['=', '+', '-', '@', '\''];
 
 /// A record that a row describes.
 pub trait Row: Serialize + DeserializeOwned {
-    /// Each column's name, the JSON Pointer to its member, and how it is written.
+    /// Each column's name, the JSON Pointer to its field, and how it is written.
     const COLUMNS: &'static [Column];
     /// The columns that name a record. Every file has them.
     const KEY: &'static [&'static str];

@@ -1,4 +1,4 @@
-//! Finds the shop's record that a row describes, so that a column that the file lacks changes nothing.
+//! Finds the stored record that a row describes, so that columns missing from the file keep their values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
