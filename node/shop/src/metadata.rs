@@ -141,7 +141,7 @@ impl Visitor<'_> for FromJson {
     type Value = MetadataValue;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a text, a whole number or a boolean")
+        f.write_str("a string, an integer or a boolean")
     }
     fn visit_str<E: Error>(self, text: &str) -> Result<MetadataValue, E> {
         Ok(MetadataValue::Text(text.to_owned()))
@@ -156,6 +156,6 @@ impl Visitor<'_> for FromJson {
         number
             .try_into()
             .map(MetadataValue::Number)
-            .map_err(|_| E::custom("the number is too large: send it as a text"))
+            .map_err(|_| E::custom("the number is too large: send it as a string"))
     }
 }

@@ -252,7 +252,7 @@ impl ItemView {
 fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency) -> Vec<ItemProblem> {
     let problem = |code, detail: String| ItemProblem { code, detail, left: None, before: None, now: None };
     let (Some(availability), Some(price)) = (offer.availability, price) else {
-        let detail = "This is not sold any more: remove it.".to_owned();
+        let detail = "This item is no longer for sale. Remove it from the cart.".to_owned();
         return vec![problem(ItemProblemCode::NotSoldAnyMore, detail)];
     };
     let mut problems = Vec::new();
@@ -260,7 +260,7 @@ fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency
     if !availability.orderable {
         problems.push(problem(
             ItemProblemCode::SoldOut,
-            "This is sold out: remove it, or come back later.".to_owned(),
+            "This item is sold out. Remove it from the cart, or try again later.".to_owned(),
         ));
     } else if !has_no_end && availability.units < i64::from(item.quantity) {
         let detail = format!("Only {} are left: reduce the quantity.", availability.units);
@@ -269,7 +269,8 @@ fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency
     }
     if let Some(then) = offer.price_then.filter(|then| *then != price.amount) {
         let before = Money::new(then, currency);
-        let detail = format!("This cost {before} each when you chose it, and costs {price} now.");
+        let detail =
+            format!("The unit price has changed from {before} to {price} since you added this item.");
         let (before, now) = (Some(before), Some(price));
         problems.push(ItemProblem { before, now, ..problem(ItemProblemCode::PriceChanged, detail) });
     }

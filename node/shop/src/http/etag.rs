@@ -55,7 +55,7 @@ pub fn if_match(header: Option<&str>) -> Result<IfMatch, Rejection> {
     if revisions.is_empty() {
         return Err(Rejection::new(
             Code::PreconditionFailed,
-            "If-Match: this is no current tag of the resource",
+            "If-Match: the ETag does not match the resource's current ETag",
         ));
     }
     Ok(IfMatch::OneOf(revisions))

@@ -56,7 +56,7 @@ impl Default for Limit {
 impl<'de> Deserialize<'de> for Limit {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let limit = u16::deserialize(deserializer)?;
-        Self::new(limit).ok_or_else(|| serde::de::Error::custom("limit is 1 to 100"))
+        Self::new(limit).ok_or_else(|| serde::de::Error::custom("limit must be between 1 and 100"))
     }
 }
 
@@ -89,8 +89,9 @@ impl Cursor {
 
     /// Returns the key in the cursor, or `invalid_parameter` if it is not a key of this list.
     pub fn key<K: Key>(&self) -> Result<K, Rejection> {
-        self.decode()
-            .ok_or_else(|| Rejection::new(Code::InvalidParameter, "cursor: this is no cursor of this list"))
+        self.decode().ok_or_else(|| {
+            Rejection::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list")
+        })
     }
 
     fn decode<K: Key>(&self) -> Option<K> {

@@ -18,7 +18,7 @@ pub enum Reference<T> {
 
 /// The error for an id of another kind, such as an order's where a product is meant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("this is the id of another kind of object")]
+#[error("the id belongs to a different type of object")]
 pub struct OtherKind;
 
 impl<T: FromStr> FromStr for Reference<T> {

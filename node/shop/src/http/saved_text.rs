@@ -8,9 +8,11 @@ use std::borrow::Cow;
 pub enum NotText {
     #[error("line {line} has a byte that is not UTF-8: save the file as UTF-8")]
     Bytes { line: usize },
-    #[error("line {line} has zero bytes, as UTF-16 without a byte-order mark has: save the file as UTF-8")]
+    #[error(
+        "line {line} has zero bytes, which suggests UTF-16 without a byte-order mark: save the file as UTF-8"
+    )]
     Zeros { line: usize },
-    #[error("it is UTF-16 that ends or breaks in the middle of a character: save the file as UTF-8")]
+    #[error("the file is invalid or truncated UTF-16: save the file as UTF-8")]
     Torn,
 }
 
@@ -46,7 +48,10 @@ fn utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16) -> Result<String, NotText>
 pub fn meant(text: &str, line: usize) -> String {
     let odd = text.lines().nth(line.saturating_sub(1)).and_then(typographic);
     odd.map_or(String::new(), |(char, plain)| {
-        format!("; line {line} has `{}`, which word processors write: put {plain} there", char.escape_debug())
+        format!(
+            "; line {line} has `{}`, which word processors insert: replace it with {plain}",
+            char.escape_debug()
+        )
     })
 }
 

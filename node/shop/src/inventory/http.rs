@@ -97,7 +97,7 @@ impl TransferStockInput {
         let mut checks = Checks::new();
         check_units(&mut checks, "/quantity", self.quantity, 1);
         if from == to {
-            checks.fail("/to_location_id", "both locations are the same");
+            checks.fail("/to_location_id", "the source and destination locations are the same");
         }
         checks.finish()?;
         Ok(TransferStock { sku: self.sku, from, to, quantity: self.quantity })

@@ -54,7 +54,10 @@ impl<R: Read> Text<R> {
         }
         if self.lines.byte - self.lines.row > MAX_ROW_BYTES {
             let row = self.lines.at(self.lines.row);
-            return Err(unreadable(row, "this row is longer than 1 MiB: is a quote never closed?"));
+            return Err(unreadable(
+                row,
+                "this row is longer than 1 MiB: check for a quote that is never closed",
+            ));
         }
         if self.is_over {
             self.text.push_str(END);

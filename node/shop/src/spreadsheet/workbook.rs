@@ -30,7 +30,8 @@ pub(super) fn to_csv(file: &mut impl Read) -> io::Result<(Vec<u8>, String)> {
     let mut bytes = Vec::new();
     file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)?;
     if bytes.starts_with(COMPOUND_FILE) {
-        let detail = "this is an .xls workbook, or one with a password: save it as .xlsx without a password";
+        let detail =
+            "the file is an .xls or password-protected workbook: save it as .xlsx without a password";
         return Err(unreadable(0, detail));
     }
     if bytes.len() as u64 > MAX_FILE_BYTES {
@@ -42,7 +43,7 @@ pub(super) fn to_csv(file: &mut impl Read) -> io::Result<(Vec<u8>, String)> {
     let mut shown =
         sheets.filter(|sheet| sheet.typ == SheetType::WorkSheet && sheet.visible == SheetVisible::Visible);
     let name = shown.next().ok_or_else(|| no_workbook("it has no worksheet"))?.name.clone();
-    let others = if shown.next().is_some() { " alone" } else { "" };
+    let others = if shown.next().is_some() { " only" } else { "" };
     let csv = worksheet(&mut workbook, &name)?;
     let name: String = name.chars().take(40).collect();
     Ok((csv, format!("read from the worksheet {name:?}{others}")))
@@ -149,7 +150,7 @@ fn no_workbook(cause: impl Display) -> io::Error {
     let cause: String = cause.to_string().chars().take(200).collect();
     unreadable(
         0,
-        format!("this is no readable .xlsx workbook ({cause}): unpack it, or save it as .xlsx or CSV"),
+        format!("the file is not a readable .xlsx workbook ({cause}): unpack it, or save it as .xlsx or CSV"),
     )
 }
 
@@ -181,7 +182,7 @@ mod tests {
     #[test]
     fn other_containers_are_refused_with_the_way_out() {
         let refusal = |mut bytes: &[u8]| to_csv(&mut bytes).unwrap_err().to_string();
-        assert!(refusal(b"\xd0\xcf\x11\xe0\xa1\xb1").contains(".xls workbook"));
+        assert!(refusal(b"\xd0\xcf\x11\xe0\xa1\xb1").contains(".xls or password-protected workbook"));
         assert!(refusal(archive("products.csv", "Handle,Title").get_ref()).contains("unpack it"));
     }
 

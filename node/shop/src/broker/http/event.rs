@@ -30,7 +30,7 @@ impl PublishInput {
         checks.line("/type", &self.kind, 1..=128);
         checks.line("/subject", &self.subject, 1..=128);
         if self.kind.starts_with("shopnode.") {
-            checks.fail("/type", "types that begin with `shopnode.` are the shop's own");
+            checks.fail("/type", "event types that start with `shopnode.` are reserved");
         }
         let data = self.data.to_string();
         checks.length("/data", data.len(), 0..=64 * 1_024, "bytes");
@@ -71,7 +71,7 @@ impl FeedQuery {
             }
             (None, _) => None,
             (Some(_), _) => {
-                let detail = "partition: a partition is one of a topic, counted from 0";
+                let detail = "partition: expected the zero-based number of one of the topic's partitions";
                 return Err(Rejection::new(Code::InvalidParameter, detail));
             }
         };

@@ -39,11 +39,13 @@ impl GuardInput {
             }
             let is_tried = current.rules.iter().any(|known| known.differs_in_action_only(rule));
             if rule.action != GuardAction::Log && !is_tried {
-                let detail = "a new or changed rule begins with `log`, and shows what it would refuse";
+                let detail =
+                    "a new or changed rule must first use the action `log`, which shows what it would reject";
                 checks.fail(member(&pointer, "action"), detail);
             }
             if rule.may_lock_out() && !self.confirmed && !current.rules.contains(rule) {
-                let detail = "it may refuse staff, payment providers or probes: confirm it";
+                let detail =
+                    "this rule may reject staff, payment providers or health probes: confirm it to proceed";
                 checks.fail(member(&pointer, "path"), detail);
             }
         }
@@ -60,31 +62,43 @@ fn check(checks: &mut Checks, pointer: &str, rule: &GuardRule) {
     };
     let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     let is_short = (1..=40).contains(&rule.name.len());
-    demand("name", is_short && rule.name.chars().all(is_name), "1 to 40 small letters, digits and `-`");
+    demand(
+        "name",
+        is_short && rule.name.chars().all(is_name),
+        "expected 1 to 40 lowercase letters, digits and `-`",
+    );
     if let Some(method) = &rule.method {
         let is_method = (1..=16).contains(&method.len()) && method.chars().all(|c| c.is_ascii_uppercase());
-        demand("method", is_method, "a method has capital letters, like GET");
+        demand("method", is_method, "expected an uppercase HTTP method, like GET");
     }
     if let Some(path) = &rule.path {
         let is_path = path.starts_with('/') && path.len() <= 200;
         let is_plain = path.chars().all(|c| c.is_ascii_graphic() && c != '?');
-        demand("path", is_path && is_plain, "a path begins with `/`, has up to 200 characters and no query");
+        demand(
+            "path",
+            is_path && is_plain,
+            "expected a path that starts with `/`, with up to 200 characters and no query string",
+        );
     }
     if let Some(header) = &rule.header {
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
         let is_short = (1..=64).contains(&header.name.len()) && (1..=200).contains(&header.value.len());
         let is_value = header.value.chars().all(|c| c == ' ' || c.is_ascii_graphic());
         let is_sound = is_short && is_value && header.name.chars().all(is_name);
-        demand("header", is_sound, "a name of up to 64 characters, and a value of up to 200 in ASCII");
+        demand(
+            "header",
+            is_sound,
+            "expected a header name of up to 64 characters and an ASCII value of up to 200",
+        );
         let is_secret = SECRET_HEADERS.iter().any(|secret| header.name.eq_ignore_ascii_case(secret));
-        demand("header", !is_secret, "this field holds secrets, which must not stand in a rule");
+        demand("header", !is_secret, "this header contains secrets and cannot be used in a rule");
     }
     if let Some(network) = &rule.network {
-        demand("network", is_network(network), "an address, or a range like 203.0.113.0/24");
+        demand("network", is_network(network), "expected an IP address, or a range like 203.0.113.0/24");
     }
     if let Some(country) = &rule.country {
         let is_code = country.len() == 2 && country.chars().all(|c| c.is_ascii_uppercase());
-        demand("country", is_code, "two capital letters, like DE");
+        demand("country", is_code, "expected an uppercase two-letter country code, like DE");
     }
     if let Some(per_minute) = rule.per_minute {
         demand("per_minute", (1..=100_000).contains(&per_minute), "1 to 100000 are allowed");
@@ -94,7 +108,7 @@ fn check(checks: &mut Checks, pointer: &str, rule: &GuardRule) {
         GuardAction::Limit => rule.per_minute.is_some(),
         GuardAction::Block => rule.per_minute.is_none(),
     };
-    demand("per_minute", fits, "`limit` needs it, and `block` has none");
+    demand("per_minute", fits, "`per_minute` is required for the action `limit` and not allowed for `block`");
     let has_condition = rule.method.is_some()
         || rule.path.is_some()
         || rule.header.is_some()

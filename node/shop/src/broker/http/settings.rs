@@ -90,7 +90,10 @@ impl SettingsInput {
         checks.length("/manual_payment_groups", self.manual_payment_groups.len(), 0..=20, "groups");
         if !self.manual_payment_groups.is_empty() && self.manual_payments_for != Some(ManualPayers::Customers)
         {
-            checks.fail("/manual_payment_groups", "groups need `manual_payments_for` to be `customers`");
+            checks.fail(
+                "/manual_payment_groups",
+                "`manual_payment_groups` requires `manual_payments_for` to be `customers`",
+            );
         }
         checks.finish()?;
         let settings = Settings {

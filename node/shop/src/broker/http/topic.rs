@@ -32,7 +32,8 @@ impl TopicInput {
         checks.length("/name", self.name.len(), 1..=MAX_TOPIC_BYTES, "characters");
         let letter_first = self.name.starts_with(|c: char| c.is_ascii_lowercase());
         if !letter_first || !self.name.bytes().all(allowed) {
-            checks.fail("/name", "expected lower-case letters, digits, `.`, `_`, `-`, a letter first");
+            checks
+                .fail("/name", "expected lowercase letters, digits, `.`, `_` or `-`, starting with a letter");
         }
         let partitions = self.partitions.unwrap_or(DEFAULT_PARTITIONS);
         checks.length("/partitions", partitions.into(), 1..=MAX_PARTITIONS.into(), "partitions");

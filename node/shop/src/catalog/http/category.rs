@@ -31,10 +31,10 @@ impl CategoryInput {
             Some(slug) => checks.finish().map(|()| CreateCategory { slug, title: self.title }),
             None => {
                 if self.slug.is_none() {
-                    checks.fail("/slug", "the title has no letters to make a slug of: send one");
+                    checks.fail("/slug", "cannot derive a slug from a title without letters: specify `slug`");
                 }
                 checks.finish()?;
-                Err(Rejection::at(crate::Code::InvalidValue, "/slug", "a slug is needed"))
+                Err(Rejection::at(crate::Code::InvalidValue, "/slug", "a slug is required"))
             }
         }
     }

@@ -29,7 +29,7 @@ impl ProductDetails {
                 (member(&at, "description"), texts.description.as_deref().unwrap_or_default());
             checks.prose(&at, description, MAX_DESCRIPTION_BYTES);
             if is_too_tangled(description) {
-                checks.fail(at, "its HTML has too many links and formatting tags: remove some");
+                checks.fail(at, "the description has too many links and formatting tags: remove some");
             }
         }
         self
@@ -62,7 +62,7 @@ impl VariantDetails {
         if let Some(typed) = &mut self.origin {
             match country(typed) {
                 Some(code) => code.clone_into(typed),
-                None => checks.fail(at("origin"), refused(typed, "expected the code of a country, like DE")),
+                None => checks.fail(at("origin"), refused(typed, "expected a country code, like DE")),
             }
         }
         self.tax_category.take_if(|category| category.as_str() == "standard");

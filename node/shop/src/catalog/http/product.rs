@@ -89,7 +89,7 @@ impl ProductInput {
             None => {
                 let derived = Slug::derive(&self.title);
                 if derived.is_none() {
-                    checks.fail("/slug", "the title has no letters to make a slug of: send one");
+                    checks.fail("/slug", "cannot derive a slug from a title without letters: specify `slug`");
                 }
                 derived
             }
@@ -109,7 +109,7 @@ impl ProductInput {
         }
         let Some(slug) = slug else {
             checks.finish()?;
-            return Err(Rejection::at(crate::Code::InvalidValue, "/slug", "a slug is needed"));
+            return Err(Rejection::at(crate::Code::InvalidValue, "/slug", "a slug is required"));
         };
         let content = Content {
             title: self.title,
@@ -138,7 +138,7 @@ impl VariantInput {
             let at = member(&format!("{pointer}/options"), name);
             match self.options.get(name) {
                 Some(value) => options.push(value.clone()),
-                None => checks.fail(at, "each variant has a value for each option of the product"),
+                None => checks.fail(at, "each variant must have a value for each option of the product"),
             }
         }
         for name in self.options.keys().filter(|name| !names.contains(name)) {
@@ -157,7 +157,7 @@ pub fn check_content(content: &Content, checks: &mut Checks) {
     checks.line("/title", &content.title, 1..=255);
     checks.prose("/description", &content.description, MAX_DESCRIPTION_BYTES);
     if super::description::is_too_tangled(&content.description) {
-        checks.fail("/description", "its HTML has too many links and formatting tags: remove some");
+        checks.fail("/description", "the description has too many links and formatting tags: remove some");
     }
     checks.optional_line("/category", content.category_title.as_deref(), 1..=100);
     checks.optional_line("/vendor", content.vendor.as_deref(), 1..=255);
@@ -167,9 +167,9 @@ pub fn check_content(content: &Content, checks: &mut Checks) {
     for (at, url) in content.images.iter().enumerate() {
         let expected = match image_in(url) {
             Some(Ok(_)) => continue,
-            Some(Err(_)) => "expected /store/v1/images/ and the hash that the upload has answered",
+            Some(Err(_)) => "expected /store/v1/images/ followed by the hash that the upload returned",
             None if url.starts_with("https://") || url.starts_with("http://") => continue,
-            None => "expected a URL that begins with https:// or http://, or one of this shop's images",
+            None => "expected a URL that starts with https:// or http://, or the URL of an uploaded image",
         };
         checks.fail(item("/images", at), expected);
     }
@@ -186,11 +186,11 @@ pub fn check_content(content: &Content, checks: &mut Checks) {
             let pointer = item(&format!("{pointer}/prices"), number);
             checks.money(&pointer, *price);
             if variant.prices[..number].iter().any(|other| other.currency == price.currency) {
-                checks.fail(pointer, format!("there is another price in {}", price.currency));
+                checks.fail(pointer, format!("duplicate price in {}", price.currency));
             }
         }
         if !skus.insert(&variant.sku) {
-            checks.fail(format!("{pointer}/sku"), format!("SKU {} is there twice", variant.sku));
+            checks.fail(format!("{pointer}/sku"), format!("SKU {} is listed twice", variant.sku));
         }
         let alike = by_options.entry(&variant.options).or_default();
         for other in alike.iter().filter(|other| **other != &variant.sku) {

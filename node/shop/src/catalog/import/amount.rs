@@ -82,7 +82,7 @@ fn number(text: &str) -> Option<Number> {
 
 /// The advice about a number like `1.23E+11`.
 pub(super) const ROUNDED: &str =
-    "a spreadsheet has rounded this number: give the column the format Text, and export again";
+    "a spreadsheet has rounded this number: format the column as Text, and export again";
 
 /// Returns whole units and decimals of a number that has up to `decimals` of them.
 fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, String), String> {
@@ -90,7 +90,7 @@ fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, 
         return Err(ROUNDED.to_owned());
     }
     let shown = clipped(text);
-    Ok(match number(text).ok_or_else(|| format!("{shown:?} is no decimal number like 9.99"))? {
+    Ok(match number(text).ok_or_else(|| format!("{shown:?} is not a decimal number like 9.99"))? {
         Number::Whole(digits) => (digits, "0".to_owned()),
         Number::Parts(_, whole, part) => (whole, part),
         Number::Either(found, whole, part) => match sign {
@@ -100,7 +100,7 @@ fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, 
             None if decimals == 3 && found == Decimal::Point => (whole, part),
             None => {
                 return Err(format!(
-                    "{shown:?} may be {whole}{part} or {whole} and a fraction: say which the file's decimal sign is, \
+                    "{shown:?} may be {whole}{part} or {whole} and a fraction: specify the file's decimal separator, \
                      point or comma (`decimal`)"
                 ));
             }
@@ -115,7 +115,7 @@ pub(crate) fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>)
     let (whole, part) = parts(text, decimals, sign)?;
     let (kept, behind) = part.split_at(decimals.min(part.len()));
     if behind.bytes().any(|byte| byte != b'0') {
-        return Err(format!("{currency} has {decimals} decimals"));
+        return Err(format!("{currency} allows {decimals} decimal places"));
     }
     let minor = whole.bytes().chain(kept.bytes()).try_fold(0i64, |sum, digit| {
         let sum = sum.checked_mul(10)?.checked_add(i64::from(digit - b'0'))?;
@@ -128,7 +128,7 @@ pub(crate) fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>)
 
 /// Returns whole units on hand, negative ones too: `12`, `-3`, and the `12.0` that programs make of it.
 pub(crate) fn units(text: &str, sign: Option<Decimal>) -> Result<i64, String> {
-    let wrong = || format!("{:?} is no number of units up to {MAX_UNITS}", clipped(text));
+    let wrong = || format!("{:?} is not a whole number of units up to {MAX_UNITS}", clipped(text));
     let digits = text.strip_prefix(['-', '\u{2212}']);
     let (whole, part) = match number(digits.unwrap_or(text)) {
         None if !is_rounded(text) => return Err(wrong()),

@@ -22,7 +22,7 @@ impl<'a> Cell<'a> {
         let mut text = self.without(text, char::is_control);
         if let Some((end, _)) = text.char_indices().nth(max_chars) {
             text.truncate(text[..end].trim_end().len());
-            self.warn(format!("the text is cut to {max_chars} characters"));
+            self.warn(format!("the text is truncated to {max_chars} characters"));
         }
         text
     }
@@ -64,7 +64,7 @@ impl<'a> Cell<'a> {
         if kept.len() < html.len() {
             let (kept, all, most) = (kept.len(), html.len(), MAX_DESCRIPTION_BYTES / 1024);
             self.warn(format!(
-                "a description has at most {most} KiB and a limited number of tags: {kept} of {all} bytes are imported"
+                "the description exceeds {most} KiB or has too many HTML tags: {kept} of {all} bytes are imported"
             ));
         }
         cleaned

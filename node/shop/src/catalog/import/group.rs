@@ -104,7 +104,7 @@ impl Group {
         let quantity = row.text(Column::VariantInventoryQty);
         self.quantities += u32::from(!quantity.is_empty());
         if row.is_too_long() {
-            let detail = "the row has more fields than the header: is a comma not quoted?";
+            let detail = "the row has more fields than the header: check for an unquoted comma";
             return self.notes.fail(row.line, "", detail);
         }
         if self.columns.is_inventory {
@@ -143,7 +143,7 @@ impl Group {
     /// Leaves the product out, because its rows are too far apart to be kept in memory.
     pub(super) fn give_up(&mut self) {
         if self.notes.error_count == 0 {
-            let detail = "its rows do not follow each other, and too many other products' neither: sort the file by handle";
+            let detail = "too many products have non-consecutive rows: sort the file by handle";
             self.notes.fail(self.line, self.columns.name(Column::Handle), detail);
         }
         (self.description, self.variants, self.images, self.levels) = Default::default();
@@ -152,7 +152,8 @@ impl Group {
     /// Leaves the product out, because a row after it has no handle. It may belong to it, and the import
     /// would delete variants that it does not find in the file.
     pub(super) fn break_off(&mut self) {
-        let detail = "the row after this product has no handle: it may belong to it";
+        let detail =
+            "the row after this product has no handle and may belong to this product: add its handle";
         self.notes.fail(self.line, "", detail);
     }
 
@@ -229,8 +230,9 @@ impl Group {
         let (sku, is_changed) =
             read_sku(&row.sku).map_err(|detail| self.notes.fail(row.line, column, detail)).ok()?;
         if is_changed {
-            let detail =
-                format!("a SKU has at most {MAX_SKU_LEN} printable characters: this one becomes {sku}");
+            let detail = format!(
+                "a SKU is limited to {MAX_SKU_LEN} printable characters: this SKU is imported as {sku}"
+            );
             self.notes.warn(row.line, column, detail);
         }
         Some(sku)
@@ -248,7 +250,7 @@ impl Group {
         let mut fail = |column, detail| self.notes.fail(row.line, self.columns.name(column), detail);
         for (value, (_, column)) in row.values.iter().zip(OPTIONS) {
             if value.is_empty() {
-                fail(column, "each variant has a value for each option".to_owned());
+                fail(column, "each variant must have a value for each option".to_owned());
             }
         }
         let mut prices = Vec::new();
@@ -279,7 +281,7 @@ impl Group {
                 self.notes.warn(
                     row.line,
                     self.columns.name(*column),
-                    format!("this cell is taken for empty: {reason}"),
+                    format!("this cell is treated as empty: {reason}"),
                 );
             }
         }
@@ -294,8 +296,7 @@ impl Group {
         let column = self.columns.name(Column::VariantInventoryQty);
         match units(&row.quantity, self.numbers.decimal) {
             Ok(units) if units < 0 => {
-                let detail =
-                    format!("{} is taken for 0: more was sold than there was", clipped(&row.quantity));
+                let detail = format!("{} is imported as 0: the variant was oversold", clipped(&row.quantity));
                 self.notes.warn(row.line, column, detail);
                 Some(0)
             }
@@ -312,7 +313,7 @@ impl Group {
         let is_one = if self.gift_card.is_empty() { Some(false) } else { truth(&self.gift_card) };
         match is_one {
             Some(true) => {
-                let detail = "this gift card is not on sale, because buying a product issues no card";
+                let detail = "this gift card product is not for sale, because buying a product does not issue a gift card";
                 self.notes.warn(self.line, column, detail);
             }
             Some(false) => {}
@@ -335,8 +336,7 @@ impl Group {
             "" | "active" | "draft" => Status::Draft,
             "archived" => Status::Archived,
             "unlisted" => {
-                let detail =
-                    "unlisted products are drafts here: nobody can buy them until they are published";
+                let detail = "unlisted products are imported as drafts: they cannot be bought until they are published";
                 self.notes.warn(self.line, self.columns.name(Column::Status), detail);
                 Status::Draft
             }

@@ -72,11 +72,11 @@ pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, levels: &mut Vec<Lev
             return notes.fail(
                 row.line,
                 "",
-                format!("a product has at most {MAX_LEVELS} counts: split the file"),
+                format!("a product is limited to {MAX_LEVELS} stock counts: split the file"),
             );
         }
         if units < 0 {
-            notes.warn(row.line, "", format!("{units} is taken for 0: more was sold than there was"));
+            notes.warn(row.line, "", format!("{units} is imported as 0: the variant was oversold"));
         }
         let (sku, options) = (sku.clone(), options.clone());
         levels.push(Level { line: row.line, sku, options, location: clip(location), units: units.max(0) });
@@ -115,7 +115,7 @@ impl Inventory {
                     let detail = match found {
                         Some(_) => "an earlier row has the same variant and location",
                         None => {
-                            "the SKU and the options name no single variant of this product: import it first"
+                            "the SKU and options do not match exactly one variant of this product: import the variant first"
                         }
                     };
                     notes.fail(level.line, self.columns.name(Column::VariantSku), detail);

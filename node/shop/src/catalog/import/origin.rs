@@ -44,7 +44,8 @@ impl Found {
         match &known {
             Some(known) => self.content.slug = known.slug.clone(),
             None if handle.has_hash() => {
-                let detail = format!("this handle cannot be a slug: the product gets {}", handle.slug);
+                let detail =
+                    format!("this handle is not a valid slug: the product gets the slug {}", handle.slug);
                 notes.warn(self.places.line, self.places.columns.name(Column::Handle), detail);
             }
             None => {}

@@ -58,7 +58,7 @@ impl<R: Read> Rows<R> {
         let line = self.rows.number;
         self.read += 1;
         if self.read > MAX_ROWS {
-            return Err(unreadable(line, format!("a file has at most {MAX_ROWS} rows: split it")));
+            return Err(unreadable(line, format!("the file has more than {MAX_ROWS} rows: split it")));
         }
         let row = Row::of(&self.columns, &self.rows.record, line);
         let written = row.text(Column::Handle);

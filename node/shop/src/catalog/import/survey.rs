@@ -68,7 +68,7 @@ impl Survey {
             self.errors.push(JobError {
                 row: if self.columns.known() == 0 { 1 } else { rows.line() },
                 column: self.columns.name(column).to_owned(),
-                detail: "the file has no such column: is it a product export?".to_owned(),
+                detail: "this required column is missing: check that the file is a product export".to_owned(),
             });
         }
         if !self.errors.is_empty() {

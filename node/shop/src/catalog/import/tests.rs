@@ -212,7 +212,7 @@ fn rows_of_a_product_may_be_apart() {
 fn what_a_spreadsheet_has_rounded_is_told() {
     let import = read("a,A,,,,,,,,,,4.01234E+12,,,1,,\n");
     assert_eq!(places(&import), [(2, "Variant SKU")]);
-    assert!(import.errors[0].detail.contains("format Text"));
+    assert!(import.errors[0].detail.contains("format the column as Text"));
 }
 
 #[test]

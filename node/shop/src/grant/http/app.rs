@@ -91,13 +91,13 @@ impl From<App> for AppSettings {
 /// Checks a redirect URI (RFC 6749, section 3.1.2; RFC 8252, section 7).
 fn check_uri(uri: &str, is_public: bool) -> Result<(), &'static str> {
     if uri.len() > MAX_URI_BYTES || !uri.bytes().all(|byte| byte.is_ascii_graphic()) || uri.contains('#') {
-        return Err("expected an address of at most 512 visible ASCII characters, without #");
+        return Err("expected a URI of at most 512 visible ASCII characters, without #");
     }
     let (scheme, rest) = uri.split_once(':').unwrap_or_default();
     match (scheme, rest.strip_prefix("//")) {
         ("https", Some(rest)) if has_host(rest) => Ok(()),
         ("http", Some(rest)) if ["127.0.0.1", "[::1]", "localhost"].contains(&host(rest)) => Ok(()),
-        ("http", _) => Err("http:// is for this machine only: expected https://"),
+        ("http", _) => Err("http:// is allowed only for loopback addresses: use https://"),
         // The name of a domain in reverse belongs to one app; a short name could be another's.
         (scheme, _) if is_public && scheme.contains('.') && is_scheme(scheme) => Ok(()),
         _ => Err("expected https://…, or for a public app a scheme like com.example.app:/…"),

@@ -30,7 +30,7 @@ impl CancelInput {
         if let Some(lines) = &self.lines {
             check_lines(&mut checks, lines);
             if self.rest {
-                checks.fail("/rest", "name lines, or the rest, and not both");
+                checks.fail("/rest", "specify either `lines` or `rest`, not both");
             }
         }
         checks.finish()?;

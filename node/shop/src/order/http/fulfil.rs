@@ -43,7 +43,7 @@ impl FulfilmentInput {
             checks.optional_line("/tracking/url", tracking.url.as_deref(), 1..=512);
             let url = tracking.url.as_deref().unwrap_or("https://");
             if !url.starts_with("https://") && !url.starts_with("http://") {
-                checks.fail("/tracking/url", "expected an address that begins with https://");
+                checks.fail("/tracking/url", "expected a URL that starts with https://");
             }
         }
         checks.finish()?;

@@ -62,7 +62,7 @@ pub fn code_of(secret: &[u8; 32]) -> Result<(Private<String>, GiftCode), Rejecti
 pub fn hash_of(code: &str, pointer: &str) -> Result<String, Rejection> {
     let code = typed::code(code).to_ascii_uppercase().replace(['-', ' '], "");
     if code.len() != CODE_CHARS || !code.bytes().all(|byte| ALPHABET.contains(&byte)) {
-        let detail = "the code of a gift card has 16 letters and digits, and no 0, O, 1 or I";
+        let detail = "a gift card code has 16 letters and digits, and never contains 0, O, 1 or I";
         return Err(Rejection::at(Code::GiftCardNotUsable, pointer, detail));
     }
     Ok(Sha256::digest(code).iter().map(|byte| format!("{byte:02x}")).collect())

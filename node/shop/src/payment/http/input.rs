@@ -47,16 +47,16 @@ impl PaymentInput {
             Provider::Manual | Provider::GiftCard => true,
         };
         if !on {
-            let detail = "this provider is not configured here";
+            let detail = "this payment provider is not configured on this node";
             return Err(Rejection::at(Code::ProviderNotEnabled, format!("{pointer}/provider"), detail));
         }
         let mut checks = Checks::new();
         let at = format!("{pointer}/method");
         match (&self.method, self.provider) {
-            (Some(_), Provider::Manual) => checks.fail(at, "a payment by hand has no method"),
+            (Some(_), Provider::Manual) => checks.fail(at, "`method` is not allowed for a manual payment"),
             (Some(method), _) => checks.line(&at, method, 1..=255),
             (None, Provider::Manual) => {}
-            (None, _) => checks.fail(at, "name the payment method"),
+            (None, _) => checks.fail(at, "a payment method is required"),
         }
         checks.finish()?;
         let mut method = self.method.unwrap_or_default();

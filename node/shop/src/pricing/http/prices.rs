@@ -38,10 +38,10 @@ impl PricesInput {
             let pointer = format!("/variants/{at}/rules");
             check_price_rules(&mut checks, &pointer, &variant.rules);
             if self.list.as_ref().is_some_and(|list| variant.rules.iter().any(|rule| rule.list != *list)) {
-                checks.fail(pointer, "a rule is of another list than the one that is replaced");
+                checks.fail(pointer, "all rules must belong to the price list that is being replaced");
             }
             if self.variants[..at].iter().any(|other| other.sku == variant.sku) {
-                checks.fail(format!("/variants/{at}/sku"), format!("SKU {} is there twice", variant.sku));
+                checks.fail(format!("/variants/{at}/sku"), format!("SKU {} is listed twice", variant.sku));
             }
         }
         checks.finish()?;
@@ -74,7 +74,7 @@ pub(super) fn check_period(
     until: Option<Timestamp>,
 ) {
     if from.zip(until).is_some_and(|(from, until)| until <= from) {
-        checks.fail(member(pointer, "until"), "it must be later than `from`");
+        checks.fail(member(pointer, "until"), "`until` must be later than `from`");
     }
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn check_amounts(checks: &mut Checks, pointer: &str, amounts: &[Money
     for (at, money) in amounts.iter().enumerate().take(MAX_PRICES) {
         checks.money(&item(pointer, at), *money);
         if amounts[..at].iter().any(|other| other.currency == money.currency) {
-            checks.fail(item(pointer, at), format!("there is another amount in {}", money.currency));
+            checks.fail(item(pointer, at), format!("duplicate amount in {}", money.currency));
         }
     }
 }

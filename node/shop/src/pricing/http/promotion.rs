@@ -35,7 +35,7 @@ impl Promotion {
         let at = |name| member(pointer, name);
         self.code = self.code.as_deref().map(|typed| read_code(checks, &at("code"), typed));
         if self.code.as_ref().is_some_and(|code| code.contains(',')) {
-            checks.fail(at("code"), "a code has no comma");
+            checks.fail(at("code"), "a promotion code must not contain a comma");
         }
         checks.optional_line(&at("title"), self.title.as_deref(), 1..=100);
         check_amounts(checks, &at("amounts"), &self.amounts);
@@ -95,7 +95,7 @@ impl Promotion {
             ("max_sets", self.max_sets.is_some()),
         ] {
             if is_given != needed.contains(&name) && !optional.contains(&name) {
-                let verb = if is_given { "has no" } else { "needs" };
+                let verb = if is_given { "does not accept" } else { "needs" };
                 checks.fail(member(pointer, name), format!("a promotion of this kind {verb} `{name}`"));
             }
         }

@@ -145,7 +145,7 @@ impl QuoteInput {
         let vat_id = read_vat_id(&mut checks, "/vat_id", self.vat_id.map(Private::into_inner).as_deref());
         let of_details = read_vat_id(&mut checks, "/details/vat_id", self.details.reveal().vat_id.as_deref());
         if vat_id.is_some() && of_details.is_some() && vat_id != of_details {
-            checks.fail("/vat_id", "it differs from details.vat_id: send only one of them");
+            checks.fail("/vat_id", "vat_id differs from details.vat_id: send only one of them");
         }
         let vat_id = vat_id.or(of_details);
         let personal = Personal {
@@ -179,7 +179,7 @@ impl PlaceInput {
         if country.is_empty() {
             checks.fail(
                 member(pointer, "country"),
-                typed::refused(&self.country, "expected the code of a country, like DE"),
+                typed::refused(&self.country, "expected a country code, like DE"),
             );
         }
         let (region, postal_code) =

@@ -49,7 +49,10 @@ impl TaxTable {
             let pointer = item(&at("rates"), position);
             rate.read(checks, &pointer);
             if !seen.insert((&rate.area, &rate.category, &rate.name, rate.from)) {
-                checks.fail(pointer, format!("{} has this rate twice: give the later one `from`", rate.area));
+                checks.fail(
+                    pointer,
+                    format!("{} has this rate twice: set `from` on the later rate", rate.area),
+                );
             }
         }
         self.check_has_rate(checks, at("home"), &self.home, active_version);
@@ -100,7 +103,8 @@ impl ShippingTable {
             let is_other_kind =
                 |other: &ShippingMethod| other.name == method.name && other.pickup_at != method.pickup_at;
             if self.methods[..at].iter().any(is_other_kind) {
-                checks.fail(format!("{methods}/{at}/name"), "a place of pickup needs a name of its own");
+                checks
+                    .fail(format!("{methods}/{at}/name"), "each pickup location needs a unique method name");
             }
         }
         checks.length(&carriers, self.carriers.len(), 0..=MAX_LIST, "carriers");
@@ -144,7 +148,7 @@ impl ShippingMethod {
             (
                 "zone",
                 self.zone.is_empty() == self.pickup_at.is_none(),
-                "a method has either `zone` or `pickup_at`",
+                "a shipping method must have either `zone` or `pickup_at`, not both",
             ),
             (
                 "pickup_at",
@@ -154,19 +158,23 @@ impl ShippingMethod {
             (
                 "basis",
                 self.basis == ShippingBasis::Flat && !self.tiers.is_empty(),
-                "tiers need weight, subtotal or units",
+                "`tiers` requires `basis` to be weight, subtotal or units",
             ),
             (
                 "tiers",
                 !self.tiers.is_sorted_by(|a, b| a.from < b.from),
-                "each tier begins above the one before",
+                "tiers must be in ascending order of `from`",
             ),
             (
                 "max_grams",
                 self.max_grams.is_some() && self.max_grams < self.min_grams,
-                "it is below `min_grams`",
+                "`max_grams` must not be less than `min_grams`",
             ),
-            ("max_days", self.max_days.is_some() && self.max_days < self.min_days, "it is below `min_days`"),
+            (
+                "max_days",
+                self.max_days.is_some() && self.max_days < self.min_days,
+                "`max_days` must not be less than `min_days`",
+            ),
         ] {
             if is_wrong {
                 checks.fail(at(name), detail);

@@ -134,7 +134,7 @@ pub fn read_code(checks: &mut Checks, pointer: &str, typed: &str) -> Option<Type
         };
         return Some(TypedCode::Recovery(code.chars().map(letter).collect()));
     }
-    checks.fail(pointer, "expected the 6 digits of the authenticator app, or a recovery code");
+    checks.fail(pointer, "expected the 6-digit code from the authenticator app, or a recovery code");
     None
 }
 

@@ -42,10 +42,7 @@ const ROWS: [&str; 2] = ["01234567890123456789", "98765432109876543210"];
 pub fn check_password(checks: &mut Checks, pointer: &str, password: &str, email: &str, shop: &str) {
     checks.length(pointer, password.chars().count(), CHARS, "characters");
     if CHARS.contains(&password.chars().count()) && is_guessable(&password.to_lowercase(), email, shop) {
-        checks.fail(
-            pointer,
-            "strangers try this password first: take several words that do not belong together",
-        );
+        checks.fail(pointer, "this password is too easy to guess: use several unrelated words");
     }
 }
 

@@ -25,11 +25,11 @@ impl RoleScopes {
         if !is_named || name.len() > MAX_NAME_BYTES {
             checks.fail(
                 "",
-                format!("a role has a name of small letters, digits and -, at most {MAX_NAME_BYTES}"),
+                format!("a role name must be up to {MAX_NAME_BYTES} lowercase letters, digits and -, starting with a letter"),
             );
         }
         if self.scopes.is_empty() {
-            checks.fail("/scopes", "at least one scope is needed");
+            checks.fail("/scopes", "at least one scope is required");
         }
         checks.finish()?;
         Ok(PutRole { by, name: name.to_owned(), scopes: self.scopes })

@@ -10,7 +10,7 @@ pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Addr
     let at = |name: &'static str| std::fmt::from_fn(move |f| write!(f, "{pointer}/{name}"));
     let known = country(&typed.country);
     if known.is_none() {
-        let expected = "expected the ISO 3166-1 alpha-2 code of a country, like DE";
+        let expected = "expected an ISO 3166-1 alpha-2 country code, like DE";
         checks.fail(at("country").to_string(), refused(&typed.country, expected));
     }
     let (line1, line2) = lines(&typed.line1, typed.line2.as_deref());

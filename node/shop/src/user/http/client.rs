@@ -61,7 +61,7 @@ fn check_grant(name: &str, scopes: Scopes) -> Result<(), Rejection> {
     let mut checks = Checks::new();
     checks.line("/name", name, 1..=100);
     if scopes.is_empty() {
-        checks.fail("/scopes", "at least one scope is needed");
+        checks.fail("/scopes", "at least one scope is required");
     }
     checks.finish()
 }
@@ -160,5 +160,5 @@ pub fn check_may_grant(giver: Scopes, granted: Scopes) -> Result<(), Rejection> 
     if giver.covers(granted.without(Scopes::OF_PEOPLE)) {
         return Ok(());
     }
-    Err(Rejection::at(Code::Forbidden, "/scopes", "nobody can grant more than they have"))
+    Err(Rejection::at(Code::Forbidden, "/scopes", "you cannot grant scopes that you do not have"))
 }

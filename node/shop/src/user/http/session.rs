@@ -73,7 +73,7 @@ pub(super) fn read_digits(checks: &mut Checks, typed: &Private<String>, expected
     let digits: String =
         typed.chars().filter(|c| !matches!(c, ' ' | '-' | '\u{a0}')).take(expected + 1).collect();
     if digits.len() != expected || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        checks.fail("/code", format!("expected the {expected} digits of the mail"));
+        checks.fail("/code", format!("expected the {expected}-digit code from the email"));
     }
     digits
 }

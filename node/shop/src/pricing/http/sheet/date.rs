@@ -56,7 +56,7 @@ impl Dates {
             let time = self.time(time).ok_or(EXPECTED)?;
             format!("{year:04}-{month:02}-{day:02}T{time}")
                 .parse()
-                .map_err(|_| "there is no such day or time".to_owned())
+                .map_err(|_| "this date or time does not exist".to_owned())
         });
         read.map_err(|cause| typed::refused(cell, cause))
     }
@@ -77,8 +77,7 @@ impl Dates {
         };
         let [first, second, third] = parts[..] else {
             let is_serial = parts.first().is_some_and(|days| days.len() == 5 && number(days).is_ok());
-            let serial =
-                "this is a spreadsheet's count of days: give the column a date format, and save it again";
+            let serial = "this is a spreadsheet's serial date number: format the column as a date, and save the file again";
             return Err(if is_serial { serial } else { EXPECTED }.to_owned());
         };
         if first.len() == 4 && number(first).is_ok() {
@@ -205,8 +204,8 @@ mod tests {
             (&["01/02/2027"][..], "2027-02-01 or 2027-01-02"),
             (&["01/02/2027", "13/01/2027", "01/13/2027"], "2027-02-01 or 2027-01-02"),
             (&["27/01/31"], "four digits"),
-            (&["46418"], "count of days"),
-            (&["30.02.2027"], "no such day"),
+            (&["46418"], "serial date number"),
+            (&["30.02.2027"], "date or time does not exist"),
             (&["2027-01-31 09:00 CET"], "expected a date"),
             (&["soon"], "expected a date"),
         ] {

@@ -146,7 +146,7 @@ fn columns<T: Row>(header: &StringRecord) -> Result<Vec<Option<&'static Column>>
     }
     for (at, name) in header.iter().enumerate().filter(|(_, name)| !name.trim().is_empty()) {
         if columns[at].is_none() || columns[..at].contains(&columns[at]) {
-            return Err(format!("the column {name:?} is unknown or there twice: the columns are {}", all()));
+            return Err(format!("the column {name:?} is unknown or duplicated: the columns are {}", all()));
         }
     }
     match T::KEY.iter().find(|name| !columns.contains(&known::<T>(name))) {
@@ -159,8 +159,11 @@ fn columns<T: Row>(header: &StringRecord) -> Result<Vec<Option<&'static Column>>
 fn object(columns: &[Option<&Column>], record: &StringRecord, dates: &mut Dates) -> Result<Value, String> {
     let mut object = Value::Null;
     for (at, text) in record.iter().enumerate().filter(|(_, text)| !text.is_empty()) {
-        let (name, pointer, kind) =
-            columns.get(at).copied().flatten().ok_or(": a cell has no column: is a comma not quoted?")?;
+        let (name, pointer, kind) = columns
+            .get(at)
+            .copied()
+            .flatten()
+            .ok_or(": a cell has no column header: check for an unquoted comma")?;
         let value = kind
             .read(text.strip_prefix('\'').unwrap_or(text), dates)
             .map_err(|error| format!(", column {name}: {error}"))?;

@@ -63,7 +63,7 @@ impl Stored {
                 if *is_condition && namesakes.iter().any(|(_, other)| !text(column, other).is_empty()) {
                     let key = key.join(" ");
                     return Err(format!(
-                        ": this row is new, and others for {key} have `{name}`: add that column"
+                        ": this row is new, and existing rows for {key} have `{name}`: add that column"
                     ));
                 }
                 continue;
