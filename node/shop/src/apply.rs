@@ -155,7 +155,7 @@ impl Shop {
             && now.since(stored.at) < slot.kept_millis
         {
             if stored.fingerprint != slot.fingerprint {
-                let detail = "the stored request has another body";
+                let detail = "this key was already used with a different request body";
                 return Ok(done(Err(Rejection::new(Code::IdempotencyKeyReused, detail))));
             }
             let StoredReply { at, index, answer, .. } = stored;
@@ -165,7 +165,7 @@ impl Shop {
         if let Actor::Staff(id) = envelope.actor
             && staff::member(&*tx, id)?.is_some_and(|member| member.state() == staff::State::Disabled)
         {
-            return Ok(done(Err(Rejection::new(Code::Forbidden, "this member of staff is disabled"))));
+            return Ok(done(Err(Rejection::new(Code::Forbidden, "this staff member is disabled"))));
         }
         let ids = IdSource::new(now, entry.seed);
         let active_version = entry.active_version;
@@ -206,7 +206,8 @@ impl Shop {
         let most =
             if active_version >= MORE_KEYS_SINCE { MORE_KEYS_PER_COMMAND } else { MAX_KEYS_PER_COMMAND };
         if ctx.tx.changed_keys() > most {
-            let detail = format!("it changes {} keys, the most is {most}", ctx.tx.changed_keys());
+            let detail =
+                format!("the command changes {} keys, but the maximum is {most}", ctx.tx.changed_keys());
             return Ok(done(Err(Rejection::new(Code::CommandTooLarge, detail))));
         }
         if active_version >= audit::AUDITED_SINCE && audit::tells_of(envelope.actor, &envelope.command) {
@@ -242,7 +243,7 @@ pub fn level_too_low(command: &Command, active_version: u32) -> Option<Rejection
     let needed = command.needs_level();
     (needed > active_version).then(|| {
         let detail = format!(
-            "{} needs active version {needed}, and the cluster's is {active_version}: finish its upgrade first",
+            "{} needs active version {needed}, but the cluster is at {active_version}: finish the upgrade first",
             command.name()
         );
         Rejection::new(Code::LevelTooLow, detail)
@@ -265,21 +266,19 @@ pub fn not_to_be_proposed(command: &Command, active_version: u32) -> Option<Reje
             _ => "some fields of this request",
         };
         let detail = format!(
-            "{fields} need active version {needed}, and the cluster's is {active_version}: finish its upgrade first"
+            "{fields} need active version {needed}, but the cluster is at {active_version}: finish the upgrade first"
         );
         return Some(Rejection::new(Code::LevelTooLow, detail));
     }
     if active_version < LARGE_SINCE && has_large_product(command) {
         let detail = format!(
-            "products with more than {SMALL_VARIANTS} variants or {SMALL_IMAGES} images need active version {LARGE_SINCE}, and \
-             the cluster's is {active_version}: finish its upgrade first"
+            "products with more than {SMALL_VARIANTS} variants or {SMALL_IMAGES} images need active version {LARGE_SINCE}, but the cluster is at {active_version}: finish the upgrade first"
         );
         return Some(Rejection::new(Code::LevelTooLow, detail));
     }
     (active_version < WIDE_SKUS_SINCE && has_wide_sku(command)).then(|| {
         let detail = format!(
-            "SKUs with commas, or letters outside ASCII, need active version {WIDE_SKUS_SINCE}, and the cluster's is \
-             {active_version}: finish its upgrade first"
+            "SKUs with commas or non-ASCII letters need active version {WIDE_SKUS_SINCE}, but the cluster is at {active_version}: finish the upgrade first"
         );
         Rejection::new(Code::LevelTooLow, detail)
     })
@@ -301,7 +300,7 @@ fn version_of_fields(command: &Command) -> u32 {
 fn too_large(entry: &EntryInfo, fault: Fault) -> Result<Reply, Fault> {
     let Fault::TooLarge { .. } = fault else { return Err(fault) };
     let rejection =
-        Rejection::new(Code::CommandTooLarge, format!("what it would store is too large: {fault}"));
+        Rejection::new(Code::CommandTooLarge, format!("the data to be stored is too large: {fault}"));
     let at = Timestamp::from_millis(entry.now_ms);
     Ok(Reply { result: Err(rejection), index: entry.index, at, replayed: false })
 }

@@ -105,7 +105,7 @@ impl Envelope {
                 let (what, known) = ("command envelope", ENVELOPE_VERSION);
                 return Err(Fault::NewerVersion { what, found: newer, known });
             }
-            None => return Err(Fault::corrupt("a command envelope", "it is empty")),
+            None => return Err(Fault::corrupt("a command envelope", "the envelope is empty")),
         };
         let envelope: Self = storage::decode(body).map_err(|fault| match fault {
             Fault::Corrupt { detail, .. } => Fault::NewerKind { what: "a command in the log", detail },

@@ -118,7 +118,7 @@ macro_rules! extended {
                 }
 
                 fn visit_seq<A: SeqAccess<'de>>(self, mut fields: A) -> Result<$type, A::Error> {
-                    let short = || A::Error::custom("the record ends early");
+                    let short = || A::Error::custom("the record is truncated");
                     $(let $before = fields.next_element()?.ok_or_else(short)?;)*
                     let (old, ($($new,)+)) = match fields.next_element()?.ok_or_else(short)? {
                         Form::Second(old, new) => (old, new),

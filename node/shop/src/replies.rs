@@ -105,8 +105,9 @@ pub fn kept(tx: &Txn<'_>, answer: Kept) -> Result<Outcome, Fault> {
         Kept::Here(outcome) => Ok(outcome),
         Kept::InBatch(seq) => {
             let batch = tx.get::<Events>(&seq)?.and_then(|batch| batch.answer);
-            let missing =
-                || Fault::corrupt("a stored reply", format!("no answer is with the events at {seq}"));
+            let missing = || {
+                Fault::corrupt("a stored reply", format!("no response is stored with the events at {seq}"))
+            };
             batch.ok_or_else(missing)?.outcome()
         }
     }

@@ -42,8 +42,10 @@ impl Fence {
         if current == self.epoch && current > 0 {
             return Ok(());
         }
-        let detail =
-            format!("queue {} is at epoch {current}, this command is of epoch {}", self.queue, self.epoch);
+        let detail = format!(
+            "queue {} is at epoch {current}, but this command is for epoch {}",
+            self.queue, self.epoch
+        );
         Err(Rejection::new(Code::StaleEpoch, detail).into())
     }
 }

@@ -85,6 +85,6 @@ pub(super) fn check_quantity(quantity: u32, pointer: &str) -> Result<(), Rejecti
     if (1..=MAX_QUANTITY).contains(&quantity) {
         return Ok(());
     }
-    let detail = format!("an item has 1 to {MAX_QUANTITY} units");
+    let detail = format!("an item's quantity must be 1 to {MAX_QUANTITY}");
     Err(Rejection::at(Code::InvalidValue, format!("{pointer}/quantity"), detail))
 }

@@ -79,7 +79,8 @@ impl storage::Key for Status {
 
     fn decode(input: &mut &[u8]) -> Result<Self, storage::Fault> {
         let position = u8::decode(input)?;
-        let unknown = || storage::Fault::corrupt("a key", format!("{position} is no status of a product"));
+        let unknown =
+            || storage::Fault::corrupt("a key", format!("{position} is not a valid product status"));
         Self::ALL.get(usize::from(position)).copied().ok_or_else(unknown)
     }
 }

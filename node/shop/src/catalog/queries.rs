@@ -84,9 +84,9 @@ pub fn products(
     };
     ids.try_map(|(id, ())| {
         let product = product(read, id)?;
-        product
-            .map(|product| (id, product))
-            .ok_or_else(|| Fault::corrupt("an index of products", format!("{id} is indexed and not there")))
+        product.map(|product| (id, product)).ok_or_else(|| {
+            Fault::corrupt("an index of products", format!("{id} is in the index, but its record is missing"))
+        })
     })
 }
 

@@ -74,13 +74,16 @@ fn check_variants(content: &Content, pointer: &str) -> Result<(), Rejection> {
     for (at, variant) in content.variants.iter().enumerate() {
         let pointer = format!("{pointer}/variants/{at}");
         if !skus.insert(&variant.sku) {
-            let detail = format!("SKU {} is there twice", variant.sku);
+            let detail = format!("SKU {} appears more than once", variant.sku);
             return Err(Rejection::at(Code::InvalidValue, format!("{pointer}/sku"), detail));
         }
         for (number, price) in variant.prices.iter().enumerate() {
             let twice = variant.prices[..number].iter().any(|other| other.currency == price.currency);
             if twice || !(0..=MAX_AMOUNT_MINOR).contains(&price.amount) {
-                let detail = format!("SKU {}: one price per currency, 0 to {MAX_AMOUNT_MINOR}", variant.sku);
+                let detail = format!(
+                    "SKU {} must have at most one price per currency, from 0 to {MAX_AMOUNT_MINOR}",
+                    variant.sku
+                );
                 return Err(Rejection::at(Code::InvalidValue, format!("{pointer}/prices/{number}"), detail));
             }
         }

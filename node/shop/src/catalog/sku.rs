@@ -48,7 +48,7 @@ fn is_space(c: char) -> bool {
 /// The error for a text that is not a SKU.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "expected a SKU like TEA-1: 1 to 64 printable characters, accents in one with their letter, no space at either end"
+    "expected a SKU like TEA-1: 1 to 64 printable characters, with precomposed accents and no leading or trailing space"
 )]
 pub struct ParseSkuError;
 

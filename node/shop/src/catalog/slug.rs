@@ -56,7 +56,7 @@ fn is_letter(c: char) -> bool {
 /// The error for a text that is not a slug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "expected a slug: 1 to 100 lower-case letters, digits, `-` and `_`, no `-` at either end, and no product id"
+    "expected a slug: 1 to 100 lower-case letters, digits, `-` and `_`, with no leading or trailing `-`, and not a product id"
 )]
 pub struct ParseSlugError;
 

@@ -56,7 +56,7 @@ impl NodeInfo {
     pub fn check(&self) -> Result<(), Rejection> {
         let line = |pointer: &str, text: &str, least: usize, most: usize| {
             if !(least..=most).contains(&text.chars().count()) || text.chars().any(char::is_control) {
-                let detail = format!("{least} to {most} characters in one line are allowed");
+                let detail = format!("expected a single line of {least} to {most} characters");
                 return Err(Rejection::at(Code::InvalidValue, pointer, detail));
             }
             Ok(())
@@ -114,14 +114,16 @@ pub(super) fn add(
         last = id;
         members += usize::from(node.is_member());
         if node.key_sha256 == key_sha256 {
-            let detail = format!("node {id} has this key: a new node makes a new one");
+            let detail = format!("node {id} already uses this key: a new node must generate its own key");
             return Ok(Err(Rejection::new(Code::AlreadyExists, detail)));
         }
     }
     if members >= MAX_NODES || last >= MAX_NODES_EVER {
         return Ok(Err(Rejection::new(
             Code::LimitReached,
-            format!("there are {members} nodes, and ids up to {last}"),
+            format!(
+                "the node limit has been reached: the cluster has {members} nodes, and has assigned ids up to {last}"
+            ),
         )));
     }
     let id = last + 1;

@@ -49,17 +49,17 @@ impl Autopilot {
     pub fn check(&self) -> Result<(), Rejection> {
         let refuse = |pointer: &str, detail: &str| Err(Rejection::at(Code::InvalidValue, pointer, detail));
         if !(1..=7).contains(&self.max_voters) {
-            return refuse("/max_voters", "1 to 7 are allowed");
+            return refuse("/max_voters", "must be between 1 and 7");
         }
         if self.stable_ms > 3_600_000 {
-            return refuse("/stable_ms", "at most an hour is allowed");
+            return refuse("/stable_ms", "must be at most one hour");
         }
         if self.max_lag > 1_000_000 {
-            return refuse("/max_lag", "at most 1000000 is allowed");
+            return refuse("/max_lag", "must be at most 1000000");
         }
         let month_ms = 30 * 24 * 3_600_000;
         if self.replace_dead_after_ms != 0 && !(10_000..=month_ms).contains(&self.replace_dead_after_ms) {
-            return refuse("/replace_dead_after_ms", "0 (never), or 10 seconds to 30 days are allowed");
+            return refuse("/replace_dead_after_ms", "must be 0 (never), or between 10 seconds and 30 days");
         }
         Ok(())
     }

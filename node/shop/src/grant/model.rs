@@ -77,7 +77,7 @@ impl Key for Person {
         match <(u8, [u8; 16])>::decode(input)? {
             (0, id) => Ok(Self::Customer(CustomerId(id))),
             (1, id) => Ok(Self::Staff(StaffId(id))),
-            (other, _) => Err(Fault::corrupt("the key of a person", format!("there is no kind {other}"))),
+            (other, _) => Err(Fault::corrupt("the key of a person", format!("unknown kind {other}"))),
         }
     }
 }
@@ -199,7 +199,7 @@ pub(super) fn add(tx: &mut Txn<'_>, id: GrantId, grant: &Grant, now: Timestamp) 
     }
     // A sign-out ends only the grants that it reads.
     if open.len() >= MAX_LOOKED_AT {
-        let detail = "this person has signed in to apps too often: wait 15 minutes";
+        let detail = "this user has signed in to apps too many times: wait 15 minutes";
         return Err(Rejection::new(Code::GrantInvalid, detail).into());
     }
     open.retain(|(_, grant)| grant.is_open(now));

@@ -102,7 +102,7 @@ pub(crate) fn move_stock(
 fn out_of_bounds(place: &(Sku, LocationId), levels: Levels, change: Levels) -> Rejection {
     let (sku, location) = place;
     let detail = format!(
-        "{sku} at {location} has {} on hand, {} held, {} committed; changing them by {}, {} and {} leaves the bounds",
+        "{sku} at {location} has {} on hand, {} held, {} committed; changing them by {}, {} and {} would put the stock out of range",
         levels.on_hand, levels.held, levels.committed, change.on_hand, change.held, change.committed
     );
     Rejection::new(Code::StockNegative, detail)

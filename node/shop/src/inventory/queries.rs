@@ -69,7 +69,10 @@ pub fn movements(
             return Ok(Found { items, next: None });
         };
         let Event::Inventory(inventory::Event::Moved(movement)) = &found.event else {
-            return Err(Fault::corrupt("a stock row's ledger", format!("event {seq} is no movement")));
+            return Err(Fault::corrupt(
+                "a stock row's ledger",
+                format!("event {seq} is not a stock movement"),
+            ));
         };
         seq = movement.previous;
         let movement = movement.clone();

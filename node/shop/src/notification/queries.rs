@@ -54,9 +54,12 @@ fn newest_first<T: Table>(span: Span<T>, before: Option<T::Key>) -> Span<T> {
 /// Returns the notification of an index entry.
 fn load(read: &impl Read, seq: u64) -> Result<(u64, Notification), Fault> {
     let notification = read.get::<Notifications>(&seq)?;
-    notification
-        .map(|notification| (seq, notification))
-        .ok_or_else(|| Fault::corrupt("the notifications' index", format!("{seq} is not there")))
+    notification.map(|notification| (seq, notification)).ok_or_else(|| {
+        Fault::corrupt(
+            "the notifications' index",
+            format!("{seq} is in the index, but its record is missing"),
+        )
+    })
 }
 
 /// Returns notifications that ended before a time, oldest first, after `after`. It reads at most `limit`

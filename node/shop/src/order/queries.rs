@@ -176,7 +176,7 @@ fn is_about(event: &Event, id: OrderId) -> bool {
 /// Returns the order of an index entry.
 pub(crate) fn load(read: &impl Read, id: OrderId) -> Result<(OrderId, Order), Fault> {
     let order = read.get::<Orders>(&id)?;
-    order
-        .map(|order| (id, order))
-        .ok_or_else(|| Fault::corrupt("an order's index", format!("{id} is not there")))
+    order.map(|order| (id, order)).ok_or_else(|| {
+        Fault::corrupt("an order's index", format!("{id} is in the index, but its record is missing"))
+    })
 }

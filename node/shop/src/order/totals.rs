@@ -58,7 +58,7 @@ pub(crate) fn take_out(line: &mut Line, placed: Option<&PricedLine>, units: u32,
 }
 
 pub(crate) fn too_large(line: usize) -> Rejection {
-    let detail = format!("the order's total is at most {MAX_AMOUNT_MINOR} minor units");
+    let detail = format!("the order's total must be at most {MAX_AMOUNT_MINOR} minor units");
     Rejection::at(Code::InvalidValue, format!("/lines/{line}/quantity"), detail)
 }
 

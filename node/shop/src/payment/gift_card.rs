@@ -61,7 +61,7 @@ impl GiftCard {
     pub fn obstacle(&self, now: Timestamp) -> Option<String> {
         match self.expires_at {
             _ if self.is_disabled => Some("this gift card is disabled".to_owned()),
-            Some(at) if at <= now => Some(format!("this gift card has expired at {at}")),
+            Some(at) if at <= now => Some(format!("this gift card expired at {at}")),
             _ => (self.balance.amount == 0).then(|| "this gift card is used up".to_owned()),
         }
     }
@@ -87,13 +87,13 @@ pub(super) fn store_with_new_code(
         return Err(Rejection::at(
             Code::InvalidValue,
             "/expires_at",
-            "the card needs an end that is not over",
+            "the gift card's expiry time must be in the future",
         )
         .into());
     }
     // The code follows from the request, whose answer is kept for some days only.
     if ctx.tx.contains::<GiftCardsByCode>(&card.code.hash)? {
-        let detail = "this request has made a code before: use a new Idempotency-Key";
+        let detail = "this request has already generated a code: use a new Idempotency-Key";
         return Err(Rejection::new(Code::Conflict, detail).into());
     }
     // A renewed card counts with all that it had at first, because refunds can restore that.
@@ -119,7 +119,7 @@ pub(crate) fn pay(
 ) -> Result<usize, Halt> {
     let ((id, mut card), currency) = (by_code(&*ctx.tx, hash, pointer)?, draft.order.currency);
     let other_currency = (card.balance.currency != currency)
-        .then(|| format!("this gift card is in {}, and the order in {currency}", card.balance.currency));
+        .then(|| format!("this gift card is in {}, but the order is in {currency}", card.balance.currency));
     if let Some(why) = card.obstacle(ctx.now).or(other_currency) {
         return Err(Rejection::at(Code::GiftCardNotUsable, pointer, why).into());
     }
@@ -161,10 +161,8 @@ pub(crate) fn pay(
 
 /// Puts money back on the card that an attempt has used, also on one that has ended: staff can renew it.
 pub(super) fn credit(ctx: &mut Ctx<'_, '_>, attempt: &Attempt, amount: i64) -> Result<(), Halt> {
-    let id = attempt
-        .method
-        .parse()
-        .map_err(|_| Rejection::new(Code::Conflict, "the payment names no gift card"))?;
+    let id =
+        attempt.method.parse().map_err(|_| Rejection::new(Code::Conflict, "the payment has no gift card"))?;
     let mut card = get(&*ctx.tx, id)?;
     card.balance.amount += amount;
     Ok(ctx.tx.put::<GiftCards>(&id, &card)?)

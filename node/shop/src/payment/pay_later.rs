@@ -51,13 +51,13 @@ impl Order {
 pub(crate) fn check(ctx: &Ctx<'_, '_>, settings: &Settings, pointer: &str) -> Result<(), Halt> {
     let detail = match (settings.manual_payments_for, ctx.actor) {
         _ if !settings.manual_payments => {
-            "this shop takes no payments by hand: see the setting `manual_payments`"
+            "this shop does not accept manual payments: see the setting `manual_payments`"
         }
         (Some(ManualPayers::Clients), Actor::Guest | Actor::Customer(_)) => {
-            "shoppers cannot choose to pay later in this shop: pay in another way"
+            "shoppers cannot choose to pay later in this shop: use another payment method"
         }
         (Some(ManualPayers::Customers), Actor::Guest) => {
-            "guests cannot pay later: sign in, or pay in another way"
+            "guests cannot pay later: sign in, or use another payment method"
         }
         (Some(ManualPayers::Customers), Actor::Customer(id))
             if !settings.manual_payment_groups.is_empty() =>
@@ -67,7 +67,7 @@ pub(crate) fn check(ctx: &Ctx<'_, '_>, settings: &Settings, pointer: &str) -> Re
             if group.is_some_and(|group| settings.manual_payment_groups.contains(&group)) {
                 return Ok(());
             }
-            "this account is not approved to pay later: ask the shop, or pay in another way"
+            "this account is not approved to pay later: contact the shop, or use another payment method"
         }
         _ => return Ok(()),
     };

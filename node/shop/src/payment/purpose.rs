@@ -83,14 +83,13 @@ impl Purpose {
                 return Err(invalid("line", format!("the order has no line {position}")));
             };
             if purpose.lines.iter().any(|earlier| earlier.line == position) {
-                return Err(invalid("line", format!("line {position} is named twice")));
+                return Err(invalid("line", format!("line {position} appears more than once")));
             }
             let (before, _) = refunded(order, position);
             let left = line.shipped().saturating_sub(before);
             if !(1..=left).contains(&quantity) {
                 let detail = format!(
-                    "of line {position}, {left} units have shipped and are not refunded yet; to refund units that \
-                     have not shipped, cancel them"
+                    "line {position} has {left} units that have shipped and are not refunded yet; to refund units that have not shipped, cancel them"
                 );
                 return Err(invalid("quantity", detail));
             }
@@ -103,7 +102,10 @@ impl Purpose {
         }
         let left = shipping_left(order);
         if !(0..=left).contains(&items.shipping) {
-            let detail = format!("of the shipping, {} can be refunded", Money::new(left, order.currency));
+            let detail = format!(
+                "at most {} of the shipping charge can be refunded",
+                Money::new(left, order.currency)
+            );
             return Err(Rejection::at(Code::AmountExceeded, "/shipping", detail));
         }
         Ok(purpose)

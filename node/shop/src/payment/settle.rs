@@ -207,14 +207,15 @@ pub(crate) fn give_back(
     let by_staff = matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled);
     let most = if by_staff { MAX_REFUNDS } else { usize::from(u8::MAX) };
     if draft.order.refunds.len() >= most {
-        let detail = format!("an order has at most {most} refunds");
+        let detail = format!("an order can have at most {most} refunds");
         return Err(Rejection::new(Code::LimitReached, detail).into());
     }
     let payment = payment_id(draft.id, position);
     if provider == Provider::GiftCard {
         // The part would still count as paid.
         if cause == RefundCause::Requested && draft.order.status == Status::PendingPayment {
-            let detail = "the order waits for the rest of its payment: cancel it, and the gift card gets its money back";
+            let detail =
+                "the order is waiting for the rest of its payment: cancel the order to refund the gift card";
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         payment::gift_card::credit(ctx, &draft.order.attempts[position], amount)?;
@@ -291,16 +292,19 @@ pub(crate) fn in_progress(payment: PaymentId, state: State) -> Rejection {
 pub(crate) fn check_invariants(order: &Order) -> Result<(), Rejection> {
     let broken = |what: &str| Err(Rejection::new(Code::AmountExceeded, what));
     if order.attempts.iter().any(|attempt| attempt.captured > attempt.authorized) {
-        return broken("more would be captured than is authorised");
+        return broken("the captured amount would exceed the authorized amount");
     }
     if order.attempts.iter().filter(|attempt| !attempt.state.is_final()).count() > 1 {
-        return Err(Rejection::new(Code::PaymentInProgress, "two payments would be under way"));
+        return Err(Rejection::new(
+            Code::PaymentInProgress,
+            "two payments would be in progress at the same time",
+        ));
     }
     for (position, attempt) in order.attempts.iter().enumerate() {
         let of_it = |refund: &&Refund| usize::from(refund.payment.ordinal()) == position + 1;
         let counted = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed);
         if counted.filter(of_it).map(|refund| refund.amount).sum::<i64>() > attempt.captured {
-            return broken("more would be refunded than was captured");
+            return broken("the refunded amount would exceed the captured amount");
         }
     }
     Ok(())

@@ -243,7 +243,9 @@ fn read_range(country: &str, first: String, mut last: String) -> Result<(String,
             return Err("expected a range of districts in one postcode area, like GB/PA20-PA49");
         }
     } else if !have_one_shape(&first, &last) || first > last {
-        return Err("expected a range whose ends are equally long, the lower one first, like DE/25980-25999");
+        return Err(
+            "expected a range of two codes of equal length, the lower one first, like DE/25980-25999",
+        );
     }
     Ok((first, Extent::Through(last)))
 }

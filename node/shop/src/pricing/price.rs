@@ -164,7 +164,7 @@ fn lines(basket: &Basket<'_>, place: Option<&Place<'_>>) -> Result<Vec<PricedLin
         return Err(Rejection::at(
             Code::InvalidValue,
             "/lines",
-            format!("a cart has at most {MAX_LINES} lines"),
+            format!("a cart can have at most {MAX_LINES} lines"),
         ));
     }
     let line = |(position, item): (usize, &Item<'_>)| {

@@ -51,7 +51,10 @@ pub fn list(
     Found::of(seqs, limit)?.try_map(|(seq, ())| {
         let message = read.get::<Messages>(&seq)?;
         message.map(|message| (seq, message)).ok_or_else(|| {
-            Fault::corrupt("the list of text messages by status", format!("{seq} is listed and not there"))
+            Fault::corrupt(
+                "the index of SMS messages by status",
+                format!("{seq} is in the index, but its record is missing"),
+            )
         })
     })
 }

@@ -126,18 +126,18 @@ impl Member {
 
 /// Returns the member, if a caller with these scopes may change it: nobody changes a member who may do more.
 pub(super) fn changeable(read: &impl Read, id: StaffId, by: Scopes) -> Result<Member, Halt> {
-    let missing = || Rejection::new(Code::NotFound, format!("there is no member of staff {id}"));
+    let missing = || Rejection::new(Code::NotFound, format!("there is no staff member {id}"));
     let member = read.get::<Members>(&id)?.ok_or_else(missing)?;
     if by.covers(scopes_of(read, &member.role)?.unwrap_or_default()) {
         return Ok(member);
     }
-    Err(Rejection::new(Code::Forbidden, "this member may do more than you").into())
+    Err(Rejection::new(Code::Forbidden, "this staff member has scopes that you do not have").into())
 }
 
 /// Refuses to take the rights of the last owner who can sign in.
 pub(super) fn keep_an_owner(read: &impl Read, id: StaffId, member: &Member) -> Result<(), Halt> {
     if is_last_owner(read, id, member)? {
-        return Err(Rejection::new(Code::LastOwner, "nobody else is an owner who can sign in").into());
+        return Err(Rejection::new(Code::LastOwner, "there is no other owner who can sign in").into());
     }
     Ok(())
 }

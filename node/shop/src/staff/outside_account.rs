@@ -38,13 +38,13 @@ pub(super) fn link(
     match ctx.tx.get::<StaffAccounts>(&account)? {
         Some(owner) if owner == member => return Ok(()),
         Some(_) => {
-            let detail = "another member of staff signs in with this account";
+            let detail = "this account is already linked to another staff member";
             return Err(Rejection::new(Code::AlreadyExists, detail).into());
         }
         None => {}
     }
     if accounts_of(&*ctx.tx, member)?.len() >= MAX_OUTSIDE_ACCOUNTS {
-        let detail = format!("a member has at most {MAX_OUTSIDE_ACCOUNTS} outside accounts");
+        let detail = format!("a staff member can have at most {MAX_OUTSIDE_ACCOUNTS} linked accounts");
         return Err(Rejection::new(Code::LimitReached, detail).into());
     }
     let record = OutsideAccount { issuer: issuer.to_owned(), linked_at: ctx.now };

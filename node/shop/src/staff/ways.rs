@@ -42,5 +42,5 @@ pub(crate) fn keep_a_way(read: &impl Read, id: StaffId) -> Result<(), Halt> {
     if ways(read, id, &member)?.count() > 1 {
         return Ok(());
     }
-    Err(Rejection::new(Code::LastWayIn, "the member could not sign in any more").into())
+    Err(Rejection::new(Code::LastWayIn, "the staff member would have no sign-in method left").into())
 }

@@ -7,7 +7,7 @@ pub const MAX_EMAIL_BYTES: usize = 254;
 
 /// Why a text is not a mail address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("expected a mail address like ada@example.com, at most 254 bytes")]
+#[error("expected an email address like ada@example.com, at most 254 bytes")]
 pub struct ParseEmailError;
 
 /// The normalised address: no spaces around it, all in lower case, because no provider that people use tells cases

@@ -62,7 +62,12 @@ pub fn customers(
     limit: usize,
 ) -> Result<Found<(CustomerId, Customer), CustomerId>, Fault> {
     let there = |id: CustomerId| {
-        let missing = || Fault::corrupt("an index of customers", format!("{id} is indexed and not there"));
+        let missing = || {
+            Fault::corrupt(
+                "an index of customers",
+                format!("{id} is in the index, but its record is missing"),
+            )
+        };
         read.get::<Customers>(&id)?.map(|customer| (id, customer)).ok_or_else(missing)
     };
     if let Some(email) = &filter.email {

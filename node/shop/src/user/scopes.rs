@@ -140,7 +140,7 @@ impl Scopes {
 
 /// Why a text is not a set of scopes.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no scope; there are * and {all}", all = all())]
+#[error("{0:?} is not a valid scope; the scopes are * and {all}", all = all())]
 pub struct ParseScopesError(String);
 
 fn all() -> String {

@@ -158,7 +158,7 @@ pub(super) fn use_code(
         ctx.now.since(id.created_at()) < CODE_MILLIS && code.wrong_tries < MAX_WRONG_TRIES
     };
     let Some((id, mut code)) = codes.last().cloned().filter(|(id, code)| is_valid(*id, code)) else {
-        let detail = "this device has no code that is good";
+        let detail = "this device has no valid sign-in code";
         return Err(Rejection::at(Code::SignInCodeInvalid, "/code", detail).into());
     };
     if code.tag != tag {

@@ -19,7 +19,7 @@ pub struct SetRetention {
 impl Execute for SetRetention {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         if !DAYS.contains(&self.days) {
-            let detail = format!("{} to {} days are allowed", DAYS.start(), DAYS.end());
+            let detail = format!("the retention period must be {} to {} days", DAYS.start(), DAYS.end());
             return Err(Rejection::at(Code::InvalidValue, "/days", detail).into());
         }
         let before = queries::retention(&*ctx.tx)?;

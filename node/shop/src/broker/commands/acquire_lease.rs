@@ -33,7 +33,7 @@ impl Execute for AcquireLease {
 /// Rejects a text that is not a queue's name.
 pub(super) fn check_queue(queue: &str) -> Result<(), Rejection> {
     if queue.is_empty() || queue.len() > MAX_QUEUE_BYTES {
-        let detail = format!("a queue's name has 1 to {MAX_QUEUE_BYTES} bytes");
+        let detail = format!("a queue name must be 1 to {MAX_QUEUE_BYTES} bytes long");
         return Err(Rejection::at(Code::InvalidValue, "/queue", detail));
     }
     Ok(())

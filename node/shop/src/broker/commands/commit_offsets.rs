@@ -25,11 +25,14 @@ impl Execute for CommitOffsets {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let epoch = ctx.tx.get::<Groups>(&self.group)?.map_or(0, |group| group.epoch);
         if epoch != self.epoch || epoch == 0 {
-            let detail = format!("group {} is at epoch {epoch}, this commit is of epoch {}", self.group, self.epoch);
+            let detail = format!(
+                "group {} is at epoch {epoch}, but this commit is for epoch {}",
+                self.group, self.epoch
+            );
             return Err(Rejection::new(Code::StaleEpoch, detail).into());
         }
         if self.positions.len() > MAX_POSITIONS {
-            let detail = format!("at most {MAX_POSITIONS} positions at once");
+            let detail = format!("a commit can have at most {MAX_POSITIONS} positions");
             return Err(Rejection::at(Code::InvalidValue, "/positions", detail).into());
         }
         for (at, position) in self.positions.iter().enumerate() {
@@ -95,6 +98,10 @@ mod tests {
         let position = Position { topic: "orders".into(), partition: 0, seq: 1 };
         bench.ok(ResetOffset { group: "g".into(), position });
         assert_eq!(offset(&bench), Some(1));
-        assert_eq!(bench.refused(commit(2, 0, 3)).code.as_str(), "stale_epoch", "a reset fences consumers off");
+        assert_eq!(
+            bench.refused(commit(2, 0, 3)).code.as_str(),
+            "stale_epoch",
+            "a reset fences consumers off"
+        );
     }
 }

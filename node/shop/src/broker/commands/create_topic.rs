@@ -19,11 +19,15 @@ pub struct CreateTopic {
 impl Execute for CreateTopic {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if ctx.tx.contains::<Topics>(&self.name)? {
-            let detail = format!("there is a topic {}", self.name);
+            let detail = format!("topic {} already exists", self.name);
             return Err(Rejection::at(Code::AlreadyExists, "/name", detail).into());
         }
         if ctx.tx.scan::<Topics>(Span::all()).take(MAX_TOPICS).count() >= MAX_TOPICS {
-            return Err(Rejection::new(Code::LimitReached, format!("there are {MAX_TOPICS} topics")).into());
+            return Err(Rejection::new(
+                Code::LimitReached,
+                format!("the limit of {MAX_TOPICS} topics has been reached"),
+            )
+            .into());
         }
         let topic = Topic {
             partitions: self.partitions.max(1),

@@ -23,7 +23,7 @@ impl Execute for JoinGroup {
         };
         if let Err(at) = group.members.binary_search(&self.member) {
             if group.members.len() >= MAX_MEMBERS {
-                let detail = format!("group {} has {MAX_MEMBERS} members", self.group);
+                let detail = format!("group {} has reached the limit of {MAX_MEMBERS} members", self.group);
                 return Err(Rejection::new(Code::LimitReached, detail).into());
             }
             group.members.insert(at, self.member.clone());
@@ -38,7 +38,11 @@ impl Execute for JoinGroup {
 impl JoinGroup {
     fn make(&self, ctx: &mut Ctx<'_, '_>) -> Result<Group, Halt> {
         if ctx.tx.scan::<Groups>(Span::all()).take(MAX_GROUPS).count() >= MAX_GROUPS {
-            return Err(Rejection::new(Code::LimitReached, format!("there are {MAX_GROUPS} groups")).into());
+            return Err(Rejection::new(
+                Code::LimitReached,
+                format!("the limit of {MAX_GROUPS} consumer groups has been reached"),
+            )
+            .into());
         }
         Ok(Group { epoch: 0, members: Vec::new(), created_at: ctx.now, updated_at: ctx.now })
     }

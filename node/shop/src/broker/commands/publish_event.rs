@@ -25,14 +25,15 @@ pub struct PublishEvent {
 impl Execute for PublishEvent {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if is_standard(&self.topic) {
-            let detail = format!("only the shop itself writes to {}", self.topic);
+            let detail = format!("only the shop itself can publish to {}", self.topic);
             return Err(Rejection::new(Code::Forbidden, detail).into());
         }
         if !ctx.tx.contains::<Topics>(&self.topic)? {
             return Err(Rejection::new(Code::NotFound, format!("there is no topic {}", self.topic)).into());
         }
         if self.data.len() > MAX_DATA_BYTES {
-            let detail = format!("{} bytes: at most {MAX_DATA_BYTES} are allowed", self.data.len());
+            let detail =
+                format!("the event data is {} bytes, but the maximum is {MAX_DATA_BYTES}", self.data.len());
             return Err(Rejection::at(Code::InvalidValue, "/data", detail).into());
         }
         let Self { topic, kind, key, data } = self.clone();
@@ -62,7 +63,10 @@ mod tests {
         bench.ok(event("acme", "{}"));
         assert_eq!(bench.refused(event("orders", "{}")).code.as_str(), "forbidden");
         assert_eq!(bench.refused(event("other", "{}")).code.as_str(), "not_found");
-        assert_eq!(bench.refused(event("acme", &"1".repeat(MAX_DATA_BYTES + 1))).code.as_str(), "invalid_value");
+        assert_eq!(
+            bench.refused(event("acme", &"1".repeat(MAX_DATA_BYTES + 1))).code.as_str(),
+            "invalid_value"
+        );
         let last = bench.events().pop().unwrap();
         let described = last.describe();
         assert_eq!((described.topic(), described.kind().as_str()), ("acme", "acme.thing.seen.v1"));

@@ -23,7 +23,9 @@ impl Execute for ReportJob {
             return Err(Rejection::new(Code::NotFound, format!("there is no job {}", self.id)).into());
         };
         if job.status != JobStatus::Running {
-            return Err(Rejection::new(Code::Conflict, format!("job {} has ended", self.id)).into());
+            return Err(
+                Rejection::new(Code::Conflict, format!("job {} has already finished", self.id)).into()
+            );
         }
         if self.progress.done > job.progress.done {
             job.progress = self.progress;

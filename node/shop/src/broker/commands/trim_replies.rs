@@ -34,7 +34,7 @@ pub(super) fn trim<T: Table<Value = StoredReply>>(
 ) -> Result<crate::Outcome, Halt> {
     fence.check(&*ctx.tx)?;
     if keys.len() > MAX_TRIMMED_REPLIES {
-        let detail = format!("at most {MAX_TRIMMED_REPLIES} replies at once");
+        let detail = format!("a command can trim at most {MAX_TRIMMED_REPLIES} stored responses");
         return Err(Rejection::new(Code::CommandTooLarge, detail).into());
     }
     let mut removed = 0;

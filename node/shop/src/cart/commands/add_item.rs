@@ -34,7 +34,7 @@ impl Execute for AddItem {
                 check_quantity(item.quantity, "")?;
             }
             None if cart.items.len() >= MAX_ITEMS => {
-                let detail = format!("a cart has at most {MAX_ITEMS} items");
+                let detail = format!("a cart can have at most {MAX_ITEMS} items");
                 return Err(Rejection::new(Code::LimitReached, detail).into());
             }
             None => {

@@ -36,7 +36,7 @@ pub(super) fn items(
     wanted: &[LineRequest],
 ) -> Result<Vec<Item>, Halt> {
     if wanted.len() > MAX_ITEMS {
-        let detail = format!("a cart has at most {MAX_ITEMS} items");
+        let detail = format!("a cart can have at most {MAX_ITEMS} items");
         return Err(Rejection::at(Code::InvalidValue, "/items", detail).into());
     }
     let mut items: Vec<Item> = Vec::with_capacity(wanted.len());

@@ -17,7 +17,7 @@ pub struct CreateCategory {
 impl Execute for CreateCategory {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if ctx.tx.contains::<Categories>(&self.slug)? {
-            let detail = format!("there is a category {}", self.slug);
+            let detail = format!("category {} already exists", self.slug);
             return Err(Rejection::at(Code::AlreadyExists, "/slug", detail).into());
         }
         let category = save::add_category(ctx, &self.slug, &self.title)?;

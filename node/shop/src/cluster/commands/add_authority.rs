@@ -2,9 +2,7 @@ use serde::{Deserialize, Serialize};
 use storage::Read;
 
 use crate::cluster::event::hex;
-use crate::cluster::{
-    Authorities, Authority, Event, MAX_CERTIFICATE_BYTES, MAX_SEALED_BYTES, authorities,
-};
+use crate::cluster::{Authorities, Authority, Event, MAX_CERTIFICATE_BYTES, MAX_SEALED_BYTES, authorities};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -33,16 +31,20 @@ impl Execute for AddAuthority {
             || self.certificate_der.len() > MAX_CERTIFICATE_BYTES
             || self.sealed_key.len() > MAX_SEALED_BYTES
         {
-            return Err(Rejection::new(Code::InvalidValue, "the authority is empty or too large").into());
+            return Err(Rejection::new(
+                Code::InvalidValue,
+                "the certificate authority is empty or too large",
+            )
+            .into());
         }
         if ctx.tx.get::<Authorities>(&self.fingerprint)?.is_some() {
-            let detail = format!("there is an authority {}", hex(&self.fingerprint));
+            let detail = format!("certificate authority {} already exists", hex(&self.fingerprint));
             return Err(Rejection::new(Code::AlreadyExists, detail).into());
         }
         let known = authorities(&*ctx.tx)?;
         let trusted = known.iter().filter(|(_, authority)| authority.retired_at.is_none()).count();
         if trusted >= MAX_TRUSTED {
-            let detail = "two authorities are trusted: retire one first";
+            let detail = "two certificate authorities are already trusted: retire one first";
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         if known.len() >= MAX_AUTHORITIES

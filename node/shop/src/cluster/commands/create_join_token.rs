@@ -24,7 +24,7 @@ pub struct CreateJoinToken {
 impl Execute for CreateJoinToken {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if !(MIN_TOKEN_LIFETIME_MS..=MAX_TOKEN_LIFETIME_MS).contains(&self.lifetime_ms) {
-            let detail = "a token lives for a minute to 24 hours";
+            let detail = "a join token's lifetime must be between 1 minute and 24 hours";
             return Err(Rejection::at(Code::InvalidValue, "/expires_in_seconds", detail).into());
         }
         let known: Vec<(JoinTokenId, JoinToken)> =
@@ -37,7 +37,11 @@ impl Execute for CreateJoinToken {
             }
         }
         if kept >= MAX_JOIN_TOKENS {
-            return Err(Rejection::new(Code::LimitReached, format!("there are {kept} join tokens")).into());
+            return Err(Rejection::new(
+                Code::LimitReached,
+                format!("the limit has been reached: there are {kept} join tokens"),
+            )
+            .into());
         }
         let id = JoinTokenId::fresh(&mut ctx.ids);
         let token = JoinToken {

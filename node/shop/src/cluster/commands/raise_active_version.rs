@@ -24,14 +24,15 @@ impl Execute for RaiseActiveVersion {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let Self { to, program } = self;
         if program.len() > MAX_VERSION_BYTES || program.chars().any(char::is_control) {
-            let detail = format!("at most {MAX_VERSION_BYTES} bytes in one line are allowed");
+            let detail = format!("expected a single line of at most {MAX_VERSION_BYTES} bytes");
             return Err(Rejection::at(Code::InvalidValue, "/program", detail).into());
         }
         let active = ctx.active_version;
         if *to != active {
             if active.checked_add(1) != Some(*to) {
-                let detail =
-                    format!("the active version is {active}: it is raised one at a time and never lowered");
+                let detail = format!(
+                    "the active version is {active}: it can only be raised by one at a time, and never lowered"
+                );
                 return Err(Rejection::at(Code::Conflict, "/to", detail).into());
             }
             ctx.tx.insert::<Raises>(to, &Raise { program: program.clone(), at: ctx.now })?;

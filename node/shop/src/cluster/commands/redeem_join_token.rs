@@ -1,9 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::cluster::{
-    Event, JoinTokens, NodeInfo, Nodes, Outcome, Redeemed, Standing, TokenState, node,
-};
+use crate::cluster::{Event, JoinTokens, NodeInfo, Nodes, Outcome, Redeemed, Standing, TokenState, node};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -44,7 +42,7 @@ impl Execute for RedeemJoinToken {
             TokenState::Open => {}
             TokenState::Revoked => return refuse(Code::TokenRevoked, "this token was revoked".into()),
             TokenState::Expired | TokenState::Used => {
-                return refuse(Code::TokenExpired, format!("this token was good until {}", token.expires_at));
+                return refuse(Code::TokenExpired, format!("this token expired at {}", token.expires_at));
             }
         }
         let id = node::add(ctx.tx, ctx.now, &self.info, self.key_sha256)??;
@@ -101,7 +99,11 @@ mod tests {
         bench.ok(redeem(second, 2));
         bench.ok(SetNodeStanding { id: 2, standing: Standing::Removed });
         assert_eq!(bench.refused(redeem(second, 2)).code.as_str(), "node_removed");
-        assert_eq!(bench.refused(redeem(third, 2)).code.as_str(), "already_exists", "a key is one node's for good");
+        assert_eq!(
+            bench.refused(redeem(third, 2)).code.as_str(),
+            "already_exists",
+            "a key is one node's for good"
+        );
         assert_eq!(id_of(bench.ok(redeem(third, 3))), 3);
     }
 }

@@ -23,7 +23,11 @@ impl Execute for RegisterNode {
             if first.key_sha256 == self.key_sha256 {
                 return Ok(Outcome::Node { id }.into());
             }
-            return Err(Rejection::new(Code::Conflict, "the cluster has nodes: join it with a token").into());
+            return Err(Rejection::new(
+                Code::Conflict,
+                "the cluster already has nodes: join it with a token",
+            )
+            .into());
         }
         let id = node::add(ctx.tx, ctx.now, &self.info, self.key_sha256)??;
         ctx.emit(crate::Event::Cluster(Event::NodeJoined { node: id }));

@@ -19,14 +19,14 @@ pub struct RetireAuthority {
 impl Execute for RetireAuthority {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let Some(mut authority) = ctx.tx.get::<Authorities>(&self.fingerprint)? else {
-            let detail = format!("there is no authority {}", hex(&self.fingerprint));
+            let detail = format!("there is no certificate authority {}", hex(&self.fingerprint));
             return Err(Rejection::new(Code::NotFound, detail).into());
         };
         if authority.retired_at.is_some() {
             return Ok(crate::Outcome::Done);
         }
         if trusted_authorities(&*ctx.tx)?.len() < 2 {
-            let detail = "it is the only one that is trusted: add another one first";
+            let detail = "this is the only trusted certificate authority: add another one first";
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         authority.retired_at = Some(ctx.now);

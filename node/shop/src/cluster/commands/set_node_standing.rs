@@ -23,15 +23,17 @@ impl Execute for SetNodeStanding {
         let event = match (record.standing, self.standing) {
             (before, after) if before == after => return Ok(Outcome::Node { id: self.id }.into()),
             (Standing::Removed, _) => {
-                let detail = format!("node {} was removed: its machine joins again, as a new node", self.id);
+                let detail =
+                    format!("node {} was removed: its machine must join again as a new node", self.id);
                 return Err(Rejection::new(Code::NodeRemoved, detail).into());
             }
             (_, Standing::Active) => Event::NodeUndrained { node: self.id },
             (_, Standing::Draining) => Event::NodeDraining { node: self.id },
             (_, Standing::Removed) => {
-                let others = nodes(&*ctx.tx)?.into_iter().filter(|(id, other)| *id != self.id && other.is_member());
+                let others =
+                    nodes(&*ctx.tx)?.into_iter().filter(|(id, other)| *id != self.id && other.is_member());
                 if others.count() == 0 {
-                    let detail = format!("node {} is the last one", self.id);
+                    let detail = format!("node {} is the last node of the cluster", self.id);
                     return Err(Rejection::new(Code::Conflict, detail).into());
                 }
                 Event::NodeRemoved { node: self.id }

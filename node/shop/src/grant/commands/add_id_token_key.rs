@@ -27,9 +27,11 @@ impl Execute for AddIdTokenKey {
         let mut kept = known.len();
         for (key_id, key) in known {
             if key_id == self.key_id {
-                return Err(
-                    Rejection::new(Code::AlreadyExists, format!("there is a signing key {key_id}")).into()
-                );
+                return Err(Rejection::new(
+                    Code::AlreadyExists,
+                    format!("signing key {key_id} already exists"),
+                )
+                .into());
             }
             if key.retired_at.is_some_and(|retired_at| ctx.now.since(retired_at) >= RETIRED_KEPT_MILLIS) {
                 ctx.tx.delete::<IdTokenKeys>(&key_id)?;
@@ -37,7 +39,9 @@ impl Execute for AddIdTokenKey {
             }
         }
         if kept >= MAX_KEYS {
-            let detail = format!("there are {kept} signing keys: retired ones go after 30 days");
+            let detail = format!(
+                "the limit has been reached: there are {kept} signing keys, and retired keys are deleted after 30 days"
+            );
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let key = IdTokenKey {

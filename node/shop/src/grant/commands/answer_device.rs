@@ -21,7 +21,11 @@ pub struct AnswerDevice {
 impl Execute for AnswerDevice {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let Some((id, mut request)) = device_by_code(&*ctx.tx, self.code, ctx.now)? else {
-            return Err(Rejection::new(Code::GrantInvalid, "no device waits with this code").into());
+            return Err(Rejection::new(
+                Code::GrantInvalid,
+                "no device is waiting for approval with this code",
+            )
+            .into());
         };
         if let DeviceAnswer::Allowed { person, signed_in_at } = self.answer {
             begin(ctx, id, person, (request.client, request.scopes), signed_in_at)?;

@@ -36,7 +36,7 @@ impl Execute for OpenGrant {
             return Ok(Outcome::Misused.into());
         }
         if ctx.now.since(self.id.created_at()) >= CODE_MILLIS {
-            return Err(Rejection::new(Code::GrantInvalid, "the code is too old").into());
+            return Err(Rejection::new(Code::GrantInvalid, "the code has expired").into());
         }
         let grant = begin(ctx, self.id, self.person, (self.client, self.scopes), self.signed_in_at)?;
         if self.has_agreed {
@@ -74,7 +74,7 @@ pub(super) fn begin(
         Person::Staff(id) => staff::rights(&*ctx.tx, id)?.is_some(),
     };
     if !has_account || registered(&*ctx.tx, client)?.is_none() {
-        return Err(Rejection::new(Code::GrantInvalid, "the app or the account is gone").into());
+        return Err(Rejection::new(Code::GrantInvalid, "the app or the account no longer exists").into());
     }
     let is_kept = scopes.names(Scope::OfflineAccess);
     let grant = Grant {

@@ -23,7 +23,7 @@ impl Execute for RedeemDevice {
         let is_good =
             |grant: &Grant| grant.client == self.client && grant.number <= 1 && grant.is_open(ctx.now);
         let Some(mut grant) = ctx.tx.get::<Grants>(&self.id)?.filter(is_good) else {
-            let detail = "the device's code is used, refused or too old";
+            let detail = "the device code was already used, was denied or has expired";
             return Err(Rejection::new(Code::GrantInvalid, detail).into());
         };
         if let Some(request) = ctx.tx.get::<DeviceRequests>(&self.id)? {

@@ -22,11 +22,13 @@ pub struct RequestDevice {
 impl Execute for RequestDevice {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if registered(&*ctx.tx, self.client)?.is_none() {
-            return Err(Rejection::new(Code::GrantInvalid, "the app is gone").into());
+            return Err(Rejection::new(Code::GrantInvalid, "the app no longer exists").into());
         }
         sweep(ctx.tx, ctx.now)?;
         if ctx.tx.contains::<DeviceRequestsByCode>(&self.code)? {
-            return Err(Rejection::new(Code::AlreadyExists, "another device shows this code").into());
+            return Err(
+                Rejection::new(Code::AlreadyExists, "another device is already using this code").into()
+            );
         }
         let id = GrantId::fresh(&mut ctx.ids);
         let request =

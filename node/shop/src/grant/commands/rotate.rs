@@ -46,7 +46,10 @@ impl Execute for RotateGrant {
 }
 
 fn over() -> Rejection {
-    Rejection::new(Code::GrantInvalid, "the refresh token has expired, or its grant has ended")
+    Rejection::new(
+        Code::GrantInvalid,
+        "the refresh token has expired, or its grant has expired or was revoked",
+    )
 }
 
 #[cfg(test)]

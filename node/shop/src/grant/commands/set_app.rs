@@ -25,13 +25,15 @@ impl Execute for SetApp {
             return Err(Rejection::new(Code::Conflict, format!("client {} is revoked", self.client)).into());
         }
         if client.secret_hash.is_empty() && !self.app.is_public {
-            let detail = "the client has no secret, so it stays public: make a new one with a secret";
+            let detail =
+                "the client has no secret, so it must remain public: create a new client with a secret";
             return Err(Rejection::at(Code::Conflict, "/public", detail).into());
         }
         let before = ctx.tx.get::<Apps>(&self.client)?;
         // People of the other kind may have open grants, which would get other scopes.
         if before.as_ref().is_some_and(|before| before.audience != self.app.audience) {
-            let detail = "an app stays for customers or for staff: make a new one for the others";
+            let detail =
+                "an app's audience cannot change between customers and staff: create a new app instead";
             return Err(Rejection::at(Code::Conflict, "/audience", detail).into());
         }
         if before.as_ref() != Some(&self.app) {

@@ -21,11 +21,11 @@ impl Execute for CreateLocation {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
         if book.locations.iter().any(|location| location.name == self.name) {
-            let detail = format!("there is a location named {:?}", self.name);
+            let detail = format!("a location named {:?} already exists", self.name);
             return Err(Rejection::at(Code::AlreadyExists, "/name", detail).into());
         }
         if book.locations.len() >= MAX_LOCATIONS {
-            let detail = format!("a shop has at most {MAX_LOCATIONS} locations");
+            let detail = format!("a shop can have at most {MAX_LOCATIONS} locations");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let id = LocationId::fresh(&mut ctx.ids);

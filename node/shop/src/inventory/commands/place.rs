@@ -61,7 +61,7 @@ pub(super) fn keep_promises(
     }
     let claimed = row.levels.held + row.levels.committed;
     let detail = format!(
-        "{sku} has {} on hand, and orders claim {claimed} of them: {} can be taken away",
+        "{sku} has {} on hand, of which {claimed} are reserved for orders: at most {} can be removed",
         row.levels.on_hand,
         row.levels.free().max(0)
     );

@@ -30,7 +30,7 @@ impl Execute for SetThresholds {
         let place = find(ctx, &self.sku, self.location, "/location_id")?;
         for (value, pointer) in [(self.safety, "/safety"), (self.low_at, "/low_at")] {
             if value.is_some_and(|units| !(0..=MAX_UNITS).contains(&units)) {
-                let detail = format!("it is 0 to {MAX_UNITS} units");
+                let detail = format!("a threshold must be 0 to {MAX_UNITS} units");
                 return Err(Rejection::at(Code::InvalidValue, pointer, detail).into());
             }
         }

@@ -29,7 +29,7 @@ impl Execute for TransferStock {
             return Err(Rejection::at(Code::InvalidValue, "/to", detail).into());
         }
         if self.quantity <= 0 {
-            let detail = "a transfer moves at least one unit".to_owned();
+            let detail = "a transfer must move at least one unit".to_owned();
             return Err(Rejection::at(Code::InvalidValue, "/quantity", detail).into());
         }
         let from = find(ctx, &self.sku, Some(self.from), "/from")?;
@@ -57,10 +57,7 @@ mod tests {
     fn units_change_their_place_and_not_their_number() {
         let mut desk = Desk::new();
         desk.bench.ok(CreateLocation { name: "Second".into() });
-        assert_eq!(
-            desk.bench.refused(CreateLocation { name: "Second".into() }).code,
-            Code::AlreadyExists
-        );
+        assert_eq!(desk.bench.refused(CreateLocation { name: "Second".into() }).code, Code::AlreadyExists);
         let book = queries::locations(&desk.bench.view()).unwrap();
         let (from, to) = (book.locations[0].id, book.locations[1].id);
         desk.place(lines(&[("TEA-1", 4)]));

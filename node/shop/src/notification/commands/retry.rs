@@ -24,8 +24,8 @@ impl Execute for RetryNotification {
         };
         let why = match notification.state {
             State::Failed { .. } => None,
-            State::Pending { .. } => Some("is still to be sent"),
-            State::Sent { .. } => Some("was sent"),
+            State::Pending { .. } => Some("is still pending"),
+            State::Sent { .. } => Some("was already sent"),
         };
         if let Some(why) = why {
             return Err(Rejection::new(Code::Conflict, format!("notification {seq} {why}")).into());

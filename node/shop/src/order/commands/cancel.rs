@@ -35,9 +35,9 @@ impl Execute for CancelOrder {
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         if draft.order.any_shipped() {
-            let mut detail = format!("a part of order {} has shipped", self.order);
+            let mut detail = format!("part of order {} has shipped", self.order);
             if self.caller == Caller::Staff && ctx.active_version >= UNITS_SINCE {
-                detail.push_str(": `\"rest\": true` cancels what has not ");
+                detail.push_str(": use `\"rest\": true` to cancel the unshipped units ");
                 detail.push_str(&format!("(`shopctl order cancel {} --rest`)", self.order));
             }
             return Err(Rejection::new(Code::Conflict, detail).into());

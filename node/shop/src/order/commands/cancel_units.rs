@@ -52,7 +52,7 @@ impl Execute for CancelUnits {
 impl CancelUnits {
     fn check(&self, order: &Order) -> Result<(), Rejection> {
         if order.status != Status::Open || order.cancel_wanted {
-            let wish = if order.cancel_wanted { " and to be canceled" } else { "" };
+            let wish = if order.cancel_wanted { " and has a pending cancellation" } else { "" };
             let detail = format!("order {} is {}{wish}", self.order, order.status.as_str());
             return Err(Rejection::new(Code::Conflict, detail));
         }

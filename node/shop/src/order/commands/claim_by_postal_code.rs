@@ -41,7 +41,7 @@ impl Execute for ClaimByPostalCode {
             }
         }
         if claimed.is_empty() {
-            let detail = "no order that was placed with your mail address has this postal code";
+            let detail = "no order placed with your email address has this postal code";
             return Err(Rejection::at(Code::NotFound, "/postal_code", detail).into());
         }
         Ok(Outcome::Order(order::Outcome::Claimed(claimed)))

@@ -40,7 +40,7 @@ impl Execute for ExpireOrder {
             _ => return Ok(Outcome::Done),
         };
         if draft.order.is_pinned() {
-            let detail = format!("a payment of order {} is in flight", self.order);
+            let detail = format!("a payment for order {} is in progress", self.order);
             return Err(Rejection::new(Code::PaymentInProgress, detail).into());
         }
         if ctx.now < expires_at {

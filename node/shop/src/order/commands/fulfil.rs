@@ -51,7 +51,7 @@ impl Execute for FulfilOrder {
 impl FulfilOrder {
     fn check(&self, order: &Order) -> Result<(), Rejection> {
         if order.status != Status::Open || order.cancel_wanted {
-            let wish = if order.cancel_wanted { " and to be canceled" } else { "" };
+            let wish = if order.cancel_wanted { " and has a pending cancellation" } else { "" };
             let detail = format!("order {} is {}{wish}", self.order, order.status.as_str());
             return Err(Rejection::new(Code::Conflict, detail));
         }
@@ -60,7 +60,7 @@ impl FulfilOrder {
             return Err(Rejection::new(Code::Conflict, detail));
         }
         if order.fulfilments.len() >= MAX_FULFILMENTS {
-            let detail = format!("an order has at most {MAX_FULFILMENTS} fulfilments");
+            let detail = format!("an order can have at most {MAX_FULFILMENTS} fulfilments");
             return Err(Rejection::new(Code::LimitReached, detail));
         }
         Ok(())
@@ -104,7 +104,7 @@ pub(super) fn line_with(
     };
     let left = line.outstanding();
     if !(1..=left).contains(&units) {
-        let detail = format!("of line {index}, {left} of {} units have not shipped", line.quantity);
+        let detail = format!("line {index} has {left} of {} units left to ship", line.quantity);
         return Err(Rejection::at(Code::InvalidValue, format!("/lines/{position}/quantity"), detail));
     }
     Ok(line)

@@ -175,12 +175,12 @@ impl PlaceOrder {
             Wanted::Cart { cart, revision } => self.ordered_from_cart(read, *cart, *revision)?,
         };
         if !(1..=MAX_LINES).contains(&ordered.lines.len()) {
-            let detail = format!("an order has 1 to {MAX_LINES} lines");
+            let detail = format!("an order must have 1 to {MAX_LINES} lines");
             return Err(Rejection::at(Code::InvalidValue, "/lines", detail).into());
         }
         let wrong = ordered.lines.iter().position(|line| !(1..=MAX_QUANTITY).contains(&line.quantity));
         if let Some(line) = wrong {
-            let detail = format!("a line has 1 to {MAX_QUANTITY} units");
+            let detail = format!("a line's quantity must be 1 to {MAX_QUANTITY}");
             let pointer = format!("/lines/{line}/quantity");
             return Err(Rejection::at(Code::InvalidValue, pointer, detail).into());
         }
@@ -197,7 +197,7 @@ impl PlaceOrder {
             return Err(Rejection::new(Code::NotFound, format!("there is no cart {id}")).into());
         };
         if let cart::State::Placed { order, .. } = cart.state {
-            let detail = format!("cart {id} was placed already, as order {order}");
+            let detail = format!("cart {id} was already placed as order {order}");
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         if let Some(expected) = revision
@@ -310,7 +310,7 @@ fn claim_stock(
                 code: Code::OutOfStock,
                 detail: format!("{} are available", shortage.available),
             });
-            let mut rejection = Rejection::new(Code::OutOfStock, "some lines want more than there is");
+            let mut rejection = Rejection::new(Code::OutOfStock, "some lines exceed the available stock");
             rejection.errors = errors.collect();
             Err(rejection.into())
         }

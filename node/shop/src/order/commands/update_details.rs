@@ -37,9 +37,12 @@ impl Execute for UpdateDetails {
         if before.vat_id != after.vat_id
             && draft.order.pricing.as_ref().is_some_and(|pricing| pricing.vat_check.is_some())
         {
-            return Err(
-                Rejection::at(Code::Conflict, "/details/vat_id", "the order's tax rests on this id").into()
-            );
+            return Err(Rejection::at(
+                Code::Conflict,
+                "/details/vat_id",
+                "the VAT id cannot be changed, because the order's tax is based on it",
+            )
+            .into());
         }
         let internal = self.internal.reveal();
         if before != after || personal.internal != *internal {

@@ -38,22 +38,22 @@ impl Execute for AddPasskey {
             if own.is_some_and(|passkey| passkey.public_key == self.public_key) {
                 return Ok(Outcome::Added { id }.into());
             }
-            return Err(Rejection::new(Code::AlreadyExists, "this passkey is registered already").into());
+            return Err(Rejection::new(Code::AlreadyExists, "this passkey is already registered").into());
         }
         // A request that began before an account was reset must leave no passkey behind.
         let missing = match self.owner {
             Owner::Customer(id) => customer(&*ctx.tx, id, None)?
                 .is_none_or(|customer| customer.personal.is_none())
                 .then(|| format!("there is no customer {id}")),
-            Owner::Staff(id) => {
-                rights(&*ctx.tx, id)?.is_none().then(|| format!("there is no member {id} who can sign in"))
-            }
+            Owner::Staff(id) => rights(&*ctx.tx, id)?
+                .is_none()
+                .then(|| format!("there is no staff member {id} who can sign in")),
         };
         if let Some(detail) = missing {
             return Err(Rejection::new(Code::NotFound, detail).into());
         }
         if passkeys_of(&*ctx.tx, self.owner)?.len() >= MAX_PASSKEYS {
-            let detail = format!("a person has at most {MAX_PASSKEYS} passkeys: remove one first");
+            let detail = format!("a user can have at most {MAX_PASSKEYS} passkeys: remove one first");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let id = PasskeyId::fresh(&mut ctx.ids);

@@ -22,7 +22,7 @@ pub struct SignInWithPasskey {
 impl Execute for SignInWithPasskey {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let Owner::Customer(customer) = self.assertion.owner else {
-            return Err(refused("the passkey is not a customer's"));
+            return Err(refused("the passkey does not belong to a customer"));
         };
         match judge(ctx, &self.assertion)? {
             Verdict::Proven => {}
@@ -32,7 +32,7 @@ impl Execute for SignInWithPasskey {
                 if ctx.tx.contains::<Sessions>(&session)? {
                     return Ok(user::Outcome::SignedIn { customer, session }.into());
                 }
-                return Err(refused("the assertion has opened a session that has ended"));
+                return Err(refused("the assertion was already used for a session that has ended"));
             }
         }
         let session = open_session(ctx, customer, &self.user_agent)?;

@@ -59,7 +59,7 @@ impl Execute for GiveBackWithinLimit {
             _ => 0,
         };
         if given_back > settings(&*ctx.tx)?.refund_limit_minor {
-            let detail = "the refunds of this order are above the limit";
+            let detail = "the refunds for this order exceed the refund limit";
             return Err(Rejection::new(Code::RecentSignInNeeded, detail).into());
         }
         Ok(outcome)

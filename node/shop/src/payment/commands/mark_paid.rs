@@ -56,7 +56,7 @@ impl Execute for MarkPaid {
 impl MarkPaid {
     fn open(&self, ctx: &Ctx<'_, '_>, draft: &mut Draft) -> Result<usize, Halt> {
         if draft.order.attempts.len() >= MAX_ATTEMPTS {
-            let detail = format!("an order has at most {MAX_ATTEMPTS} payment attempts");
+            let detail = format!("an order can have at most {MAX_ATTEMPTS} payment attempts");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let choice =

@@ -25,7 +25,8 @@ impl Execute for MarkRefundSent {
             return Err(Rejection::new(Code::NotFound, format!("there is no refund {refund_id}")).into());
         };
         if !manual_refunds::is_manual(&draft.order, refund) {
-            let detail = format!("refund {refund_id} is not of a manual payment: the shop sends it itself");
+            let detail =
+                format!("refund {refund_id} is not for a manual payment: the shop sends it automatically");
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         if refund.state != RefundState::Pending {

@@ -30,7 +30,7 @@ impl Execute for MarkSending {
         let mut draft = Draft::load(ctx, id)?;
         let step = next_step(id, &draft.order, ctx.now).filter(|step| step.sends() == Some(self.call));
         let Some(step) = step else {
-            let detail = format!("{} is not what has to be done next", self.call);
+            let detail = format!("{} is not the payment's next step", self.call);
             return Err(Rejection::new(Code::Conflict, detail).into());
         };
         let ordinal = usize::from(self.call.payment.ordinal()) - 1;

@@ -41,7 +41,7 @@ impl<'a> Target<'a> {
     /// Finds the target of a call. Rejected with `conflict` if it is not the last call that was sent, because
     /// the state has changed since.
     pub(super) fn of_sent(draft: &'a mut Draft, call: Call) -> Result<Self, Rejection> {
-        let stale = || Rejection::new(Code::Conflict, format!("{call} is not the call that was sent last"));
+        let stale = || Rejection::new(Code::Conflict, format!("{call} is not the most recently sent call"));
         let attempt = usize::from(call.payment.ordinal()).checked_sub(1);
         let refund = usize::from(call.refund_ordinal()).checked_sub(1);
         let target = match call.operation {

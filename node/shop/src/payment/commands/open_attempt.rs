@@ -41,7 +41,7 @@ impl Execute for OpenAttempt {
             pay_later::check(ctx, &settings, "/provider")?;
         }
         if draft.order.attempts.len() >= MAX_ATTEMPTS {
-            let detail = format!("an order has at most {MAX_ATTEMPTS} payment attempts");
+            let detail = format!("an order can have at most {MAX_ATTEMPTS} payment attempts");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let position = match self.choice.provider {

@@ -31,7 +31,7 @@ impl Execute for RefundOrder {
         let amount = self.amount.or(items.as_ref().map(Purpose::total)).unwrap_or(left);
         if !(1..=left).contains(&amount) {
             let detail = format!(
-                "of order {}, {} can be refunded",
+                "for order {}, only {} can be refunded",
                 self.order,
                 Money::new(left, draft.order.currency)
             );

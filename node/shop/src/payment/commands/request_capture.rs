@@ -36,7 +36,7 @@ impl Execute for RequestCapture {
         let all = if ctx.active_version >= 8 { attempt.authorized.min(due) } else { attempt.authorized };
         let mut amount = self.amount.unwrap_or(all);
         if !(1..=attempt.authorized).contains(&amount) {
-            let detail = format!("{} is authorized", Money::new(attempt.authorized, currency));
+            let detail = format!("only {} is authorized", Money::new(attempt.authorized, currency));
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         if let Some(limits) = CardLimits::of(ctx, attempt.provider, currency) {

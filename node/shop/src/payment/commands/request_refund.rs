@@ -27,7 +27,7 @@ impl Execute for RequestRefund {
         let amount = self.amount.unwrap_or(left);
         if !(1..=left).contains(&amount) {
             let left = Money::new(left, draft.order.currency);
-            let detail = format!("of payment {}, {left} can be refunded", self.payment);
+            let detail = format!("for payment {}, only {left} can be refunded", self.payment);
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         let purpose = Purpose::of_amount(&draft.order, amount, amount == refundable_of_all(&draft));

@@ -41,8 +41,9 @@ impl Execute for PutPromotion {
             let others =
                 ctx.tx.scan::<AutomaticPromotions>(storage::Span::all()).collect::<Result<Vec<_>, _>>()?;
             if others.len() >= MAX_AUTOMATIC {
-                let detail =
-                    format!("a shop has at most {MAX_AUTOMATIC} automatic promotions: pause or delete one");
+                let detail = format!(
+                    "a shop can have at most {MAX_AUTOMATIC} automatic promotions: pause or delete one"
+                );
                 return Err(Rejection::new(Code::LimitReached, detail).into());
             }
             ctx.tx.put::<AutomaticPromotions>(name, &Present)?;

@@ -278,18 +278,18 @@ impl PromotionStatus {
             Self::Applied | Self::BetterOffer | Self::NoSaving => None,
             Self::NotStarted => unfit("the code is not valid yet"),
             Self::Ended => unfit("the code is no longer valid"),
-            Self::OtherCurrency => unfit("the code is not for this currency"),
-            Self::OtherGroup => unfit("the code is for other customers"),
-            Self::OtherArea => unfit("the code is not for this destination"),
-            Self::NoEligibleGoods => unfit("the code is for other goods"),
-            Self::SubtotalTooLow => unfit("the code needs a higher subtotal"),
-            Self::TooFewUnits => unfit("the code needs more units"),
-            Self::NotFirstOrder => unfit("the code is for a first order"),
+            Self::OtherCurrency => unfit("the code is not valid for this currency"),
+            Self::OtherGroup => unfit("the code is not valid for this customer"),
+            Self::OtherArea => unfit("the code is not valid for this destination"),
+            Self::NoEligibleGoods => unfit("the code does not apply to these products"),
+            Self::SubtotalTooLow => unfit("the code requires a higher subtotal"),
+            Self::TooFewUnits => unfit("the code requires a higher quantity"),
+            Self::NotFirstOrder => unfit("the code is valid only for a first order"),
             Self::SignInRequired => unfit("the code is for customers who are signed in: sign in to use it"),
-            Self::UsedUp => Some((Code::CouponExhausted, "the code is used up")),
-            Self::UsedByCustomer => Some((Code::CouponExhausted, "this customer has used the code already")),
+            Self::UsedUp => Some((Code::CouponExhausted, "the code has reached its usage limit")),
+            Self::UsedByCustomer => Some((Code::CouponExhausted, "this customer has already used the code")),
             Self::Held => {
-                Some((Code::CouponHeld, "orders that are not paid yet hold the last uses of the code"))
+                Some((Code::CouponHeld, "the remaining uses of the code are reserved by unpaid orders"))
             }
         }
     }

@@ -63,7 +63,7 @@ impl<'a> Delivery<'a> {
             return delivery;
         }
         let Some(destination) = basket.destination else {
-            let detail = "goods that are shipped need an address";
+            let detail = "a shipping address is required for goods that are shipped";
             obstacles.push(Rejection::at(Code::InvalidValue, "/shipping_address", detail));
             return delivery;
         };
@@ -162,12 +162,15 @@ impl<'a> Delivery<'a> {
             let names = list(self.methods.iter().map(|method| method.name.to_string()).collect());
             (
                 "/shipping_method",
-                format!("the methods for these {} g to this address are: {names}", self.grams),
+                format!("the shipping methods available for {} g to this address are: {names}", self.grams),
             )
         } else {
             let priced = table.methods.iter().filter(|method| method.price.currency == basket.currency);
             let areas = list(priced.flat_map(|method| &method.zone).map(Area::to_string).collect());
-            ("/shipping_address", format!("the destinations of orders in {} are: {areas}", basket.currency))
+            (
+                "/shipping_address",
+                format!("the available destinations for orders in {} are: {areas}", basket.currency),
+            )
         };
         Rejection::at(Code::NoDelivery, pointer, detail)
     }

@@ -115,7 +115,7 @@ pub(super) fn apply(
         if table.provider == TaxProvider::Outside {
             priced.obstacles.push(Rejection::new(
                 Code::TaxUnavailable,
-                "the tax provider has not answered for this cart",
+                "the tax provider has not responded for this cart",
             ));
         }
         priced.tax_question = Some(question);

@@ -20,16 +20,16 @@ impl Execute for RetryMessage {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let seq = self.seq;
         let Some(mut message) = ctx.tx.get::<Messages>(&seq)? else {
-            return Err(Rejection::new(Code::NotFound, format!("there is no text message {seq}")).into());
+            return Err(Rejection::new(Code::NotFound, format!("there is no SMS message {seq}")).into());
         };
         let why = match message.state {
             State::Failed { .. } => None,
-            State::Pending { .. } => Some("is still to be sent"),
-            State::Sending { .. } => Some("may have been sent: it is being looked up"),
-            State::Sent { .. } => Some("was sent"),
+            State::Pending { .. } => Some("is still pending"),
+            State::Sending { .. } => Some("may have been sent: its status is being checked"),
+            State::Sent { .. } => Some("was already sent"),
         };
         if let Some(why) = why {
-            return Err(Rejection::new(Code::Conflict, format!("text message {seq} {why}")).into());
+            return Err(Rejection::new(Code::Conflict, format!("SMS message {seq} {why}")).into());
         }
         message.tries = 0;
         change(ctx, seq, &mut message, State::Pending { since: ctx.now, next_at: ctx.now })?;

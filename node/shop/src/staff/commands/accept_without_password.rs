@@ -51,7 +51,7 @@ impl Execute for AcceptWithoutPassword {
                 passkey.execute(ctx)?;
             }
             FirstWay::Passkey(_) => {
-                let detail = "the passkey was made for another person";
+                let detail = "the passkey was created for another user";
                 return Err(Rejection::new(Code::PasskeyRefused, detail).into());
             }
             FirstWay::Account { account, issuer } => link(ctx, id, *account, issuer)?,

@@ -35,13 +35,15 @@ pub enum NewCredential {
 impl Execute for ChangeCredentials {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let found = member(&*ctx.tx, self.member)?.filter(|member| member.state() == State::Active);
-        let mut member =
-            found.ok_or_else(|| Rejection::new(Code::NotFound, "there is no such member who can sign in"))?;
+        let mut member = found
+            .ok_or_else(|| Rejection::new(Code::NotFound, "there is no such staff member who can sign in"))?;
         let credentials = member.credentials.as_mut().filter(|now| now.set_at_index == self.if_set_at_index);
         let Some(credentials) = credentials else {
-            return Err(
-                Rejection::new(Code::Conflict, "the password or the app has changed meanwhile").into()
-            );
+            return Err(Rejection::new(
+                Code::Conflict,
+                "the password or the authenticator app was changed concurrently",
+            )
+            .into());
         };
         let ends_others = match &self.credential {
             NewCredential::Password { hash } => {

@@ -28,11 +28,11 @@ impl Execute for DeleteRole {
             return Err(refuse(Code::NotFound, "does not exist"));
         };
         if !self.by.covers(role.scopes) {
-            return Err(refuse(Code::Forbidden, "allows more than you may do"));
+            return Err(refuse(Code::Forbidden, "has scopes that you do not have"));
         }
         for record in ctx.tx.scan::<Members>(Span::all()).take(MAX_MEMBERS) {
             if record?.1.role == self.name {
-                return Err(refuse(Code::Conflict, "is in use: give its members another one first"));
+                return Err(refuse(Code::Conflict, "is in use: assign another role to its members first"));
             }
         }
         ctx.tx.delete::<Roles>(&self.name)?;

@@ -31,12 +31,14 @@ impl Execute for InviteMember {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let email = &self.personal.reveal().email;
         if ctx.tx.contains::<MembersByEmail>(email)? {
-            let detail = "a member has this mail address: to invite them again, reset them";
+            let detail =
+                "a staff member already has this email address: to invite them again, reset their account";
             return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
         }
         check_grant(&*ctx.tx, self.by, &self.role)?;
         if ctx.tx.scan::<Members>(Span::all()).take(MAX_MEMBERS).count() >= MAX_MEMBERS {
-            let detail = format!("the shop has {MAX_MEMBERS} members of staff: remove one first");
+            let detail =
+                format!("the limit of {MAX_MEMBERS} staff members has been reached: remove one first");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let id = StaffId::fresh(&mut ctx.ids);
@@ -66,7 +68,7 @@ pub(super) fn check_grant(read: &impl Read, by: Scopes, role: &str) -> Result<()
     if by.covers(scopes) {
         return Ok(());
     }
-    Err(Rejection::at(Code::Forbidden, "/role", "nobody can grant more than they have").into())
+    Err(Rejection::at(Code::Forbidden, "/role", "you cannot grant scopes that you do not have").into())
 }
 
 /// Leaves a sealed mail to the worker that sends mails about accounts.

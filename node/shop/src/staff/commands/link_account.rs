@@ -21,7 +21,9 @@ pub struct LinkAccount {
 impl Execute for LinkAccount {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if rights(&*ctx.tx, self.member)?.is_none() {
-            return Err(Rejection::new(Code::NotFound, "there is no such member who can sign in").into());
+            return Err(
+                Rejection::new(Code::NotFound, "there is no such staff member who can sign in").into()
+            );
         }
         link(ctx, self.member, self.account, &self.issuer)?;
         Ok(crate::Outcome::Done)

@@ -27,15 +27,18 @@ impl Execute for PutRole {
         let before = ctx.tx.get::<Roles>(&self.name)?;
         let allowed = before.as_ref().map(|role| role.scopes).unwrap_or_default();
         if !self.by.covers(allowed) || !self.by.covers(self.scopes) {
-            return Err(
-                Rejection::at(Code::Forbidden, "/scopes", "nobody can grant more than they have").into()
-            );
+            return Err(Rejection::at(
+                Code::Forbidden,
+                "/scopes",
+                "you cannot grant scopes that you do not have",
+            )
+            .into());
         }
         if before.as_ref().is_some_and(|role| role.scopes == self.scopes) {
             return Ok(crate::Outcome::Done);
         }
         if before.is_none() && ctx.tx.scan::<Roles>(Span::all()).take(MAX_ROLES).count() >= MAX_ROLES {
-            let detail = format!("the shop has {MAX_ROLES} roles: delete one first");
+            let detail = format!("the limit of {MAX_ROLES} roles has been reached: delete one first");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         ctx.tx.put::<Roles>(&self.name, &Role { scopes: self.scopes, updated_at: ctx.now })?;

@@ -32,7 +32,9 @@ impl Execute for ResetMember {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let mut member = changeable(&*ctx.tx, self.id, self.by)?;
         if member.disabled_at.is_some() {
-            return Err(Rejection::new(Code::Conflict, "the member is disabled: enable them first").into());
+            return Err(
+                Rejection::new(Code::Conflict, "the staff member is disabled: enable them first").into()
+            );
         }
         if !is_last_owner(&*ctx.tx, self.id, &member)? {
             member.credentials = None;

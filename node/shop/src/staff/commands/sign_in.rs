@@ -33,7 +33,7 @@ pub enum SecondFactor {
 impl Execute for SignIn {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let found = member(&*ctx.tx, self.member)?.filter(|member| member.state() == State::Active);
-        let Some(mut member) = found else { return Err(refused("the member cannot sign in")) };
+        let Some(mut member) = found else { return Err(refused("the staff member cannot sign in")) };
         match &mut member.credentials {
             Some(credentials) if credentials.set_at_index == self.compared_with => {
                 use_up(credentials, self.factor)?
@@ -51,12 +51,12 @@ impl Execute for SignIn {
 fn use_up(credentials: &mut Credentials, factor: SecondFactor) -> Result<(), Halt> {
     match factor {
         SecondFactor::Totp { step } if step > credentials.last_step => credentials.last_step = step,
-        SecondFactor::Totp { .. } => return Err(refused("the code was used: wait for the next one")),
+        SecondFactor::Totp { .. } => return Err(refused("the code was already used: wait for the next one")),
         SecondFactor::Recovery { tag } => {
             let left = credentials.recovery_codes.len();
             credentials.recovery_codes.retain(|known| *known != tag);
             if credentials.recovery_codes.len() == left {
-                return Err(refused("there is no such recovery code, or it was used"));
+                return Err(refused("the recovery code is invalid or was already used"));
             }
         }
     }

@@ -34,7 +34,7 @@ impl Execute for SignInWithoutPassword {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let member = self.member(&*ctx.tx)?;
         if rights(&*ctx.tx, member)?.is_none() {
-            return Err(self.refused("the member cannot sign in"));
+            return Err(self.refused("the staff member cannot sign in"));
         }
         if let Proof::Passkey(assertion) = &self.proof {
             match judge(ctx, assertion)? {
@@ -45,7 +45,7 @@ impl Execute for SignInWithoutPassword {
                     if ctx.tx.contains::<Sessions>(&session)? {
                         return Ok(Outcome::SignedIn { member, session }.into());
                     }
-                    return Err(self.refused("the assertion has opened a session that has ended"));
+                    return Err(self.refused("the assertion was already used for a session that has ended"));
                 }
             }
         }
@@ -65,7 +65,7 @@ impl SignInWithoutPassword {
             Proof::Passkey(_) => None,
             Proof::Account(account) => read.get::<StaffAccounts>(account)?,
         };
-        found.ok_or_else(|| self.refused("no member of staff signs in with this"))
+        found.ok_or_else(|| self.refused("no staff member has this sign-in method"))
     }
 
     fn refused(&self, detail: &str) -> Halt {

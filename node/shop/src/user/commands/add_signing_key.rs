@@ -30,7 +30,11 @@ impl Execute for AddSigningKey {
         let mut kept = known.len();
         for (key_id, key) in known {
             if key_id == self.key_id {
-                return Err(Rejection::new(Code::AlreadyExists, format!("there is a signing key {key_id}")).into());
+                return Err(Rejection::new(
+                    Code::AlreadyExists,
+                    format!("signing key {key_id} already exists"),
+                )
+                .into());
             }
             if key.retired_at.is_some_and(|retired_at| ctx.now.since(retired_at) >= RETIRED_KEPT_MILLIS) {
                 ctx.tx.delete::<SigningKeys>(&key_id)?;
@@ -38,7 +42,11 @@ impl Execute for AddSigningKey {
             }
         }
         if kept >= MAX_SIGNING_KEYS {
-            return Err(Rejection::new(Code::LimitReached, format!("there are {kept} signing keys")).into());
+            return Err(Rejection::new(
+                Code::LimitReached,
+                format!("the limit has been reached: there are {kept} signing keys"),
+            )
+            .into());
         }
         let key = SigningKey {
             public_key: self.public_key,
@@ -71,7 +79,8 @@ mod tests {
         assert_eq!(signing_keys(&bench.view()).unwrap().len(), 2);
         bench.pass_millis(RETIRED_KEPT_MILLIS);
         bench.ok(add("c"));
-        let left: Vec<String> = signing_keys(&bench.view()).unwrap().into_iter().map(|(key_id, _)| key_id).collect();
+        let left: Vec<String> =
+            signing_keys(&bench.view()).unwrap().into_iter().map(|(key_id, _)| key_id).collect();
         assert_eq!(left, ["b", "c"]);
     }
 }

@@ -48,7 +48,7 @@ impl Execute for ChangeEmail {
         let current = customer.personal.as_mut();
         let current = current.filter(|personal| personal.reveal().email == *self.from.reveal());
         let Some(personal) = current else {
-            let detail = "the customer's mail address has changed meanwhile";
+            let detail = "the customer's email address has changed in the meantime";
             return Err(Rejection::new(Code::PreconditionFailed, detail).into());
         };
         if let Some(tries_left) = use_code(ctx, self.address, self.device, self.tag)? {
@@ -58,11 +58,11 @@ impl Execute for ChangeEmail {
         if let Some(holder) = ctx.tx.get::<CustomersByEmail>(&key)?.filter(|holder| *holder != self.customer)
             && !erase_if_unproven(ctx, holder)?
         {
-            let detail = "another account has this address: sign in with it";
+            let detail = "another account has this email address: sign in to that account";
             return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
         }
         if changes_of(&*ctx.tx, self.customer)?.len() >= MAX_CHANGES {
-            let detail = format!("the mail address can change {MAX_CHANGES} times in a week");
+            let detail = format!("the email address can be changed at most {MAX_CHANGES} times a week");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         personal.0.email = key.0.clone();
@@ -84,7 +84,8 @@ fn erase_if_unproven(ctx: &mut Ctx<'_, '_>, id: CustomerId) -> Result<bool, Halt
     if ctx.active_version < UNPROVEN_HARMLESS_SINCE || !ctx.tx.contains::<UnprovenCustomers>(&id)? {
         return Ok(false);
     }
-    let has_terms = owned(ctx, id, None)?.personal.is_some_and(|personal| personal.0.terms != Default::default());
+    let has_terms =
+        owned(ctx, id, None)?.personal.is_some_and(|personal| personal.0.terms != Default::default());
     if has_terms || !list_of_owner(&*ctx.tx, None, Some(id), true, None, 1)?.items.is_empty() {
         return Ok(false);
     }

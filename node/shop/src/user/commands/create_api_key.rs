@@ -27,15 +27,19 @@ impl Execute for CreateApiKey {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let id = ApiKeyId::fresh(&mut ctx.ids);
         if let Some(owner) = self.client {
-            let Some(mut client) = ctx.tx.get::<Clients>(&owner)?.filter(|client| client.revoked_at.is_none()) else {
+            let Some(mut client) =
+                ctx.tx.get::<Clients>(&owner)?.filter(|client| client.revoked_at.is_none())
+            else {
                 return Err(Rejection::new(Code::NotFound, format!("there is no client {owner}")).into());
             };
             if !client.scopes.covers(self.scopes) {
-                let detail = format!("client {owner} may only {}", client.scopes);
+                let detail = format!("client {owner} has only these scopes: {}", client.scopes);
                 return Err(Rejection::at(Code::InvalidValue, "/scopes", detail).into());
             }
             if client.keys.len() >= MAX_KEYS_PER_CLIENT {
-                let detail = format!("client {owner} has {MAX_KEYS_PER_CLIENT} keys: revoke one first");
+                let detail = format!(
+                    "client {owner} has reached the limit of {MAX_KEYS_PER_CLIENT} keys: revoke one first"
+                );
                 return Err(Rejection::new(Code::LimitReached, detail).into());
             }
             client.keys.push(id);
@@ -70,7 +74,13 @@ mod tests {
         let reads = Scopes::of(&[Scope::OrdersRead]);
         let owner = create_client(&mut bench, reads);
         let client = Some(owner);
-        let key = |scopes| CreateApiKey { name: "k".into(), client, secret_sha256: [1; 32], scopes, expires_at: None };
+        let key = |scopes| CreateApiKey {
+            name: "k".into(),
+            client,
+            secret_sha256: [1; 32],
+            scopes,
+            expires_at: None,
+        };
         assert_eq!(bench.refused(key(Scopes::EVERY)).errors[0].pointer, "/scopes");
         for _ in 0..MAX_KEYS_PER_CLIENT {
             create_key(&mut bench, client, reads);

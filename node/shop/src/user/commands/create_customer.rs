@@ -39,8 +39,11 @@ impl Execute for CreateCustomer {
                 // No shopper can read a customer by its id, so an unused id looks like any other.
                 return Ok(Outcome::Customer { id: CustomerId::fresh(&mut ctx.ids), revision: 1 }.into());
             }
-            let rejection =
-                Rejection::at(Code::AlreadyExists, "/email", "there is a customer with this address");
+            let rejection = Rejection::at(
+                Code::AlreadyExists,
+                "/email",
+                "a customer with this email address already exists",
+            );
             return Err(rejection.into());
         }
         let id = create(ctx, self.owner, self.personal.clone())?;

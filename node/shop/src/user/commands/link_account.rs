@@ -8,7 +8,8 @@ use crate::ids::CustomerId;
 use crate::rejection::{Halt, Rejection};
 use crate::user::outside_account::unlink;
 use crate::user::{
-    MAX_OUTSIDE_ACCOUNTS, OutsideAccount, OutsideAccounts, OutsideAccountsByCustomer, customer, outside_accounts,
+    MAX_OUTSIDE_ACCOUNTS, OutsideAccount, OutsideAccounts, OutsideAccountsByCustomer, customer,
+    outside_accounts,
 };
 
 /// Lets a customer sign in with an account at an outside provider. The customer has just proven both. An account that was another
@@ -29,10 +30,12 @@ impl Execute for LinkAccount {
             None => {}
         }
         if customer(&*ctx.tx, self.customer, None)?.is_none_or(|customer| customer.personal.is_none()) {
-            return Err(Rejection::new(Code::NotFound, format!("there is no customer {}", self.customer)).into());
+            return Err(
+                Rejection::new(Code::NotFound, format!("there is no customer {}", self.customer)).into()
+            );
         }
         if outside_accounts(&*ctx.tx, self.customer)?.len() >= MAX_OUTSIDE_ACCOUNTS {
-            let detail = format!("a customer has at most {MAX_OUTSIDE_ACCOUNTS} outside accounts");
+            let detail = format!("a customer can have at most {MAX_OUTSIDE_ACCOUNTS} linked accounts");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let account = OutsideAccount { issuer: self.issuer.clone(), linked_at: ctx.now };
@@ -59,7 +62,8 @@ mod tests {
     }
 
     fn owner(bench: &mut Bench, account: u8) -> Option<CustomerId> {
-        let command = SignInWithAccount { account: [account; 32], user_agent: crate::Private("Browser".into()) };
+        let command =
+            SignInWithAccount { account: [account; 32], user_agent: crate::Private("Browser".into()) };
         match bench.run(command) {
             Ok(crate::Outcome::User(Outcome::SignedIn { customer, .. })) => Some(customer),
             Err(refused) if refused.code.as_str() == "not_found" => None,

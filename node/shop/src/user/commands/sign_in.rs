@@ -57,7 +57,7 @@ impl SignIn {
         });
         let Some(id) = known else { return create(ctx, None, personal) };
         if !has_address(&*ctx.tx, id, &personal)? {
-            let detail = "the account of this address has another one now";
+            let detail = "the account with this email address now has a different address";
             return Err(Rejection::new(Code::EmailChanged, detail).into());
         }
         if ctx.tx.contains::<UnprovenCustomers>(&id)? {

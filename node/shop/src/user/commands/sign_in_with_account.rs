@@ -19,7 +19,7 @@ pub struct SignInWithAccount {
 impl Execute for SignInWithAccount {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let Some(customer) = ctx.tx.get::<OutsideAccounts>(&self.account)? else {
-            return Err(Rejection::new(Code::NotFound, "no customer signs in with this account").into());
+            return Err(Rejection::new(Code::NotFound, "this account is not linked to a customer").into());
         };
         let session = open_session(ctx, customer, &self.user_agent)?;
         Ok(Outcome::SignedIn { customer, session }.into())

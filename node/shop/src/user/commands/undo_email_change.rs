@@ -48,7 +48,7 @@ impl Execute for UndoEmailChange {
 }
 
 fn missing() -> Halt {
-    Rejection::new(Code::NotFound, "this change is undone already, or is older than seven days").into()
+    Rejection::new(Code::NotFound, "this change was already undone, or is older than seven days").into()
 }
 
 #[cfg(test)]

@@ -41,7 +41,7 @@ impl Execute for UpdateCustomer {
         if old != new {
             let key = (new.clone(), customer.owner);
             if ctx.tx.get::<CustomersByEmail>(&key)?.is_some_and(|holder| holder != self.id) {
-                let detail = "there is a customer with this address";
+                let detail = "a customer with this email address already exists";
                 return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
             }
             ctx.tx.put::<CustomersByEmail>(&key, &self.id)?;
