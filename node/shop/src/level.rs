@@ -19,14 +19,14 @@ pub const FOUNDED_AT: u32 = 7;
 /// The levels that this program supports.
 pub const LEVELS: Levels = Levels { least: 7, most: 9 };
 
-/// A stretch of levels, both ends included.
+/// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(as = SupportedLevels))]
 pub struct Levels {
-    /// The lowest active version that the program can run with.
+    /// The lowest active version that the release supports.
     #[cfg_attr(feature = "http", schema(example = 7))]
     pub least: u32,
-    /// The highest.
+    /// The highest active version that the release supports.
     #[cfg_attr(feature = "http", schema(example = 8))]
     pub most: u32,
 }

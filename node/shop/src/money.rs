@@ -133,7 +133,7 @@ impl<'de> Deserialize<'de> for Currency {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Money {
-    /// Minor units: 2499 is 24.99 EUR, and 2499 JPY.
+    /// The amount in minor units: 2499 means 24.99 EUR, or 2499 JPY.
     #[cfg_attr(feature = "http", schema(minimum = 0, maximum = 10000000000000i64, example = 2499))]
     pub amount: i64,
     pub currency: Currency,

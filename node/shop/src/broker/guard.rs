@@ -46,16 +46,16 @@ pub struct WaitingRoom {
     pub opened_at: Timestamp,
 }
 
-/// What happens to the requests of a rule.
+/// What the node does with requests that match a rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum GuardAction {
-    /// They pass. The node counts those that it would refuse.
+    /// Allows the requests, and counts those that would have been rejected.
     Log,
-    /// Each address may send so many a minute. The node refuses the rest with `rate_limited`.
+    /// Limits each IP address to `per_minute` requests per minute, and rejects the rest with `rate_limited`.
     Limit,
-    /// The node refuses them with `refused_by_rule`.
+    /// Rejects the requests with `refused_by_rule`.
     Block,
 }
 
@@ -70,7 +70,7 @@ impl GuardAction {
     }
 }
 
-/// A header field with its whole value.
+/// A request header and the exact value to match.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -81,28 +81,29 @@ pub struct GuardHeader {
     pub value: String,
 }
 
-/// A rule. It is for the requests that meet all of its conditions.
+/// A rule that applies to requests that match all of its conditions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GuardRule {
-    /// The name in logs and metrics: small letters, digits and `-`.
+    /// The name used in logs and metrics: lower-case letters, digits and `-`.
     #[cfg_attr(feature = "http", schema(example = "price-bots", max_length = 40))]
     pub name: String,
     pub action: GuardAction,
     #[cfg_attr(feature = "http", schema(example = "GET"))]
     pub method: Option<String>,
-    /// How the path begins.
+    /// The path prefix to match.
     #[cfg_attr(feature = "http", schema(example = "/store/v1/products", max_length = 200))]
     pub path: Option<String>,
     pub header: Option<GuardHeader>,
-    /// An address, or a range of addresses.
+    /// The IP address or IP address range to match.
     #[cfg_attr(feature = "http", schema(example = "203.0.113.0/24"))]
     pub network: Option<String>,
-    /// The country of the address (ISO 3166-1 alpha-2), by the file that each node is given.
+    /// The country of the IP address (ISO 3166-1 alpha-2), looked up in the file configured on each node.
     #[cfg_attr(feature = "http", schema(example = "DE"))]
     pub country: Option<String>,
-    /// How many such requests an address may send a minute, for `limit`. With `log`, only those above it are counted.
+    /// For `limit`, the maximum number of matching requests per IP address per minute. With `log`, only
+    /// requests above this rate are counted.
     #[cfg_attr(feature = "http", schema(minimum = 1, maximum = 100000))]
     pub per_minute: Option<u32>,
 }

@@ -14,14 +14,14 @@ table!(
     Jobs, JOBS, JobId => Job
 );
 
-/// The kind of work. Stored by position: append only.
+/// The type of job. Stored by position: append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum JobKind {
     /// A product import from a CSV file.
     ProductImport,
-    /// A backup: the state written to a file.
+    /// A backup of the state to a file.
     Backup,
     /// The verification of a backup.
     BackupVerification,
@@ -33,9 +33,9 @@ pub enum JobKind {
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum JobStatus {
     Running,
-    /// All items are done, except those that `errors` names.
+    /// All items were processed, except those listed in `errors`.
     Completed,
-    /// The job ended early: `detail` has the reason.
+    /// The job stopped early. `detail` gives the reason.
     Failed,
 }
 
@@ -59,28 +59,28 @@ pub struct Job {
 
 storage::versioned!(Job, 1);
 
-/// The progress of a job, in absolute numbers, so that a repeated report does no harm.
+/// The progress of a job. The counts are absolute, so progress reports are idempotent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Progress {
-    /// The number of all items.
+    /// The total number of items.
     pub total: u32,
-    /// The number of finished items, with success or without.
+    /// The number of processed items, whether they succeeded or failed.
     pub done: u32,
     pub created: u32,
     pub updated: u32,
     pub unchanged: u32,
-    /// The number of all errors, including those that are not kept.
+    /// The total number of errors, including those that are not stored.
     pub failed: u32,
 }
 
-/// An error in one place of the input.
+/// An error at a specific location in the input.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct JobError {
-    /// The line of the file, from 1; 0 stands for the whole file.
+    /// The line number in the file, starting at 1. 0 means the whole file.
     pub row: u32,
-    /// The column's name; empty for the whole row.
+    /// The column name. Empty if the error applies to the whole row.
     pub column: String,
     pub detail: String,
 }

@@ -12,18 +12,18 @@ use crate::pricing::PriceRule;
 /// The most price rules of a variant.
 pub const MAX_PRICE_RULES: usize = 100;
 
-/// More about a product. All of it is public.
+/// Additional product details. All of them are public.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ProductDetails {
-    /// Existing categories that list it besides `category`.
+    /// Existing categories that list the product, in addition to `category`.
     pub categories: Vec<Slug>,
     pub seo_title: Option<String>,
     pub seo_description: Option<String>,
-    /// What each image shows, by its URL.
+    /// The alt text of each image, keyed by URL.
     pub image_texts: BTreeMap<String, String>,
-    /// By language tag, like `de` or `fr-CA`.
+    /// Translations, keyed by language tag, such as `de` or `fr-CA`.
     pub translations: BTreeMap<String, Translation>,
     pub metadata: Metadata,
 }
@@ -37,22 +37,23 @@ pub struct Translation {
     pub description: Option<String>,
     pub seo_title: Option<String>,
     pub seo_description: Option<String>,
-    /// Names and values of options, and image texts, each by its original text.
+    /// Translations of option names, option values and image alt texts, keyed by the original text.
     pub texts: BTreeMap<String, String>,
 }
 
-/// More about a variant. Only staff and clients with `catalog:write` see `cost` and the price rules of groups or of the future.
+/// Additional variant details. Only staff and clients with `catalog:write` can see `cost`, price rules for
+/// customer groups, and price rules that have not started yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct VariantDetails {
     pub weight_grams: Option<u32>,
     pub barcode: Option<String>,
-    /// Higher prices to compare with, one for each currency.
+    /// Compare-at prices, one per currency.
     pub compare_at: Vec<Money>,
-    /// What a unit costs the merchant.
+    /// The merchant's cost per unit.
     pub cost: Option<Money>,
-    /// `zero`, `exempt`, or a category of the tax table; null: the standard rate.
+    /// `zero`, `exempt`, or a category in the tax table. Null means the standard rate.
     pub tax_category: Option<Slug>,
     /// The country of origin (ISO 3166-1).
     pub origin: Option<String>,
@@ -60,7 +61,7 @@ pub struct VariantDetails {
     pub hs_code: Option<String>,
     /// False for downloads and services.
     pub needs_shipping: bool,
-    /// A variant whose stock is not tracked never runs out.
+    /// Whether stock is tracked. An untracked variant is never out of stock.
     pub tracks_stock: bool,
     pub price_rules: Vec<PriceRule>,
 }

@@ -54,7 +54,7 @@ pub enum Status {
     Draft,
     /// For sale.
     Published,
-    /// No longer for sale; kept for the orders that name it.
+    /// No longer for sale. Retained for the orders that reference it.
     Archived,
 }
 

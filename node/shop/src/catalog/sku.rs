@@ -16,8 +16,9 @@ use crate::{table, typed};
 /// The longest SKU, in characters.
 pub const MAX_SKU_LEN: usize = 64;
 
-/// A stock keeping unit: 1 to 64 printable characters, no space at either end. Upper and lower case differ.
-/// If the shop does not have a typed SKU, it takes the only one that differs by case alone.
+/// A stock keeping unit: 1 to 64 printable characters, with no leading or trailing space. SKUs are
+/// case-sensitive, but if an entered SKU does not exist and exactly one SKU differs from it only in case, the
+/// shop uses that one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "http", schema(value_type = String, min_length = 1, max_length = 64, example = "TEA-1"))]
@@ -118,7 +119,7 @@ impl storage::Key for Sku {
     }
 }
 
-/// The rule for orders beyond the stock of a SKU.
+/// How to handle orders that exceed the stock of a SKU.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]

@@ -10,9 +10,9 @@ use crate::ids::ProductId;
 /// The longest slug, in characters.
 pub const MAX_SLUG_CHARS: usize = 100;
 
-/// A slug: 1 to 100 letters and digits of any script, none of them upper case, `-` and `_`; no `-` at either
-/// end. Unicode's tables decide what a letter is. So the node checks a slug before it proposes the command,
-/// and apply never does.
+/// A slug: 1 to 100 characters, each a letter or digit of any script (but not upper case), `-` or `_`, with
+/// no leading or trailing `-`. What counts as a letter depends on the Unicode version, so the node validates
+/// a slug before it proposes the command, never when it applies it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "http", schema(value_type = String, min_length = 1, max_length = 100, example = "green-tea"))]

@@ -30,9 +30,9 @@ table!(
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Standing {
     Active,
-    /// The node is a member, and gives up its work: it gets no leases and no new requests.
+    /// The node is a member, but is handing off its work: it receives no leases and no new requests.
     Draining,
-    /// The node is removed for good: its certificate is rejected.
+    /// The node is permanently removed, and its certificate is rejected.
     Removed,
 }
 

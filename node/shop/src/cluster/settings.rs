@@ -21,17 +21,17 @@ pub struct ClusterSettings {
 
 storage::versioned!(ClusterSettings, 1);
 
-/// The rules by which the cluster makes a learner a voter, and replaces a dead voter, by itself.
+/// The rules for automatically promoting learners to voters and replacing dead voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Autopilot {
     pub enabled: bool,
-    /// The most voters, 1 to 7. All other nodes stay learners.
+    /// The maximum number of voters, 1 to 7. All other nodes remain learners.
     pub max_voters: u32,
-    /// How long a learner must be healthy before it becomes a voter, in milliseconds, at most an hour.
+    /// How long a learner must be healthy before it is promoted, in milliseconds. At most one hour.
     pub stable_ms: u64,
-    /// How many entries a learner may be behind when it becomes a voter.
+    /// The maximum number of log entries that a learner can be behind and still be promoted.
     pub max_lag: u64,
     /// How long a voter must be unreachable before a caught-up learner replaces it, in milliseconds; 0
     /// disables this.

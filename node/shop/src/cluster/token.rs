@@ -44,7 +44,7 @@ pub struct Redeemed {
     pub key_sha256: [u8; 32],
 }
 
-/// The state of a token.
+/// The state of a join token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]

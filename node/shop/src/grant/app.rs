@@ -36,7 +36,7 @@ pub struct App {
 
 storage::versioned!(App, 1);
 
-/// The people who sign in for an app. Append-only.
+/// Who signs in to an app. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema), serde(rename_all = "lowercase"))]
 pub enum Audience {

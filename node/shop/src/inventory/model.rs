@@ -51,15 +51,15 @@ pub struct Location {
     pub created_at: Timestamp,
 }
 
-/// Units of a row, or a change of them.
+/// The stock levels of a SKU at a location, or a change to them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Levels {
-    /// Units that are physically there.
+    /// Units that are physically in stock.
     pub on_hand: i64,
     /// The part of `on_hand` that is reserved for unpaid orders.
     pub held: i64,
-    /// The part of `on_hand` that is promised to confirmed orders.
+    /// The part of `on_hand` that is committed to confirmed orders.
     pub committed: i64,
 }
 

@@ -17,15 +17,15 @@ use crate::rejection::{Halt, Rejection};
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Reason {
-    /// Staff set the units to a counted number.
+    /// Staff set the quantity after a stock count.
     Set,
     /// Staff added or removed units, for the reason in the note.
     Adjusted,
-    /// The units went to another location, or came from one.
+    /// The units were transferred to or from another location.
     Transferred,
     /// The units were reserved for an order.
     Held,
-    /// The reserved units were promised to the order.
+    /// The reserved units were committed to the order.
     Committed,
     /// An order released the units.
     Released,
@@ -35,8 +35,8 @@ pub enum Reason {
     Fulfilled,
 }
 
-/// A change of one stock row. `previous` is the sequence number of the row's previous movement; 0 for the
-/// first.
+/// A change to the stock of one SKU at one location. `previous` is the sequence number of the previous
+/// movement for that SKU and location, or 0 for the first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Movement {
@@ -48,7 +48,7 @@ pub struct Movement {
     pub reason: Reason,
     /// The order that the movement is for.
     pub order_id: Option<OrderId>,
-    /// The note of the staff.
+    /// The note entered by staff.
     pub note: Option<String>,
     pub previous: u64,
 }

@@ -60,7 +60,7 @@ pub struct Position(pub u64);
 
 storage::versioned!(Position, 1);
 
-/// The subject of a notification. Append-only.
+/// The event that a notification is about. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -71,9 +71,9 @@ pub enum Kind {
     Shipped(u8),
     /// The refund with this ordinal of the order succeeded.
     Refunded(u8),
-    /// The order is canceled, after it had been confirmed.
+    /// The order was canceled after it had been confirmed.
     Canceled,
-    /// Some units of the order are canceled, and the rest is not.
+    /// Some, but not all, units of the order were canceled.
     PartlyCanceled,
 }
 
@@ -139,7 +139,7 @@ impl State {
     }
 }
 
-/// The status of a mail, without time and reason. Stored in keys only.
+/// The status of an email, without its time and reason. Stored in keys only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]

@@ -46,8 +46,8 @@ table!(
 /// The status of an order. Append-only: its position is part of keys.
 ///
 /// `pending_payment → open → completed`, `pending_payment → expired | canceled`, `open → canceled` while
-/// nothing has shipped. Money that arrives for a canceled or expired order reopens it, if its stock can be
-/// claimed again.
+/// nothing has shipped. A payment that arrives for a canceled or expired order reopens it, if its stock can
+/// be reserved again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
@@ -112,7 +112,7 @@ pub enum FulfilmentStatus {
     Delivered,
 }
 
-/// The return status. The shop has no returns yet, so it is always `none`. They will add `requested`,
+/// The return status. Returns are not supported yet, so it is always `none`. They will add `requested`,
 /// `approved`, `received`, `closed` and `rejected`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -229,7 +229,7 @@ pub struct Fulfilment {
     pub delivered_at: Option<Timestamp>,
 }
 
-/// The carrier's data for tracking a shipment.
+/// The carrier's tracking information for a shipment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]

@@ -11,13 +11,13 @@ use crate::ids::PaymentId;
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Operation {
-    /// Authorise the amount. With automatic capture, capture it too.
+    /// Authorize the amount. With automatic capture, also capture it.
     Authorize,
-    /// Capture an authorised amount.
+    /// Capture an authorized amount.
     Capture,
-    /// Release an authorised amount.
+    /// Release an authorized amount.
     Void,
-    /// Cancel a payment that waits for its customer.
+    /// Cancel a payment that is waiting for customer action.
     Cancel,
     /// Refund a captured amount.
     Refund,

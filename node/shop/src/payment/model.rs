@@ -30,15 +30,15 @@ table!(
     UnmatchedObjects, UNMATCHED, UnmatchedId => Unmatched
 );
 
-/// The party that moves the money. Append-only.
+/// The payment provider. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Provider {
-    /// The sandbox, a part of `shopnode dev`.
+    /// The sandbox provider of `shopnode dev`.
     Sandbox,
     Stripe,
-    /// The shop's staff: invoice, cash on delivery.
+    /// A manual payment recorded by staff, such as payment by invoice or cash on delivery.
     Manual,
     /// A gift card of this shop.
     GiftCard,
@@ -56,12 +56,12 @@ impl Provider {
     }
 }
 
-/// When authorised money is captured. Append-only.
+/// When an authorized payment is captured. Append-only.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum CaptureMode {
-    /// At once.
+    /// Immediately.
     #[default]
     Automatic,
     /// When staff request it.
@@ -300,17 +300,17 @@ impl RefundState {
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum RefundCause {
-    /// Staff requested it.
+    /// Staff requested the refund.
     Requested,
     /// The order was canceled.
     OrderCanceled,
-    /// The money arrived when the order was over and its stock was gone.
+    /// The payment arrived after the order was canceled or expired, and its stock was no longer available.
     LateMoney,
     /// The order was already paid.
     PaidTwice,
     /// Units that had not shipped were canceled.
     UnitsCanceled,
-    /// The order has expired, and a gift card had paid a part of it.
+    /// The order expired after a gift card had paid part of it.
     OrderExpired,
 }
 
@@ -352,19 +352,19 @@ pub struct Unmatched {
 
 storage::versioned!(Unmatched, 1);
 
-/// Why a provider's object was not matched with a payment. Append-only.
+/// Why a provider's object could not be matched to a payment. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Mismatch {
-    /// It names no attempt or refund of this shop.
+    /// The object does not reference a payment attempt or refund of this shop.
     Unclaimed,
-    /// It names an attempt or a refund that does not exist.
+    /// The object references a payment attempt or refund that does not exist.
     NoSuchPayment,
-    /// Its attempt belongs to another provider, or has another object already.
+    /// The payment attempt belongs to another provider, or is already linked to another object.
     OtherObject,
-    /// Its amount or currency is not that of its attempt.
+    /// The object's amount or currency does not match the payment attempt.
     OtherAmount,
-    /// Its attempt was final, and another one is under way.
+    /// The payment attempt was already final, and another attempt is in progress.
     Contradiction,
 }

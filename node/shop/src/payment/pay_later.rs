@@ -26,12 +26,12 @@ table!(
     PaymentDeadlines, PAYMENT_DEADLINES, (Timestamp, OrderId) => Present
 );
 
-/// Who may pay later. API clients and staff always may. Append-only.
+/// Who can pay later. API clients and staff always can. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum ManualPayers {
-    /// Guests too.
+    /// Everyone, including guests.
     Everyone,
     /// Customers who are signed in.
     Customers,

@@ -12,7 +12,8 @@ use crate::typed;
 /// 100 % in millionths.
 pub(crate) const WHOLE: i64 = 1_000_000;
 
-/// 0 to 100 per cent with up to four decimals. In JSON it is a text, so that no client rounds it.
+/// A percentage from 0 to 100 with up to four decimal places. It is a string in JSON, so that clients do not
+/// round it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(value_type = String, example = "8.875"))]
 pub struct Percent(u32);

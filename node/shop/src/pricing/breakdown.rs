@@ -9,12 +9,12 @@ use super::tax::{TaxLine, TaxReason, VatCheck};
 use crate::catalog::Slug;
 use crate::order::Totals;
 
-/// How a total came about. Amounts are minor units. In an order they are those of its placing: units that are canceled
-/// later still count here.
+/// How a total was calculated. Amounts are in minor units. For an order, they are the amounts at the time it
+/// was placed, and include units that were canceled later.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Breakdown {
-    /// Whether unit prices, subtotals and discounts are gross.
+    /// Whether unit prices, subtotals and discounts include tax.
     pub prices_include_tax: bool,
     /// The customer's group.
     pub group: Option<Slug>,
@@ -25,7 +25,7 @@ pub struct Breakdown {
     /// The tax, by rate.
     pub taxes: Vec<TaxLine>,
     pub vat_check: Option<VatCheck>,
-    /// The id of the outside provider's calculation.
+    /// The id of the external tax provider's calculation.
     pub tax_calculation: Option<String>,
 }
 
@@ -34,7 +34,7 @@ pub struct Breakdown {
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct PricedLine {
     pub unit_price: i64,
-    /// The price list or sale that has the unit price; null: the base price.
+    /// The price list or sale that the unit price comes from. Null for the base price.
     pub price_list: Option<Slug>,
     pub subtotal: i64,
     pub discount: i64,
@@ -43,14 +43,14 @@ pub struct PricedLine {
     pub total: i64,
     pub discounts: Vec<DiscountShare>,
     pub taxes: Vec<TaxShare>,
-    /// Why the line is taxed as it is; null if the shop has not set up tax.
+    /// The reason for the line's tax treatment. Null if the shop has not set up tax.
     pub tax_reason: Option<TaxReason>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct DiscountShare {
-    /// A position in `promotions`, from 0.
+    /// A zero-based index into `promotions`.
     pub promotion: u16,
     pub amount: i64,
 }
@@ -58,7 +58,7 @@ pub struct DiscountShare {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct TaxShare {
-    /// A position in `taxes`, from 0.
+    /// A zero-based index into `taxes`.
     pub tax: u16,
     pub amount: i64,
 }

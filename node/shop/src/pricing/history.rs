@@ -33,14 +33,16 @@ pub struct PriceHistory {
 
 storage::versioned!(PriceHistory, 1);
 
-/// What a variant costs everybody now.
+/// The current public price of a variant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct CurrentPrice {
     pub price: Money,
-    /// The higher price to strike through. It is never above `lowest_30_days`; null if there is no reduction.
+    /// The higher price to display struck through. It never exceeds `lowest_30_days`. Null if the price is
+    /// not reduced.
     pub compare_at: Option<Money>,
-    /// The lowest price of the 30 days before this one began; null if there was no other.
+    /// The lowest price in the 30 days before the current price took effect. Null if there was no other
+    /// price.
     pub lowest_30_days: Option<Money>,
 }
 

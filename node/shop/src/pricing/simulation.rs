@@ -17,22 +17,22 @@ use crate::rejection::Rejection;
 use crate::time::Timestamp;
 use crate::user::Customers;
 
-/// What a draft would have changed.
+/// The effect that a draft would have had on past orders.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Simulated {
-    /// The confirmed orders that were priced.
+    /// The number of confirmed orders that were priced.
     pub orders: u64,
-    /// Those of them with other totals.
+    /// The number of priced orders whose totals differ.
     pub changed: u64,
-    /// Those of them that only the draft could not deliver.
+    /// The number of priced orders that are undeliverable only with the draft.
     pub undeliverable: u64,
-    /// Confirmed orders that cannot be priced, such as those whose address was erased.
+    /// The number of confirmed orders that could not be priced, such as those whose address was erased.
     pub skipped: u64,
     pub differences: Vec<SimulatedDifference>,
 }
 
-/// The sums with the draft less those without it, in minor units.
+/// The difference in totals that the draft causes (with the draft minus without it), in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct SimulatedDifference {

@@ -9,22 +9,23 @@ use crate::catalog::{SkuRecord, Slug};
 use crate::money::{Currency, Money};
 use crate::time::Timestamp;
 
-/// A further price of a variant. It applies if all its conditions hold and no other price is lower.
+/// An additional price for a variant. It applies if all of its conditions are met and no other price is
+/// lower.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct PriceRule {
     pub price: Money,
-    /// The price list or sale that it belongs to. Lines name it.
+    /// The price list or sale that the rule belongs to. Lines that use this price reference it.
     pub list: Slug,
     pub from: Option<Timestamp>,
-    /// The first moment at which it no longer applies.
+    /// The time at which the rule stops applying (exclusive).
     pub until: Option<Timestamp>,
-    /// The least units of the variant in the cart.
+    /// The minimum quantity of the variant in the cart.
     pub min_quantity: Option<u32>,
     /// The customer's group.
     pub group: Option<Slug>,
-    /// The market: where the order goes. Empty: anywhere.
+    /// The order destinations for which the rule applies. If empty, it applies everywhere.
     #[serde(default)]
     pub areas: Vec<Area>,
 }

@@ -99,14 +99,14 @@ impl State {
     }
 }
 
-/// The status of a text message, without time and reason. Stored in keys only.
+/// The status of an SMS message, without its time and reason. Stored in keys only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "http", schema(as = SmsStatus))]
 pub enum Status {
     Pending,
-    /// The message may have been sent; the worker looks up whether it was.
+    /// The message may have been sent. The worker is checking its status with the provider.
     Sending,
     Sent,
     Failed,

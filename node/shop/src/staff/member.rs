@@ -85,12 +85,12 @@ pub struct Credentials {
     pub set_at_index: u64,
 }
 
-/// Whether a member can sign in.
+/// Whether a staff member can sign in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(as = StaffState))]
 pub enum State {
-    /// The invitation is not accepted yet.
+    /// The invitation has not been accepted yet.
     Invited,
     Active,
     Disabled,

@@ -9,15 +9,15 @@ use crate::passkey::{Owner, passkeys_of};
 use crate::rejection::{Halt, Rejection};
 use crate::staff::{Credentials, Member, accounts_of, member};
 
-/// How a member can sign in.
+/// A staff member's sign-in methods.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(as = StaffWays))]
 pub struct Ways {
-    /// Whether the member has a password, and with it an authenticator app.
+    /// Whether the staff member has a password, which is always paired with an authenticator app.
     pub has_password: bool,
-    /// How many passkeys the member has.
+    /// The number of passkeys that the staff member has.
     pub passkeys: usize,
-    /// The issuers of the member's accounts at outside providers.
+    /// The issuers of the staff member's linked identity provider accounts.
     pub accounts: Vec<String>,
 }
 

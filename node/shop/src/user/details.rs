@@ -6,42 +6,44 @@ use crate::catalog::Slug;
 use crate::metadata::Metadata;
 use crate::pricing::tax::Exemption;
 
-/// More about a customer or an order. It belongs to the customer, who can read all of it and send any value, also in
-/// `tags` and `metadata`. Keep what staff or an integration rely on in `internal`. An erasure removes it.
+/// Additional details of a customer or an order. The customer can read all of them and set any value,
+/// including `tags` and `metadata`. Store anything that staff or an integration rely on in `internal`.
+/// Erasure removes these details.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct BuyerDetails {
     pub company: Option<String>,
-    /// With its country's prefix, like `FR40303265045`. That of an order decides its tax.
+    /// The VAT id with its country prefix, such as `FR40303265045`. An order's VAT id determines its tax.
     pub vat_id: Option<String>,
     /// A language tag, like `de`.
     pub language: Option<String>,
     /// At most 5,000 bytes.
     pub note: Option<String>,
-    /// The customer's own. Those of staff are in `internal.tags`.
+    /// Tags set by the customer. Staff tags are in `internal.tags`.
     pub tags: Vec<String>,
-    /// The customer's own. That of staff is in `internal.metadata`.
+    /// Metadata set by the customer. Staff metadata is in `internal.metadata`.
     pub metadata: Metadata,
 }
 
-/// What staff and integrations note about a customer or an order. No route below `/store` reads or writes it. It is
-/// personal data: the export of a customer has it, and an erasure removes it. Needs active version 9.
+/// Details that staff and integrations record about a customer or an order. No route under `/store` reads or
+/// writes them. They are personal data: a customer's data export includes them, and erasure removes them.
+/// Requires active version 9.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct InternalDetails {
-    /// At most 50, of up to 100 characters each.
+    /// At most 50 tags, of up to 100 characters each.
     pub tags: Vec<String>,
     pub metadata: Metadata,
 }
 
-/// What only staff can grant a customer.
+/// Customer terms that only staff can grant.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct CustomerTerms {
-    /// Price rules and promotions can ask for it.
+    /// The customer group, which price rules and promotions can require.
     pub group: Option<Slug>,
     pub tax_exemptions: Vec<Exemption>,
 }

@@ -38,65 +38,68 @@ pub struct PromotionName(pub Slug);
 
 storage::versioned!(PromotionName, 1);
 
-/// A discount with its conditions, all of which must hold. Amounts are gross if the shop's prices are.
+/// A discount and its conditions, all of which must be met. Amounts include tax if the shop's prices do.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Promotion {
     /// Identifies the promotion and its uses.
     pub name: Slug,
-    /// What shoppers read.
+    /// The title displayed to shoppers.
     pub title: Option<String>,
-    /// What shoppers enter, in any letter case. Without a code the promotion is automatic.
+    /// The code that shoppers enter, case-insensitive. A promotion without a code applies automatically.
     pub code: Option<String>,
     #[serde(default)]
     pub paused: bool,
     pub kind: PromotionKind,
     pub percent: Option<Percent>,
-    /// One for each currency in which the promotion applies.
+    /// One amount for each currency in which the promotion applies.
     #[serde(default)]
     pub amounts: Vec<Money>,
     #[serde(default)]
     pub tiers: Vec<QuantityTier>,
-    /// The units of a set that are paid in full.
+    /// The number of units in a set that are charged at full price.
     pub buy: Option<u32>,
-    /// The units of a set that are reduced.
+    /// The number of units in a set that are discounted.
     pub get: Option<u32>,
-    /// What is reduced in a set. Empty: the same as `products`.
+    /// The products that are discounted in a set. If empty, the same as `products`.
     #[serde(default)]
     pub get_products: Selection,
-    /// The most sets of an order.
+    /// The maximum number of sets per order.
     pub max_sets: Option<u32>,
-    /// The eligible goods. Empty: all.
+    /// The eligible products. If empty, all products are eligible.
     #[serde(default)]
     pub products: Selection,
-    /// Whether goods below their base price or compare-at price are left out.
+    /// Whether to exclude products that are already priced below their base price or compare-at price.
     #[serde(default)]
     pub not_on_reduced: bool,
-    /// The least subtotal of the eligible goods before discounts, for each currency.
+    /// The minimum subtotal of the eligible products before discounts, per currency.
     #[serde(default)]
     pub min_subtotals: Vec<Money>,
-    /// The least units of the eligible goods.
+    /// The minimum quantity of the eligible products.
     pub min_quantity: Option<u32>,
-    /// The customer's group is one of these. Empty: anybody.
+    /// The customer must be in one of these groups. If empty, any customer qualifies.
     #[serde(default)]
     pub groups: Vec<Slug>,
-    /// The order goes to one of these. Empty: anywhere.
+    /// The order's destination must be in one of these areas. If empty, any destination qualifies.
     #[serde(default)]
     pub areas: Vec<Area>,
     #[serde(default)]
     pub first_order: bool,
     pub from: Option<Timestamp>,
-    /// The first moment at which it no longer applies.
+    /// The time at which the promotion stops applying (exclusive).
     pub until: Option<Timestamp>,
-    /// The classes beside which it may apply. Both sides must agree.
+    /// The promotion classes that this promotion can be combined with. Both promotions must allow the
+    /// combination.
     #[serde(default)]
     pub combines_with: Vec<PromotionClass>,
     pub max_uses: Option<u32>,
-    /// Counted by customer and by proven email address, from the time at which it is set.
+    /// The maximum number of uses per customer. Uses are counted per customer and per verified email address,
+    /// starting when this limit is set.
     pub max_uses_per_customer: Option<u32>,
-    /// Whether shoppers get it without signing in. `first_order` and `max_uses_per_customer` do not hold for guests,
-    /// who can type any email address. Without a value they get it, and such a limit is a finding. Needs active version 9.
+    /// Whether shoppers can get the promotion without signing in. `first_order` and `max_uses_per_customer`
+    /// are not enforced for guests, who can enter any email address. If unset, guests get the promotion, and
+    /// such a limit is reported as a finding. Requires active version 9.
     // Older releases of shopctl refuse unknown fields, hence the skip.
     #[serde(default, with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
     pub guests: Option<Guests>,
@@ -118,19 +121,19 @@ pub enum Guests {
 pub enum PromotionKind {
     /// Each unit costs at most `amounts`.
     ProductPrice,
-    /// For `buy` units, the cheapest `get` further ones are free, or reduced by `percent`.
+    /// For every `buy` units, the cheapest `get` additional units are free, or discounted by `percent`.
     BuyXGetY,
-    /// The percentage of the highest of `tiers` that the eligible units reach.
+    /// The percentage of the highest tier in `tiers` that the eligible quantity reaches.
     QuantityTiers,
     /// `percent` off each line.
     ProductPercentage,
     /// `amounts` off each unit.
     ProductAmount,
-    /// `percent` off the eligible goods together.
+    /// `percent` off the subtotal of the eligible products.
     OrderPercentage,
-    /// `amounts` off the eligible goods together.
+    /// `amounts` off the subtotal of the eligible products.
     OrderAmount,
-    /// Shipping is free, or reduced by `percent`; by at most `amounts`, if there are any.
+    /// Shipping is free, or discounted by `percent`. If `amounts` is set, it caps the discount.
     FreeShipping,
 }
 
@@ -147,12 +150,12 @@ pub enum PromotionClass {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct QuantityTier {
-    /// The least units.
+    /// The minimum quantity.
     pub from: u32,
     pub percent: Percent,
 }
 
-/// Goods with any of these SKUs, categories or tags.
+/// Products that match any of these SKUs, categories or tags.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
@@ -162,7 +165,7 @@ pub struct Selection {
     pub tags: BTreeSet<String>,
 }
 
-/// What a promotion does for a cart.
+/// The effect of a promotion on a cart.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct PromotionResult {
@@ -170,19 +173,19 @@ pub struct PromotionResult {
     pub title: Option<String>,
     pub code: Option<String>,
     pub status: PromotionStatus,
-    /// The saving in minor units.
+    /// The discount in minor units.
     pub amount: i64,
 }
 
-/// Whether a promotion applies, or why not. New releases may add more.
+/// Whether a promotion applies, or why it does not. New releases may add values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum PromotionStatus {
     Applied,
-    /// The cart costs no more without it: it does not combine with a better one.
+    /// The promotion cannot be combined with another offer that is at least as good.
     BetterOffer,
-    /// There is nothing left to take off.
+    /// There is nothing left to discount.
     NoSaving,
     NotStarted,
     Ended,
@@ -195,9 +198,9 @@ pub enum PromotionStatus {
     NotFirstOrder,
     UsedUp,
     UsedByCustomer,
-    /// Unpaid orders hold the last uses. They may come back.
+    /// The remaining uses are reserved by unpaid orders, and may be released.
     Held,
-    /// The promotion is not for guests.
+    /// The promotion is not available to guests.
     SignInRequired,
 }
 

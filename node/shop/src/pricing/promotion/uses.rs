@@ -26,9 +26,9 @@ table!(
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Uses {
-    /// By orders that are not paid yet.
+    /// Uses reserved by unpaid orders.
     pub held: u64,
-    /// By confirmed orders.
+    /// Uses by confirmed orders.
     pub used: u64,
 }
 

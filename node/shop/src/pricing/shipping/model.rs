@@ -14,34 +14,38 @@ table!(
     Shipping, SHIPPING, () => ShippingTable
 );
 
-/// How the shop ships. Without methods, shipping is free to anywhere.
+/// The shop's shipping configuration. If it has no methods, shipping is free to any destination.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingTable {
-    /// Counts the changes. A change that names a revision is refused unless it is the current one.
+    /// Incremented on every change. An update that specifies a revision is rejected unless it matches the
+    /// current one.
     pub revision: Option<u64>,
-    /// Whether `free_from` and tiers by subtotal look at what discounts leave. Otherwise a code never costs free shipping.
+    /// Whether `free_from` and subtotal tiers use the subtotal after discounts. If false, a discount code
+    /// never causes an order to lose free shipping.
     pub thresholds_after_discounts: bool,
     pub methods: Vec<ShippingMethod>,
-    /// The tracking link of each carrier, with `{number}` for the shipment's number.
+    /// The tracking URL of each carrier, with `{number}` as a placeholder for the tracking number.
     pub carriers: BTreeMap<String, String>,
 }
 
 storage::versioned!(ShippingTable, 1);
 
-/// A way to get goods to one zone, in one currency. Methods for other zones or currencies may have the same name.
+/// A shipping method for one zone and one currency. Methods for other zones or currencies can have the same
+/// name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingMethod {
     pub name: Slug,
-    /// What shoppers read.
+    /// The title displayed to shoppers.
     pub title: Option<String>,
-    /// Where it delivers. An address gets only the methods that match it most specifically.
+    /// The areas that the method delivers to. An address is offered only the methods that match it most
+    /// specifically.
     #[serde(default)]
     pub zone: Vec<Area>,
-    /// In place of a zone: where the shopper picks the goods up. The tax is that of this place.
+    /// The pickup location, as an alternative to `zone`. Tax is calculated for this location.
     pub pickup_at: Option<Area>,
     #[serde(default)]
     pub basis: ShippingBasis,
@@ -49,13 +53,14 @@ pub struct ShippingMethod {
     pub price: Money,
     #[serde(default)]
     pub tiers: Vec<ShippingTier>,
-    /// The subtotal from which it is free.
+    /// The minimum subtotal for free shipping.
     pub free_from: Option<Money>,
     pub min_grams: Option<u32>,
     pub max_grams: Option<u32>,
     pub min_days: Option<u16>,
     pub max_days: Option<u16>,
-    /// Without one, the standard rate of the place says how shipping is taxed.
+    /// The tax category of the shipping charge. If unset, the location's standard rate determines how
+    /// shipping is taxed.
     pub tax_category: Option<Slug>,
 }
 
@@ -65,11 +70,11 @@ pub struct ShippingMethod {
 pub enum ShippingBasis {
     #[default]
     Flat,
-    /// Tiers begin at grams.
+    /// Tier thresholds are weights in grams.
     Weight,
-    /// Tiers begin at minor units.
+    /// Tier thresholds are subtotals in minor units.
     Subtotal,
-    /// Prices are for each unit, and tiers begin at units.
+    /// Prices are per unit, and tier thresholds are quantities.
     Units,
 }
 
@@ -81,7 +86,7 @@ pub struct ShippingTier {
     pub price: Money,
 }
 
-/// A method that a cart can have, with its price before promotions.
+/// A shipping method available for a cart, with its price before promotions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingOption {
@@ -94,7 +99,7 @@ pub struct ShippingOption {
     pub max_days: Option<u16>,
 }
 
-/// What shipping costs, in minor units.
+/// The shipping cost, in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingCharge {
@@ -102,7 +107,7 @@ pub struct ShippingCharge {
     pub title: Option<String>,
     pub is_pickup: bool,
     pub price: i64,
-    /// The price of the cheapest delivery that was on offer.
+    /// The price of the cheapest delivery option that was offered.
     pub standard_price: i64,
     pub discount: i64,
     pub tax: i64,

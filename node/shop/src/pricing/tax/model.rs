@@ -19,37 +19,40 @@ table!(
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct TaxTable {
-    /// Counts the changes. A change that names a revision is refused unless it is the current one.
+    /// Incremented on every change. An update that specifies a revision is rejected unless it matches the
+    /// current one.
     pub revision: Option<u64>,
-    /// Where the shop is. It is registered in this country; in the USA, in this state.
+    /// The shop's location. The shop is registered for tax in this country or, in the USA, in this state.
     pub home: Area,
-    /// The shop's own VAT id. With it, VIES gives each check a consultation number.
+    /// The shop's own VAT id. If set, VIES returns a consultation number for each check.
     pub vat_id: Option<String>,
     pub prices_include_tax: bool,
-    /// Currencies whose prices are net although the others are gross.
+    /// Currencies whose prices exclude tax, even though prices in other currencies include it.
     #[serde(default)]
     pub net_currencies: Vec<Currency>,
-    /// Whether the prices of shipping are net although those of goods are gross.
+    /// Whether shipping prices exclude tax, even though product prices include it.
     #[serde(default)]
     pub net_shipping: bool,
-    /// Whether a gross price changes with the destination's rate. Otherwise consumers pay the same everywhere.
+    /// Whether tax-inclusive prices vary with the destination's tax rate. If false, consumers pay the same
+    /// price everywhere.
     #[serde(default)]
     pub same_net: bool,
-    /// Whether tax is rounded for each line. Otherwise it is rounded once for each rate, as EN 16931 and Japan demand.
+    /// Whether tax is rounded per line. If false, it is rounded once per rate, as EN 16931 and Japan require.
     #[serde(default)]
     pub round_per_line: bool,
-    /// Whether consumers in other member states pay their own country's rate. It is a must above 10,000 EUR a year.
+    /// Whether consumers in other EU member states pay their own country's rate. Mandatory above 10,000 EUR a
+    /// year.
     #[serde(default)]
     pub one_stop_shop: bool,
     #[serde(default)]
     pub provider: TaxProvider,
-    /// Further places in which the shop charges tax.
+    /// Additional areas in which the shop charges tax.
     #[serde(default)]
     pub registrations: Vec<Registration>,
-    /// If it is missing: the standard rates of the EU, GB, CH, CA and JP.
+    /// The tax rates. Defaults to the standard rates of the EU, GB, CH, CA and JP.
     #[serde(default = "defaults::rates")]
     pub rates: Vec<TaxRate>,
-    /// If it is missing: the present one.
+    /// The EU VAT territory. Defaults to the current territory.
     #[serde(default = "defaults::eu")]
     pub eu: VatTerritory,
 }
@@ -62,23 +65,23 @@ storage::versioned!(TaxTable, 1);
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct VatTerritory {
     pub members: Vec<Area>,
-    /// Parts of members that are outside.
+    /// Parts of member states that are outside the territory.
     pub except: Vec<Area>,
-    /// Places that are inside for goods alone.
+    /// Areas that are part of the territory for goods only.
     pub for_goods: Vec<Area>,
 }
 
-/// Who computes the tax.
+/// Who calculates the tax.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum TaxProvider {
-    /// The shop, from its rates.
+    /// The shop, using its own rates.
     #[default]
     Own,
-    /// The outside provider. Without its answer an order is refused.
+    /// The external tax provider. If it does not respond, the order is rejected.
     Outside,
-    /// The outside provider, or the shop if there is no answer.
+    /// The external tax provider, falling back to the shop's own rates if it does not respond.
     OutsideOrOwn,
 }
 
@@ -91,23 +94,24 @@ pub struct Registration {
     pub from: Option<Timestamp>,
 }
 
-/// A rate. The most specific area counts. Rates with different names there are charged side by side.
+/// A tax rate. The most specific area applies. Rates with different names in that area are all charged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct TaxRate {
     pub area: Area,
-    /// The tax category of the goods; null: the standard rate, which also counts for categories without a rate.
+    /// The product tax category. Null for the standard rate, which also applies to categories that have no
+    /// rate.
     pub category: Option<Slug>,
-    /// What invoices call the tax.
+    /// The name of the tax on invoices.
     pub name: String,
     pub percent: Percent,
-    /// When it replaces the earlier rate with this name.
+    /// The time at which this rate replaces the previous rate with the same name.
     pub from: Option<Timestamp>,
-    /// Of a standard rate: how shipping is taxed here.
+    /// How shipping is taxed in this area. Applies to standard rates only.
     #[serde(default)]
     pub shipping: ShippingTax,
-    /// Whether it is charged only if the shop is at home or registered in this very region.
+    /// Whether the rate is charged only if the shop is located or registered in this specific region.
     #[serde(default)]
     pub regional: bool,
 }
@@ -116,7 +120,7 @@ pub struct TaxRate {
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum ShippingTax {
-    /// It is spread over the goods by value, and taxed as they are.
+    /// Shipping is allocated to the goods in proportion to their value, and taxed at their rates.
     #[default]
     AsGoods,
     /// At the standard rate.
@@ -124,7 +128,7 @@ pub enum ShippingTax {
     Exempt,
 }
 
-/// A customer's right to buy without tax.
+/// A customer's tax exemption.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
@@ -134,7 +138,7 @@ pub struct Exemption {
     pub until: Option<Timestamp>,
 }
 
-/// What VIES said about the buyer's VAT id. Tax is charged unless it is valid.
+/// The result of checking the buyer's VAT id with VIES. Tax is charged unless the id is valid.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct VatCheck {
@@ -142,7 +146,7 @@ pub struct VatCheck {
     pub country: String,
     pub result: VatResult,
     pub at: Timestamp,
-    /// The proof of the check.
+    /// The VIES consultation number, which proves that the check was made.
     pub consultation_number: Option<String>,
 }
 
@@ -152,7 +156,7 @@ pub struct VatCheck {
 pub enum VatResult {
     Valid,
     Invalid,
-    /// VIES gave no answer. The merchant can check the id later and refund the tax.
+    /// VIES did not respond. The merchant can check the id later and refund the tax.
     Unavailable,
 }
 
@@ -162,21 +166,21 @@ pub enum VatResult {
 pub struct TaxLine {
     pub name: String,
     pub percent: Percent,
-    /// Whose tax it is.
+    /// The jurisdiction that levies the tax.
     pub area: Area,
-    /// The amount without tax.
+    /// The amount excluding tax.
     pub net: i64,
     pub amount: i64,
 }
 
-/// Why a line is taxed as it is. New releases may add more.
+/// The reason for a line's tax treatment. New releases may add values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum TaxReason {
     /// At the rate of the place of delivery.
     Destination,
-    /// At the shop's own rate, in another member state.
+    /// At the shop's home rate, for a sale to another member state.
     Origin,
     IntraCommunitySupply,
     ReverseCharge,
