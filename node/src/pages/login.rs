@@ -127,7 +127,9 @@ async fn sign_in(
                     response.headers_mut().append(SET_COOKIE, cookie);
                 }
                 Ok(None) => {}
-                Err(problem) => tracing::warn!(code = %problem.code(), "an outside account was not linked"),
+                Err(problem) => {
+                    tracing::warn!(code = %problem.code(), "an identity provider account was not linked")
+                }
             }
             return Ok(response);
         }

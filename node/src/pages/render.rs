@@ -96,7 +96,7 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
 static TEXTS: LazyLock<Vec<(Language, Value)>> = LazyLock::new(|| {
     let read = |(language, text): (Language, &str)| {
         let texts = toml::from_str::<toml::Table>(text).unwrap_or_else(|error| {
-            tracing::error!(%error, "the texts of a language are invalid");
+            tracing::error!(%error, "the message file of a language is invalid");
             toml::Table::new()
         });
         (language, Value::from(Serde(texts)))

@@ -90,7 +90,7 @@ async fn save_new(call: Call, form: Form) -> Result<Response, Problem> {
 async fn show_one(call: Call, PathId(place): PathId<u8>) -> Result<Response, Problem> {
     let (id, _) = me(&call)?;
     let (customer, personal) = stored(&call, id).await?;
-    let missing = || Problem::new(Code::NotFound, "there is no address at this place");
+    let missing = || Problem::new(Code::NotFound, "no address exists at this position");
     let address = personal.addresses.into_iter().nth(usize::from(place)).ok_or_else(missing)?;
     let values = [
         ("name", address.name),

@@ -37,7 +37,7 @@ async fn erase(call: Call, form: Form) -> Result<Response, Problem> {
     let erased = if form.has("confirm") {
         erase_me(&call).await.map(drop)
     } else {
-        Err(Problem::at(Code::InvalidValue, "/confirm", "the customer has not confirmed it"))
+        Err(Problem::at(Code::InvalidValue, "/confirm", "the customer has not confirmed the erasure"))
     };
     if let Err(problem) = erased {
         let content = Erase { form: form.refused(&problem) };

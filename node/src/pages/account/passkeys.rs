@@ -58,7 +58,7 @@ async fn show(call: Call) -> Result<Response, Problem> {
 async fn show_one(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
     let passkeys = list(&call, person(&call)?.owner).await?.value.data;
     let found = passkeys.into_iter().find(|passkey| passkey.id == id);
-    let missing = || Problem::new(Code::NotFound, "there is no such passkey");
+    let missing = || Problem::new(Code::NotFound, "passkey not found");
     let name = found.ok_or_else(missing)?.name.into_inner();
     page(
         &call,

@@ -146,8 +146,8 @@ async fn authorize(
 }
 
 fn not_made(error: &dyn std::error::Error) -> Problem {
-    tracing::error!(%error, "an authorization code could not be made");
-    Problem::new(Code::Internal, "a code could not be made")
+    tracing::error!(%error, "an authorization code could not be generated");
+    Problem::new(Code::Internal, "the authorization code could not be generated")
 }
 
 fn unknown(detail: &str) -> Problem {
@@ -156,7 +156,7 @@ fn unknown(detail: &str) -> Problem {
 
 /// Returns the app. If this node does not know it yet, it catches up with the cluster first.
 async fn find(call: &Call, address: ClientAddress, id: Option<&str>) -> Result<RegisteredApp, Problem> {
-    let missing = || unknown("client_id is missing, or no app of this shop");
+    let missing = || unknown("client_id is missing, or is not registered with this shop");
     let id: ClientId = id.and_then(|id| id.parse().ok()).ok_or_else(missing)?;
     let look = || call.app.read_now(|view| Ok(registered(view, id)?));
     if let Some(app) = look()?.value {

@@ -51,12 +51,12 @@ async fn sign_out(call: &Call, parameters: &Parameters, is_confirmed: bool) -> R
     let claims = claims.filter(|claims| named.is_none_or(|client| client == claims.aud));
     let unknown = |detail: &str| Problem::new(Code::AppUnknown, detail);
     if hint.is_some() && claims.is_none() {
-        return Err(unknown("id_token_hint is no ID token of this shop and this app"));
+        return Err(unknown("id_token_hint is not an ID token that this shop issued to this app"));
     }
     let target = match parameters.get("post_logout_redirect_uri") {
         Some(uri) => {
             let client = claims.as_ref().and_then(|claims| claims.aud.parse().ok());
-            let client = client.ok_or_else(|| unknown("post_logout_redirect_uri needs id_token_hint"))?;
+            let client = client.ok_or_else(|| unknown("post_logout_redirect_uri requires id_token_hint"))?;
             let app = call.app.read_now(|view| Ok(registered(view, client)?))?.value;
             let app = app.filter(|app| app.app.may_leave_to(uri));
             let app =

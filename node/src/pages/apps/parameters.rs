@@ -21,7 +21,7 @@ impl Parameters {
             // An app may name several resources (RFC 8707). The shop does not read them.
             if name != "resource" && pairs[..place].iter().any(|(before, _)| before == name) {
                 let name: String = name.chars().take(64).collect();
-                return Err(Problem::new(Code::InvalidParameter, format!("{name} is there twice")));
+                return Err(Problem::new(Code::InvalidParameter, format!("duplicate parameter {name}")));
             }
         }
         Ok(Self(pairs))

@@ -24,10 +24,12 @@ const fn refused(error: &'static str, description: &'static str) -> Refused {
     Refused { error, description }
 }
 
-pub const LOGIN_REQUIRED: Refused =
-    refused("login_required", "nobody is signed in, or not in the way that was asked for");
-pub const CONSENT_REQUIRED: Refused = refused("consent_required", "the person has not agreed yet");
-pub const ACCESS_DENIED: Refused = refused("access_denied", "the person has refused");
+pub const LOGIN_REQUIRED: Refused = refused(
+    "login_required",
+    "the user is not signed in, or the sign-in does not meet the request's requirements",
+);
+pub const CONSENT_REQUIRED: Refused = refused("consent_required", "the user has not given consent yet");
+pub const ACCESS_DENIED: Refused = refused("access_denied", "the user denied the request");
 
 /// The request of a registered app, whose address has been checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,31 +53,37 @@ impl Asked {
     pub fn read(app: &RegisteredApp, parameters: &Parameters) -> Result<Self, Refused> {
         let get = |name| parameters.get(name);
         if get("request").is_some() {
-            return Err(refused("request_not_supported", "send the parameters themselves"));
+            return Err(refused(
+                "request_not_supported",
+                "request objects are not supported: send the parameters directly",
+            ));
         }
         if get("request_uri").is_some() {
-            return Err(refused("request_uri_not_supported", "send the parameters themselves"));
+            return Err(refused(
+                "request_uri_not_supported",
+                "request objects are not supported: send the parameters directly",
+            ));
         }
         match get("response_type") {
             Some("code") => {}
-            Some(_) => return Err(refused("unsupported_response_type", "response_type is code")),
+            Some(_) => return Err(refused("unsupported_response_type", "response_type must be code")),
             None => return Err(refused("invalid_request", "response_type is missing")),
         }
         if get("response_mode").is_some_and(|mode| mode != "query") {
-            return Err(refused("invalid_request", "response_mode is query"));
+            return Err(refused("invalid_request", "response_mode must be query"));
         }
         let challenge = challenge(get("code_challenge"), get("code_challenge_method"))?;
         if app.app.requires_pkce && challenge.is_none() {
             return Err(refused(
                 "invalid_request",
-                "code_challenge is missing: this app needs PKCE (RFC 7636)",
+                "code_challenge is missing: this app must use PKCE (RFC 7636)",
             ));
         }
         // An app of OpenID Connect may ask for scopes that the server does not know.
         let known = get("scope").unwrap_or_default().split(' ').filter_map(|scope| scope.parse().ok());
         let scopes = app.scopes.intersection(known.fold(scopes_of_claims(get("claims"))?, Scopes::union));
         if scopes.is_empty() {
-            return Err(refused("invalid_scope", "the app may have none of these scopes"));
+            return Err(refused("invalid_scope", "none of the requested scopes is allowed for this app"));
         }
         let nonce = get("nonce").map(str::to_owned);
         if nonce.as_ref().is_some_and(|nonce| nonce.len() > MAX_NONCE_BYTES) {
@@ -84,10 +92,10 @@ impl Asked {
         let prompts: Vec<&str> = get("prompt").unwrap_or_default().split(' ').collect();
         let is_silent = prompts.contains(&"none");
         if is_silent && prompts.len() > 1 {
-            return Err(refused("invalid_request", "prompt=none stands alone"));
+            return Err(refused("invalid_request", "prompt=none cannot be combined with other values"));
         }
         let number = |name| match get(name).map(str::parse::<u64>) {
-            Some(Err(_)) => Err(refused("invalid_request", "max_age is a number of seconds")),
+            Some(Err(_)) => Err(refused("invalid_request", "max_age must be a number of seconds")),
             Some(Ok(number)) => Ok(Some(number)),
             None => Ok(None),
         };
@@ -115,8 +123,8 @@ impl Asked {
 /// person agrees to these as to any other scope.
 fn scopes_of_claims(claims: Option<&str>) -> Result<Scopes, Refused> {
     let Some(claims) = claims else { return Ok(Scopes::default()) };
-    let claims: serde_json::Value =
-        serde_json::from_str(claims).map_err(|_| refused("invalid_request", "claims is a JSON object"))?;
+    let claims: serde_json::Value = serde_json::from_str(claims)
+        .map_err(|_| refused("invalid_request", "claims must be a JSON object"))?;
     let names = claims["userinfo"].as_object().into_iter().flat_map(|wanted| wanted.keys());
     let scopes = names.filter_map(|name| match name.as_str() {
         "name" => Some(Scope::Profile),
@@ -132,10 +140,12 @@ fn scopes_of_claims(claims: Option<&str>) -> Result<Scopes, Refused> {
 fn challenge(text: Option<&str>, method: Option<&str>) -> Result<Option<[u8; 32]>, Refused> {
     let Some(text) = text else { return Ok(None) };
     if method != Some("S256") {
-        return Err(refused("invalid_request", "code_challenge_method is S256"));
+        return Err(refused("invalid_request", "code_challenge_method must be S256"));
     }
     let bytes = URL_SAFE_NO_PAD.decode(text).ok().and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
-    bytes.map(Some).ok_or(refused("invalid_request", "code_challenge is a SHA-256 in base64url"))
+    bytes
+        .map(Some)
+        .ok_or(refused("invalid_request", "code_challenge must be a base64url-encoded SHA-256 hash"))
 }
 
 /// Returns the parameters with which the browser comes back from signing in. What demanded the sign-in is fulfilled then.

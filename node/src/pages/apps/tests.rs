@@ -453,7 +453,8 @@ async fn a_partner_s_app_needs_consent_once() {
     assert_eq!(shop.back("&scope=openid&prompt=none").await.get("error"), Some("consent_required"));
     let asked = shop.authorize("&scope=openid%20email").await;
     assert_eq!(asked.status, 200);
-    for text in ["Loyalty card", "ada@example.com", "see your mail address", "name=\"state\" value=\"s 1\""] {
+    for text in ["Loyalty card", "ada@example.com", "see your email address", "name=\"state\" value=\"s 1\""]
+    {
         assert!(asked.text.contains(text), "{text}: {}", asked.text);
     }
     let form = shop.request("&scope=openid%20email");
@@ -859,10 +860,10 @@ async fn a_code_ends_with_the_session_that_got_it() {
 async fn the_customer_sees_the_apps_and_ends_them_on_a_page() {
     let mut shop = Shop::new().await;
     shop.sign_in();
-    assert!(shop.browse("GET /account/apps").await.text.contains("No app uses your account"));
+    assert!(shop.browse("GET /account/apps").await.text.contains("No apps have access to your account"));
     let tokens = shop.tokens("&scope=openid%20offline_access").await;
     let listed = shop.browse("GET /account/apps").await;
-    for text in ["Loyalty card", "stay signed in until you end it", &shop.client] {
+    for text in ["Loyalty card", "stay signed in until you revoke access", &shop.client] {
         assert!(listed.text.contains(text), "{text}: {}", listed.text);
     }
     let ended = shop.press("/account/apps/end", &format!("app={}", shop.client)).await;

@@ -59,8 +59,8 @@ impl App {
     fn of(totp: &TotpView) -> Result<Self, Problem> {
         let link = totp.url.reveal();
         let code = QrCode::new(link).map_err(|error| {
-            tracing::error!(%error, "a QR code could not be made");
-            Problem::new(Code::Internal, "the QR code could not be made")
+            tracing::error!(%error, "a QR code could not be generated");
+            Problem::new(Code::Internal, "the QR code could not be generated")
         })?;
         let image = code.render::<svg::Color<'_>>().min_dimensions(QR_PIXELS, QR_PIXELS).build();
         let mut secret = String::new();

@@ -62,7 +62,7 @@ async fn show(call: Call) -> Result<Response, Problem> {
 async fn show_one(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
     let passkeys = list(&call, person(&call)?.owner).await?.value.data;
     let found = passkeys.into_iter().find(|passkey| passkey.id == id);
-    let missing = || Problem::new(Code::NotFound, "there is no such passkey");
+    let missing = || Problem::new(Code::NotFound, "passkey not found");
     let name = found.ok_or_else(missing)?.name.into_inner();
     let content = Renamed { form: Form::of([(PASSKEY_NAME, name)]), above: LIST };
     page(&call, StatusCode::OK, RENAME, &content)
