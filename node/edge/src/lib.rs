@@ -29,21 +29,21 @@ pub type Body = UnsyncBoxBody<Bytes, BoxError>;
 /// The reason why the proxy has no answer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("{0:?} is no address of the form http://HOST:PORT")]
+    #[error("{0:?} is not a URL of the form http://HOST:PORT")]
     Address(String),
-    #[error("the request's target is none that can be passed on")]
+    #[error("cannot proxy this request target")]
     Target,
-    #[error("no upstream answered")]
+    #[error("no upstream responded")]
     Unreachable,
-    #[error("the upstream took too long")]
+    #[error("the upstream timed out")]
     Timeout,
-    #[error("the answer is not in the cache")]
+    #[error("the response is not in the cache")]
     NotCached,
-    #[error("the request's body is broken, too large or stalled")]
+    #[error("the request body is malformed, too large or stalled")]
     Body,
     #[error("too many concurrent requests to upstreams")]
     Busy,
-    #[error("upgrades such as WebSocket are not passed on")]
+    #[error("protocol upgrades such as WebSocket are not proxied")]
     Upgrade,
 }
 

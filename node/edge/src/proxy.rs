@@ -213,7 +213,7 @@ impl Proxy {
             asked.method = Method::GET;
             asked.headers.remove(RANGE);
             if let Err(error) = proxy.fetch(asked, Some(stored)).await {
-                tracing::debug!(%error, "a stale answer could not be revalidated");
+                tracing::debug!(%error, "a stale response could not be revalidated");
             }
             proxy.0.store.end_refresh(&key);
         });

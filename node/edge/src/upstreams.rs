@@ -154,7 +154,7 @@ impl Upstreams {
         let times = upstream.times.fetch_add(1, Ordering::Relaxed).min(MOST_TIMES.ilog2());
         let until = self.started.elapsed() + self.set_aside * (1 << times);
         upstream.until_ms.store(until.as_millis() as u64, Ordering::Relaxed);
-        tracing::warn!(upstream = %upstream.authority, "an upstream failed repeatedly and is set aside");
+        tracing::warn!(upstream = %upstream.authority, "an upstream failed repeatedly and is temporarily excluded");
     }
 
     fn is_available(&self, upstream: &Upstream) -> bool {

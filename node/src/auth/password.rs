@@ -26,7 +26,7 @@ const STRANGERS_WAITING: usize = 16;
 /// Why a secret could not be hashed or checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PasswordError {
-    #[error("too many secrets are being checked")]
+    #[error("too many secrets are being verified concurrently")]
     Busy,
     #[error("the hash could not be computed")]
     Failed,

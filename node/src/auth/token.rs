@@ -38,11 +38,11 @@ pub struct Claims {
 /// Why a token is not accepted. The client learns no more than this.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    #[error("it is not an access token of this shop")]
+    #[error("the token is not an access token issued by this shop")]
     NotOurs,
-    #[error("it has expired")]
+    #[error("the token has expired")]
     Expired,
-    #[error("there is no key to sign with")]
+    #[error("no signing key is available")]
     NoKey,
 }
 

@@ -100,7 +100,7 @@ pub async fn answer(State(app): State<App>, mut request: Request) -> Response {
     let path = request.uri().path();
     let storefront = app.storefront.as_ref().filter(|_| !SHOP.iter().any(|prefix| path.starts_with(prefix)));
     let Some(storefront) = storefront else {
-        return Problem::new(Code::NotFound, "no route has this path").into_response();
+        return Problem::new(Code::NotFound, "no route matches this path").into_response();
     };
     let Some(client) = client(&app, &request) else {
         return Problem::new(Code::Internal, "a step of the pipeline is missing").into_response();

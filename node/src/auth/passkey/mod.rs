@@ -51,34 +51,34 @@ impl People {
 pub enum Refusal {
     #[error("the client data cannot be read")]
     ClientData,
-    #[error("the client data are those of another ceremony")]
+    #[error("the client data belongs to a different ceremony")]
     Ceremony,
-    #[error("the challenge is not one of this shop, or was made for another browser or purpose")]
+    #[error("the challenge was not issued by this shop, or was issued for a different browser or purpose")]
     Challenge,
     #[error("the challenge has expired")]
     Expired,
-    #[error("the page is of another origin")]
+    #[error("the page has a different origin")]
     Origin,
-    #[error("the page was in a frame of another site")]
+    #[error("the page was embedded in a cross-origin frame")]
     Framed,
     #[error("the attestation object or the authenticator data cannot be read")]
     Malformed,
     #[error("the passkey is for another relying party")]
     OtherParty,
-    #[error("nobody was present")]
+    #[error("the authenticator did not confirm user presence")]
     NotPresent,
-    #[error("the person was not verified")]
+    #[error("the authenticator did not verify the user")]
     NotVerified,
-    #[error("the flags contradict each other")]
+    #[error("the authenticator flags are inconsistent")]
     Flags,
-    #[error("there is no new credential in the answer")]
+    #[error("the response contains no new credential")]
     NoCredential,
-    #[error("the public key has an algorithm or a form that the shop does not accept")]
+    #[error("the public key's algorithm or format is not supported")]
     PublicKey,
-    #[error("the signature is wrong")]
+    #[error("the signature is invalid")]
     Signature,
-    #[error("the user handle is missing, or names nobody who can sign in here")]
+    #[error("the user handle is missing, or does not identify a user who can sign in here")]
     UserHandle,
-    #[error("the person has no such passkey")]
+    #[error("the user has no such passkey")]
     Unknown,
 }

@@ -58,31 +58,31 @@ pub struct Found {
     pub index: u64,
 }
 
-/// What a node's cache holds, and how useful it is.
+/// Size and hit statistics of a node's response cache.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CacheView {
-    /// The node that answers. Each node has a cache of its own.
+    /// The node that served this request. Each node has its own cache.
     pub node: u64,
     pub entries: u64,
     /// The memory in use, in bytes.
     pub bytes: u64,
-    /// The most that it uses: `cache.memory_mb`.
+    /// The memory limit, in bytes: `cache.memory_mb`.
     pub limit_bytes: u64,
-    /// Requests answered from the cache since the node's start.
+    /// Requests served from the cache since the node started.
     pub hits: u64,
-    /// Requests whose answer was made anew.
+    /// Requests whose response had to be generated.
     pub misses: u64,
-    /// Requests that waited for the answer to another one.
+    /// Requests that waited for the response to a concurrent request.
     pub collapsed: u64,
-    /// The answers of the merchant's own storefront; null without `[edge.upstream]`.
+    /// The cache for the merchant's own storefront; null without `[edge.upstream]`.
     #[serde(default)]
     pub storefront: Option<StorefrontCacheView>,
 }
 
-/// The part of a node's cache that holds the answers of a storefront.
+/// The part of a node's cache that holds storefront responses.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StorefrontCacheView {
-    /// The addresses with stored answers.
+    /// The number of URLs with cached responses.
     pub entries: u64,
     pub bytes: u64,
     /// `edge.upstream.cache_mb`.

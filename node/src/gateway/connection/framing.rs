@@ -29,17 +29,17 @@ const fn bad(detail: &'static str) -> Refusal {
 /// differently.
 pub fn inspect(head: &[u8], fields: usize) -> Result<Framing, Refusal> {
     if memchr::memchr_iter(b'\n', head).any(|at| at == 0 || head[at - 1] != b'\r') {
-        return Err(bad("a line of the head ends without a carriage return"));
+        return Err(bad("a line in the request head does not end with CRLF"));
     }
     let mut space = vec![httparse::EMPTY_HEADER; fields.min(memchr::memchr_iter(b'\n', head).count())];
     let mut request = httparse::Request::new(&mut space);
     match request.parse(head) {
         Ok(httparse::Status::Complete(_)) => {}
-        Ok(httparse::Status::Partial) => return Err(bad("the head is empty")),
+        Ok(httparse::Status::Partial) => return Err(bad("the request head is empty")),
         Err(httparse::Error::TooManyHeaders) => {
-            return Err((Code::HeadersTooLarge, "there are too many header fields"));
+            return Err((Code::HeadersTooLarge, "the request has too many header fields"));
         }
-        Err(_) => return Err(bad("the head is not HTTP/1.1")),
+        Err(_) => return Err(bad("the request head is not valid HTTP/1.1")),
     }
     let is_http_11 = request.version == Some(1);
     if request.path.is_none_or(|path| http::Uri::try_from(path).is_err()) {
@@ -57,7 +57,7 @@ pub fn inspect(head: &[u8], fields: usize) -> Result<Framing, Refusal> {
     };
     let hosts = values("host").count();
     if hosts > 1 || (is_http_11 && hosts == 0) {
-        return Err(bad("the request needs exactly one Host field"));
+        return Err(bad("the request must have exactly one Host header"));
     }
     let mut lengths = values("content-length");
     let mut codings = values("transfer-encoding");
@@ -67,15 +67,15 @@ pub fn inspect(head: &[u8], fields: usize) -> Result<Framing, Refusal> {
         (None, _, Some(coding), None) if is_http_11 && coding.eq_ignore_ascii_case(b"chunked") => {
             Ok(Framing::Chunked)
         }
-        (Some(_), Some(_), _, _) => Err(bad("there are several Content-Length fields")),
-        (Some(_), _, Some(_), _) => Err(bad("there are both Content-Length and Transfer-Encoding")),
-        _ => Err(bad("Transfer-Encoding may only be one `chunked`, in HTTP/1.1")),
+        (Some(_), Some(_), _, _) => Err(bad("the request has multiple Content-Length headers")),
+        (Some(_), _, Some(_), _) => Err(bad("the request has both Content-Length and Transfer-Encoding")),
+        _ => Err(bad("Transfer-Encoding must be a single `chunked`, and requires HTTP/1.1")),
     }
 }
 
 fn content_length(value: &[u8]) -> Result<u64, Refusal> {
     let text = std::str::from_utf8(value).ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
-    text.and_then(|text| text.parse().ok()).ok_or(bad("Content-Length is not one decimal number"))
+    text.and_then(|text| text.parse().ok()).ok_or(bad("Content-Length must be a single decimal number"))
 }
 
 /// Finds the end of a chunked body (RFC 9112, section 7.1).

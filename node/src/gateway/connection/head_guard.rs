@@ -101,7 +101,7 @@ impl<T> HeadGuard<T> {
                     let Some(end) = head_end(&self.inbox[from..]) else {
                         *scanned = self.inbox.len();
                         if self.inbox.len() > self.limits.bytes {
-                            self.refuse(Code::HeadersTooLarge, "the request head is over the limit of bytes");
+                            self.refuse(Code::HeadersTooLarge, "the request head exceeds the size limit");
                         }
                         return;
                     };
@@ -134,7 +134,7 @@ impl<T> HeadGuard<T> {
     fn accept_head(&mut self, end: usize) {
         self.head_timer = None;
         if end > self.limits.bytes {
-            return self.refuse(Code::HeadersTooLarge, "the request head is over the limit of bytes");
+            return self.refuse(Code::HeadersTooLarge, "the request head exceeds the size limit");
         }
         match inspect(&self.inbox[..end], self.limits.fields) {
             Ok(framing) => {
@@ -227,7 +227,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for HeadGuard<T> {
                 _ => {}
             }
             if this.head_is_late(cx) {
-                this.refuse(Code::RequestTimeout, "the request head was not complete in time");
+                this.refuse(Code::RequestTimeout, "timed out reading the request head");
                 continue;
             }
             let mut space = [MaybeUninit::uninit(); READ_BYTES];

@@ -28,7 +28,7 @@ pub async fn client(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<
     let [command, family, high, low] = [head[12], head[13], head[14], head[15]];
     let length = u16::from_be_bytes([high, low]);
     if head[..12] != SIGNATURE || !matches!(command, LOCAL | PROXY) || length > MOST_BYTES {
-        return Err(invalid("a trusted proxy sent no header of the PROXY protocol, version 2"));
+        return Err(invalid("a trusted proxy did not send a PROXY protocol version 2 header"));
     }
     let mut rest = vec![0; usize::from(length)];
     stream.read_exact(&mut rest).await?;
@@ -41,7 +41,7 @@ pub async fn client(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<
         // Under the proxy's own address, the client could claim any other one in `X-Forwarded-For`.
         _ => Some((Ipv4Addr::UNSPECIFIED.into(), 0)),
     };
-    let (ip, port) = client.ok_or_else(|| invalid("a header of the PROXY protocol is too short"))?;
+    let (ip, port) = client.ok_or_else(|| invalid("the PROXY protocol header is too short"))?;
     Ok(Some(SocketAddr::new(ip.to_canonical(), port)))
 }
 

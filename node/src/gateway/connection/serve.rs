@@ -74,7 +74,7 @@ pub async fn serve(listener: Listener, app: App, shutdown: impl Future<Output = 
     if tokio::time::timeout(drain, all).await.is_err() {
         tracing::warn!(
             left = connections.len(),
-            "requests were still under way at the end of the drain time"
+            "requests were still in flight when the drain timeout expired"
         );
     }
     connections.shutdown().await;
@@ -117,7 +117,7 @@ impl Server {
         let io = TokioIo::new(HeadGuard::new(stream, self.head_limits, Arc::clone(&idle)));
         let service = for_peer(self.pipeline.clone(), peer, channel, Arc::clone(&idle));
         if let Err(error) = run(self.builder.serve_connection(io, service), &idle, &self.stop).await {
-            tracing::debug!(%peer, %error, "a connection ended early");
+            tracing::debug!(%peer, %error, "a connection closed early");
         }
     }
 
@@ -133,7 +133,7 @@ impl Server {
             match proxy_protocol::client(&mut stream).await {
                 Ok(named) => client = named.unwrap_or(peer),
                 Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-                    tracing::warn!(%peer, %error, "a connection of a proxy was closed");
+                    tracing::warn!(%peer, %error, "a connection from a proxy was closed");
                     return Ok(None);
                 }
                 // A health check of the port.

@@ -169,8 +169,8 @@ fn to_json(value: &impl Serialize) -> Result<Vec<u8>, Problem> {
     // Room for a usual order.
     let mut body = Vec::with_capacity(4_096);
     serde_json::to_writer(&mut body, value).map(|()| body).map_err(|error| {
-        tracing::error!(%error, "an answer cannot be serialized");
-        Problem::new(Code::Internal, "the answer cannot be serialized")
+        tracing::error!(%error, "a response cannot be serialized");
+        Problem::new(Code::Internal, "the response cannot be serialized")
     })
 }
 

@@ -210,14 +210,14 @@ enum Failure {
 impl Failure {
     fn problem(self, limit: usize) -> Problem {
         match self {
-            Self::Late => Problem::new(Code::RequestTimeout, "the body was not complete in time"),
+            Self::Late => Problem::new(Code::RequestTimeout, "timed out reading the request body"),
             Self::TooLarge => {
-                Problem::new(Code::BodyTooLarge, format!("this route takes at most {limit} bytes"))
+                Problem::new(Code::BodyTooLarge, format!("this route accepts at most {limit} bytes"))
             }
             Self::Broken => Problem::new(Code::BadRequest, "the body is incomplete or malformed"),
             Self::Disk(error) => {
-                tracing::error!(%error, "a file that was sent could not be kept");
-                let detail = format!("this node cannot keep the file ({error}): send it to another one");
+                tracing::error!(%error, "an uploaded file could not be stored");
+                let detail = format!("this node cannot store the file ({error}): send it to another node");
                 Problem::new(Code::NotReady, detail).retry_after(5)
             }
         }
@@ -259,5 +259,5 @@ fn check_media(request: &Request, media: Media) -> Result<(), Problem> {
     if headers.get_all(CONTENT_TYPE).iter().nth(1).is_none() && media.accepts(&media_type(headers)) {
         return Ok(());
     }
-    Err(Problem::new(Code::UnsupportedMediaType, format!("this route reads {}", media.wanted())))
+    Err(Problem::new(Code::UnsupportedMediaType, format!("this route accepts {}", media.wanted())))
 }

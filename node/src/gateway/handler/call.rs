@@ -190,7 +190,7 @@ impl Call {
             let applied =
                 self.app.core.barrier(Consistency::Local, Some(reply.index), self.read_deadline()).await;
             if applied.is_err() {
-                tracing::warn!(index = reply.index, "this node does not show the change yet");
+                tracing::warn!(index = reply.index, "this node has not applied the change yet");
             }
         }
         Ok(reply)
@@ -243,7 +243,7 @@ impl Call {
             IfMatch::Any => vec![None],
             IfMatch::OneOf(revisions) => revisions.into_iter().map(Some).collect(),
         };
-        let mut refused = Problem::new(Code::PreconditionFailed, "If-Match names no revision");
+        let mut refused = Problem::new(Code::PreconditionFailed, "If-Match specifies no revision");
         for revision in revisions {
             let mut command = command.clone();
             with(&mut command, revision);

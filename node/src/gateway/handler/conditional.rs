@@ -34,7 +34,7 @@ pub fn tagged(mut response: Response, tag: &str, request: &HeaderMap) -> Result<
     // version.
     let wanted = tags(request, &IF_MATCH)?;
     if !wanted.is_empty() && !wanted.iter().any(|wanted| *wanted == "*" || *wanted == tag) {
-        let detail = "If-Match: this is no current tag of the resource";
+        let detail = "If-Match does not match the resource's current ETag";
         return Err(Problem::new(Code::PreconditionFailed, detail));
     }
     if let Ok(value) = HeaderValue::from_str(tag) {

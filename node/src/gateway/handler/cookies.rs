@@ -64,7 +64,8 @@ pub fn refuse_cross_site(http: &Http, headers: &HeaderMap) -> Result<(), Problem
     }
     Err(Problem::new(
         Code::CrossSite,
-        "a change with a cookie needs `Sec-Fetch-Site: same-origin` or the shop's `Origin`",
+        "a write request authenticated by cookie requires `Sec-Fetch-Site: same-origin` or the shop's \
+         `Origin`",
     ))
 }
 

@@ -35,16 +35,19 @@ pub fn document(app: &App) -> OpenApi {
         .title("shopnode")
         .version(env!("CARGO_PKG_VERSION"))
         .description(Some(
-            "A whole shop: catalogue, stock, carts, orders, payments, events.\n\nErrors are problems (RFC 9457); \
-             `Shopnode-Request-Id` names each answer. Every answer carries `Shopnode-Index`, the index that it \
-             reflects, or reflects at least. Send it as `Shopnode-Min-Index` with any GET, to any node, to read what you have \
-             written: the node waits until it has applied that index, and answers 503 `index_not_reached` within two seconds.\n\n`Consistency: \
-             linearizable` (or `lease`) needs a majority of the nodes and is answered 503 `no_quorum` within two seconds \
-             without one; `local` is answered by a node that is cut off too. `Shopnode-Lag` says how old such an answer can \
-             be: the milliseconds since the node last heard from the leader. A busy node may let another one answer a GET: \
-             `Shopnode-Node` then says which, and the answer is no older than the busy one's would be.\n\nAny node takes any \
-             request. One that is answered 503 `no_quorum`, `not_ready` or `clock_ahead`, or 507 `disk_full`, was not carried out. After `outcome_unknown` send \
-             it again with the same `Idempotency-Key`: it is carried out once.",
+            "A complete shop: catalogue, stock, carts, orders, payments, events.\n\n\
+             Errors are problem details (RFC 9457). `Shopnode-Request-Id` identifies each request. Every \
+             response includes `Shopnode-Index`: the response reflects at least this log index. To read \
+             your own writes, send it as `Shopnode-Min-Index` with any GET, to any node. The node waits \
+             until it has applied that index, or returns 503 `index_not_reached` within two seconds.\n\n\
+             `Consistency: linearizable` (or `lease`) requires a quorum, and returns 503 `no_quorum` \
+             within two seconds without one. `local` reads are also served by a partitioned node. \
+             `Shopnode-Lag` reports how stale such a response can be: the milliseconds since the node last \
+             heard from the leader. A busy node may forward a GET to another node. `Shopnode-Node` then \
+             identifies that node, and the response is at least as fresh as the busy node's would be.\n\n\
+             Any node accepts any request. A request that returns 503 `no_quorum`, `not_ready` or \
+             `clock_ahead`, or 507 `disk_full`, was not executed. After `outcome_unknown`, retry with the \
+             same `Idempotency-Key`: the request is executed only once.",
         ))
         .license(Some(LicenseBuilder::new().name("Apache-2.0").identifier(Some("Apache-2.0")).build()))
         .build();
@@ -59,10 +62,12 @@ pub fn document(app: &App) -> OpenApi {
     add::<shop::catalog::Status>(&mut components);
     add::<shop::ids::ClientId>(&mut components);
     // Every GET from the state accepts this field. The document lists it once and not at each route.
-    let min_index =
-        header("Shopnode-Min-Index", "Waits until this node has applied this index.", false, |text| {
-            text.pattern(Some("^[0-9]{1,19}$"))
-        });
+    let min_index = header(
+        "Shopnode-Min-Index",
+        "Waits until this node has applied the given log index.",
+        false,
+        |text| text.pattern(Some("^[0-9]{1,19}$")),
+    );
     components.parameters.insert("Shopnode-Min-Index".to_owned(), RefOr::T(min_index));
     for (status, (title, extra)) in problems() {
         components.responses.insert(format!("Problem{status}"), RefOr::T(problem_response(title, extra)));
@@ -79,7 +84,7 @@ pub fn document(app: &App) -> OpenApi {
         .security_schemes
         .insert(SESSION.to_owned(), SecurityScheme::ApiKey(ApiKey::Cookie(session)).into());
     let about_staff =
-        "The session of a member of staff, from POST /admin/v1/session. Programs send it as `bearer`.";
+        "A staff member's session, from POST /admin/v1/session. API clients send it as `bearer`.";
     let session = ApiKeyValue::with_description(cookies::STAFF, about_staff);
     components
         .security_schemes
@@ -112,26 +117,39 @@ type Shared = (&'static str, &'static [(&'static str, &'static str)]);
 fn problems() -> BTreeMap<&'static str, Shared> {
     const RETRY: (&str, &str) = ("Retry-After", "Seconds to wait (RFC 9110, section 10.2.3)");
     BTreeMap::from([
-        ("400", ("The request cannot be understood", &[][..])),
+        ("400", ("The request is malformed", &[][..])),
         (
             "401",
-            ("Credentials are missing or not valid", &[("WWW-Authenticate", "The challenge (RFC 6750)")][..]),
+            ("Credentials are missing or invalid", &[("WWW-Authenticate", "The challenge (RFC 6750)")][..]),
         ),
-        ("403", ("The credentials lack the scope", &[("WWW-Authenticate", "The challenge (RFC 6750)")][..])),
-        ("404", ("There is no such thing, or it is not yours", &[][..])),
-        ("405", ("The path does not take this method", &[("Allow", "The methods that it takes")][..])),
-        ("408", ("The request did not arrive in time", &[][..])),
-        ("409", ("The state does not allow this, or a request with the same key is running", &[RETRY][..])),
+        (
+            "403",
+            (
+                "The credentials lack the required scope",
+                &[("WWW-Authenticate", "The challenge (RFC 6750)")][..],
+            ),
+        ),
+        ("404", ("Resource not found", &[][..])),
+        ("405", ("Method not allowed for this path", &[("Allow", "The allowed methods")][..])),
+        ("408", ("The request timed out", &[][..])),
+        (
+            "409",
+            (
+                "The request conflicts with the current state, or a request with the same idempotency key is \
+                 in progress",
+                &[RETRY][..],
+            ),
+        ),
         ("412", ("The resource has changed", &[][..])),
         ("413", ("The body is too large", &[][..])),
-        ("415", ("The media type is not one that this route reads", &[][..])),
-        ("422", ("A value is outside of what is allowed", &[][..])),
+        ("415", ("Unsupported media type", &[][..])),
+        ("422", ("A value is invalid or out of range", &[][..])),
         ("428", ("If-Match is missing", &[][..])),
         ("429", ("Too many requests", &[RETRY][..])),
         ("431", ("The header fields are too large", &[][..])),
-        ("500", ("The server failed", &[][..])),
-        ("503", ("This node cannot serve it now", &[RETRY][..])),
-        ("504", ("There was no answer within the deadline", &[][..])),
+        ("500", ("Internal server error", &[][..])),
+        ("503", ("This node is temporarily unable to serve the request", &[RETRY][..])),
+        ("504", ("The deadline was exceeded", &[][..])),
     ])
 }
 
@@ -191,13 +209,14 @@ fn headers(policy: &Policy, changes: bool) -> Vec<Parameter> {
     let mut parameters = Vec::new();
     let is_webhook = policy.fields.contains(&Field::Signature);
     if changes && policy.stateful && !is_webhook {
-        let about = "1 to 255 printable ASCII characters. The same key and body again get the same answer.";
+        let about = "1 to 255 printable ASCII characters. A retry with the same key and body returns the same \
+             response.";
         parameters.push(header("Idempotency-Key", about, policy.key_required, |text| {
             text.min_length(Some(1)).max_length(Some(255)).pattern(Some("^[ -~]+$"))
         }));
     }
     if policy.conditional {
-        let about = "The ETag of the resource as it was read, several of them, or `*`.";
+        let about = "The ETag of the resource when it was read, a list of ETags, or `*`.";
         parameters.push(header("If-Match", about, true, |text| text.pattern(Some(IF_MATCH))));
     }
     for field in policy.fields {
@@ -209,14 +228,14 @@ fn headers(policy: &Policy, changes: bool) -> Vec<Parameter> {
                 header(CART_TOKEN.as_str(), "The `cart_token` of a guest's cart.", false, |text| text)
             }
             Field::Revision => {
-                let about = "The ETag of the record. If the record has changed since, the answer is 412.";
+                let about = "The ETag of the record. If the record has changed since, the response is 412.";
                 header("If-Match", about, false, |text| text.pattern(Some(IF_MATCH)))
             }
             Field::Signature => {
-                header("Stripe-Signature", "Time and signature of the body.", true, |text| text)
+                header("Stripe-Signature", "Timestamp and signature of the body.", true, |text| text)
             }
             Field::Ticket => {
-                header(TICKET.as_str(), "The visitor's `ticket` of the waiting room.", false, |text| text)
+                header(TICKET.as_str(), "The visitor's waiting room `ticket`.", false, |text| text)
             }
         });
     }
@@ -226,7 +245,7 @@ fn headers(policy: &Policy, changes: bool) -> Vec<Parameter> {
             Consistency::Lease => "lease",
             Consistency::Local => "local",
         };
-        let about = format!("How fresh the answer has to be; {standard} unless said.");
+        let about = format!("The read consistency level (default: {standard}).");
         parameters.push(header("Consistency", &about, false, |text| {
             text.enum_values(Some(["linearizable", "lease", "local"]))
         }));
@@ -289,19 +308,19 @@ const fn about(scope: Scope) -> &'static str {
         Scope::OrdersWrite => "Cancel and ship any order",
         Scope::PaymentsRead => "See all payments",
         Scope::PaymentsWrite => "Capture, void and refund payments, and issue gift cards",
-        Scope::CustomersRead => "See customers: one's own, and as staff all",
-        Scope::CustomersWrite => "Change and erase customers: one's own, and as staff all",
+        Scope::CustomersRead => "See customers: one's own record, or all customers for staff",
+        Scope::CustomersWrite => "Change and erase customers: one's own record, or all customers for staff",
         Scope::ClientsWrite => "Create and revoke API clients and keys",
         Scope::EventsRead => "Read the event feed and topics",
         Scope::EventsWrite => "Create topics and publish events to them",
         Scope::SettingsWrite => "See and change the shop's settings",
-        Scope::ClusterRead => "See how the cluster is",
-        Scope::ClusterWrite => "Let nodes join, drain and remove them, and change how the cluster runs",
-        Scope::BackupsWrite => "Make, list and verify backups",
-        Scope::StaffWrite => "See, invite and disable members of staff, and change roles",
-        Scope::OpenId => "For apps: learn who has signed in",
-        Scope::Profile => "For apps: see the person's name",
-        Scope::Email => "For apps: see the person's mail address",
+        Scope::ClusterRead => "See the cluster status",
+        Scope::ClusterWrite => "Add, drain and remove nodes, and change cluster settings",
+        Scope::BackupsWrite => "Create, list and verify backups",
+        Scope::StaffWrite => "See, invite and disable staff members, and change roles",
+        Scope::OpenId => "For apps: identify the signed-in user",
+        Scope::Profile => "For apps: see the user's name",
+        Scope::Email => "For apps: see the user's email address",
         Scope::Address => "For apps: see the customer's postal address",
         Scope::Phone => "For apps: see the customer's phone number",
         Scope::OfflineAccess => "For apps: stay signed in",

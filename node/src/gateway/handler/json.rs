@@ -23,14 +23,14 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
         return Err(malformed("the body is UTF-16: save the file as UTF-8, or send it as UTF-8".to_owned()));
     }
     let text = std::str::from_utf8(bytes)
-        .map_err(|error| malformed(format!("byte {} is not UTF-8", error.valid_up_to())))?;
+        .map_err(|error| malformed(format!("byte {} is not valid UTF-8", error.valid_up_to())))?;
     if text.trim_ascii().is_empty() {
         return Err(malformed("the body is empty".to_owned()));
     }
     refuse_repeated_names(text)?;
     // Checked here, because a type that accepts any value would accept this one.
     if !text.trim_ascii_start().starts_with('{') {
-        return Err(Problem::at(Code::MalformedBody, "", "the body is not an object"));
+        return Err(Problem::at(Code::MalformedBody, "", "the body is not a JSON object"));
     }
     // Tracking the path of an error costs time. So only a body with an error is parsed again with tracking.
     let mut source = serde_json::Deserializer::from_str(text);
@@ -55,7 +55,7 @@ fn refuse_repeated_names(text: &str) -> Result<(), Problem> {
     match (Names { place: &mut place }).deserialize(&mut source) {
         Ok(()) => Ok(()),
         Err(error) if error.is_data() => {
-            Err(Problem::at(Code::MalformedBody, place, "this name occurs twice in its object"))
+            Err(Problem::at(Code::MalformedBody, place, "duplicate field in this object"))
         }
         Err(error) => {
             let detail = format!("{}{}", without_content(&error), meant(text, error.line()));

@@ -77,7 +77,7 @@ impl<S: Send + Sync, T: std::str::FromStr> FromRequestParts<S> for PathId<T> {
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
         let path = axum::extract::Path::<String>::from_request_parts(parts, state).await;
         let parsed = path.ok().and_then(|axum::extract::Path(text)| text.parse().ok());
-        parsed.map(Self).ok_or_else(|| Problem::new(Code::NotFound, "no object has such an id"))
+        parsed.map(Self).ok_or_else(|| Problem::new(Code::NotFound, "no resource has this id"))
     }
 }
 
@@ -92,9 +92,7 @@ impl<S: Send + Sync, A: std::str::FromStr, B: std::str::FromStr> FromRequestPart
         let path = axum::extract::Path::<(String, String)>::from_request_parts(parts, state).await;
         let parsed =
             path.ok().and_then(|axum::extract::Path((a, b))| Some((a.parse().ok()?, b.parse().ok()?)));
-        parsed
-            .map(|(a, b)| Self(a, b))
-            .ok_or_else(|| Problem::new(Code::NotFound, "no object has such an id"))
+        parsed.map(|(a, b)| Self(a, b)).ok_or_else(|| Problem::new(Code::NotFound, "no resource has this id"))
     }
 }
 

@@ -187,8 +187,8 @@ impl App {
     /// `internal` when the operating system gives no randomness.
     pub fn fresh_request(&self) -> Result<RequestId, Problem> {
         fresh_request_id(&self.clock).map_err(|error| {
-            tracing::error!(%error, "a request cannot get an id");
-            Problem::new(Code::Internal, "the request cannot get an id")
+            tracing::error!(%error, "cannot generate a request id");
+            Problem::new(Code::Internal, "cannot generate a request id")
         })
     }
 

@@ -60,7 +60,7 @@ impl Jobs {
             Ok(Ok(place)) => Ok(place),
             // The semaphore is never closed, so this is always the timeout.
             Ok(Err(_)) | Err(_) => {
-                let detail = format!("{AT_ONCE} such jobs are running on this node");
+                let detail = format!("{AT_ONCE} jobs of this kind are already running on this node");
                 Err(Problem::new(Code::Overloaded, detail).retry_after(5))
             }
         }

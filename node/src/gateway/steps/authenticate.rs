@@ -159,8 +159,8 @@ async fn customer_by_cookie(
     if customer.is_some() {
         refuse_cross_site(&app.http, headers)?;
     } else if !SIGN_IN_ROUTES.iter().any(|route| uri.path().starts_with(route)) {
-        let detail =
-            "the session has ended: sign in again, or send DELETE /store/v1/session to go on as a guest";
+        let detail = "the session has expired or was revoked: sign in again, or send DELETE /store/v1/session to \
+             continue as a guest";
         return Err(unauthenticated(detail, ""));
     }
     Ok(customer)
@@ -232,7 +232,7 @@ async fn principal(
 }
 
 fn invalid() -> Problem {
-    let detail = "the token or key is not valid: it is expired, revoked, or not of this shop";
+    let detail = "the token or key is invalid: it has expired, was revoked, or was not issued by this shop";
     unauthenticated(detail, "invalid_token")
 }
 
@@ -245,9 +245,9 @@ fn token(headers: &HeaderMap) -> Result<Option<&str>, Problem> {
         .to_str()
         .ok()
         .filter(|_| another.is_none())
-        .ok_or_else(|| refuse("send exactly one Authorization field"))?;
+        .ok_or_else(|| refuse("send exactly one Authorization header"))?;
     match text.split_once(' ') {
         Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") => Ok(Some(token.trim())),
-        _ => Err(refuse("the scheme of Authorization is Bearer")),
+        _ => Err(refuse("the Authorization scheme must be Bearer")),
     }
 }

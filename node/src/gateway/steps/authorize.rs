@@ -20,37 +20,34 @@ pub fn authorize(access: Access, principal: &Principal) -> Result<(), Problem> {
         | (Access::Customer | Access::Account, Principal::Customer { .. }) => return Ok(()),
         (Access::GuestOr(_) | Access::Account, Principal::CustomerApp { .. }) => Scope::Account,
         (Access::Customer, Principal::CustomerApp { .. }) => {
-            let detail = "no app can do this: the customer has to sign in to the shop";
+            let detail = "apps cannot use this route: the customer must sign in to the shop";
             return Err(Problem::new(Code::Forbidden, detail));
         }
         (Access::Customer | Access::Account, Principal::Guest) => {
             return Err(unauthenticated("sign in first: POST /store/v1/session/code", ""));
         }
         (Access::Customer | Access::Account, _) => {
-            return Err(Problem::new(Code::Forbidden, "this route is for customers who are signed in"));
+            return Err(Problem::new(Code::Forbidden, "this route requires a signed-in customer"));
         }
         (Access::Member, Principal::Staff { session: Some(_), .. }) => return Ok(()),
         (Access::Member, Principal::Staff { session: None, .. }) => {
-            let detail = "no app can do this: sign in to the console";
+            let detail = "apps cannot use this route: sign in to the console";
             return Err(Problem::new(Code::Forbidden, detail));
         }
         (Access::Member, Principal::Guest) => {
             return Err(unauthenticated("sign in first: POST /admin/v1/session", ""));
         }
         (Access::Member, _) => {
-            return Err(Problem::new(
-                Code::Forbidden,
-                "this route is for members of staff who are signed in",
-            ));
+            return Err(Problem::new(Code::Forbidden, "this route requires a signed-in staff member"));
         }
         (Access::Only(scope) | Access::Staff(scope), Principal::Guest) => {
-            let detail = format!("this route needs credentials with the scope {scope}");
+            let detail = format!("this route requires credentials with the scope {scope}");
             return Err(unauthenticated(&detail, ""));
         }
         (Access::GuestOr(scope) | Access::Only(scope) | Access::Staff(scope), _) => scope,
     };
     if matches!(access, Access::Staff(_)) && !principal.is_staff() {
-        return Err(Problem::new(Code::Forbidden, "this route is for the shop's own staff"));
+        return Err(Problem::new(Code::Forbidden, "this route is restricted to the shop's staff"));
     }
     if principal.has(scope) {
         return Ok(());
@@ -88,7 +85,7 @@ pub fn recent_sign_in(signed_in_at: Timestamp, now: Timestamp, max_age_s: u64) -
     if now.since(signed_in_at) <= max_age_s * 1_000 {
         return Ok(());
     }
-    let detail = format!("the last sign-in is more than {} minutes ago", max_age_s / 60);
+    let detail = format!("the last sign-in was more than {} minutes ago", max_age_s / 60);
     let error = format!(", error=\"insufficient_user_authentication\", max_age=\"{max_age_s}\"");
     Err(challenge(Problem::new(Code::RecentSignInNeeded, detail), &error))
 }

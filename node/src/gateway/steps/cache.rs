@@ -58,7 +58,7 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
 pub async fn answer(app: &App, request: &mut Request, found: Found) -> Result<Response, Problem> {
     let since = Instant::now();
     let id = fresh_request_id(&app.clock)
-        .map_err(|_| Problem::new(Code::Internal, "the request cannot get an id"))?;
+        .map_err(|_| Problem::new(Code::Internal, "cannot generate a request id"))?;
     // The log has the id with each decision of the guard, and a refusal keeps it.
     request.extensions_mut().insert(Arrival { id, at: since });
     limits::check_size(app, request)?;
@@ -85,7 +85,7 @@ pub async fn answer(app: &App, request: &mut Request, found: Found) -> Result<Re
         proxy_request_id = proxy_request_id(app, request),
         route,
         status = status.as_u16(),
-        "answered from the cache"
+        "served from the cache"
     );
     Ok(response)
 }
@@ -172,8 +172,8 @@ async fn made(asked: &Asked, response: Response, before: MadeAt) -> Made {
     match to_bytes(body, MOST_BODY_BYTES as usize).await {
         Ok(body) => Made::Entry(Entry::new(asked.route.clone(), made_at, parts.headers, body)),
         Err(error) => {
-            tracing::error!(%error, "an answer broke off");
-            Made::Other(Problem::new(Code::Internal, "the answer broke off").into_response())
+            tracing::error!(%error, "a response was interrupted");
+            Made::Other(Problem::new(Code::Internal, "the response was interrupted").into_response())
         }
     }
 }

@@ -20,7 +20,7 @@ pub fn answer(app: &App, request: &Request) -> Option<Response> {
         Ok(Some(key_authorization)) => {
             ([(CONTENT_TYPE, "application/octet-stream")], key_authorization).into_response()
         }
-        Ok(None) => Problem::new(Code::NotFound, "there is no such challenge now").into_response(),
+        Ok(None) => Problem::new(Code::NotFound, "no such challenge is pending").into_response(),
         Err(problem) => problem.into_response(),
     })
 }

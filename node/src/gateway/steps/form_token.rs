@@ -29,9 +29,9 @@ pub async fn take(request: &mut Request) -> Result<(), Problem> {
     }
     let body = std::mem::take(request.body_mut());
     let read = timeout(PATIENCE, to_bytes(body, FORM_BYTES)).await;
-    let read = read.map_err(|_| Problem::new(Code::RequestTimeout, "the form was not complete in time"))?;
+    let read = read.map_err(|_| Problem::new(Code::RequestTimeout, "timed out reading the form"))?;
     let form = read.map_err(|_| {
-        Problem::new(Code::BadRequest, format!("the form is incomplete, or has more than {FORM_BYTES} bytes"))
+        Problem::new(Code::BadRequest, format!("the form is incomplete or larger than {FORM_BYTES} bytes"))
     })?;
     let pairs = form_pairs(&String::from_utf8_lossy(&form));
     let token = pairs.into_iter().find(|(name, _)| name == "access_token").map(|(_, token)| token);

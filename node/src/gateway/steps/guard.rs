@@ -217,7 +217,10 @@ pub fn admit(app: &App, request: &Request) -> Result<(), Problem> {
             (GuardAction::Log, _) | (_, Ok(())) => {}
             (_, Err(Some(status))) => return Err(rate_limit::refused(status)),
             (_, Err(None)) => {
-                return Err(Problem::new(Code::RefusedByRule, "a rule of the shop's operator refuses it"));
+                return Err(Problem::new(
+                    Code::RefusedByRule,
+                    "the request was blocked by one of the shop's guard rules",
+                ));
             }
         }
     }
@@ -229,5 +232,5 @@ fn decided(app: &App, request: &Request, rule: &str, action: GuardAction, addres
     let action = action.as_str();
     app.metrics.http.guarded(rule, action);
     let request_id = request.extensions().get::<Arrival>().map(|arrival| display(arrival.id));
-    tracing::info!(request_id, rule, action, client = %address.0, "the guard decided");
+    tracing::info!(request_id, rule, action, client = %address.0, "a guard rule matched");
 }

@@ -22,12 +22,12 @@ pub fn redirect(app: &App, request: &Request) -> Option<Response> {
         // The health check of a load balancer may not speak https.
         Channel::HttpOnHttpsPort | Channel::Redirect if PROBES.contains(&request.uri().path()) => None,
         Channel::HttpOnHttpsPort => {
-            let detail = "this port speaks https: begin the address with https://";
+            let detail = "this port requires HTTPS: use a URL that starts with https://";
             Some(Problem::new(Code::BadRequest, detail).into_response())
         }
         Channel::Redirect => {
             let location = app.http.public_url.as_ref().and_then(|url| location(url, request.uri()));
-            let detail = "this port only redirects, and http.public_url says no address";
+            let detail = "this port only redirects, but http.public_url provides no URL to redirect to";
             Some(match location {
                 // With 308 the client keeps the method and the body (RFC 9110, section 15.4.9).
                 Some(location) => {

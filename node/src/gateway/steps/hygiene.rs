@@ -58,10 +58,10 @@ fn refuse(request: &Request) -> Result<(), Problem> {
     }
     // On a socket, `HeadGuard` has already checked these. The checks here cover every other way into the pipeline.
     if headers.contains_key(CONTENT_LENGTH) && headers.contains_key(TRANSFER_ENCODING) {
-        return bad("there are both Content-Length and Transfer-Encoding");
+        return bad("the request has both Content-Length and Transfer-Encoding");
     }
     if headers.get_all(CONTENT_LENGTH).iter().count() > 1 {
-        return bad("there are several Content-Length fields");
+        return bad("the request has multiple Content-Length headers");
     }
     check_host(request)?;
     check_path(request.uri().path()).or_else(bad)
@@ -72,15 +72,17 @@ fn check_host(request: &Request) -> Result<(), Problem> {
     let mut hosts = request.headers().get_all(HOST).iter();
     let authority = request.uri().authority().map(http::uri::Authority::as_str);
     match (hosts.next(), hosts.next()) {
-        (Some(_), Some(_)) => bad("there are several Host fields"),
-        (None, _) if authority.is_none() && request.version() >= Version::HTTP_11 => bad("there is no Host"),
+        (Some(_), Some(_)) => bad("the request has multiple Host headers"),
+        (None, _) if authority.is_none() && request.version() >= Version::HTTP_11 => {
+            bad("the Host header is missing")
+        }
         (Some(host), None) => {
             let host = host.to_str().unwrap_or_default();
             let sound = host.parse::<http::uri::Authority>().is_ok() && !host.contains('@');
             match authority {
-                _ if !sound => bad("the Host is not a host and port"),
+                _ if !sound => bad("the Host header is not a valid host and port"),
                 Some(authority) if !authority.eq_ignore_ascii_case(host) => {
-                    bad("the Host differs from the request target")
+                    bad("the Host header does not match the request target")
                 }
                 _ => Ok(()),
             }
@@ -101,7 +103,7 @@ fn check_path(path: &str) -> Result<(), &'static str> {
             pair.iter().all(u8::is_ascii_hexdigit).then(|| u8::from_str_radix(text, 16).ok())?
         });
         match decoded {
-            None => return Err("the path has a percent sign that encodes nothing"),
+            None => return Err("the path has an invalid percent-encoding"),
             Some(b'/' | b'\\' | b'.' | b'%') => {
                 return Err("the path has an encoded separator, dot or percent sign");
             }

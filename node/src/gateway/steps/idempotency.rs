@@ -34,7 +34,7 @@ pub fn key(headers: &HeaderMap) -> Result<Option<String>, Problem> {
         (Some(text), None) => Ok(Some(text.to_owned())),
         _ => {
             let detail =
-                format!("one Idempotency-Key of 1 to {LONGEST_KEY} printable ASCII characters is read");
+                format!("send a single Idempotency-Key of 1 to {LONGEST_KEY} printable ASCII characters");
             Err(Problem::new(Code::InvalidParameter, detail))
         }
     }
@@ -82,7 +82,7 @@ impl InFlight {
         let Dedupe::Key { scope, .. } = dedupe else { return Ok(None) };
         let mut running = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if !running.insert(*scope) {
-            let detail = "a request with this Idempotency-Key is running";
+            let detail = "a request with this Idempotency-Key is in progress";
             return Err(Problem::new(Code::IdempotencyInProgress, detail).retry_after(1));
         }
         Ok(Some(Running { in_flight: Arc::clone(self), scope: *scope }))

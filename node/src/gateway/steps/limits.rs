@@ -92,7 +92,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
             response
         }
         Err(_) => {
-            let detail = format!("no answer within {} ms", timeout.as_millis());
+            let detail = format!("the request timed out after {} ms", timeout.as_millis());
             Problem::new(Code::GatewayTimeout, detail).into_response()
         }
     }
@@ -107,7 +107,7 @@ fn enter(app: &App, importance: Importance) -> Result<OwnedSemaphorePermit, Prob
     let admits = || app.load.admits(importance, under_way(app), std::time::Instant::now());
     slot.filter(|_| admits()).ok_or_else(|| {
         app.metrics.http.shed(importance.as_str());
-        let detail = "this node has more requests under way than it can answer quickly";
+        let detail = "this node is overloaded: too many requests are in flight";
         Problem::new(Code::Overloaded, detail)
             .retry_after(app.load.retry_after(importance, std::time::Instant::now()))
     })
@@ -138,16 +138,22 @@ pub fn check_size(app: &App, request: &Request) -> Result<(), Problem> {
     // In HTTP/2 a browser sends each cookie in a field of its own (RFC 9113, section 8.2.3). Together they count as one.
     let fields = headers.len() - headers.get_all(COOKIE).iter().skip(1).count();
     if bytes > most_bytes || fields > most_fields {
-        let detail = format!("at most {most_bytes} bytes in {most_fields} header fields are read");
+        let detail = format!("headers are limited to {most_bytes} bytes and {most_fields} fields");
         return Err(Problem::new(Code::HeadersTooLarge, detail));
     }
     let target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
     if target > URI_BYTES {
-        return Err(Problem::new(Code::HeadersTooLarge, format!("the target is over {URI_BYTES} bytes")));
+        return Err(Problem::new(
+            Code::HeadersTooLarge,
+            format!("the request target exceeds {URI_BYTES} bytes"),
+        ));
     }
     let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
     if declared.is_some_and(|length| length > LARGEST_BODY_BYTES) {
-        return Err(Problem::new(Code::BodyTooLarge, format!("no body is over {LARGEST_BODY_BYTES} bytes")));
+        return Err(Problem::new(
+            Code::BodyTooLarge,
+            format!("the request body exceeds {LARGEST_BODY_BYTES} bytes"),
+        ));
     }
     Ok(())
 }

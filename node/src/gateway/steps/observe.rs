@@ -69,8 +69,8 @@ pub async fn observe(
     let arrival =
         known.map_or_else(|| fresh_request_id(&app.clock).map(|id| Arrival { id, at: Instant::now() }), Ok);
     let Ok(arrival) = arrival else {
-        tracing::error!("the operating system provides no randomness: requests cannot get an id");
-        let problem = Problem::new(Code::Internal, "the request cannot get an id").into_response();
+        tracing::error!("the operating system provides no randomness: cannot generate request ids");
+        let problem = Problem::new(Code::Internal, "cannot generate a request id").into_response();
         return problem::render(problem, &app.public_base, "");
     };
     let since = app.core.applied();

@@ -295,8 +295,12 @@ pub fn add_headers(status: &LimitStatus, headers: &mut HeaderMap) {
 
 /// Makes the answer to a request over its limit.
 pub(super) fn refused(status: LimitStatus) -> Problem {
-    let detail =
-        format!("the limit `{}` is {} requests in {} s", status.name, status.burst, status.window_s());
+    let detail = format!(
+        "the rate limit `{}` allows {} requests in {} s",
+        status.name,
+        status.burst,
+        status.window_s()
+    );
     let mut headers = HeaderMap::new();
     add_headers(&status, &mut headers);
     let problem = Problem::new(Code::RateLimited, detail).retry_after(status.wait_s.max(1));

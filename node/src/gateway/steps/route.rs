@@ -202,7 +202,7 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
     let headers = request.headers();
     let key = idempotency::key(headers)?;
     if contract.policy.key_required && key.is_none() {
-        let detail = "this route needs a header Idempotency-Key";
+        let detail = "this route requires an Idempotency-Key header";
         return Err(Problem::new(Code::IdempotencyKeyMissing, detail));
     }
     if contract.policy.conditional {
@@ -228,9 +228,9 @@ fn refuse_unknown(uri: &Uri, known: &[String]) -> Result<(), Problem> {
     for name in crate::gateway::handler::query::names(uri) {
         if !known.contains(&name) {
             let detail = if known.is_empty() {
-                "this route takes no query parameters".to_owned()
+                "this route accepts no query parameters".to_owned()
             } else {
-                format!("this route takes {}", known.join(", "))
+                format!("this route accepts {}", known.join(", "))
             };
             return Err(Problem::new(Code::UnknownParameter, detail));
         }
@@ -244,7 +244,9 @@ fn consistency(headers: &HeaderMap) -> Result<Option<Consistency>, Problem> {
         Some(b"linearizable") => Ok(Some(Consistency::Linearizable)),
         Some(b"lease") => Ok(Some(Consistency::Lease)),
         Some(b"local") => Ok(Some(Consistency::Local)),
-        Some(_) => Err(Problem::new(Code::InvalidParameter, "Consistency is linearizable, lease or local")),
+        Some(_) => {
+            Err(Problem::new(Code::InvalidParameter, "Consistency must be linearizable, lease or local"))
+        }
     }
 }
 
@@ -256,6 +258,6 @@ pub fn min_index(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
     let Some(value) = headers.get(MIN_INDEX) else { return Ok(None) };
     let text = value.to_str().ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
     let index = text.and_then(|text| text.parse().ok());
-    let invalid = || Problem::new(Code::InvalidParameter, "Shopnode-Min-Index is a decimal number");
+    let invalid = || Problem::new(Code::InvalidParameter, "Shopnode-Min-Index must be a decimal number");
     index.map(Some).ok_or_else(invalid)
 }

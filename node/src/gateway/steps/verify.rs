@@ -199,8 +199,11 @@ pub fn staff_session(app: &App, id: StaffSessionId) -> Result<Option<Principal>,
 /// `overloaded` when too many requests wait. `no_quorum` or `not_ready` when the cluster does not answer.
 pub async fn catch_up(app: &App) -> Result<(), Problem> {
     let Ok(_place) = app.unknown_callers.try_acquire() else {
-        return Err(Problem::new(Code::Overloaded, "too many requests with unknown credentials are waiting")
-            .retry_after(1));
+        return Err(Problem::new(
+            Code::Overloaded,
+            "too many requests are waiting for credential verification",
+        )
+        .retry_after(1));
     };
     // Half of the time. The request itself may have to wait as well.
     let deadline = Instant::now() + READ_TIMEOUT / 2;
@@ -244,8 +247,8 @@ pub async fn reload(app: &App) -> Result<Arc<SigningKeys>, Problem> {
     let signs = keys.last().is_some_and(|(_, key)| key.retired_at.is_none());
     let keys = keys.into_iter().map(|(id, key)| (id, key.public_key, key.sealed_private_key)).collect();
     let opened = SigningKeys::open(keys, signs, &app.keys.seal).map_err(|error| {
-        tracing::error!(%error, "the signing key of the state cannot be opened with this node's seal key");
-        Problem::new(Code::Internal, "the signing key cannot be opened")
+        tracing::error!(%error, "the stored signing key cannot be decrypted with this node's seal key");
+        Problem::new(Code::Internal, "the signing key cannot be decrypted")
     })?;
     let opened = Arc::new(opened);
     app.keys.signing.store(Some(Arc::new(ReadKeys { keys: Arc::clone(&opened), epoch, until })));
@@ -266,8 +269,8 @@ pub async fn ensure_signing_key(app: &App) -> Result<Arc<SigningKeys>, Problem> 
         return Ok(keys);
     }
     let key = new_signing_key(&app.keys.seal).map_err(|error| {
-        tracing::error!(%error, "a signing key could not be made");
-        Problem::new(Code::Internal, "a signing key could not be made")
+        tracing::error!(%error, "a signing key could not be generated");
+        Problem::new(Code::Internal, "a signing key could not be generated")
     })?;
     let command = AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed };
     // Two nodes may do this at once. Then there are two keys, and the newer one signs.

@@ -117,10 +117,10 @@ fn check_ticket(app: &App, request: &Request) -> Result<(), Problem> {
     }
     let refuse = |detail: &str, wait_s| Err(Problem::new(Code::InWaitingRoom, detail).retry_after(wait_s));
     match shown(app, request.headers()) {
-        None => refuse("the request has no good ticket", NO_TICKET_RETRY_S),
+        None => refuse("the request has no valid waiting room ticket", NO_TICKET_RETRY_S),
         Some(place) => match place.admitted_at.since(app.clock.now()) {
             0 => Ok(()),
-            wait_ms => refuse("the visitor's time has not come", wait_ms.div_ceil(1_000)),
+            wait_ms => refuse("the waiting room has not admitted this visitor yet", wait_ms.div_ceil(1_000)),
         },
     }
 }

@@ -62,24 +62,24 @@ impl Certificate {
     pub fn read(certificates: &SecretFile, key: &SecretFile) -> Result<Certificate, CertificateError> {
         let chain = read_chain(certificates)?;
         let unusable = |problem: String| CertificateError::unusable(certificates, problem);
-        let first = chain.first().ok_or_else(|| unusable("has no certificate in PEM".to_owned()))?;
+        let first = chain.first().ok_or_else(|| unusable("contains no PEM certificate".to_owned()))?;
         let validity = validity_of(first)
-            .map_err(|error| unusable(format!("begins with a certificate that cannot be read: {error}")))?;
+            .map_err(|error| unusable(format!("starts with a certificate that cannot be parsed: {error}")))?;
         let private = PrivateKeyDer::from_pem_slice(&tidy(&key.read()?)).map_err(|error| {
             CertificateError::unusable(
                 key,
                 match error {
-                    pem::Error::NoItemsFound => "has no private key in PEM without a passphrase".to_owned(),
-                    error => format!("has a damaged private key: {error}"),
+                    pem::Error::NoItemsFound => "contains no unencrypted PEM private key".to_owned(),
+                    error => format!("contains a malformed private key: {error}"),
                 },
             )
         })?;
         let certified = CertifiedKey::from_der(chain, private, &default_provider());
         let certified = certified.map_err(|error| match error {
             Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => {
-                unusable(format!("begins with a certificate for another key than that in {key}"))
+                unusable(format!("starts with a certificate that does not match the private key in {key}"))
             }
-            error => CertificateError::unusable(key, format!("has a key that cannot be used: {error}")),
+            error => CertificateError::unusable(key, format!("contains a key that cannot be used: {error}")),
         })?;
         Ok(Certificate { key: Arc::new(certified), validity })
     }
@@ -110,12 +110,12 @@ fn read_chain(file: &SecretFile) -> Result<Vec<CertificateDer<'static>>, Certifi
         .and_then(|opened| opened.take(CERTIFICATES_LIMIT_BYTES + 1).read_to_end(&mut text));
     read.map_err(|source| CertificateError::Unreadable { named: file.to_string(), source })?;
     if text.len() as u64 > CERTIFICATES_LIMIT_BYTES {
-        let problem = format!("has more than {} KiB", CERTIFICATES_LIMIT_BYTES >> 10);
+        let problem = format!("is larger than {} KiB", CERTIFICATES_LIMIT_BYTES >> 10);
         return Err(CertificateError::unusable(file, problem));
     }
-    CertificateDer::pem_slice_iter(&tidy(&text))
-        .collect::<Result<_, _>>()
-        .map_err(|error| CertificateError::unusable(file, format!("has a damaged certificate: {error}")))
+    CertificateDer::pem_slice_iter(&tidy(&text)).collect::<Result<_, _>>().map_err(|error| {
+        CertificateError::unusable(file, format!("contains a malformed certificate: {error}"))
+    })
 }
 
 #[cfg(test)]
@@ -158,12 +158,20 @@ mod tests {
         let damaged = "-----BEGIN CERTIFICATE-----\n*\n-----END CERTIFICATE-----\n";
         let sealed = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n";
         let other = issue(2020, 2040);
-        check(&|files| files.write("tls.crt", ""), unusable, "tls.crt has no certificate");
-        check(&|files| files.write("tls.crt", damaged), unusable, "tls.crt has a damaged certificate");
-        check(&|files| files.write("tls.crt", &other.cert.pem()), unusable, "for another key than that in");
+        check(&|files| files.write("tls.crt", ""), unusable, "tls.crt contains no PEM certificate");
+        check(&|files| files.write("tls.crt", damaged), unusable, "tls.crt contains a malformed certificate");
+        check(
+            &|files| files.write("tls.crt", &other.cert.pem()),
+            unusable,
+            "does not match the private key in",
+        );
         let long = issue(2020, 2040).cert.pem().repeat(1_000);
-        check(&|files| files.write("tls.crt", &long), unusable, "tls.crt has more than 256 KiB");
-        check(&|files| files.write("tls.key", sealed), unusable, "tls.key has no private key in PEM without");
+        check(&|files| files.write("tls.crt", &long), unusable, "tls.crt is larger than 256 KiB");
+        check(
+            &|files| files.write("tls.key", sealed),
+            unusable,
+            "tls.key contains no unencrypted PEM private key",
+        );
         check(&|files| std::fs::remove_file(files.path("tls.crt")).unwrap(), unusable, "cannot read");
         let open = |files: &Files| {
             std::fs::set_permissions(files.path("tls.key"), PermissionsExt::from_mode(0o644)).unwrap();

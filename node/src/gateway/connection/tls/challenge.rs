@@ -26,7 +26,7 @@ pub fn answer(hello: &ClientHello<'_>, answers: &Answers) -> Option<ServerConfig
     match server(name, &answers(name)?) {
         Ok(config) => Some(config),
         Err(error) => {
-            tracing::warn!(name, %error, "the certificate that answers a challenge cannot be made");
+            tracing::warn!(name, %error, "cannot create the certificate for an ACME challenge");
             None
         }
     }

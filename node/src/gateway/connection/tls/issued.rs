@@ -48,8 +48,8 @@ impl IssuedCertificate {
         issued.look();
         if issued.read.is_none() {
             tracing::warn!(
-                "there is no certificate for clients yet: https is refused until the authority has issued one; the log \
-                 of the node that orders it says how that goes"
+                "no HTTPS certificate yet: HTTPS connections are rejected until the CA issues one; for \
+                 progress, see the log of the node that orders it"
             );
         }
         Ok((tls, issued))
@@ -79,11 +79,11 @@ impl IssuedCertificate {
                 self.tls.replace(&Certificate { key: Arc::new(key), validity });
                 self.metrics.tls.certificate_expires(validity.until_ms);
                 let expires = Timestamp::from_millis(validity.until_ms);
-                tracing::info!(%expires, names = found.names.join(", "), "the certificate for clients is loaded");
+                tracing::info!(%expires, names = found.names.join(", "), "loaded the HTTPS certificate");
                 self.metrics.tls.certificate_refused(false);
             }
             Err(error) => {
-                tracing::error!(%error, "the certificate that the authority has issued cannot be used: report this");
+                tracing::error!(%error, "the certificate issued by the CA cannot be used: report this as a bug");
                 self.metrics.tls.certificate_refused(true);
             }
         }

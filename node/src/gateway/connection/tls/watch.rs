@@ -109,7 +109,10 @@ impl CertificateWatch {
     fn keep_current(&mut self, text: String) {
         let repeated = self.failure.take().filter(|failure| failure.text == text);
         if repeated.as_ref().is_some_and(|failure| !failure.is_logged) {
-            tracing::warn!(why = text, "the new certificate cannot be used: the node keeps the old one");
+            tracing::warn!(
+                why = text,
+                "the new certificate cannot be used: the node keeps serving the old certificate"
+            );
         }
         self.failure = Some(Failure { text, is_logged: repeated.is_some() });
     }
@@ -117,11 +120,11 @@ impl CertificateWatch {
     fn report_current(&self) {
         let until_ms = self.current.validity.until_ms;
         self.metrics.tls.certificate_expires(until_ms);
-        tracing::info!(expires = %Timestamp::from_millis(until_ms), "the certificate for clients is loaded");
+        tracing::info!(expires = %Timestamp::from_millis(until_ms), "loaded the HTTPS certificate");
         if let Some(host) = self.host.as_deref().filter(|host| !self.current.names(host)) {
             tracing::warn!(
                 host,
-                "the certificate does not name the host of http.public_url: clients refuse it"
+                "the certificate does not cover the host in http.public_url: clients will reject it"
             );
         }
     }
@@ -130,7 +133,7 @@ impl CertificateWatch {
         let now_ms = self.clock.now_ms();
         let is_warned = self.warned_at_ms.is_some_and(|at| now_ms < at + WARN_EVERY_MS);
         if let Some(why) = self.current.invalid_at(now_ms).filter(|_| !is_warned) {
-            tracing::warn!("the certificate for clients {why}: clients refuse it");
+            tracing::warn!("the HTTPS certificate {why}: clients will reject it");
             self.warned_at_ms = Some(now_ms);
         }
     }

@@ -68,7 +68,7 @@ impl Balance {
         self.record(node, outcome, answer.as_ref().err());
         let response =
             answer.ok().filter(|_| outcome == Spilled::Answered).and_then(|answer| respond(node, answer));
-        response.inspect(|_| tracing::debug!(peer = node, "answered by another node"))
+        response.inspect(|_| tracing::debug!(peer = node, "served by another node"))
     }
 
     /// Records the outcome of a read that was passed on.
@@ -84,9 +84,14 @@ impl Balance {
         let why = error.map(tracing::field::display);
         match aside {
             Some(time) => {
-                tracing::warn!(peer = node, why, ?time, "a node fails to answer reads and is set aside")
+                tracing::warn!(
+                    peer = node,
+                    why,
+                    ?time,
+                    "a node keeps failing forwarded reads and is temporarily excluded"
+                )
             }
-            None => tracing::debug!(peer = node, why, "a node did not answer a read"),
+            None => tracing::debug!(peer = node, why, "a node did not respond to a forwarded read"),
         }
     }
 }

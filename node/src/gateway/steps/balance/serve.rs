@@ -66,22 +66,22 @@ impl ForPeers {
     pub(super) async fn answer(&self, question: ReadQuestion) -> Result<ReadAnswer, String> {
         let deadline = Instant::now() + question.remaining.min(LONGEST);
         let answer = tokio::time::timeout_at(deadline.into(), self.read(question, deadline)).await;
-        let answer = answer.unwrap_or_else(|_| Err("no answer in time".to_owned()));
+        let answer = answer.unwrap_or_else(|_| Err("timed out waiting for a response".to_owned()));
         self.app.metrics.balance.for_peer(answer.is_ok());
         answer
     }
 
     async fn read(&self, question: ReadQuestion, deadline: Instant) -> Result<ReadAnswer, String> {
         let app = &self.app;
-        let busy = |_| "this node is at its limit of running requests".to_owned();
+        let busy = |_| "this node has reached its limit of concurrent requests".to_owned();
         let _slot = app.admission.clone().try_acquire_owned().map_err(busy)?;
         let _under_way = UnderWay::begin(app);
         // The barrier comes before authentication. So a revocation that the other node has applied holds here too.
         let fresh = app.core.barrier(Consistency::Local, Some(question.least_index), deadline);
-        fresh.await.map_err(|error| format!("this node is behind the asking node: {error}"))?;
+        fresh.await.map_err(|error| format!("this node is behind the forwarding node: {error}"))?;
 
         let id = RequestId(question.request);
-        let request = request(question, id, deadline).ok_or("the read is not a valid request")?;
+        let request = request(question, id, deadline).ok_or("the forwarded read is not a valid request")?;
         let span = tracing::info_span!("read.for_peer", trace_id = Empty, request_id = %id);
         adopt(&span, trace_of_caller(request.headers()).as_ref());
         let answered = AssertUnwindSafe(self.pipeline.answer_peer(request)).catch_unwind().instrument(span);

@@ -33,7 +33,8 @@ pub enum CountriesError {
     #[error("http.countries_file: {} cannot be read: {source}", file.display())]
     Unreadable { file: PathBuf, source: io::Error },
     #[error(
-        "http.countries_file: line {line} of {} is not like 203.0.113.0,203.0.113.255,DE, or overlaps another",
+        "http.countries_file: line {line} of {} is not in the format 203.0.113.0,203.0.113.255,DE, or \
+         overlaps another range",
         file.display()
     )]
     Line { file: PathBuf, line: usize },
@@ -59,7 +60,8 @@ impl Countries {
         }
         let mut utf16 = Vec::new();
         text.read_to_end(&mut utf16).map_err(unreadable)?;
-        let text = saved_text(&utf16).map_err(|_| unreadable(io::Error::other("its UTF-16 is damaged")))?;
+        let text =
+            saved_text(&utf16).map_err(|_| unreadable(io::Error::other("the file is not valid UTF-16")))?;
         Self::read(text.as_bytes(), file)
     }
 

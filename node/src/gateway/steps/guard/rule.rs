@@ -39,7 +39,7 @@ impl Rule {
             HeaderName::try_from(header.name.as_str()).map(|name| (name, header.value.clone()))
         });
         let (Ok(network), Ok(header)) = (network, header.transpose()) else {
-            tracing::warn!(rule = rule.name, "a rule of the guard cannot be read, and is left out");
+            tracing::warn!(rule = rule.name, "a guard rule cannot be parsed and is skipped");
             return None;
         };
         let seen = known.map_or_else(|| Arc::new(Seen::new(rule.per_minute)), |known| known.seen.clone());
