@@ -111,7 +111,7 @@ impl HttpClient for Http {
             let mut body = Vec::new();
             while let Some(chunk) = answer.chunk().await.map_err(failed)? {
                 if body.len() + chunk.len() > MAX_ANSWER_BYTES {
-                    return Err(Error::Str("an answer of a usual size"));
+                    return Err(Error::Str("a response within the size limit"));
                 }
                 body.extend_from_slice(&chunk);
             }
@@ -132,25 +132,25 @@ pub fn refusal(error: &Error) -> Option<&str> {
 pub fn advice(refusal: Option<&str>) -> &'static str {
     match refusal {
         Some("connection" | "dns" | "incorrectResponse" | "tls" | "unauthorized") => {
-            "the authority has to reach this shop under each name: check the DNS records, the firewall, and that \
-             port 80 (http-01) or 443 (tls-alpn-01) leads to these nodes"
+            "the CA must be able to reach this shop under each name: check the DNS records, the firewall, \
+             and that port 80 (http-01) or 443 (tls-alpn-01) is routed to these nodes"
         }
-        Some("caa") => "a CAA record in the DNS forbids this authority: add it there",
+        Some("caa") => "a CAA record in the DNS forbids this CA: add the CA to the record",
         Some("rateLimited") => {
-            "the authority allows no more orders for now: wait, and change nothing meanwhile"
+            "the CA's rate limit was reached: wait, and do not change the configuration in the meantime"
         }
         Some("rejectedIdentifier" | "unsupportedIdentifier") => {
-            "the authority issues no certificate for one of the names: correct http.tls.acme.names"
+            "the CA does not issue certificates for one of the names: correct http.tls.acme.names"
         }
         Some("invalidContact" | "unsupportedContact") => {
-            "the authority refuses the mail address: correct http.tls.acme.contact"
+            "the CA rejected the email address: correct http.tls.acme.contact"
         }
         Some("externalAccountRequired") => {
-            "the authority wants an account made beforehand, which shopnode does not support: choose another one"
+            "the CA requires external account binding, which shopnode does not support: choose another CA"
         }
-        Some(_) => "the authority refuses the order: its text says why",
+        Some(_) => "the CA rejected the order: see its error message for the reason",
         None => {
-            "check http.tls.acme.directory_url, and that this node can reach it; a private authority needs \
+            "check http.tls.acme.directory_url, and that this node can reach it; a private CA requires \
              http.tls.acme.root_file"
         }
     }
@@ -173,7 +173,7 @@ mod tests {
         check(Some("urn:ietf:params:acme:error:connection"), "firewall");
         check(Some("urn:ietf:params:acme:error:caa"), "CAA");
         check(Some("urn:ietf:params:acme:error:rateLimited"), "wait");
-        check(Some("urn:ietf:params:acme:error:serverInternal"), "its text");
+        check(Some("urn:ietf:params:acme:error:serverInternal"), "its error message");
         check(None, "directory_url");
         assert_eq!(refusal(&Error::Str("x")), None);
     }

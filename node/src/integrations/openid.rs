@@ -78,19 +78,17 @@ pub struct OutsidePerson {
 /// Why a person could not be signed in. The texts have nothing personal.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenIdError {
-    #[error("the provider does not answer: {0}")]
+    #[error("the identity provider did not respond: {0}")]
     Silent(reqwest::Error),
-    #[error("the provider answers {status} at {place}")]
+    #[error("the identity provider returned {status} at {place}")]
     Refused { place: &'static str, status: u16 },
-    #[error("the answer of the provider's {0} cannot be read")]
+    #[error("the response from the identity provider's {0} cannot be parsed")]
     Unreadable(&'static str),
-    #[error(
-        "the provider's metadata are of the issuer {0}: write the issuer in the configuration exactly like that"
-    )]
+    #[error("the identity provider's metadata specifies the issuer {0}: configure exactly this issuer")]
     OtherIssuer(String),
-    #[error("the address of the provider's {0} is not https")]
+    #[error("the URL of the identity provider's {0} is not https")]
     Insecure(&'static str),
-    #[error("the ID token is not valid: {0}")]
+    #[error("the ID token is invalid: {0}")]
     Token(&'static str),
 }
 
@@ -204,7 +202,7 @@ impl OpenId {
     ) -> Result<OutsidePerson, OpenIdError> {
         let metadata = self.metadata().await?;
         if issuer.is_some_and(|issuer| issuer != metadata.issuer) {
-            return Err(OpenIdError::Token("the answer is of another provider"));
+            return Err(OpenIdError::Token("the response is from a different identity provider"));
         }
         let verifier = URL_SAFE_NO_PAD.encode(attempt.verifier);
         let form = [
@@ -257,17 +255,17 @@ impl OpenId {
         };
         let nonce = URL_SAFE_NO_PAD.encode(attempt.nonce);
         let wrong = if claims.iss.trim_end_matches('/') != self.issuer() {
-            "it is of another issuer"
+            "the issuer does not match"
         } else if !is_for_us || claims.azp.as_ref().is_some_and(|party| party != us) {
-            "it is for another client"
+            "it was issued to a different client"
         } else if claims.nonce.as_ref() != Some(&nonce) {
-            "it is of another sign-in"
+            "it belongs to a different sign-in attempt"
         } else if claims.exp <= now_s || claims.iat > now_s + LEEWAY_S {
-            "it has expired, or the clocks differ"
+            "it has expired, or the clocks are out of sync"
         } else if claims.sub.is_empty() || claims.sub.len() > 255 {
-            "it names nobody"
+            "the subject is empty or too long"
         } else if self.is_too_old(claims.auth_time, now_s) {
-            "the person has signed in too long ago"
+            "the user signed in too long ago"
         } else {
             return Ok(());
         };
@@ -302,7 +300,7 @@ fn signed(token: &str, keys: &JwkSet) -> Result<Claims, OpenIdError> {
     claims
         .next()
         .map(|token| token.claims)
-        .ok_or(OpenIdError::Token("none of the provider's keys has signed it"))
+        .ok_or(OpenIdError::Token("it is not signed by any of the provider's keys"))
 }
 
 /// Sends a request, and reads the JSON of its answer.

@@ -345,7 +345,7 @@ pub struct Found {
 pub enum CallError {
     /// The provider did not execute the call, and refuses it again until a person changes something. The
     /// exception is the `code` `connect`: the provider was not reached, and the same call may succeed later.
-    #[error("the payment provider refused: {code}")]
+    #[error("the payment provider rejected the call: {code}")]
     NotDone {
         /// Ours (see `codes`) or the provider's, `[a-z0-9_]{1,64}`.
         code: String,
@@ -357,7 +357,7 @@ pub enum CallError {
     #[error("the outcome at the payment provider is unknown: {code}")]
     Unknown { code: String, detail: String },
     /// The provider did not execute the call, and asks to wait.
-    #[error("the payment provider asks to wait: {code}")]
+    #[error("the payment provider asked to retry later: {code}")]
     RetryLater {
         code: String,
         /// The shortest wait, at most an hour; the caller chooses when absent.

@@ -92,13 +92,19 @@ impl MailerConfig {
 /// Why mail cannot be set up as configured.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MailerError {
-    #[error("mail to {0:?} must use starttls or tls: only a server on this machine may be plain")]
+    #[error(
+        "SMTP connections to {0:?} must use starttls or tls: plaintext is allowed only for a server on \
+         this machine"
+    )]
     Insecure(String),
     #[error("the sender {0:?} is not of the form `Name <address>` or `address`")]
     From(String),
-    #[error("the name {0:?} for EHLO is neither a host's full name nor an address such as [192.0.2.1]")]
+    #[error(
+        "the EHLO name {0:?} is neither a fully qualified host name nor an address literal such as \
+         [192.0.2.1]"
+    )]
     Hello(String),
-    #[error("an SMTP user needs either a password or an OAuth client, and each of those a user")]
+    #[error("an SMTP user requires either a password or an OAuth client, and each of those requires a user")]
     Credentials,
     #[error("the HTTP client for OAuth tokens cannot be set up: {0}")]
     OAuth(String),

@@ -92,11 +92,11 @@ pub struct TwilioConfig {
 /// Why a provider of text messages cannot be set up as configured.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    #[error("sms.base_url {0} must be https: only a provider on this machine may be plain http")]
+    #[error("sms.base_url {0} must be https: plain http is allowed only for a provider on this machine")]
     Insecure(Url),
-    #[error("the account or its token is empty or holds characters that a header cannot carry")]
+    #[error("the account or its token is empty or contains characters that are invalid in a header")]
     Credentials,
-    #[error("the HTTP client for text messages could not be made: {0}")]
+    #[error("the HTTP client for SMS could not be created: {0}")]
     Client(#[source] reqwest::Error),
 }
 

@@ -150,7 +150,7 @@ impl Client {
 pub(super) fn too_large() -> CallError {
     CallError::Unknown {
         code: codes::MALFORMED_ANSWER.to_owned(),
-        detail: format!("the answer is larger than {MAX_ANSWER_BYTES} bytes"),
+        detail: format!("the response is larger than {MAX_ANSWER_BYTES} bytes"),
     }
 }
 
@@ -178,9 +178,9 @@ fn classify_failure(error: &reqwest::Error) -> CallError {
     } else if error.is_connect() {
         not_done(codes::CONNECT, "no connection to the provider")
     } else if error.is_timeout() {
-        unknown(codes::TIMEOUT, "no answer within the deadline")
+        unknown(codes::TIMEOUT, "no response within the deadline")
     } else {
-        unknown(codes::CONNECTION_LOST, "the connection broke before the answer was whole")
+        unknown(codes::CONNECTION_LOST, "the connection closed before the response was complete")
     }
 }
 
@@ -206,5 +206,9 @@ pub(super) fn invalid(detail: &str) -> CallError {
 pub(super) fn path_id(id: &str) -> Result<&str, CallError> {
     let word =
         !id.is_empty() && id.len() <= 255 && id.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_');
-    if word { Ok(id) } else { Err(invalid("the provider's id is not a word of at most 255 characters")) }
+    if word {
+        Ok(id)
+    } else {
+        Err(invalid("the provider's id is not a valid identifier of at most 255 characters"))
+    }
 }

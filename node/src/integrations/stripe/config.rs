@@ -48,12 +48,13 @@ pub enum ConfigError {
     #[error("the payment provider's base_url {0:?} is not a URL of the form https://host[:port][/path]")]
     BaseUrl(String),
     #[error(
-        "the payment provider's base_url {0:?} must be https: only a provider on this machine may be plain http"
+        "the payment provider's base_url {0:?} must be https: plain http is allowed only for a provider on \
+         this machine"
     )]
     Insecure(String),
-    #[error("the payment provider's API key is empty or holds characters that a header cannot carry")]
+    #[error("the payment provider's API key is empty or contains characters that are invalid in a header")]
     ApiKey,
-    #[error("the HTTP client for the payment provider could not be made: {0}")]
+    #[error("the HTTP client for the payment provider could not be created: {0}")]
     Client(#[source] reqwest::Error),
 }
 

@@ -52,7 +52,7 @@ pub(super) fn read_answer<T: DeserializeOwned>(
 ) -> Result<CallOutcome<T>, CallError> {
     if (200..300).contains(&answer.status) {
         let object = serde_json::from_slice(&answer.body)
-            .map_err(|error| malformed(&Malformed(format!("{} answer: {error}", answer.status))))?;
+            .map_err(|error| malformed(&Malformed(format!("{} response: {error}", answer.status))))?;
         return Ok(CallOutcome::Done(object));
     }
     let error = serde_json::from_slice::<ErrorAnswer>(&answer.body).map(|it| it.error).unwrap_or_default();

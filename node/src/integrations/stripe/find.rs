@@ -37,7 +37,7 @@ async fn search_and_list(client: &Client, request: &Find) -> Result<Found, CallE
     // The id becomes part of a query, so it may hold only letters, digits, `_` and `-`.
     let word = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-');
     if request.attempt_id.is_empty() || !request.attempt_id.bytes().all(word) {
-        return Err(invalid("the attempt's id is not a word"));
+        return Err(invalid("the attempt's id is not a valid identifier"));
     }
     let (searched, theirs_s) = search(client, request).await?;
     if !searched.is_empty() {

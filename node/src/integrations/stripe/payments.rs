@@ -259,7 +259,7 @@ async fn declined_payment(client: &Client, request: &Authorize) -> Option<Observ
 
 pub(super) fn stripe_amount(money: Money) -> Result<String, CallError> {
     if money.amount <= 0 {
-        return Err(invalid("the amount is not above zero"));
+        return Err(invalid("the amount must be greater than zero"));
     }
     to_stripe(money)
         .map(|amount| amount.to_string())

@@ -71,7 +71,7 @@ pub enum Notice {
 pub enum WebhookError {
     #[error("the Stripe-Signature header is missing or not of the form t=…,v1=…")]
     Header,
-    #[error("the signature is more than {TOLERANCE_S} s away from our clock")]
+    #[error("the signature's timestamp differs from this node's clock by more than {TOLERANCE_S} s")]
     Timestamp,
     #[error("no signature of the webhook matches a signing secret")]
     Signature,
@@ -206,7 +206,7 @@ fn parse(body: &[u8]) -> Result<Event, WebhookError> {
         WebhookError::Body(what) => {
             let version = brief(envelope.api_version.as_deref().unwrap_or("none"));
             WebhookError::Body(format!(
-                "{what}; it is in API version {version}, and {API_VERSION} is read here"
+                "{what}; the event uses API version {version}, but this node expects {API_VERSION}"
             ))
         }
         other => other,

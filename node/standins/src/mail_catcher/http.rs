@@ -24,7 +24,7 @@ pub(super) async fn serve(listener: TcpListener, mailbox: Arc<Mailbox>, stop: Ca
         () = stop.cancelled() => {}
         ended = serving => {
             if let Err(error) = ended {
-                tracing::warn!(%error, "mail catcher stopped showing mail");
+                tracing::warn!(%error, "the mail catcher's web server stopped");
             }
         }
     }
@@ -47,7 +47,7 @@ async fn one(State(mailbox): State<Arc<Mailbox>>, Path(number): Path<u64>) -> Re
             mail.raw.clone(),
         )
             .into_response(),
-        None => (StatusCode::NOT_FOUND, "There is no such mail any more.\n").into_response(),
+        None => (StatusCode::NOT_FOUND, "Email not found.\n").into_response(),
     }
 }
 
@@ -63,8 +63,8 @@ async fn page(State(mailbox): State<Arc<Mailbox>>) -> Html<String> {
         ));
     }
     Html(format!(
-        "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"5\">\
-         <title>Mail</title><h1>Mail</h1>\n<table border=\"1\" cellpadding=\"4\">\n\
+        "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" \
+         content=\"5\"><title>Emails</title><h1>Emails</h1>\n<table border=\"1\" cellpadding=\"4\">\n\
          <tr><th>#</th><th>From</th><th>To</th><th>Subject</th></tr>\n{rows}</table></html>\n"
     ))
 }

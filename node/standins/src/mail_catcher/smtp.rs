@@ -83,7 +83,7 @@ async fn read_raw_line(stream: &mut BufReader<TcpStream>) -> io::Result<Option<V
     match line.last() {
         None if read == 0 => Ok(None),
         Some(b'\n') => Ok(Some(line)),
-        _ => Err(io::Error::new(io::ErrorKind::InvalidData, "a line that does not end")),
+        _ => Err(io::Error::new(io::ErrorKind::InvalidData, "line too long or unterminated")),
     }
 }
 
@@ -100,7 +100,7 @@ async fn read_mail(stream: &mut BufReader<TcpStream>) -> io::Result<Option<Vec<u
         let text = if line.starts_with(b"..") { &line[1..] } else { &line[..] };
         total += text.len();
         if total > 10 * MAX_MAIL_BYTES {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "a mail that does not end"));
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "message too long or unterminated"));
         }
         if total <= MAX_MAIL_BYTES {
             mail.extend_from_slice(text);

@@ -45,7 +45,7 @@ pub(super) async fn control(State(app): State<App>, body: Result<Json<Control>, 
             store.faults.clear();
         }
         if !store.faults.add(control.faults) {
-            return refuse("too many faults wait already");
+            return refuse("too many faults are already queued");
         }
     }
     if let Some(order) = control.release {

@@ -49,7 +49,7 @@ impl App {
             .map_err(io::Error::other)?;
         let mut seed = [0; 8];
         aws_lc_rs::rand::fill(&mut seed)
-            .map_err(|_| io::Error::other("the operating system gives no random bytes"))?;
+            .map_err(|_| io::Error::other("the operating system provides no randomness"))?;
         Ok(App(Arc::new(Shared {
             store: Mutex::new(Store::new(u64::from_be_bytes(seed), Settings::new(options.webhook_urls))),
             outbox: Outbox::default(),

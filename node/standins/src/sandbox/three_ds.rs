@@ -20,7 +20,7 @@ pub(super) async fn page(
     }
     let status = app.store().intents.get(&id).map(|intent| intent.status);
     match status {
-        None => (StatusCode::NOT_FOUND, Html(plain("There is no such payment."))).into_response(),
+        None => (StatusCode::NOT_FOUND, Html(plain("Payment not found."))).into_response(),
         Some(IntentStatus::RequiresAction) => Html(question()).into_response(),
         Some(status) => {
             Html(plain(&format!("Nothing to do: the payment is {}.", status.as_str()))).into_response()
@@ -49,7 +49,7 @@ fn answer(app: &App, id: &str, outcome: &str) -> Response {
         let mut store = app.store();
         match (store.intents.get(id).map(|intent| intent.status), outcome) {
             (None, _) => {
-                return (StatusCode::NOT_FOUND, Html(plain("There is no such payment."))).into_response();
+                return (StatusCode::NOT_FOUND, Html(plain("Payment not found."))).into_response();
             }
             (Some(IntentStatus::RequiresAction), "complete") => charge::pay(&mut store, id, context),
             (Some(IntentStatus::RequiresAction), "fail") => {
@@ -94,9 +94,8 @@ fn attribute(text: &str) -> String {
 
 fn question() -> String {
     plain(
-        "Your bank asks: is this payment yours?</p><form method=\"post\">\
-         <button name=\"outcome\" value=\"complete\">Yes, pay</button> \
-         <button name=\"outcome\" value=\"fail\">No</button></form><p>",
+        "Your bank asks you to confirm this payment.</p><form method=\"post\"><button name=\"outcome\" \
+         value=\"complete\">Yes, pay</button> <button name=\"outcome\" value=\"fail\">No</button></form><p>",
     )
 }
 

@@ -194,8 +194,8 @@ async fn page(State(app): State<App>) -> Html<String> {
         ));
     }
     Html(format!(
-        "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"5\">\
-         <title>Texts</title><h1>Text messages</h1>\n<table border=\"1\" cellpadding=\"4\">\n\
+        "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" \
+         content=\"5\"><title>SMS</title><h1>SMS messages</h1>\n<table border=\"1\" cellpadding=\"4\">\n\
          <tr><th>#</th><th>From</th><th>To</th><th>Text</th></tr>\n{rows}</table></html>\n"
     ))
 }

@@ -14,9 +14,9 @@ pub fn render_code(shop_name: &str, code: &str, page: &str, language: Language) 
         Language::English => (
             format!("{code} is your code for {shop}"),
             format!(
-                "Your code to sign in:\n\n{code}\n\nIt is good for 10 minutes, on the device that asked for it. If you read this \
-                 there, this link fills it in:\n\n{page}#c={code}\n\n\
-                 Tell it to nobody. If you did not ask for it, you need not do anything.\n\n{shop}\n"
+                "Your sign-in code:\n\n{code}\n\nIt is valid for 10 minutes, on the device that requested \
+                 it. On that device, you can also open this link to fill it in:\n\n{page}#c={code}\n\nDo \
+                 not share this code. If you did not request it, you can ignore this email.\n\n{shop}\n"
             ),
         ),
         Language::German => (

@@ -8,10 +8,11 @@ pub fn render_new_address(shop_name: &str, code: &str, language: Language) -> Re
     let shop = harmless(shop_name);
     let (subject, text) = match language {
         Language::English => (
-            format!("{code} confirms your new mail address at {shop}"),
+            format!("{code} confirms your new email address at {shop}"),
             format!(
-                "Your code for the new mail address:\n\n{code}\n\nIt is good for 10 minutes, where you are signed in.\n\n\
-                 Tell it to nobody. If you did not ask for it, you need not do anything.\n\n{shop}\n"
+                "Your code to confirm your new email address:\n\n{code}\n\nIt is valid for 10 minutes, on \
+                 the device where you are signed in.\n\nDo not share this code. If you did not request it, \
+                 you can ignore this email.\n\n{shop}\n"
             ),
         ),
         Language::German => (
@@ -31,11 +32,11 @@ pub fn render_address_changed(shop_name: &str, link: &str, language: Language) -
     let shop = harmless(shop_name);
     let (subject, text) = match language {
         Language::English => (
-            format!("Your mail address at {shop} has changed"),
+            format!("Your email address at {shop} has changed"),
             format!(
-                "Your account has another mail address now. This one can no longer sign in.\n\n\
-                 If you did not change it, get your account back within 7 days:\n\n{link}\n\n\
-                 If you changed it yourself, you need not do anything.\n\n{shop}\n"
+                "The email address of your account was changed. You can no longer sign in with this \
+                 address.\n\nIf you did not make this change, recover your account within 7 days:\n\n\
+                 {link}\n\nIf you made this change, you can ignore this email.\n\n{shop}\n"
             ),
         ),
         Language::German => (

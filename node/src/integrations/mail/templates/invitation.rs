@@ -9,12 +9,12 @@ pub fn render_invitation(shop_name: &str, page: &str, secret: &str, language: La
     let shop = harmless(shop_name);
     let (subject, text) = match language {
         Language::English => (
-            format!("{shop} invites you to its staff"),
+            format!("{shop} invites you to join its staff"),
             format!(
-                "You are invited to the staff of {shop}. Open this link within 7 days:\n\n{page}#c={secret}\n\n\
-                 There you choose how you sign in.\n\n\
-                 If the page asks for the code of the invitation, it is:\n\n{secret}\n\n\
-                 Pass neither on: whoever has them first can sign in in your place.\n\n{shop}\n"
+                "You are invited to join the staff of {shop}. Open this link within 7 days:\n\n\
+                 {page}#c={secret}\n\nYou can then choose how to sign in.\n\nIf the page asks for an \
+                 invitation code, enter:\n\n{secret}\n\nDo not share the link or the code: whoever uses \
+                 them first can sign in as you.\n\n{shop}\n"
             ),
         ),
         Language::German => (
