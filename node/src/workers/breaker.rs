@@ -90,7 +90,7 @@ impl Breaker {
             if let Some(outage) = self.outage.take()
                 && outage.is_logged
             {
-                info!(kind, after_s = outage.since.elapsed().as_secs(), "sending works again");
+                info!(kind, after_s = outage.since.elapsed().as_secs(), "sending has resumed");
             }
         } else if let Some((reason, after)) = health.failure {
             self.fail(context, reason, after);
@@ -108,7 +108,7 @@ impl Breaker {
         let lasts = !outage.is_logged && outage.since.elapsed() >= LONG_OUTAGE;
         if lasts || !self.reasons.contains_key(&reason) {
             outage.is_logged = true;
-            warn!(kind = self.kind, reason, "nothing can be sent: messages wait and are tried again");
+            warn!(kind = self.kind, reason, "sending is paused: messages are queued and will be retried");
         }
         self.reasons.insert(reason, now);
     }

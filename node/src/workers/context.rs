@@ -30,10 +30,10 @@ const ASK_AGAIN_AFTER: Duration = Duration::from_millis(200);
 #[derive(Debug, thiserror::Error)]
 pub enum WorkerError {
     /// Another node holds a newer lease, so this worker must stop.
-    #[error("the lease is over")]
+    #[error("the lease was lost")]
     LeaseOver,
     /// The state has changed, and no longer allows the worker's command.
-    #[error("refused: {} ({})", .0.code, .0.detail)]
+    #[error("rejected: {} ({})", .0.code, .0.detail)]
     Refused(Rejection),
     #[error(transparent)]
     NotProposed(#[from] Unavailable),

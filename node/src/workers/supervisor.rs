@@ -125,7 +125,7 @@ impl Supervisor {
                         let pause = self.context.backoff(failures);
                         // Without a majority every pass fails: only the first failure is logged.
                         if failures <= 1 {
-                            warn!(%trouble, pause_ms = pause.as_millis() as u64, "a pass failed");
+                            warn!(%trouble, pause_ms = pause.as_millis() as u64, "a worker pass failed");
                         }
                         self.pause(pause).await;
                     }
@@ -181,7 +181,7 @@ impl Supervisor {
                     if lease.can_release(reconciler.is_busy(&queue)) {
                         let epoch = lease.fence.epoch;
                         held.remove(&queue);
-                        info!(queue, epoch, "hands the lease over");
+                        info!(queue, epoch, "handing over the lease");
                         self.take(&queue, NO_HOLDER, epoch).await?;
                     }
                 }
@@ -192,7 +192,7 @@ impl Supervisor {
                     }
                     LeaseAction::Take { after_epoch } => {
                         if let Some(fence) = self.take(&queue, self.node, after_epoch).await? {
-                            info!(queue, epoch = fence.epoch, "holds the lease");
+                            info!(queue, epoch = fence.epoch, "acquired the lease");
                             reconciler.begin(&queue);
                             held.insert(
                                 queue,

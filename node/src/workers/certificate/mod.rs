@@ -86,7 +86,8 @@ impl Certificates {
         if !context.knows(&Command::from(BeginOrder { fence: fence.clone() })) {
             if !std::mem::replace(&mut self.is_told_of_level, true) {
                 warn!(
-                    "no certificate can be ordered before the upgrade ends: `shopctl upgrade finalize` ends it"
+                    "cannot order a certificate until the upgrade is finalized: run `shopctl upgrade \
+                     finalize`"
                 );
             }
             return Ok(());
@@ -172,7 +173,7 @@ impl Reconciler for Certificates {
                 match ended.await {
                     Ok(Some(suggestion)) => self.suggestion = Some(suggestion),
                     Ok(None) => {}
-                    Err(error) => warn!(%error, "the order of a certificate panicked"),
+                    Err(error) => warn!(%error, "the certificate order panicked"),
                 }
             }
             if self.running.is_none() && self.looks_at <= Instant::now() {

@@ -55,15 +55,15 @@ enum OrderError {
     /// The authority could not check names. The texts are its own.
     #[error("{texts}")]
     Unproven { texts: String, refusal: Option<String> },
-    #[error("it does not offer {0}")]
+    #[error("the CA does not offer {0}")]
     NotOffered(ChallengeKind),
-    #[error("a key or a request for a certificate cannot be made: {0}")]
+    #[error("cannot generate a key or a certificate signing request: {0}")]
     Request(#[from] rcgen::Error),
-    #[error("the certificate that it issued cannot be used: {0}")]
+    #[error("the issued certificate cannot be used: {0}")]
     Unusable(#[from] Unusable),
     #[error(transparent)]
     Sealed(#[from] SealError),
-    #[error("it has not finished within {} minutes", ORDER_LIMIT.as_secs() / 60)]
+    #[error("the order did not complete within {} minutes", ORDER_LIMIT.as_secs() / 60)]
     Late,
 }
 
@@ -73,7 +73,7 @@ impl OrderError {
         match self {
             OrderError::Authority(error) => advice(refusal(error)),
             OrderError::Unproven { refusal, .. } => advice(refusal.as_deref().or(Some("unauthorized"))),
-            OrderError::NotOffered(_) => "set http.tls.acme.challenge to the other kind",
+            OrderError::NotOffered(_) => "set http.tls.acme.challenge to the other challenge type",
             _ => "the next order may succeed; if it does not, report this message",
         }
     }
@@ -92,7 +92,7 @@ impl Orders {
         match done.unwrap_or(Err(OrderError::Late)) {
             Ok(()) => {
                 context.metrics.tls.certificate_ordered(true);
-                info!(names, directory, challenge = %self.challenge, "the authority has issued a certificate");
+                info!(names, directory, challenge = %self.challenge, "the CA issued a certificate");
             }
             // Another node goes on.
             Err(OrderError::Worker(WorkerError::LeaseOver)) => {}
@@ -113,7 +113,7 @@ impl Orders {
                     %challenge,
                     why,
                     next_order,
-                    "the authority has issued no certificate: {advice}"
+                    "the CA did not issue a certificate: {advice}"
                 );
             }
         }
@@ -147,7 +147,7 @@ impl Orders {
             let index = context.submit_and_apply(open).await?;
             let missing = context.applied_by_all(index, NODES_LIMIT).await;
             if !missing.is_empty() {
-                info!(nodes = ?missing, "these nodes are not ready for the authority's question");
+                info!(nodes = ?missing, "these nodes are not ready for the CA's challenge");
             }
             self.let_check(&mut order).await?;
         }
@@ -171,7 +171,7 @@ impl Orders {
         };
         context.submit_and_apply(keep).await?;
         order.finalize_csr(request.der()).await?;
-        info!("the authority issues the certificate");
+        info!("waiting for the CA to issue the certificate");
         let chain = order.poll_certificate(&PATIENCE).await?;
         self.save(context, fence, chain, sealed_key).await
     }
@@ -191,7 +191,7 @@ impl Orders {
         match fetch(account, request.order).await {
             Ok(chain) => Ok(chain.map(|chain| (chain, request.sealed_key))),
             Err(error) => {
-                info!(%error, "the certificate that was requested last cannot be fetched: another one is ordered");
+                info!(%error, "cannot fetch the previously requested certificate: ordering a new certificate");
                 Ok(None)
             }
         }
@@ -240,7 +240,7 @@ impl Orders {
         let names: Vec<Identifier> = self.names.iter().cloned().map(Identifier::Dns).collect();
         if let Some(replaced) = replaced.and_then(identifier) {
             match account.new_order(&NewOrder::new(&names).replaces(replaced)).await {
-                Err(Error::Api(problem)) => info!(%problem, "the authority refuses an order as a renewal"),
+                Err(Error::Api(problem)) => info!(%problem, "the CA rejected the order as a renewal"),
                 placed => return placed,
             }
         }
@@ -296,7 +296,7 @@ impl Orders {
             Ok::<_, OrderError>(Suggestion::ask(&account, &certificate).await?)
         };
         suggestion.await.unwrap_or_else(|error| {
-            tracing::debug!(%error, "the authority does not say when to renew: the certificate's age decides");
+            tracing::debug!(%error, "the CA provides no renewal information: renewing based on the certificate's age");
             Suggestion::none(&certificate)
         })
     }
@@ -326,7 +326,7 @@ async fn unproven(order: &mut Order, problem: Option<Error>) -> OrderError {
     match problem {
         Some(problem) if texts.is_empty() => problem.into(),
         _ if texts.is_empty() => OrderError::Unproven {
-            texts: "it has refused the order without a reason".to_owned(),
+            texts: "the CA rejected the order without giving a reason".to_owned(),
             refusal: None,
         },
         _ => OrderError::Unproven { texts: texts.join("; "), refusal: kind },

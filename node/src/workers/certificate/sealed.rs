@@ -16,13 +16,13 @@ pub(super) const CERTIFICATE: &str = "acme/certificate";
 /// Why a certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum Unusable {
-    #[error("its private key cannot be opened: {0}")]
+    #[error("the certificate's private key cannot be decrypted: {0}")]
     Sealed(#[from] SealError),
-    #[error("it is not PEM: {0}")]
+    #[error("the certificate is not valid PEM: {0}")]
     Pem(#[from] pem::Error),
-    #[error("its private key cannot be used with it: {0}")]
+    #[error("the private key cannot be used with the certificate: {0}")]
     Key(#[from] rustls::Error),
-    #[error("it cannot be read: {0}")]
+    #[error("the certificate cannot be parsed: {0}")]
     Validity(#[from] IdentityError),
 }
 

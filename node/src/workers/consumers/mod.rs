@@ -95,13 +95,13 @@ impl Consumers {
                     tracing::info!(
                         group,
                         member,
-                        "a consumer was silent for too long: its membership has ended"
+                        "a consumer's session timed out: it was removed from its group"
                     );
                     metrics.shop.consumer_lost();
                 }
                 // The next check finds the consumer again.
                 Err(error) => {
-                    tracing::warn!(group, member, %error, "the membership of a silent consumer did not end");
+                    tracing::warn!(group, member, %error, "could not remove a timed-out consumer from its group");
                     return;
                 }
             }

@@ -78,7 +78,7 @@ impl PutOff {
         let mut ended: Vec<AccountMailId> =
             late.into_iter().map(|(id, ..)| id).take(MAILS_PER_PASS).collect();
         if !ended.is_empty() {
-            warn!(mails = ended.len(), "mails about accounts expired before they were sent");
+            warn!(mails = ended.len(), "account emails expired before they were sent");
         }
         let is_due = |id: &AccountMailId| self.0.get(id).is_none_or(|(_, until)| *until <= now);
         let due = good.into_iter().filter(|(id, ..)| is_due(id)).take(most);
@@ -152,7 +152,8 @@ async fn send(
     let (to, content) = match source {
         Source::Sealed(sealed) => {
             let Some(opened) = keys.open(&sealed) else {
-                warn!(mail = %id, "a mail about an account cannot be opened: this node has another seal key, or is older than the node that sealed it");
+                warn!(mail = %id, "cannot decrypt an account email: this node has a different seal key, or runs an older \
+                     release than the node that encrypted it");
                 return Err(MailError::Permanent { code: "mail_sealed", reply: None });
             };
             let content = render(&opened, &mail.public_base, keys, shop, id);
@@ -176,9 +177,9 @@ async fn send(
     match &sent {
         Ok(()) => {}
         Err(error @ MailError::Permanent { .. }) => {
-            warn!(mail = %id, %error, "a mail about an account is given up")
+            warn!(mail = %id, %error, "giving up on an account email")
         }
-        Err(error) => debug!(mail = %id, %error, "a mail about an account is tried again"),
+        Err(error) => debug!(mail = %id, %error, "an account email will be retried"),
     }
     sent
 }

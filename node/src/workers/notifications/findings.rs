@@ -92,7 +92,7 @@ impl FindingMails {
                 // To a node that is cut off, all others look gone. One of them may have the lease by now.
                 changes = Changes::default();
             } else if let Err(error) = self.look(context, mail, fence, &mut changes).await {
-                tracing::debug!(%error, "findings were not mailed");
+                tracing::debug!(%error, "findings were not emailed");
             }
         }
     }
@@ -151,7 +151,7 @@ impl FindingMails {
                 MailError::Unavailable { .. } => {}
                 MailError::Temporary { .. } if tries < MOST_TRIES => tries += 1,
                 _ => {
-                    return tracing::error!(%error, "a mail about findings is given up: check telemetry.notify");
+                    return tracing::error!(%error, "giving up on an email about findings: check telemetry.notify");
                 }
             }
             sleep(self.pause()).await;
@@ -167,11 +167,11 @@ fn compose(shop: &str, found: &[FindingView], begun: &BTreeSet<Key>, over: &BTre
         let _ = writeln!(text, "{code}: {cause}\n  What to do: {command}\n  More: shopctl explain {code}\n");
     }
     if !over.is_empty() {
-        let _ = writeln!(text, "Over: {}\n", names(over));
+        let _ = writeln!(text, "Resolved: {}\n", names(over));
     }
-    text.push_str("`shopctl doctor` lists all that needs attention now.\n");
+    text.push_str("`shopctl doctor` lists everything that currently needs attention.\n");
     let subject = match begun.is_empty() {
-        true => format!("{shop}, over: {}", names(over)),
+        true => format!("{shop}, resolved: {}", names(over)),
         false => format!("{shop} needs attention: {}", names(begun)),
     };
     Rendered { subject, text, html: String::new() }

@@ -133,7 +133,8 @@ impl Notifications {
                 refund = %failed.refund,
                 amount = %failed.amount,
                 code = failed.code,
-                "a refund has failed, and the shop still has the customer's money: `shopctl payment refund {}` sends it again",
+                "a refund failed, and the shop still has the customer's money: retry with `shopctl payment \
+                 refund {}`",
                 failed.payment
             );
         }
@@ -284,10 +285,10 @@ async fn send(
         MailError::Unanswered { .. } => (unanswered + 1 >= MOST_UNANSWERED, Health::Unknown),
     };
     if is_over {
-        warn!(cause_seq = seq, kind, tries, %error, "a mail is given up");
+        warn!(cause_seq = seq, kind, tries, %error, "giving up on an email");
         return Ok(Try::of(Delivery::Failed { reason: error.to_string() }, server));
     }
-    debug!(cause_seq = seq, kind, tries, %error, "a mail is tried again later");
+    debug!(cause_seq = seq, kind, tries, %error, "an email will be retried later");
     // While the server takes no mail, only one mail at a time is tried, so the pause may stay short.
     let is_put_off = matches!(error, MailError::Temporary { .. });
     let pause = if tries >= LEAST_TRIES && is_put_off { LONG_PAUSE } else { context.backoff(tries) };

@@ -200,21 +200,21 @@ async fn a_server_that_accepts_nothing_loses_no_mail_and_is_logged_once() {
     bench.away(72 * HOUR).await;
     assert_eq!(bench.count(Status::Pending), 40);
     assert!(bench.notifications().iter().any(|(_, found)| found.tries == 0), "not all are tried in vain");
-    assert_eq!((log.count("nothing can be sent"), log.count("554")), (1, 1), "once, and no line a mail");
+    assert_eq!((log.count("sending is paused"), log.count("554")), (1, 1), "once, and no line a mail");
 
     bench.server.answer(vec![("RCPT", "550 5.4.5 Daily user sending limit exceeded")]);
     let worker = bench.work();
     let before = bench.server.connections();
     until("the quota is not met", || bench.server.connections() >= before + 20).await;
     assert_eq!(
-        (bench.count(Status::Pending), log.count("nothing can be sent")),
+        (bench.count(Status::Pending), log.count("sending is paused")),
         (40, 2),
         "another reason is news"
     );
     bench.server.answer(Vec::new());
     until("not all mails are sent", || bench.count(Status::Sent) == 40).await;
     end(worker).await;
-    assert_eq!((log.count("nothing can be sent"), log.count("sending works again")), (2, 1));
+    assert_eq!((log.count("sending is paused"), log.count("sending has resumed")), (2, 1));
     assert!(!bench.is_held_back());
     bench.cluster.close().await;
 }
@@ -299,8 +299,8 @@ async fn a_failed_refund_is_logged_once_for_the_operator() {
         until("it is not counted", counted).await;
         until("the mails are not sent", || bench.count(Status::Sent) >= 1).await;
         end(worker).await;
-        let sentence = format!("`shopctl payment refund {payment}` sends it again");
-        assert_eq!((log.count("a refund has failed"), log.count(&sentence)), (1, 1));
+        let sentence = format!("retry with `shopctl payment refund {payment}`");
+        assert_eq!((log.count("a refund failed"), log.count(&sentence)), (1, 1));
         assert_eq!(log.count(&format!("order={order}")), 1);
     }
 

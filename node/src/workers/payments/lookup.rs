@@ -57,11 +57,16 @@ impl Work<'_> {
         match seen {
             Ok(answers) if answers.is_empty() => return Ok(EarlierCall::NotMade),
             Ok(answers) if self.observe_all(provider, &answers).await? => return Ok(EarlierCall::Recorded),
-            Ok(_) => error!(%call, "the provider has something else for this call: look it up there"),
-            Err(error) if error.code() == LOOK_UP => {
-                error!(%call, %error, "the backed-up shop may have made this call already: look it up at the provider");
+            Ok(_) => {
+                error!(%call, "the provider's record does not match this call: look it up at the provider")
             }
-            Err(error) => info!(%call, %error, "the provider did not say whether this call was already made"),
+            Err(error) if error.code() == LOOK_UP => {
+                error!(%call, %error, "this call may have been made before the shop was restored from a backup: look it up \
+                     at the provider");
+            }
+            Err(error) => {
+                info!(%call, %error, "the provider did not report whether this call was already made")
+            }
         }
         let fence = self.fence.clone();
         self.submit(MarkSending { fence: fence.clone(), call }).await?;
@@ -87,7 +92,7 @@ impl Work<'_> {
         let found = found?;
         let is_there = found.payments.iter().any(|payment| !payment.status.is_idle());
         if !is_there && !found.complete {
-            return Err(unknown("the search was not complete"));
+            return Err(unknown("the search was incomplete"));
         }
         self.without_leftovers(provider, found.payments).await
     }
@@ -130,10 +135,10 @@ impl Work<'_> {
         self.count("payment.cancel", &canceled);
         // After any failure, a refusal included, the next look-up shows the payment's state.
         let canceled =
-            canceled.map_err(|error| unknown(&format!("a payment left behind is not canceled: {error}")))?;
+            canceled.map_err(|error| unknown(&format!("an abandoned payment was not canceled: {error}")))?;
         match canceled.status {
             PaymentStatus::Canceled => Ok(canceled),
-            _ => Err(unknown("a payment left behind is not canceled yet")),
+            _ => Err(unknown("an abandoned payment is not canceled yet")),
         }
     }
 
@@ -173,7 +178,7 @@ impl Work<'_> {
             // None of it belongs to the order. Recorded, so that the next look-up waits longer.
             Ok(_) => self.submit(ReportNoAnswer { fence: self.fence.clone(), call }).await,
             Err(error) => {
-                info!(%call, %error, "a look-up brought no result");
+                info!(%call, %error, "a payment lookup returned no result");
                 // Recorded, so that the next look-up waits longer; it changes nothing else.
                 self.submit(ReportNoAnswer { fence: self.fence.clone(), call }).await
             }
@@ -241,7 +246,9 @@ impl Work<'_> {
                 payment.refunds.into_iter().find(|refund| refund.refund_id.as_deref() == Some(&wanted));
             match shown {
                 Some(refund) => return Ok(vec![Answer::Refund(refund)]),
-                None if !payment.refunds_complete => return Err(unknown("not all refunds were shown")),
+                None if !payment.refunds_complete => {
+                    return Err(unknown("the provider did not list all refunds"));
+                }
                 None => {}
             }
         }

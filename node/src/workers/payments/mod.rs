@@ -164,7 +164,7 @@ impl Payments {
                 Err(trouble @ (WorkerError::LeaseOver | WorkerError::Fault(_))) => grave = Some(trouble),
                 Err(trouble) => {
                     let failures = self.resting.get(&order).map_or(1, |(failures, _)| failures + 1);
-                    warn!(%order, %trouble, failures, "could not work on an order's payments");
+                    warn!(%order, %trouble, failures, "could not process an order's payments");
                     self.resting.insert(order, (failures, Instant::now() + context.backoff(failures)));
                 }
             }

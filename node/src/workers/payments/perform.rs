@@ -225,7 +225,7 @@ impl Work<'_> {
                 self.observe(provider, &answer).await?;
             }
             Err(error) => {
-                info!(%call, %error, "a call brought no result");
+                info!(%call, %error, "a provider call returned no result");
                 match Failure::of(error, self.call_context.tried_ms) {
                     Failure::Shown(observed) => {
                         self.observe(provider, &Answer::Payment(*observed)).await?;

@@ -292,9 +292,9 @@ async fn send(
     };
     let kind = message.kind.as_str();
     if let Some(Finding::Refused { .. }) = finding {
-        warn!(cause_seq = seq, kind, tries, %error, "a text message is given up");
+        warn!(cause_seq = seq, kind, tries, %error, "giving up on an SMS");
     } else {
-        debug!(cause_seq = seq, kind, tries, %error, "a text message was not sent");
+        debug!(cause_seq = seq, kind, tries, %error, "an SMS was not sent");
     }
     Ok((finding, health_of(&error)))
 }
@@ -359,7 +359,7 @@ async fn look_up(
         Ok(true) => (Finding::Sent, Health::Available),
         Ok(false) => (Finding::NotFound, Health::Available),
         Err(error) => {
-            debug!(cause_seq = seq, %error, "could not look a text message up");
+            debug!(cause_seq = seq, %error, "could not look up an SMS");
             (Finding::NoAnswer, health_of(&error))
         }
     })

@@ -247,7 +247,7 @@ async fn an_account_problem_loses_no_text_sends_none_twice_and_is_logged_once() 
     let texts = bench.catcher.texts();
     let bodies: BTreeSet<_> = texts.iter().map(|text| &text.body).collect();
     assert_eq!((texts.len(), bodies.len()), (3, 3), "{texts:?}");
-    assert_eq!((log.count("20403"), log.count("sending works again")), (1, 1));
+    assert_eq!((log.count("20403"), log.count("sending has resumed")), (1, 1));
     bench.end().await;
 }
 
