@@ -34,13 +34,13 @@ const QUIET: &str = "openraft=error,rustls=error,rlibphonenumber=warn,chunked_wa
 /// Why logs and traces could not be installed.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
-    #[error("telemetry.log_filter cannot be used: {0}")]
+    #[error("telemetry.log_filter is invalid: {0}")]
     Filter(#[from] ParseError),
     #[error("an OTLP endpoint in [telemetry] cannot be used: {0}")]
     Exporter(#[from] ExporterBuildError),
     #[error("standard error cannot be used: {0}")]
     Journal(#[from] std::io::Error),
-    #[error("logs are installed already: {0}")]
+    #[error("logging is already initialized: {0}")]
     Twice(#[from] TryInitError),
 }
 
@@ -86,7 +86,7 @@ pub fn install(settings: &Telemetry, node: Option<OfNode<'_>>) -> Result<Guard, 
 fn log_panic(panic: &std::panic::PanicHookInfo<'_>) {
     let place = panic.location().map(ToString::to_string).unwrap_or_default();
     let thread = std::thread::current();
-    let message = panic.payload_as_str().unwrap_or("of another type than text");
+    let message = panic.payload_as_str().unwrap_or("non-string payload");
     tracing::error!(place, thread = thread.name().unwrap_or("unnamed"), "panic: {message}");
 }
 

@@ -29,10 +29,10 @@ pub struct BalanceMetrics {
 
 impl BalanceMetrics {
     pub(super) fn new(register: &Register) -> Result<BalanceMetrics, Error> {
-        let spilled = "Reads that this busy node tried to pass on to a less busy one, by outcome.";
-        let for_peers = "Reads that other nodes passed on to this one, by outcome.";
-        let waiting = "Reads that wait for another node's answer.";
-        let set_aside = "Nodes that get no reads from this one for a while, because they failed too often.";
+        let spilled = "Reads that this busy node tried to forward to a less busy node, by outcome.";
+        let for_peers = "Reads that other nodes forwarded to this node, by outcome.";
+        let waiting = "Forwarded reads that are waiting for another node's response.";
+        let set_aside = "Nodes temporarily excluded from read forwarding because they failed too often.";
         Ok(BalanceMetrics {
             spilled: register.counters("reads_spilled_total", spilled, &["outcome"])?,
             for_peers: register.counters("reads_for_peers_total", for_peers, &["outcome"])?,

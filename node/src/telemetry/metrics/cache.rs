@@ -20,15 +20,15 @@ impl CacheMetrics {
     pub(super) fn new(register: &Register) -> Result<CacheMetrics, Error> {
         let requests = register.counters(
             "http_cache_requests_total",
-            "Requests for answers that the node keeps, by outcome.",
+            "Requests for cacheable responses, by outcome.",
             &["outcome"],
         )?;
         Ok(CacheMetrics {
             hits: requests.with_label_values(&["hit"]),
             misses: requests.with_label_values(&["miss"]),
             collapsed: requests.with_label_values(&["collapsed"]),
-            entries: register.gauge("http_cache_entries", "Answers that the node keeps.")?,
-            bytes: register.gauge("http_cache_size_bytes", "Memory of the answers that the node keeps.")?,
+            entries: register.gauge("http_cache_entries", "Responses in the node's cache.")?,
+            bytes: register.gauge("http_cache_size_bytes", "Memory used by cached responses.")?,
         })
     }
 }

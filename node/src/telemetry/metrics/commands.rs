@@ -52,17 +52,19 @@ impl CommandMetrics {
             )?,
             duration: register.histograms(
                 "command_duration_seconds",
-                "Time from submitting a command to its outcome: log, majority and apply.",
+                "Time from submitting a command to its outcome: log append, replication to a quorum and \
+                 apply.",
                 &["command"],
                 &REQUEST_SECONDS,
             )?,
             apply: register.histograms(
                 "apply_duration_seconds",
-                "Time that the state machine took for one command.",
+                "Time that the state machine took to apply one command.",
                 &["command"],
                 &DISK_SECONDS,
             )?,
-            in_flight: register.gauge("commands_in_flight", "Commands whose outcome this node awaits.")?,
+            in_flight: register
+                .gauge("commands_in_flight", "Commands submitted by this node that are still in flight.")?,
         })
     }
 

@@ -24,33 +24,33 @@ impl HttpMetrics {
         Ok(HttpMetrics {
             requests: register.counters(
                 "http_requests_total",
-                "HTTP requests answered, by route template, method and class of status.",
+                "HTTP requests served, by route template, method and status class.",
                 &["route", "method", "status"],
             )?,
             duration: register.histograms(
                 "http_request_duration_seconds",
-                "Time from a request's headers to its answer.",
+                "Time from receiving a request's headers to its response.",
                 &["route", "method"],
                 &REQUEST_SECONDS,
             )?,
             problems: register.counters(
                 "http_problems_total",
-                "Answers with a problem, by its stable code.",
+                "Error responses, by stable error code.",
                 &["code"],
             )?,
-            in_flight: register.gauge("http_requests_in_flight", "HTTP requests that are being answered.")?,
+            in_flight: register.gauge("http_requests_in_flight", "HTTP requests in flight.")?,
             limit: register.gauge(
                 "http_requests_limit",
-                "HTTP requests that the node takes at once at the moment. It follows the time that reads take.",
+                "Current limit of concurrent HTTP requests. It adapts to read latency.",
             )?,
             shed: register.counters(
                 "http_requests_shed_total",
-                "HTTP requests refused because of the load, by importance: browsing, shopping, paying.",
+                "HTTP requests rejected by load shedding, by priority: browsing, shopping, paying.",
                 &["importance"],
             )?,
             guarded: register.counters(
                 "guard_decisions_total",
-                "Requests that the guard has refused, or would have refused (log), by rule and action.",
+                "Requests that the guard rejected, or would have rejected (log), by rule and action.",
                 &["rule", "action"],
             )?,
         })

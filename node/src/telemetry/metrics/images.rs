@@ -44,7 +44,7 @@ impl ImageMetrics {
         }
         let kept = register.gauge(
             "scaled_images_size_bytes",
-            "Bytes of the scaled images that this node keeps; at most storage.scaled_images_mb.",
+            "Bytes of scaled images cached on this node; at most storage.scaled_images_mb.",
         )?;
         Ok(ImageMetrics { scaled, kept })
     }

@@ -28,15 +28,15 @@ impl NetMetrics {
     pub(super) fn new(register: &Register) -> Result<NetMetrics, Error> {
         let peer = &["peer"];
         let connected_peers = "Nodes with an open connection that has completed its handshake.";
-        let connected = "1 while such a connection with the peer is open.";
+        let connected = "1 while a connection to the peer is open and has completed its handshake.";
         let connections =
-            "Open connections with the peer: the permanent ones, and one for each running copy of the state.";
+            "Open connections to the peer: the permanent ones, and one for each state transfer in progress.";
         let protocol = "The protocol version used with the peer; the oldest, if connections differ.";
         let round_trip = "Smoothed round-trip time to the peer.";
         let sent = "UDP payload sent to the peer.";
         let received = "UDP payload received from the peer.";
-        let in_flight = "Calls of this node that the peer has not answered yet.";
-        let failures = "Failed calls and channels to the peer, without those that it refused.";
+        let in_flight = "Calls from this node to the peer that are in flight.";
+        let failures = "Failed calls and channels to the peer, excluding those that the peer rejected.";
         let reconnects = "Times that the connection to the peer was lost and restored.";
         Ok(NetMetrics {
             connected_peers: register.gauge("net_connected_peers", connected_peers)?,

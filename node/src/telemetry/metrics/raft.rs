@@ -41,39 +41,43 @@ pub struct RaftMetrics {
 
 impl RaftMetrics {
     pub(super) fn new(register: &Register) -> Result<RaftMetrics, Error> {
-        let most = "The highest active version that this program supports.";
+        let most = "The highest active version that this binary supports.";
         register.gauge("supported_version_max", most)?.set(i64::from(LEVELS.most));
         Ok(RaftMetrics {
             term: register.gauge("raft_term", "The current term.")?,
             leads_transferred: register.counter(
                 "raft_leader_transfers_total",
-                "Times that this node passed its leadership to another: on request, before it stopped or compacted, or because \
-                 of its disk or clock. All other increases of the term are elections.",
+                "Leadership transfers from this node: on request, before a shutdown or compaction, or \
+                 because of its disk or clock. All other term increases are elections.",
             )?,
-            role: register.gauges("raft_role", "1 for the role that this node has.", &["role"])?,
+            role: register.gauges("raft_role", "1 for this node's current role.", &["role"])?,
             commit_index: register.gauge("raft_commit_index", "The last index known to be committed.")?,
-            lag: register.gauge("raft_lag_entries", "Committed entries that this node has not applied, or that its slowest follower lacks.")?,
+            lag: register.gauge(
+                "raft_lag_entries",
+                "Committed entries that this node has not applied, or that its slowest follower lacks.",
+            )?,
             applied_index: register.gauge("raft_applied_index", "The last index applied to the state.")?,
             active_version: register.gauge("active_version", "The cluster's active version.")?,
             apply_runs: register.histogram(
                 "apply_run_duration_seconds",
-                "Time from taking a run of log entries to its one commit in the engine.",
+                "Time from receiving a batch of log entries to committing it in the storage engine.",
                 &DISK_SECONDS,
             )?,
             applied_entries: register
                 .counter("applied_entries_total", "Log entries applied to the state.")?,
             fsync: register.histogram(
                 "wal_fsync_duration_seconds",
-                "Time from handing an append to the log until it was durable.",
+                "Time from submitting a log append until it is durable.",
                 &DISK_SECONDS,
             )?,
             snapshot_received: register.counter(
                 "snapshot_received_bytes_total",
-                "Bytes of snapshots that arrived from a leader because the log no longer reached back far enough.",
+                "Snapshot bytes received from a leader because the required log entries were no longer \
+                 retained.",
             )?,
             snapshots_resumed: register.counter(
                 "snapshot_transfers_resumed_total",
-                "Interrupted snapshot transfers to this node that continued where they stopped.",
+                "Interrupted snapshot transfers to this node that were resumed.",
             )?,
             wal_written: register.counter("wal_written_bytes_total", "Bytes appended to the log.")?,
         })

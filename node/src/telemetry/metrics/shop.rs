@@ -26,7 +26,8 @@ impl ShopMetrics {
         Ok(ShopMetrics {
             queue_lag: register.gauges(
                 "queue_lag_events",
-                "Events that a worker has not read yet. Only the node that does the work has this series.",
+                "Events that a worker has not read yet. Only the node that runs the worker exports this \
+                 series.",
                 &["group"],
             )?,
             group_lag: register.gauges(
@@ -36,7 +37,7 @@ impl ShopMetrics {
             )?,
             payments_due: register.gauge(
                 "payment_orders_due",
-                "Orders that have work at a payment provider now; counted up to 10,000.",
+                "Orders with pending work at a payment provider; counted up to 10,000.",
             )?,
             holds: register.gauges(
                 "stock_holds",
@@ -50,12 +51,13 @@ impl ShopMetrics {
             )?,
             effects: register.counters(
                 "effects_total",
-                "Calls to outside services, by kind and result.",
+                "Calls to external services, by kind and result.",
                 &["kind", "result"],
             )?,
             effects_held_back: register.gauges(
                 "effects_held_back",
-                "1 while an outside service accepts nothing and all messages for it wait. Only the node that does the work has this series.",
+                "1 while an external service is unavailable and all messages for it are queued. Only the \
+                 node that runs the worker exports this series.",
                 &["kind"],
             )?,
             tax_fallbacks: register.counter(
@@ -68,7 +70,7 @@ impl ShopMetrics {
             )?,
             consumers_lost: register.counter(
                 "consumers_lost_total",
-                "Silent members of consumer groups that this node, as the leader, removed.",
+                "Timed-out consumer group members that this node removed as the leader.",
             )?,
             refunds_failed: register.counter(
                 "refunds_failed_total",
@@ -76,7 +78,8 @@ impl ShopMetrics {
             )?,
             refund_failed_orders: register.gauge(
                 "refund_failed_orders",
-                "Orders whose refund has failed and was not sent again, so the shop still has the money; counted up to 5,000.",
+                "Orders whose refund failed and was not retried, so the shop still has the money; counted \
+                 up to 5,000.",
             )?,
         })
     }

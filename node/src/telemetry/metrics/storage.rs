@@ -46,7 +46,7 @@ impl StorageMetrics {
     pub(super) fn new(register: &Register) -> Result<StorageMetrics, Error> {
         let compactions = register.counters(
             "compactions_total",
-            "Compactions, which write the state into new, smaller files, by result.",
+            "Compactions, which rewrite the state into smaller files, by result.",
             &["result"],
         )?;
         for end in [CompactionEnd::Done, CompactionEnd::GaveUp] {
@@ -61,13 +61,13 @@ impl StorageMetrics {
             compacting: register.gauge("compacting", "1 while a compaction runs.")?,
             compaction_lacks_space: register.gauge(
                 "compaction_lacks_space",
-                "1 while the disk has no room for the new files of a due compaction.",
+                "1 while the disk has too little free space for a compaction that is due.",
             )?,
             compaction_took: register
-                .seconds("compaction_last_seconds", "How long the last compaction took.")?,
+                .seconds("compaction_last_seconds", "Duration of the last compaction.")?,
             scrub_end: register.gauge(
                 "scrub_last_end_timestamp_seconds",
-                "When the last scrub of the whole state ended; 0 if none has since the start.",
+                "When the last full scrub of the state finished; 0 if none has since the node started.",
             )?,
             scrub_damaged: register.gauge(
                 "scrub_damaged_tables",
@@ -79,23 +79,24 @@ impl StorageMetrics {
             )?,
             disk_low: register.gauge(
                 "disk_low",
-                "1 while less is free than storage.disk_warning_mb: the operator must free space.",
+                "1 while free space is below storage.disk_warning_mb: the operator must free space.",
             )?,
             disk_refuses: register.gauge(
                 "disk_refuses_data",
-                "1 while the shop refuses orders and other new data, because the disks of the nodes are nearly full.",
+                "1 while the shop rejects orders and other new data, because the nodes' disks are nearly \
+                 full.",
             )?,
-            state: register.gauge("state_size_bytes", "Size of the state's files.")?,
-            wal: register.gauge("wal_size_bytes", "Size of the log's files.")?,
+            state: register.gauge("state_size_bytes", "Size of the state files.")?,
+            wal: register.gauge("wal_size_bytes", "Size of the log files.")?,
             differ: register.gauge(
                 "digests_differ",
                 "1 while another node has a different digest for the same index: the operator must act.",
             )?,
             fenced: register
-                .gauge("fenced", "1 while this node is out of service because its state is wrong.")?,
+                .gauge("fenced", "1 while this node is out of service because its state is corrupt or has diverged.")?,
             flush: register.histogram(
                 "state_flush_duration_seconds",
-                "Time that making the state durable took.",
+                "Time taken to make the state durable.",
                 &DISK_SECONDS,
             )?,
         })

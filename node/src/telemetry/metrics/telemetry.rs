@@ -15,10 +15,15 @@ impl TelemetryMetrics {
         Ok(TelemetryMetrics {
             dropped: register.counters(
                 "telemetry_dropped_total",
-                "Records that this node did not keep, by kind and reason: flood (more than the disk or the journal takes), disk (full or failing).",
+                "Records that this node dropped, by kind and reason: flood (more than the disk or the \
+                 journal can accept), disk (full or failing).",
                 &["kind", "reason"],
             )?,
-            kept_bytes: register.gauges("telemetry_kept_bytes", "The size of the kept records, by kind.", &["kind"])?,
+            kept_bytes: register.gauges(
+                "telemetry_kept_bytes",
+                "Size of the stored records, by kind.",
+                &["kind"],
+            )?,
         })
     }
 }

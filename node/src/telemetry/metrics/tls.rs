@@ -17,7 +17,7 @@ impl TlsMetrics {
     pub(super) fn new(register: &Register) -> Result<TlsMetrics, Error> {
         let ordered = register.counters(
             "tls_certificate_orders_total",
-            "Orders of a certificate that this node has sent to the authority of http.tls.acme, by outcome.",
+            "Certificate orders that this node sent to the CA in http.tls.acme, by outcome.",
             &["outcome"],
         )?;
         // An alert compares with the value before the first failure.
@@ -27,16 +27,17 @@ impl TlsMetrics {
         Ok(TlsMetrics {
             expires: register.gauge(
                 "tls_certificate_expiry_timestamp_seconds",
-                "When the certificate for clients expires; 0 without TLS.",
+                "When the HTTPS certificate expires; 0 without TLS.",
             )?,
             refused: register.gauge(
                 "tls_certificate_refused",
-                "1 while the files of a new certificate cannot be used, and the node keeps the old one.",
+                "1 while the new certificate files cannot be used, and the node keeps serving the old \
+                 certificate.",
             )?,
             ordered,
             handshakes_failed: register.counter(
                 "tls_handshakes_failed_total",
-                "TLS handshakes with clients that failed or did not finish in time.",
+                "TLS handshakes with clients that failed or timed out.",
             )?,
         })
     }

@@ -23,9 +23,9 @@ impl UpstreamMetrics {
         for outcome in ["hit", "miss", "failed"] {
             requests.with_label_values(&[outcome]);
         }
-        let available = "Servers of the storefront that get requests.";
-        let entries = "Addresses of the storefront whose answers the node has stored.";
-        let bytes = "Memory of the storefront's answers that the node has stored.";
+        let available = "Storefront servers that currently receive requests.";
+        let entries = "Storefront URLs with cached responses.";
+        let bytes = "Memory used by cached storefront responses.";
         Ok(UpstreamMetrics {
             requests,
             available: register.gauge("upstreams_available", available)?,

@@ -118,7 +118,7 @@ impl Store {
                     FileSystem::of(&root).is_ok_and(|disk| disk.room(&storage, Room::Short) == Room::Short);
                 let written = store.write_waiting(!is_short, wall_us());
                 if let (Err(error), false) = (&written, has_failed) {
-                    tracing::warn!(%error, "logs and traces are not kept: the directory `telemetry` cannot be written");
+                    tracing::warn!(%error, "logs and traces are not being stored: the directory `telemetry` is not writable");
                 }
                 has_failed |= written.is_err();
             }

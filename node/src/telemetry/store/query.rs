@@ -105,7 +105,9 @@ impl Condition {
             Test::Matches(pattern) => {
                 let built = RegexBuilder::new(pattern).size_limit(REGEX_BYTES).build();
                 regex =
-                    Some(built.map_err(|error| format!("{pattern:?} is no regular expression: {error}"))?);
+                    Some(built.map_err(|error| {
+                        format!("{pattern:?} is not a valid regular expression: {error}")
+                    })?);
             }
             _ if self.is_negated => {}
             Test::OneOf(values) if self.field.is_some() => {
