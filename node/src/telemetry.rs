@@ -1,4 +1,4 @@
-//! Logs, traces and metrics: how they are recorded, kept on this node, and given to others.
+//! Logs, traces and metrics: how they are recorded, stored on this node, and exported.
 //!
 //! Standard output is for data, so this module never writes to it. Secrets and personal data do not reach it, because
 //! they travel in [`Redacted`], which has no text form.

@@ -1,4 +1,4 @@
-//! Lets one request build an answer while others for the same answer wait. So a much visited page that has
+//! Lets one request build a response while others for the same response wait. So a popular page that has
 //! changed is made once, and not hundreds of times.
 
 use std::collections::HashMap;
@@ -6,11 +6,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::watch;
 
-/// The answers that are being built. There are at most as many as requests under way.
+/// The responses that are being built. There are at most as many as requests in flight.
 #[derive(Debug, Default)]
 pub struct Builders(Mutex<HashMap<Box<str>, watch::Receiver<()>>>);
 
-/// The right to build an answer. When it is dropped, the requests that wait go on.
+/// The right to build a response. When it is dropped, the requests that wait go on.
 #[derive(Debug)]
 pub struct Building<'a> {
     builders: &'a Builders,
@@ -19,7 +19,7 @@ pub struct Building<'a> {
 }
 
 impl Builders {
-    /// Returns the right to build the answer. If another request builds it, the error ends with that request.
+    /// Returns the right to build the response. If another request builds it, the error ends with that request.
     pub fn begin(&self, key: &str) -> Result<Building<'_>, watch::Receiver<()>> {
         let mut under_way = self.lock();
         if let Some(ended) = under_way.get(key) {

@@ -30,7 +30,7 @@ impl Directives {
         self.0.iter().find(|(known, _)| known == name)?.1.as_deref()
     }
 
-    /// Returns the seconds of a directive. A value that is no number counts as 0, so that the answer is stale (RFC 9111,
+    /// Returns the seconds of a directive. A value that is no number counts as 0, so that the response is stale (RFC 9111,
     /// section 4.2.1).
     pub fn seconds(&self, name: &str) -> Option<u64> {
         self.has(name).then(|| self.value(name).and_then(seconds).unwrap_or(0))

@@ -1,4 +1,4 @@
-//! Compresses answers, and reads which encodings a client takes (RFC 9110, section 12.5.3).
+//! Compresses responses, and parses which encodings a client accepts (RFC 9110, section 12.5.3).
 //!
 //! Only answers that are the same for every caller are compressed. They mix no secret with what a request says, so their
 //! length tells an eavesdropper nothing (the attack BREACH).
@@ -21,7 +21,7 @@ const BROTLI_QUALITY: u32 = 5;
 const BROTLI_WINDOW: u32 = 20;
 const BUFFER_BYTES: usize = 4096;
 
-/// Returns whether an answer with these fields compresses well.
+/// Returns whether a response with these fields compresses well.
 pub fn is_text(headers: &HeaderMap) -> bool {
     let media = headers.get(CONTENT_TYPE).map_or(&[][..], |media| media.as_bytes());
     TEXT.iter().any(|text| media.starts_with(text.as_bytes()))

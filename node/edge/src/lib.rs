@@ -23,10 +23,10 @@ pub use proxy::{Counts, Proxy};
 pub use upstreams::authority;
 
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
-/// The body of a request or an answer.
+/// The body of a request or a response.
 pub type Body = UnsyncBoxBody<Bytes, BoxError>;
 
-/// The reason why the proxy has no answer.
+/// The reason why the proxy has no response.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("{0:?} is not a URL of the form http://HOST:PORT")]
@@ -55,13 +55,13 @@ pub struct Settings {
     /// The path that each upstream answers with 2xx while it is healthy. Not set: it is not asked.
     pub health_path: Option<String>,
     pub health_interval: Duration,
-    /// The time from the end of a request to the head of its answer, and the longest pause within the answer's body.
+    /// The time from the end of a request to the head of its response, and the longest pause within the response's body.
     pub timeout: Duration,
     /// The longest pause of a client within the body of its request.
     pub upload_pause: Duration,
     /// The longest pause within a stream of events.
     pub stream_pause: Duration,
-    /// The maximum number of concurrent requests to upstreams. Each has a connection until its answer ends.
+    /// The maximum number of concurrent requests to upstreams. Each has a connection until its response ends.
     pub connections: usize,
     /// The consecutive failures after which an upstream is set aside.
     pub outlier_failures: u32,

@@ -16,10 +16,10 @@ use crate::encoding::{self, Encoding};
 /// The directives for content delivery networks alone (RFC 9213).
 pub const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
 const CONTENT_MD5: HeaderName = HeaderName::from_static("content-md5");
-/// The longest time for which an answer without a lifetime of its own is fresh.
+/// The longest time for which a response without a lifetime of its own is fresh.
 const MAX_HEURISTIC: Duration = Duration::from_secs(86_400);
 
-/// A whole answer to a GET.
+/// A whole response to a GET.
 #[derive(Debug, Clone)]
 pub struct Stored {
     pub status: StatusCode,
@@ -31,11 +31,11 @@ pub struct Stored {
     pub varies: Vec<(HeaderName, Vec<HeaderValue>)>,
     /// When the request was sent.
     pub requested: SystemTime,
-    /// When the answer came.
+    /// When the response came.
     pub received: SystemTime,
 }
 
-/// How a stored answer may be used for a request.
+/// How a stored response may be used for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Use {
     Fresh,
@@ -45,7 +45,7 @@ pub enum Use {
     Revalidate,
 }
 
-/// Returns whether a shared cache may store the answer to a GET, and whether that is of use.
+/// Returns whether a shared cache may store the response to a GET, and whether that is of use.
 pub fn is_storable(request: &HeaderMap, status: StatusCode, headers: &HeaderMap) -> bool {
     let asked = Directives::of(request, &CACHE_CONTROL);
     let said = directives(headers);
@@ -78,7 +78,7 @@ pub fn is_storable(request: &HeaderMap, status: StatusCode, headers: &HeaderMap)
     has_lifetime || ((said.has("public") || is_heuristic(status)) && has_validator)
 }
 
-/// Returns whether an answer depends on fields that are no part of the key, such as `Range`. One visitor's odd request would
+/// Returns whether a response depends on fields that are no part of the key, such as `Range`. One visitor's odd request would
 /// otherwise show its error to all others.
 fn is_for_one_request(status: StatusCode) -> bool {
     matches!(status.as_u16(), 206 | 304 | 400 | 412 | 413 | 416 | 417 | 431)
@@ -123,7 +123,7 @@ impl Stored {
         self.varies.iter().all(|(name, values)| normal(request, name) == *values)
     }
 
-    /// Returns whether the cache may compress the body. An answer that depends on a visitor's credentials may hold a secret.
+    /// Returns whether the cache may compress the body. A response that depends on a visitor's credentials may hold a secret.
     pub fn is_compressible(&self) -> bool {
         let headers = &self.headers;
         let is_personal = headers.contains_key(SET_COOKIE)
@@ -140,9 +140,9 @@ impl Stored {
         self.body.len() + fields.chain(compressed).sum::<usize>() + 256
     }
 
-    /// Returns how old the answer is (RFC 9111, section 4.2.3).
+    /// Returns how old the response is (RFC 9111, section 4.2.3).
     pub fn age(&self, now: SystemTime) -> Duration {
-        // An age that is unclear counts as the greatest: the answer is asked for again rather than shown too long.
+        // An age that is unclear counts as the greatest: the response is asked for again rather than shown too long.
         let mut ages = self.headers.get_all(AGE).iter().map(|age| age.to_str().ok().and_then(seconds));
         let said = match (ages.next(), ages.next()) {
             (None, _) => 0,
@@ -156,7 +156,7 @@ impl Stored {
         initial.saturating_add(now.duration_since(self.received).unwrap_or_default())
     }
 
-    /// Returns for how long the answer is fresh (RFC 9111, section 4.2.1).
+    /// Returns for how long the response is fresh (RFC 9111, section 4.2.1).
     pub fn lifetime(&self) -> Duration {
         let said = directives(&self.headers);
         if let Some(seconds) = said.seconds("s-maxage").or_else(|| said.seconds("max-age")) {
@@ -166,7 +166,7 @@ impl Stored {
         let is_targeted = !Directives::of(&self.headers, &CDN_CACHE_CONTROL).is_empty();
         if !is_targeted && self.headers.contains_key(EXPIRES) {
             let expires = date(&self.headers, &EXPIRES).filter(|_| {
-                // Several dates contradict each other: the answer is stale.
+                // Several dates contradict each other: the response is stale.
                 self.headers.get_all(EXPIRES).iter().count() == 1
             });
             return expires.and_then(|expires| expires.duration_since(sent).ok()).unwrap_or_default();
@@ -177,7 +177,7 @@ impl Stored {
         (unchanged / 10).min(MAX_HEURISTIC)
     }
 
-    /// Decides how the answer may be used for a request now.
+    /// Decides how the response may be used for a request now.
     pub fn usage(&self, request: &HeaderMap, now: SystemTime) -> Use {
         let (said, asked) = (directives(&self.headers), Directives::of(request, &CACHE_CONTROL));
         let old_no_cache = asked.is_empty() && Directives::of(request, &PRAGMA).has("no-cache");
@@ -197,14 +197,14 @@ impl Stored {
         Use::Revalidate
     }
 
-    /// Returns whether the answer may stand in for an error of the origin (RFC 5861, section 4).
+    /// Returns whether the response may stand in for an error of the origin (RFC 5861, section 4).
     pub fn serves_errors(&self, now: SystemTime) -> bool {
         let said = directives(&self.headers);
         let grace = Duration::from_secs(said.seconds("stale-if-error").unwrap_or(0));
         !forbids_stale(&said) && self.lifetime().saturating_add(grace) > self.age(now)
     }
 
-    /// Adds the conditions by which the origin tells whether the answer still holds.
+    /// Adds the conditions by which the origin tells whether the response still holds.
     pub fn add_conditions(&self, request: &mut HeaderMap) {
         request.remove(IF_NONE_MATCH);
         request.remove(IF_MODIFIED_SINCE);
@@ -216,19 +216,19 @@ impl Stored {
         }
     }
 
-    /// Returns whether the origin can be asked whether the answer still holds.
+    /// Returns whether the origin can be asked whether the response still holds.
     pub fn has_validator(&self) -> bool {
         self.headers.contains_key(ETAG) || self.headers.contains_key(LAST_MODIFIED)
     }
 
-    /// Returns whether an answer without a body is about this stored one.
+    /// Returns whether a response without a body is about this stored one.
     pub fn is_same(&self, headers: &HeaderMap) -> bool {
         [ETAG, LAST_MODIFIED, CONTENT_LENGTH]
             .iter()
             .all(|name| headers.get(name).is_none_or(|value| self.headers.get(name) == Some(value)))
     }
 
-    /// Takes the fields of a `304`, or of the answer to a HEAD (RFC 9111, sections 3.2 and 4.3.5). Those that describe the
+    /// Takes the fields of a `304`, or of the response to a HEAD (RFC 9111, sections 3.2 and 4.3.5). Those that describe the
     /// stored body stay.
     #[must_use]
     pub fn updated(&self, headers: &HeaderMap, requested: SystemTime, received: SystemTime) -> Stored {
@@ -248,7 +248,7 @@ impl Stored {
         updated
     }
 
-    /// Returns whether the client has this answer already (RFC 9110, section 13.2.2).
+    /// Returns whether the client has this response already (RFC 9110, section 13.2.2).
     pub fn is_known(&self, request: &HeaderMap) -> bool {
         if self.status != StatusCode::OK {
             return false;
@@ -275,7 +275,7 @@ fn date(headers: &HeaderMap, name: &HeaderName) -> Option<SystemTime> {
     httpdate::parse_http_date(headers.get(name)?.to_str().ok()?).ok()
 }
 
-/// Returns whether a successful request of this method makes stored answers invalid (RFC 9111, section 4.4).
+/// Returns whether a successful request of this method makes stored responses invalid (RFC 9111, section 4.4).
 pub fn invalidates(method: &Method, status: StatusCode) -> bool {
     !method.is_safe() && (status.is_success() || status.is_redirection())
 }

@@ -1,4 +1,4 @@
-//! The way of a request: the cache, then the upstreams, then the cache again.
+//! The path of a request: the cache, then the upstreams, then the cache again.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -29,15 +29,15 @@ use crate::{Body, BoxError, Error, Settings};
 const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 /// A request tries this many upstreams at most.
 const ATTEMPTS: usize = 3;
-/// How long a request waits for the answer to another one. After that it asks an upstream itself.
+/// How long a request waits for the response to another one. After that it asks an upstream itself.
 const COLLAPSED_WAIT: Duration = Duration::from_secs(2);
 
-/// How long an answer waits until another one is compressed.
+/// How long a response waits until another one is compressed.
 const COMPRESS_WAIT: Duration = Duration::from_millis(100);
 /// The largest body that is held in memory, so that its request can be repeated.
 const REPEATED_BYTES: u64 = 64 << 10;
 
-/// The media types of answers that send events as they happen, and may never end.
+/// The media types of responses that send events as they happen, and may never end.
 const STREAMS: [&str; 3] = ["text/event-stream", "application/x-ndjson", "multipart/x-mixed-replace"];
 
 /// A proxy with its cache. Cheap to clone.
@@ -50,7 +50,7 @@ struct Inner {
     store: Store,
     builders: Builders,
     upstreams: Upstreams,
-    /// One answer at a time, so that pages leave processors to orders.
+    /// One response at a time, so that pages leave CPU time to orders.
     compressing: Arc<Semaphore>,
     hits: AtomicU64,
     misses: AtomicU64,
@@ -109,7 +109,7 @@ impl Proxy {
         }
     }
 
-    /// Drops all stored answers.
+    /// Drops all stored responses.
     pub fn empty(&self) {
         self.0.store.empty();
     }
@@ -184,7 +184,7 @@ impl Proxy {
         self.fetch_once(asked, found).await
     }
 
-    /// Lets one request for an address ask an upstream, while the others wait for its answer. They take it from the
+    /// Lets one request for an address ask an upstream, while the others wait for its response. They take it from the
     /// store, so they get only what the cache may share with them.
     async fn fetch_once(&self, asked: Asked, found: Option<Arc<Stored>>) -> Result<Response<Body>, Error> {
         let Inner { store, builders, .. } = &*self.0;
@@ -219,7 +219,7 @@ impl Proxy {
         });
     }
 
-    /// Asks an upstream, with the conditions of the stored answer if there is one.
+    /// Asks an upstream, with the conditions of the stored response if there is one.
     async fn fetch(&self, mut asked: Asked, found: Option<Arc<Stored>>) -> Result<Response<Body>, Error> {
         let requested = wall_clock();
         let is_get = asked.method == Method::GET;
@@ -269,7 +269,7 @@ impl Proxy {
                 self.0.store.remove(&asked.key);
             }
         }
-        // The answer alone decides this, so that no visitor's request can end collapsing for the others.
+        // The response alone decides this, so that no visitor's request can end collapsing for the others.
         let plain = HeaderMap::new();
         let is_stream = is_stream(&head.headers);
         let is_shared = !is_stream && policy::is_storable(&plain, head.status, &head.headers) && {
@@ -320,7 +320,7 @@ impl Proxy {
         tokio::task::spawn_blocking(forms).await.unwrap_or_default()
     }
 
-    /// Stores an answer with new header fields. They may be for one visitor, as a cookie is: then the answer goes.
+    /// Stores a response with new header fields. They may be for one visitor, as a cookie is: then the response goes.
     fn replace(&self, asked: &Asked, updated: Stored) {
         if policy::is_storable(&asked.headers, updated.status, &updated.headers) {
             self.0.store.put(&asked.key, &asked.headers, updated);
@@ -456,7 +456,7 @@ fn same_host(target: &str, base: &Uri, client: &Client) -> Option<String> {
     Some(format!("{folder}/{target}"))
 }
 
-/// Makes an answer from a stored one: whole, a part, or only that the client has it already.
+/// Makes a response from a stored one: whole, a part, or only that the client has it already.
 fn answer(stored: &Stored, asked: &Asked, now: SystemTime, status: &'static str) -> Response<Body> {
     let mut response = Response::new(());
     *response.status_mut() = stored.status;
@@ -485,7 +485,7 @@ fn answer(stored: &Stored, asked: &Asked, now: SystemTime, status: &'static str)
     response.map(|()| Full::new(body).map_err(|never| match never {}).boxed_unsync())
 }
 
-/// Returns the body in an encoding that the client takes, and says so in the answer's fields. Parts are never encoded.
+/// Returns the body in an encoding that the client takes, and says so in the response's fields. Parts are never encoded.
 fn encoded<'a>(stored: &'a Stored, request: &HeaderMap, headers: &mut HeaderMap) -> &'a Bytes {
     if !stored.compressed.is_empty() {
         headers.append(VARY, ACCEPT_ENCODING.into());

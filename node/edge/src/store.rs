@@ -1,4 +1,4 @@
-//! Stored answers in memory. The least recently used ones make room for new ones.
+//! The in-memory response cache, with LRU eviction.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,13 +8,13 @@ use http::HeaderMap;
 
 use crate::policy::Stored;
 
-/// The answers of one address that differ by the fields of `Vary`.
+/// The responses of one address that differ by the fields of `Vary`.
 const VARIANTS: usize = 16;
-/// For how long, and of how many addresses, the store remembers that waiting for their answers is in vain.
+/// For how long, and of how many addresses, the store remembers that waiting for their responses is in vain.
 const UNSHARED_FOR: Duration = Duration::from_secs(60);
 const MOST_UNSHARED: usize = 1_024;
 
-/// A bounded store of answers. The key is the address.
+/// A bounded store of responses. The key is the address.
 #[derive(Debug)]
 pub struct Store {
     most_bytes: usize,
@@ -31,7 +31,7 @@ struct Inner {
     bytes: usize,
     /// The keys that are revalidated in the background.
     refreshing: HashSet<String>,
-    /// The keys whose answer was of no use to other requests, and when.
+    /// The keys whose response was of no use to other requests, and when.
     unshared: HashMap<String, Instant>,
 }
 
@@ -60,7 +60,7 @@ impl Store {
         Some(found)
     }
 
-    /// Stores an answer in place of those that the same request would find.
+    /// Stores a response in place of those that the same request would find.
     pub fn put(&self, key: &str, request: &HeaderMap, stored: Stored) {
         let bytes = stored.bytes() + key.len();
         if bytes > self.most_bytes {
@@ -85,12 +85,12 @@ impl Store {
         }
     }
 
-    /// Forgets all answers of an address.
+    /// Forgets all responses of an address.
     pub fn remove(&self, key: &str) {
         self.lock().take(key);
     }
 
-    /// Forgets all answers.
+    /// Forgets all responses.
     pub fn empty(&self) {
         *self.lock() = Inner::default();
     }
@@ -104,7 +104,7 @@ impl Store {
         self.lock().refreshing.remove(key);
     }
 
-    /// Notes that the answer for an address is of no use to other requests, such as a private page.
+    /// Notes that the response for an address is of no use to other requests, such as a private page.
     pub fn note_unshared(&self, key: &str) {
         let unshared = &mut self.lock().unshared;
         if unshared.len() >= MOST_UNSHARED {

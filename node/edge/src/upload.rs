@@ -1,4 +1,4 @@
-//! Tells a slow client from a slow upstream while the body of a request is passed on.
+//! Distinguishes a slow client from a slow upstream while a request body is proxied.
 
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};

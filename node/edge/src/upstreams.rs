@@ -1,4 +1,4 @@
-//! The servers of the storefront: which one gets a request, and which ones are set aside.
+//! The servers of the storefront: which one gets a request, and which ones are temporarily excluded.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -26,7 +26,7 @@ const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 /// Node.js closes a connection that is idle for 5 seconds. A request that is sent at that moment would be lost.
 const IDLE: Duration = Duration::from_secs(2);
 
-/// One of [`Settings::connections`]. It is in the extensions of an answer, and has to live as long as the body.
+/// One of [`Settings::connections`]. It is in the extensions of a response, and has to live as long as the body.
 pub type Slot = Arc<OwnedSemaphorePermit>;
 
 /// All upstreams with their connections.
@@ -46,7 +46,7 @@ pub struct Upstreams {
 #[derive(Debug)]
 struct Upstream {
     authority: Authority,
-    /// The answer of the last health check.
+    /// The response of the last health check.
     is_healthy: AtomicBool,
     /// Consecutive failures.
     failures: AtomicU32,
@@ -97,7 +97,7 @@ impl Upstreams {
             .or_else(|| left().next())
     }
 
-    /// Sends a request to one upstream, and waits for the head of its answer.
+    /// Sends a request to one upstream, and waits for the head of its response.
     ///
     /// # Errors
     /// [`Error::Timeout`], [`Error::Unreachable`], [`Error::Body`], [`Error::Busy`].
@@ -209,7 +209,7 @@ pub fn authority(address: &str) -> Result<Authority, Error> {
     authority.filter(|_| is_plain).cloned().ok_or_else(wrong)
 }
 
-/// The body of an upstream's answer. It ends with an error when the upstream sends nothing for too long.
+/// The body of an upstream's response. It ends with an error when the upstream sends nothing for too long.
 pub struct Passing {
     /// What was read already.
     read: VecDeque<Bytes>,

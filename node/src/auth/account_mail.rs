@@ -1,4 +1,4 @@
-//! The contents of mails about accounts. The state holds them sealed (`node/shop/src/user/account_mail.rs`).
+//! The contents of account emails. The state stores them encrypted (`node/shop/src/user/account_mail.rs`).
 //!
 //! The sealed form is JSON, so a newer program can add members and kinds. A node that does not know a kind cannot open the mail.
 
@@ -20,7 +20,7 @@ const ID_BYTES: usize = 30;
 /// A mail about an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountMail {
-    /// The mail address.
+    /// The email address.
     pub to: String,
     pub language: Language,
     pub message: Message,
@@ -32,11 +32,11 @@ pub struct AccountMail {
 pub enum Message {
     /// The code to sign in with: eight digits.
     SignInCode(String),
-    /// The code that proves a new mail address.
+    /// The code that proves a new email address.
     NewAddressCode(String),
-    /// The account's mail address has changed. The link that undoes it follows from the mail's id.
+    /// The account's email address has changed. The link that undoes it follows from the mail's id.
     AddressChanged,
-    /// Invites a member of staff: the secret of the invitation, as its link has it.
+    /// Invites a staff member: the secret of the invitation, as its link has it.
     Invitation(String),
 }
 
@@ -66,7 +66,7 @@ impl AccountMailKeys {
         serde_json::from_slice(&self.seal.open(PLACE, sealed).ok()?).ok()
     }
 
-    /// Returns the token that undoes the change of a mail address. It goes to the owner of the old address.
+    /// Returns the token that undoes the change of an email address. It goes to the owner of the old address.
     pub fn undo_token(&self, change: AccountMailId) -> String {
         format!("{change}_{}", URL_SAFE_NO_PAD.encode(self.undo.sign(&change.0)))
     }

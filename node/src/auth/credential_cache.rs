@@ -14,7 +14,7 @@ use shop::ids::{ApiKeyId, ClientId};
 use shop::user::{self, ApiKey, Client};
 use shop::{Command, Event};
 
-/// The most clients, and the most keys, in the cache. One more clears it, which is rare and simpler than an
+/// The maximum number of clients, and of keys, in the cache. One more clears it, which is rare and simpler than an
 /// order of use.
 const REMEMBERED: usize = 4_096;
 

@@ -16,7 +16,7 @@ use crate::telemetry::Redacted;
 /// The most hashes at once. Each takes a core and 19 MiB: the minimum of OWASP's Password Storage Cheat Sheet,
 /// and the default of the crate `argon2`.
 const AT_ONCE: usize = 2;
-/// The most requests that wait for their turn; one more is refused.
+/// The peak number of requests that wait for their turn; one more is refused.
 const WAITING: usize = 64;
 /// Each hash for a stranger is followed by a pause, so long for each request that had a place then.
 const STRANGERS_REST: Duration = Duration::from_millis(50);

@@ -17,7 +17,7 @@ pub enum Principal {
     Customer { id: CustomerId, session: SessionId },
     /// An app for which a customer has signed in.
     CustomerApp { id: CustomerId, client: ClientId, grant: GrantId, scopes: Scopes },
-    /// A member of staff who is signed in. `session` is set if the credentials are those of a session.
+    /// A staff member who is signed in. `session` is set if the credentials are those of a session.
     Staff { id: StaffId, scopes: Scopes, signed_in_at: Timestamp, session: Option<StaffSessionId> },
 }
 
@@ -80,7 +80,7 @@ impl Principal {
     }
 
     /// Returns the owner of the sender's idempotency keys. A client's tokens and API keys share one owner. All
-    /// guests share one, too: their keys are random, and a stored answer goes only to a request with the same
+    /// guests share one, too: their keys are random, and a stored response goes only to a request with the same
     /// body.
     pub fn identity(&self) -> String {
         match self {
@@ -88,7 +88,7 @@ impl Principal {
             Self::Client { id, .. } | Self::ApiKey { client: Some(id), .. } => id.to_string(),
             Self::ApiKey { id, client: None, .. } => id.to_string(),
             Self::Customer { id, .. } => id.to_string(),
-            // No app gets the stored answers of another.
+            // No app gets the stored responses of another.
             Self::CustomerApp { id, client, .. } => format!("{id} {client}"),
             Self::Staff { id, .. } => id.to_string(),
         }

@@ -2,7 +2,7 @@
 //! a tag or sealed, and no token. `node/shop/src/user/sign_in.rs` describes how a customer signs in, and
 //! `commands/sign_in.rs` beside it compares a code.
 //!
-//! - A *device token* is sealed. It contains the id of the browser or app that requested a code, and the mail address.
+//! - A *device token* is sealed. It contains the id of the browser or app that requested a code, and the email address.
 //! - A *session token* is `ses_`, the 26 characters of the session's id, `_`, and a tag of the id. Every node computes the same
 //!   token, so none is stored. A node rejects an invented token without reading the state.
 //!
@@ -21,7 +21,7 @@ use crate::base::secrets::{DerivedKey, Purpose, SealError, SealKey};
 const VERSION: u8 = 1;
 /// The place to which device tokens are bound (`SealKey::seal`).
 const DEVICE: &str = "sign-in/device";
-/// The longest device token that is read. The token for the longest mail address is shorter.
+/// The longest device token that is read. The token for the longest email address is shorter.
 const MAX_TOKEN_BYTES: usize = 1_024;
 /// The length of a session's id: `ses_` and 26 characters.
 const SESSION_ID_BYTES: usize = 30;
@@ -41,7 +41,7 @@ pub struct SignInKeys {
 #[derive(Clone, PartialEq, Eq)]
 pub struct Device {
     pub id: [u8; 16],
-    /// The mail address of its newest request.
+    /// The email address of its newest request.
     pub email: String,
     /// Whether the device has signed in to this address.
     pub is_known: bool,
@@ -59,7 +59,7 @@ impl SignInKeys {
         })
     }
 
-    /// Returns the tag that replaces a mail address in the state.
+    /// Returns the tag that replaces an email address in the state.
     pub fn address_tag(&self, email: &str) -> [u8; 32] {
         self.addresses.sign(email.as_bytes())
     }
@@ -70,14 +70,14 @@ impl SignInKeys {
             IpAddr::V4(address) => u64::from(address.to_bits()),
             IpAddr::V6(address) => (address.to_bits() >> 64) as u64,
         };
-        // No mail address begins with this byte.
+        // No email address begins with this byte.
         let tag = self.addresses.sign(&[&[0][..], &network.to_be_bytes()].concat());
         let mut first = [0; NETWORK_BYTES];
         first.copy_from_slice(&tag[..NETWORK_BYTES]);
         first
     }
 
-    /// Returns the tag that replaces a code in the state. The same code has another tag for another device or mail address.
+    /// Returns the tag that replaces a code in the state. The same code has another tag for another device or email address.
     pub fn code_tag(&self, device: &Device, code: &str) -> [u8; 32] {
         let message = [&device.id[..], &self.address_tag(&device.email), code.as_bytes()].concat();
         self.codes.sign(&message)

@@ -21,7 +21,7 @@ const VERSION: u8 = 1;
 /// The places to which sealed bytes are bound (`SealKey::seal`).
 const DEVICE: &str = "staff/device";
 const TOTP: &str = "staff/totp";
-/// The longest device token that is read. The token for the longest mail address is shorter.
+/// The longest device token that is read. The token for the longest email address is shorter.
 const MAX_TOKEN_BYTES: usize = 1_024;
 /// The length of a session's id: `sts_` and 26 characters.
 const SESSION_ID_BYTES: usize = 30;
@@ -112,7 +112,7 @@ impl StaffKeys {
         self.tag(Kind::RecoveryTag, &[&member.0, code.as_bytes()])
     }
 
-    /// Returns the number under which failed sign-ins for a mail address are counted.
+    /// Returns the number under which failed sign-ins for an email address are counted.
     pub fn account(&self, email: &str) -> [u8; 16] {
         let mut account = [0; 16];
         account.copy_from_slice(&self.tag(Kind::Account, &[email.as_bytes()])[..16]);

@@ -1,4 +1,4 @@
-//! The HTTP gateway of the node. `pipeline.rs` shows the way of a request: through `steps/` to the handler of its
+//! The HTTP gateway of the node. `pipeline.rs` shows the path of a request: through `steps/` to the handler of its
 //! route in `api`.
 //!
 //! The gateway owns connections, limits, authentication, authorization, problems, idempotency keys and the freshness

@@ -150,7 +150,7 @@ fn leaves_body(status: StatusCode, is_large: bool) -> bool {
         || is_large && (status.is_client_error() || status.is_server_error())
 }
 
-/// Turns an answer to a GET into the answer to a HEAD: it keeps the length and drops the body (RFC 9110, section
+/// Turns a response to a GET into the response to a HEAD: it keeps the length and drops the body (RFC 9110, section
 /// 9.3.2). The HTTP/2 server would send the body.
 fn without_body(answer: Response) -> Response {
     let (mut parts, body) = answer.into_parts();

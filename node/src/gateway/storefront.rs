@@ -1,4 +1,4 @@
-//! Answers paths that the shop does not have with the merchant's own storefront. The crate `edge` passes requests on and
+//! Serves paths that the shop does not have from the merchant's own storefront. The crate `edge` proxies requests and
 //! stores answers.
 
 use std::time::Duration;
@@ -68,7 +68,7 @@ impl Storefront {
         StorefrontCacheView { entries, bytes, limit_bytes: self.cache_bytes, hits, misses }
     }
 
-    /// Drops all stored answers.
+    /// Drops all stored responses.
     pub fn empty_cache(&self) {
         self.proxy.empty();
     }

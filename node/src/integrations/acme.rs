@@ -15,14 +15,14 @@ use super::stripe::is_loopback;
 
 /// The deadline of one request. The authority checks names between requests, not within one.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// The largest answer that is read: a chain of certificates has a few kilobytes.
+/// The largest response that is read: a chain of certificates has a few kilobytes.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
 
 /// How to reach the authority.
 #[derive(Debug, Clone)]
 pub struct AuthorityConfig {
     pub directory: Url,
-    /// A mail address.
+    /// An email address.
     pub contact: Option<String>,
     /// The roots of the authority's own certificate (PEM). `None`: those of the system.
     pub roots: Option<Vec<u8>>,

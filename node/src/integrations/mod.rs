@@ -1,4 +1,4 @@
-//! Adapters for outside services: a payment provider charges cards, a mail server and an SMS provider send
+//! Adapters for external services: a payment provider charges cards, a mail server and an SMS provider send
 //! messages, a certificate authority issues certificates, an OpenID provider signs customers in, VIES checks VAT ids.
 //!
 //! The adapters own the protocols (Stripe's HTTP API, SMTP, Twilio's Messages API, ACME, OpenID Connect). They also decide what an

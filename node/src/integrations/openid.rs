@@ -1,4 +1,4 @@
-//! Signs people in at an outside OpenID provider: authorization code with PKCE (OpenID Connect Core 1.0, section 3.1; RFC 7636).
+//! Signs users in at an external identity provider: authorization code with PKCE (OpenID Connect Core 1.0, section 3.1; RFC 7636).
 //!
 //! It keeps nothing between requests. Each sign-in reads the provider's metadata and keys anew, so the provider may change them at
 //! any time. Every request is bounded in time and size, and none is repeated: a code is good once.
@@ -20,7 +20,7 @@ use sha2::{Digest, Sha256};
 use super::stripe::is_loopback;
 use crate::base::http_client;
 
-/// The largest answer that is read. Metadata and keys have a few thousand bytes.
+/// The largest response that is read. Metadata and keys have a few thousand bytes.
 const MAX_ANSWER_BYTES: usize = 256 * 1_024;
 /// The longest time for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -69,9 +69,9 @@ pub struct Attempt {
 /// A person, as the provider knows them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct OutsidePerson {
-    /// The SHA-256 of issuer and subject. No mail address is part of it, because addresses change their owners.
+    /// The SHA-256 of issuer and subject. No email address is part of it, because addresses change their owners.
     pub account: [u8; 32],
-    /// A mail address to begin with. It proves nothing.
+    /// An email address to begin with. It proves nothing.
     pub email: Option<String>,
 }
 
@@ -189,7 +189,7 @@ impl OpenId {
         Ok(url)
     }
 
-    /// Exchanges the code for the person. `issuer` is the parameter `iss` of the provider's answer, if it has one (RFC 9207).
+    /// Exchanges the code for the person. `issuer` is the parameter `iss` of the provider's response, if it has one (RFC 9207).
     ///
     /// # Errors
     /// When the provider refuses the code, or its token is not valid.
@@ -303,7 +303,7 @@ fn signed(token: &str, keys: &JwkSet) -> Result<Claims, OpenIdError> {
         .ok_or(OpenIdError::Token("it is not signed by any of the provider's keys"))
 }
 
-/// Sends a request, and reads the JSON of its answer.
+/// Sends a request, and reads the JSON of its response.
 async fn read<T: DeserializeOwned>(place: &'static str, request: RequestBuilder) -> Result<T, OpenIdError> {
     let silent = |error: reqwest::Error| OpenIdError::Silent(error.without_url());
     let mut response = request.send().await.map_err(silent)?;

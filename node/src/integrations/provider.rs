@@ -2,7 +2,7 @@
 //! failure.
 //!
 //! The adapter makes each call once. The caller commits the call first, and repeats it with the same key when
-//! the outcome is unknown. The provider then returns the first answer instead of charging a second time.
+//! the outcome is unknown. The provider then returns the first response instead of charging a second time.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use shop::{Money, Timestamp};
 /// The future of one call. It always ends within the provider's deadline.
 pub type Call<'a, T> = BoxFuture<'a, Result<T, CallError>>;
 
-/// A card processor. Every method sends one request and reports what the answer proves.
+/// A card processor. Every method sends one request and reports what the response proves.
 pub trait PaymentProvider: Send + Sync + 'static {
     /// Returns the name that orders carry in `payment.provider`.
     fn name(&self) -> &str;
@@ -31,7 +31,7 @@ pub trait PaymentProvider: Send + Sync + 'static {
     fn cancel<'a>(&'a self, request: &'a Cancel) -> Call<'a, Observed>;
     /// Returns the payment as it is now, with its refunds.
     fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed>;
-    /// Returns every payment that carries the attempt's id. It serves attempts whose answer, and with it the
+    /// Returns every payment that carries the attempt's id. It serves attempts whose response, and with it the
     /// provider's id, was lost.
     fn find<'a>(&'a self, request: &'a Find) -> Call<'a, Found>;
     /// Refunds captured money.
@@ -282,9 +282,9 @@ pub enum NextAction {
 /// The source of an observation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
-    /// The answer to a call that changes the payment.
+    /// The response to a call that changes the payment.
     Answer,
-    /// The answer to a look-up.
+    /// The response to a look-up.
     Poll,
     /// A signed webhook.
     Webhook { event_id: String },
@@ -396,7 +396,7 @@ pub mod codes {
     pub const INVALID_REQUEST: &str = "invalid_request";
     /// Not done: the provider does not accept our API key.
     pub const UNAUTHORIZED: &str = "unauthorized";
-    /// Unknown: no answer within the deadline.
+    /// Unknown: no response within the deadline.
     pub const TIMEOUT: &str = "timeout";
     /// Unknown: the connection broke after the request went out.
     pub const CONNECTION_LOST: &str = "connection_lost";
@@ -408,7 +408,7 @@ pub mod codes {
     pub const IN_PROGRESS: &str = "in_progress";
     /// Unknown: the key was used for a different request, which the provider may have executed.
     pub const IDEMPOTENCY_MISMATCH: &str = "idempotency_mismatch";
-    /// Unknown: the answer does not follow the protocol, or is larger than 256 KiB.
+    /// Unknown: the response does not follow the protocol, or is larger than 256 KiB.
     pub const MALFORMED_ANSWER: &str = "malformed_answer";
     /// Wait: too many requests.
     pub const RATE_LIMITED: &str = "rate_limited";

@@ -8,7 +8,7 @@
 //! | `INVALID_REQUESTER_INFO` | the shop's own id is unknown: ask without it |
 //! | `MS_MAX_CONCURRENT_REQ`, `GLOBAL_MAX_CONCURRENT_REQ`, also with `_TIME` | busy: try again |
 //! | `IP_BLOCKED` | refused |
-//! | any other error, also with status 200; no answer | not known |
+//! | any other error, also with status 200; no response | not known |
 
 use reqwest::{Url, redirect, retry};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The answers that are pages.
+//! HTML responses.
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};

@@ -1,4 +1,4 @@
-//! The files that pages load. Their paths contain a hash of their content, so browsers may keep them for good.
+//! The files that pages load. Their paths contain a hash of their content, so browsers may keep them permanently.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

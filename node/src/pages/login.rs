@@ -1,4 +1,4 @@
-//! The pages on which customers sign in: the first asks for the mail address, the second for the code that the shop has mailed.
+//! The pages on which customers sign in: the first asks for the email address, the second for the code that the shop has mailed.
 //!
 //! The mail links to the second page, with the code in the fragment of the address. Browsers send no fragment, so a mail scanner
 //! that opens the link uses nothing up.
@@ -55,7 +55,7 @@ fn provider_link(call: &Call, next: &str) -> Option<ProviderLink> {
     provider_name(call).map(|name| ProviderLink { name, href: format!("/login/provider?next={next}") })
 }
 
-/// Shows the form for the mail address. With `?again` customers who are signed in see it, too: a new sign-in proves that they are
+/// Shows the form for the email address. With `?again` customers who are signed in see it, too: a new sign-in proves that they are
 /// still there.
 async fn show_email(call: Call, uri: Uri) -> Result<Response, Problem> {
     let next = parameter(&uri, "next").unwrap_or_default();

@@ -5,7 +5,7 @@
 //! - `login.rs` and `outside.rs` sign customers in, and `account/` has the pages of their account.
 //! - `console/` has the pages for staff: signing in, a member's own account, and the console.
 //! - `waiting_room.rs` lets visitors wait until they may buy.
-//! - `answer.rs` makes the answer, with a strict content security policy.
+//! - `answer.rs` makes the response, with a strict content security policy.
 //! - `form.rs` reads forms, and shows them again with the errors at their fields.
 //! - `problem.rs` makes the page of an error.
 //! - `assets.rs` serves the style sheet and the scripts.

@@ -1,4 +1,4 @@
-//! The way of customers to the outside provider of `[sign_in]` and back.
+//! Customer sign-in through the identity provider of `[sign_in]`.
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -15,7 +15,7 @@ use crate::api::users::outside::{Arrival, begin, finish, provider_name, unlink};
 use crate::gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
 pub fn routes(routes: Routes) -> Routes {
-    // A provider may add parameters to its answer.
+    // A provider may add parameters to its response.
     let policy = Policy::open().takes_any_query();
     routes
         .page("/login/provider", &[], get(leave), policy)
@@ -35,7 +35,7 @@ async fn leave(
     Ok(response)
 }
 
-/// Signs in the customer of the account. If there is none, the page asks for a mail address, and the shop mails a code once.
+/// Signs in the customer of the account. If there is none, the page asks for an email address, and the shop mails a code once.
 async fn come_back(
     call: Call,
     Extension(address): Extension<ClientAddress>,

@@ -1,4 +1,4 @@
-//! Names how far an order has come, in words that fit how it is delivered.
+//! Describes an order's progress, in words that fit its delivery method.
 
 use shop::order::{Delivery, FulfilmentStatus, Order, Status};
 

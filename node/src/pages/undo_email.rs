@@ -1,4 +1,4 @@
-//! The page behind the link that undoes a change of a mail address. It asks first, because mail scanners open links.
+//! The page behind the link that undoes a change of an email address. It asks first, because mail scanners open links.
 
 use axum::extract::Extension;
 use axum::response::Response;

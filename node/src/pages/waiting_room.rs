@@ -1,4 +1,4 @@
-//! The page on which visitors wait until they may buy. It looks again by itself, and then leads on.
+//! The page on which visitors wait until they may buy. It polls, then redirects.
 
 use axum::extract::Extension;
 use axum::response::Response;

@@ -25,7 +25,7 @@ use crate::base::clock::wall_us;
 use crate::base::http_client;
 use crate::config::Telemetry;
 
-/// The deadline for a collector's answer.
+/// The deadline for a collector's response.
 const EXPORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most spans that wait for the collector. Newer ones are dropped.
 const QUEUE_SPANS: usize = 4096;

@@ -17,7 +17,7 @@ use shop::broker::Lease;
 
 use crate::peers::LiveMembers;
 
-/// Stands for the holder of a lease that was given back.
+/// Stands for the holder of a lease that was released.
 pub const NO_HOLDER: NodeId = 0;
 
 /// What a node should do about a queue whose lease it has not taken since it started.

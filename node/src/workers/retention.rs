@@ -1,4 +1,4 @@
-//! Deletes records whose retention period is over: answers to repeated requests, abandoned carts, finished
+//! Deletes records whose retention period has ended: stored idempotent responses, abandoned carts, finished
 //! notifications and text messages, ended sessions and codes, old entries of the audit trail, and events that every worker has
 //! read. Before that, it completes the indexes of failed refunds and of guests' orders for orders older than the indexes.
 //!

@@ -23,7 +23,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// How long another node must be preferred for a queue before this node hands it over. Nodes that come and go
 /// quickly move nothing.
 const HAND_OVER_AFTER: Duration = Duration::from_secs(2);
-/// How long running work of a queue may take before its lease is given back anyway. The next holder finds that
+/// How long running work of a queue may take before its lease is released anyway. The next holder finds that
 /// work again.
 const FINISH_LIMIT: Duration = Duration::from_secs(10);
 /// How long a stopping node may take to give its leases back. Without that, other nodes wait until they notice
@@ -138,7 +138,7 @@ impl Supervisor {
         .await;
     }
 
-    /// Takes and gives back leases, then runs a pass under those that remain.
+    /// Takes and releases leases, then runs a pass under those that remain.
     async fn run_pass(
         &self,
         reconciler: &mut dyn Reconciler,
@@ -170,7 +170,7 @@ impl Supervisor {
         let willing = present.willing_with(reconciler.needs());
         for (queue, lease) in queues.into_iter().zip(leases) {
             let epoch = lease.as_ref().map_or(0, |lease| lease.epoch);
-            // The state of this node may be older than the answer that gave it the lease.
+            // The state of this node may be older than the response that gave it the lease.
             if held.get(&queue).is_some_and(|held| held.fence.epoch < epoch) {
                 info!(queue, epoch, "lost the lease");
                 held.remove(&queue);
@@ -277,7 +277,7 @@ impl HeldLease {
         }
     }
 
-    /// Returns whether the lease can be given back now. Once this node has stopped starting work, it must take
+    /// Returns whether the lease can be released now. Once this node has stopped starting work, it must take
     /// the lease again to go on.
     fn can_release(&self, is_busy: bool) -> bool {
         self.leaving_since.is_some_and(|since| !is_busy || since.elapsed() >= FINISH_LIMIT)

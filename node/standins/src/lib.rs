@@ -1,4 +1,4 @@
-//! Stand-ins for outside services, for `shopnode dev` and for tests: a card processor, a mail server and a
+//! Fakes of external services, for `shopnode dev` and for tests: a card processor, a mail server and a
 //! provider of text messages. They speak the real protocols, store what they receive in memory, and forward
 //! nothing.
 //!

@@ -1,5 +1,5 @@
 //! Challenges: sealed bytes that only this shop can make. They contain their purpose, time and browser, so no node stores any, and
-//! any node can check the answer.
+//! any node can check the response.
 
 use shop::Timestamp;
 use shop::passkey::CHALLENGE_MILLIS;
@@ -47,7 +47,7 @@ impl Challenge {
         seal.seal(purpose.place(), &plain)
     }
 
-    /// Opens the challenge in an answer.
+    /// Opens the challenge in a response.
     ///
     /// # Errors
     /// `Challenge` when it is not one of this shop for this purpose, `Expired` when it is too old.

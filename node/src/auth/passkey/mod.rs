@@ -1,4 +1,4 @@
-//! The relying party of passkeys: it makes challenges, and verifies what authenticators answer. It follows the steps of Web
+//! The relying party of passkeys: it creates challenges, and verifies authenticator responses. It follows the steps of Web
 //! Authentication, Level 3 (<https://www.w3.org/TR/webauthn-3/>): section 7.1 for a new passkey, 7.2 for a sign-in.
 //! `node/shop/src/passkey/` decides whether a verified answer counts.
 //!
@@ -46,7 +46,7 @@ impl People {
     }
 }
 
-/// Why an answer of an authenticator is refused. Only the log has the reason.
+/// Why a response of an authenticator is refused. Only the log has the reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     #[error("the client data cannot be read")]

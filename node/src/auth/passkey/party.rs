@@ -1,4 +1,4 @@
-//! Verifies the answers of browsers, step by step as sections 7.1 and 7.2 say.
+//! Verifies the responses of browsers, step by step as sections 7.1 and 7.2 say.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,7 +13,7 @@ use crate::config::Http;
 /// The shop as browsers and authenticators know it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RelyingParty {
-    /// A domain. Each passkey is bound to it for good.
+    /// A domain. Each passkey is bound to it permanently.
     pub id: String,
     /// The origin of the shop's pages.
     pub origin: String,

@@ -59,12 +59,12 @@ impl Answer {
         }
     }
 
-    /// Returns a good answer to the options for a new passkey.
+    /// Returns a good response to the options for a new passkey.
     pub fn to_create(challenge: &[u8], origin: &str) -> Self {
         Self::to("webauthn.create", challenge, origin)
     }
 
-    /// Returns a good answer to the options for a sign-in.
+    /// Returns a good response to the options for a sign-in.
     pub fn to_get(challenge: &[u8], origin: &str) -> Self {
         Self::to("webauthn.get", challenge, origin)
     }

@@ -1,4 +1,4 @@
-//! Both ceremonies with every algorithm, and a table of answers in which one thing is wrong.
+//! Both ceremonies with every algorithm, and a table of responses in which one thing is wrong.
 
 use ciborium::Value;
 

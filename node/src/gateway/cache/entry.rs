@@ -1,4 +1,4 @@
-//! One kept answer, with everything that its header fields say. A hit copies references to it, and computes nothing.
+//! One cached response, with all of its headers. A hit copies references to it, and computes nothing.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -18,9 +18,9 @@ use crate::gateway::steps::observe::REQUEST_ID;
 use crate::gateway::steps::route::RouteName;
 use crate::replica::changes::{Changes, Slot};
 
-/// The tags of an answer: what it shows. Caches of others delete answers by them, too.
+/// The tags of a response: what it shows. Caches of others delete answers by them, too.
 pub const SURROGATE_KEY: HeaderName = HeaderName::from_static("surrogate-key");
-/// How the answer was found (RFC 9211).
+/// How the response was found (RFC 9211).
 pub const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 
 /// The memory that an entry needs besides its bodies: mostly for the header fields.
@@ -29,11 +29,11 @@ const ENTRY_BYTES: usize = 2_048;
 /// new memory.
 const OF_EACH_HIT: [HeaderName; 5] = [INDEX, LAG, AGE, REQUEST_ID, CACHE_STATUS];
 
-/// An extension of an answer that shows a scheduled price: the time at which it changes without a command.
+/// An extension of a response that shows a scheduled price: the time at which it changes without a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GoodUntil(pub shop::Timestamp);
 
-/// The state of the log from which an answer was made.
+/// The state of the log from which a response was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MadeAt {
     pub index: u64,
@@ -64,7 +64,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Makes an entry of an answer's fields and body.
+    /// Makes an entry of a response's fields and body.
     pub fn new(route: RouteName, made_at: MadeAt, mut headers: HeaderMap, body: Bytes) -> Entry {
         let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
         let tag = text(&ETAG).map_or_else(|| body_tag(&body), str::to_owned);
@@ -82,7 +82,7 @@ impl Entry {
         Entry { route, made_at, slots, plain, compressed: Vec::new(), is_compressible, is_used }
     }
 
-    /// Returns whether nothing that the answer shows has changed since it was made.
+    /// Returns whether nothing that the response shows has changed since it was made.
     pub fn is_good(&self, changes: &Changes) -> bool {
         self.made_at.states == changes.states()
             && self.slots.iter().all(|slot| changes.last(*slot) <= self.made_at.index)
@@ -127,7 +127,7 @@ impl Entry {
     /// As [`tagged`].
     pub fn answer(&self, request: &HeaderMap) -> Result<Response, Problem> {
         let is_conditional = request.contains_key(IF_NONE_MATCH) || request.contains_key(IF_MATCH);
-        // A client that demands a version has its tag from an answer without encoding, or from before the encoded ones.
+        // A client that demands a version has its tag from a response without encoding, or from before the encoded ones.
         let form = if request.contains_key(IF_MATCH) { &self.plain } else { self.form_for(request) };
         let mut response = Response::new(Body::from(form.body.clone()));
         *response.headers_mut() = form.headers.clone();

@@ -1,4 +1,4 @@
-//! Keeps answers in bounded memory, by the path and query that they answer.
+//! Caches responses in bounded memory, keyed by path and query.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};

@@ -1,13 +1,13 @@
-//! Keeps public answers until the shop changes what they show.
+//! Caches public responses until the underlying data changes.
 //!
 //! Apply writes the index of each change to [`Changes`](crate::replica::changes::Changes) before the change is visible.
-//! A hit compares these numbers with the index of its entry. So no answer shows an older price than this node has
+//! A hit compares these numbers with the index of its entry. So no response shows an older price than this node has
 //! applied, on no node, and nobody has to send word of a change. Only scheduled prices end by time. A node that is cut off
 //! from the others answers what it knows, and says since when in `Shopnode-Lag` and `Age`.
 //!
 //! - `entry.rs` has one answer, ready to be sent, also compressed.
 //! - `memory.rs` bounds the memory.
-//! - [`Builders`] lets one request build an answer for all that wait for it.
+//! - [`Builders`] lets one request build a response for all that wait for it.
 //! - `outside.rs` says what the caches of others may do.
 //!
 //! The step [`cache`](crate::gateway::steps::cache) asks it.
@@ -37,13 +37,13 @@ use crate::telemetry::Metrics;
 /// The largest body that is kept. A page of products has at most some hundred kilobytes.
 pub const MOST_BODY_BYTES: u64 = 1 << 20;
 
-/// The kept answers of this node.
+/// The cached responses of this node.
 #[derive(Debug)]
 pub struct Cache {
     memory: Arc<Memory>,
     pub builders: Builders,
     pub outside: Outside,
-    /// Lets one answer be compressed at a time, so that most of the processor is left for requests.
+    /// Lets one answer be compressed at a time, so that most of the CPU is left for requests.
     compressing: Arc<Semaphore>,
     memory_bytes: usize,
     metrics: Metrics,
@@ -54,7 +54,7 @@ pub struct Cache {
 #[derive(Debug, Clone)]
 pub struct Found {
     pub entry: Arc<Entry>,
-    /// The index that the answer reflects. The entry may be older: nothing that it shows has changed since.
+    /// The index that the response reflects. The entry may be older: nothing that it shows has changed since.
     pub index: u64,
 }
 
@@ -105,7 +105,7 @@ impl Cache {
         }
     }
 
-    /// Returns the answer for a path and query, if it is good.
+    /// Returns the response for a path and query, if it is good.
     pub fn find(&self, core: &dyn Core, key: &str) -> Option<Found> {
         // The index is read first. A later change may be seen too early, and never too late.
         let index = core.applied();
@@ -116,12 +116,12 @@ impl Cache {
         is_good.then(|| Found { index: index.max(entry.made_at.index), entry })
     }
 
-    /// Keeps an answer, if there is room for it. Returns whether it is kept.
+    /// Keeps a response, if there is room for it. Returns whether it is kept.
     pub fn keep(&self, key: &str, entry: Arc<Entry>) -> bool {
         self.memory.keep(key, entry)
     }
 
-    /// Counts a hit. From the second hit on, the answer is also kept compressed for clients that take it so.
+    /// Counts a hit. From the second hit on, the response is also kept compressed for clients that take it so.
     pub fn hit(&self, key: &str, entry: &Arc<Entry>, request: &HeaderMap) {
         self.metrics.cache.hits.inc();
         if !entry.is_worth_compressing() || !request.contains_key(ACCEPT_ENCODING) {
@@ -136,7 +136,7 @@ impl Cache {
         });
     }
 
-    /// Drops all answers.
+    /// Drops all responses.
     pub fn empty(&self) {
         self.memory.empty();
     }

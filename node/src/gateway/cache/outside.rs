@@ -1,4 +1,4 @@
-//! What caches between the shop and its customers may do with public answers. They learn of no change, so by default they
+//! What caches between the shop and its customers may do with public responses. They are not invalidated, so by default they
 //! ask each time.
 
 use http::HeaderMap;
@@ -8,7 +8,7 @@ use crate::config;
 
 /// For content delivery networks alone (RFC 9213).
 const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
-/// For how long such a network may show an old answer while it fetches the new one, and while no node answers (RFC 5861).
+/// For how long such a network may show an old response while it fetches the new one, and while no node answers (RFC 5861).
 const STALE: &str = "stale-while-revalidate=60, stale-if-error=86400";
 
 #[derive(Debug)]
@@ -27,7 +27,7 @@ impl Outside {
         self.end_in(u64::MAX, headers);
     }
 
-    /// Sets the fields of an answer that is right for so long. No event tells a merchant to purge it when a sale ends.
+    /// Sets the fields of a response that is right for so long. No event tells a merchant to purge it when a sale ends.
     pub fn end_in(&self, millis: u64, headers: &mut HeaderMap) {
         let value = |text: String| HeaderValue::try_from(text).ok();
         // `s-maxage` forbids old answers after that time (RFC 9111, section 5.2.2.10), so `STALE` would say nothing here.

@@ -28,7 +28,7 @@ pub const REFUSED: &str = "shopnode-refused";
 const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n";
 const READ_BYTES: usize = 8 * 1024;
 /// How long, and for how many bytes, the guard reads on after the connection is closed. Without this the client may
-/// see a reset instead of the answer.
+/// see a reset instead of the response.
 const LINGER: Duration = Duration::from_secs(1);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
 
@@ -160,7 +160,7 @@ impl<T> HeadGuard<T> {
         self.state = State::Ended;
     }
 
-    /// Extends the idle timer when the client has read some of its answer.
+    /// Extends the idle timer when the client has read some of its response.
     fn taken(&self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         if let Poll::Ready(Ok(bytes)) = written {
             self.idle.wrote(bytes);
@@ -220,7 +220,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for HeadGuard<T> {
                 return Poll::Ready(Ok(()));
             }
             match this.state {
-                // Never ready and never woken. The rejected request asks to close the connection after its answer,
+                // Never ready and never woken. The rejected request asks to close the connection after its response,
                 // and an end of input here would cancel that answer.
                 State::Ended => return Poll::Pending,
                 State::Http2 => return Pin::new(&mut this.inner).poll_read(cx, buf),

@@ -2,8 +2,8 @@
 //! a free one.
 //!
 //! Only requests keep a connection open. Pings or half a head do not, or a client could stay for ever. A connection
-//! has the time `first` until its first request, and `idle` after each answer. While the node serves a request, only
-//! the deadline of the request counts. A client that is still reading an answer may finish, unless it is slower than
+//! has the time `first` until its first request, and `idle` after each response. While the node serves a request, only
+//! the deadline of the request counts. A client that is still reading a response may finish, unless it is slower than
 //! [`BYTE`] allows. A stream of events that waits for its next one counts as a request that is being served.
 
 use std::pin::Pin;
@@ -23,9 +23,9 @@ const BYTE: Duration = Duration::from_millis(1);
 pub struct IdleLimits {
     /// Until the first request.
     pub first: Duration,
-    /// From an answer to the next request.
+    /// From a response to the next request.
     pub idle: Duration,
-    /// From a request to its answer.
+    /// From a request to its response.
     pub answer: Duration,
 }
 

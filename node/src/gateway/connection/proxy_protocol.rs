@@ -1,4 +1,4 @@
-//! The PROXY protocol, version 2: a proxy that passes on bytes says first for which client
+//! The PROXY protocol, version 2: a TCP proxy first sends the client's address
 //! (<https://www.haproxy.org/download/1.8/doc/proxy-protocol.txt>, section 2.2). Only proxies in `http.trusted_proxies`
 //! are asked for it. They must send it, because a receiver must not guess whether it is there.
 

@@ -37,7 +37,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 #[derive(Debug, Clone, Copy)]
 pub struct Peer(pub SocketAddr);
 
-/// Serves `app` on `listener` until `shutdown` is done. Then no connection is accepted any more, requests under way get
+/// Serves `app` on `listener` until `shutdown` is done. Then no connection is accepted any more, requests in flight get
 /// `http.drain_timeout_ms` to finish, and what is left is cut.
 pub async fn serve(listener: Listener, app: App, shutdown: impl Future<Output = ()>) {
     let Listener { socket, protocol } = listener;
@@ -145,7 +145,7 @@ impl Server {
     }
 }
 
-/// Serves a connection until its peer, `stop` or the end of its time ends it. A request under way is answered first.
+/// Serves a connection until its peer, `stop` or the end of its time ends it. A request in flight is answered first.
 async fn run<C: GracefulConnection>(
     connection: C,
     idle: &IdleTimer,

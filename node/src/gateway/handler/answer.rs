@@ -1,4 +1,4 @@
-//! Writes answers. The answer to a command is made from its stored outcome alone; the answer to a read has an index
+//! Writes responses. The response to a command is made from its stored outcome alone; the response to a read has an index
 //! and a tag.
 
 use std::borrow::Cow;
@@ -19,14 +19,14 @@ use crate::gateway::cache::SURROGATE_KEY;
 use crate::gateway::state::app::App;
 use crate::gateway::steps::idempotency::REPLAYED;
 
-/// The applied index that an answer reflects. A rejection, and an answer that is not from the state, reflect at least
+/// The applied index that a response reflects. A rejection, and a response that is not from the state, reflect at least
 /// this index.
 pub const INDEX: HeaderName = HeaderName::from_static("shopnode-index");
-/// The greatest possible age of the state in an answer, in milliseconds. It is the time since this node last heard
+/// The greatest possible age of the state in a response, in milliseconds. It is the time since this node last heard
 /// from the leader or, if it leads, from a majority. The field is missing until the node has heard from one.
 pub const LAG: HeaderName = HeaderName::from_static("shopnode-lag");
 
-/// Adds the index and the lag to an answer that lacks them. `since` is the index that this node had applied when the
+/// Adds the index and the lag to a response that lacks them. `since` is the index that this node had applied when the
 /// request arrived.
 pub fn add_freshness(app: &App, since: u64, answer: &mut Response) {
     let headers = answer.headers_mut();
@@ -116,7 +116,7 @@ impl<T: Serialize> ReadResult<T> {
         tagged(self.answer()?, &etag(revision), &call.headers)
     }
 
-    /// Answers 200 with a tag of the body, or 304. This is for the catalogue. `shows` has the tags of what the answer shows,
+    /// Answers 200 with a tag of the body, or 304. This is for the catalogue. `shows` has the tags of what the response shows,
     /// with spaces between them: caches keep it until one of them changes, or revalidate it.
     ///
     /// # Errors
@@ -133,7 +133,7 @@ impl<T: Serialize> ReadResult<T> {
     }
 }
 
-/// Adds a tag to an answer that shows the current version of a resource.
+/// Adds a tag to a response that shows the current version of a resource.
 pub trait Tagged: Sized {
     /// Adds the strong tag of the revision.
     ///
@@ -157,7 +157,7 @@ pub fn unexpected(outcome: &shop::Outcome) -> Problem {
     Problem::new(Code::Internal, "the command returned an unexpected outcome")
 }
 
-/// Returns a JSON answer. `index` is for answers from the state.
+/// Returns a JSON answer. `index` is for responses from the state.
 ///
 /// # Errors
 /// `internal` when the value cannot be serialized.

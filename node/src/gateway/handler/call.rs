@@ -108,7 +108,7 @@ impl Call {
         run_query(&*self.app.core, query)
     }
 
-    /// As [`Call::read`], for data that an answer shows besides the outcome. It waits until this node has applied
+    /// As [`Call::read`], for data that a response shows besides the outcome. It waits until this node has applied
     /// `index`, and reads its state.
     ///
     /// # Errors
@@ -185,7 +185,7 @@ impl Call {
         let reply = self.app.core.submit(envelope, self.submit_deadline()).await?;
         record_order(&reply);
         if is_public {
-            // Another node may have carried it out. After the answer, this node shows no old price either. If it stays
+            // Another node may have carried it out. After the response, this node shows no old price either. If it stays
             // behind, the change is made all the same.
             let applied =
                 self.app.core.barrier(Consistency::Local, Some(reply.index), self.read_deadline()).await;

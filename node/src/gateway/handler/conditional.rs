@@ -24,7 +24,7 @@ pub fn body_tag(body: &[u8]) -> String {
     format!("\"{hex}\"")
 }
 
-/// Adds the tag to the answer. If the client already has this version, the answer becomes a 304 without a body.
+/// Adds the tag to the response. If the client already has this version, the response becomes a 304 without a body.
 ///
 /// # Errors
 /// `precondition_failed` when `If-Match` names other tags only. `invalid_parameter` when a field is not a list of

@@ -13,9 +13,9 @@ pub const SESSION: &str = "__Host-shop";
 pub const DEVICE: &str = "__Host-device";
 /// The cookie with the device token of a browser that has requested a code.
 pub const SIGN_IN: &str = "__Host-sign-in";
-/// The cookie with the session token of a member of staff.
+/// The cookie with the session token of a staff member.
 pub const STAFF: &str = "__Host-staff";
-/// The cookie with the device token of a browser in which a member of staff has signed in before.
+/// The cookie with the device token of a browser in which a staff member has signed in before.
 pub const STAFF_DEVICE: &str = "__Host-staff-device";
 /// The cookie of a browser that has requested a challenge for a passkey.
 pub const PASSKEY: &str = "__Host-passkey";
@@ -23,7 +23,7 @@ pub const PASSKEY: &str = "__Host-passkey";
 pub const PROVIDER: &str = "__Host-provider";
 /// The cookie with an account at the outside provider that is no customer's yet.
 pub const LINK: &str = "__Host-link";
-/// The cookie of a browser in which a member of staff signs in at the company's provider.
+/// The cookie of a browser in which a staff member signs in at the company's provider.
 pub const STAFF_PROVIDER: &str = "__Host-staff-provider";
 /// The cookie with a visitor's ticket of the waiting room.
 pub const TICKET: &str = "__Host-ticket";

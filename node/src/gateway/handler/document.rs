@@ -110,7 +110,7 @@ fn add<T: ToSchema + PartialSchema>(components: &mut Components) {
     components.schemas.insert(T::name().into_owned(), T::schema());
 }
 
-/// A title, and the header fields of the answer with their descriptions.
+/// A title, and the header fields of the response with their descriptions.
 type Shared = (&'static str, &'static [(&'static str, &'static str)]);
 
 /// Returns the problems that routes share, by status.

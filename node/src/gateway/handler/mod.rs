@@ -1,4 +1,4 @@
-//! What the handler of a route uses: the authorized call, its body and query, reads, answers and problems.
+//! What the handler of a route uses: the authorized call, its body and query, reads, responses and problems.
 
 pub(crate) mod answer;
 pub(crate) mod body;

@@ -23,7 +23,7 @@ pub enum Access {
     Staff(Scope),
     /// A customer who is signed in. No app can take their place.
     Customer,
-    /// A member of staff who is signed in, with any role.
+    /// A staff member who is signed in, with any role.
     Member,
     /// A customer who is signed in, or an app that the customer lets use the account.
     Account,
@@ -61,9 +61,9 @@ pub struct Policy {
     pub body_bytes: Option<usize>,
     /// Whether the route accepts unknown query parameters, because another party makes its links.
     pub any_query: bool,
-    /// Whether a member of staff needs to have signed in recently. Keys and clients are machines, so this is not for them.
+    /// Whether a staff member needs to have signed in recently. Keys and clients are machines, so this is not for them.
     pub recent: bool,
-    /// Whether the answer to a read is the same for every caller, so that the node keeps it and gives it to others. If it
+    /// Whether the response to a read is the same for every caller, so that the node keeps it and gives it to others. If it
     /// shows the state, it says in `Surrogate-Key` which parts.
     pub is_same_for_all: bool,
 }
@@ -110,7 +110,7 @@ impl Policy {
         Self::new(Access::Customer, Consistency::Linearizable)
     }
 
-    /// For members of staff who are signed in.
+    /// For staff members who are signed in.
     pub const fn member() -> Self {
         Self::new(Access::Member, Consistency::Linearizable)
     }

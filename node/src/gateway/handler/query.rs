@@ -67,7 +67,7 @@ impl<T: DeserializeOwned> Query<T> {
     }
 }
 
-/// One parameter of the path, parsed. If it cannot be parsed, no object has this id, and the answer is 404.
+/// One parameter of the path, parsed. If it cannot be parsed, no object has this id, and the response is 404.
 #[derive(Debug)]
 pub struct PathId<T>(pub T);
 

@@ -1,4 +1,4 @@
-//! Requests for a part of a body (RFC 9110, section 14): a browser goes on with an image that broke off.
+//! Range requests (RFC 9110, section 14): a browser resumes an interrupted image download.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Tells people from programs, so that an error is a page for the former and a problem for the latter.
+//! Distinguishes browsers from API clients, so that an error is a page for the former and a problem for the latter.
 
 use axum::extract::Request;
 use http::header::{ACCEPT, ACCEPT_LANGUAGE, HeaderMap};
@@ -33,7 +33,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Returns the reader of a request's answer, or `None` if a program sent the request.
+    /// Returns the reader of a request's response, or `None` if a program sent the request.
     pub fn of(request: &Request) -> Option<Self> {
         Self::of_parts(request.method(), request.uri(), request.headers())
     }

@@ -45,7 +45,7 @@ use crate::workers;
 const READS_AT_ONCE: usize = 32;
 /// The most image uploads at once. Each image is held in memory as a whole.
 const UPLOADS_AT_ONCE: usize = 8;
-/// The most requests that ask a payment provider at once.
+/// The peak number of requests that ask a payment provider at once.
 const PROVIDERS_ASKED_AT_ONCE: usize = 8;
 /// The most requests with unknown credentials that wait at once until this node has caught up with the cluster.
 const UNKNOWN_CALLERS_AT_ONCE: usize = 64;
@@ -78,7 +78,7 @@ pub struct Resources {
     pub http: Http,
     /// Whether customers can sign in here.
     pub customers_sign_in: bool,
-    /// Whether members of staff can.
+    /// Whether staff members can.
     pub staff_sign_in: bool,
     pub rate_limit: RateLimit,
     pub guard: Guard,
@@ -92,9 +92,9 @@ pub struct Resources {
     pub backups: Arc<BackupService>,
     /// The outside provider with whose accounts customers sign in.
     pub outside_provider: Option<OpenId>,
-    /// The company's provider, with whose accounts members of staff sign in.
+    /// The company's provider, with whose accounts staff members sign in.
     pub staff_provider: Option<OpenId>,
-    /// Whether members of staff can sign in with passwords.
+    /// Whether staff members can sign in with passwords.
     pub staff_passwords: bool,
     /// The secrets that webhooks are signed with.
     pub webhooks: WebhookSecrets,

@@ -1,4 +1,4 @@
-//! Limits the jobs that run at once on this node. New jobs begin only after the jobs that the last stop interrupted
+//! Limits the number of concurrent jobs on this node. New jobs start only after the jobs that the last stop interrupted
 //! have been ended or resumed.
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The data that requests share: the node, jobs, uploads and cached answers. All of it is bounded.
+//! The data that requests share: the node, jobs, uploads and cached responses. All of it is bounded.
 
 pub(crate) mod app;
 pub(crate) mod core;

@@ -1,4 +1,4 @@
-//! When devices last asked whether their person has answered. It is in memory only: a device that asks another node is at worst
+//! When each device last polled for its user's decision. It is in memory only: a device that polls another node is at worst
 //! let through once too often.
 
 use std::collections::HashMap;

@@ -1,4 +1,4 @@
-//! Keeps the files of running imports in a folder of the node's data directory. They need no memory, and a node that
+//! Stores the files of running imports in a folder of the node's data directory. They need no memory, and a node that
 //! was stopped continues them after its next start.
 
 use std::collections::BTreeSet;

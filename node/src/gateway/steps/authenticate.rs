@@ -5,7 +5,7 @@
 //! send cookies by themselves, so a caller whose cookie has no open session is a guest. Step 2 has removed an `Authorization` that
 //! is meant for a proxy.
 //!
-//! Only the routes for staff look at the cookie of staff. In the shop itself a member of staff is a customer like others.
+//! Only the routes for staff look at the cookie of staff. In the shop itself a staff member is a customer like others.
 
 use std::time::{Duration, Instant};
 
@@ -27,7 +27,7 @@ use crate::gateway::handler::cookies::{self, cookie, refuse_cross_site};
 use crate::gateway::handler::problem::Problem;
 use crate::gateway::state::app::App;
 
-/// The routes to sign in and out, and to undo a change of the mail address. A browser uses them when its session has ended.
+/// The routes to sign in and out, and to undo a change of the email address. A browser uses them when its session has ended.
 const SIGN_IN_ROUTES: [&str; 6] = [
     "/store/v1/session",
     "/store/v1/email/undo",
@@ -44,7 +44,7 @@ const CONSOLE: &str = "/console";
 const YOUNG: Duration = Duration::from_secs(60);
 
 /// Authenticates the caller, and counts the request against the client's limit. Returns the status of that limit for
-/// the answer.
+/// the response.
 ///
 /// # Errors
 /// `unauthenticated` for bad credentials. `rate_limited` after too many requests. `index_not_reached` when this node
@@ -90,7 +90,7 @@ pub async fn authenticate(app: &App, request: &mut Request) -> Result<Option<Lim
 }
 
 /// Returns whether a route reads its credentials itself. Apps send theirs to `/oauth/`, with errors of another form (RFC 6749,
-/// section 5.2). The pages for apps need the person that the app is for: a customer or a member of staff.
+/// section 5.2). The pages for apps need the person that the app is for: a customer or a staff member.
 fn authenticates_itself(path: &str) -> bool {
     (path.starts_with("/oauth/") && path != "/oauth/userinfo") || path == "/device"
 }
@@ -106,7 +106,7 @@ pub async fn signed_in_customer(app: &App, headers: &HeaderMap) -> Result<Option
     }
 }
 
-/// Returns the member of staff who is signed in to this browser.
+/// Returns the staff member who is signed in to this browser.
 ///
 /// # Errors
 /// When the state cannot be read, or is too old.
@@ -117,7 +117,7 @@ pub async fn signed_in_member(app: &App, headers: &HeaderMap) -> Result<Option<P
     }
 }
 
-/// Returns the member of staff of the session in the cookie, if that session is open.
+/// Returns the staff member of the session in the cookie, if that session is open.
 ///
 /// # Errors
 /// `cross_site` for a change that another site's page sent.

@@ -66,7 +66,7 @@ pub fn unauthenticated(detail: &str, error: &str) -> Problem {
 /// The age up to which a sign-in of staff counts as recent: 15 minutes.
 pub const RECENT_S: u64 = 15 * 60;
 
-/// Checks that a member of staff has signed in recently. Keys and clients are machines, which have nobody to ask.
+/// Checks that a staff member has signed in recently. Keys and clients are machines, which have nobody to ask.
 ///
 /// # Errors
 /// As [`recent_sign_in`].

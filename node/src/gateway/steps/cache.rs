@@ -1,10 +1,10 @@
-//! Answers from the [cache](crate::gateway::cache), in two places.
+//! Serves responses from the [cache](crate::gateway::cache), in two places.
 //!
-//! [`answer`] comes before all expensive steps, for plain requests whose answer is there. It keeps the limits, the checks
+//! [`answer`] comes before all expensive steps, for plain requests whose response is there. It keeps the limits, the checks
 //! of the request and the authentication. A hit is to cost little more than the connection itself. So it has no routing, no
 //! span, no timer, no state read and no JSON. The header fields are copied as one block, and the body is shared.
 //!
-//! [`serve`] comes after routing, for all other requests to routes whose answer is the same for every caller. It also
+//! [`serve`] comes after routing, for all other requests to routes whose response is the same for every caller. It also
 //! fills the cache.
 
 use std::future::Future;
@@ -29,7 +29,7 @@ use crate::gateway::handler::conditional::tagged;
 use crate::gateway::handler::problem::Problem;
 use crate::gateway::state::app::App;
 
-/// How long a request waits for the same answer to another request. After that it makes its own.
+/// How long a request waits for the same response to another request. After that it makes its own.
 const COLLAPSED_WAIT: Duration = Duration::from_millis(500);
 /// Fields that need more than a lookup: a fresher state, a part of the body, a trace, or a check of their own.
 const PARTICULAR: [HeaderName; 6] = [
@@ -41,7 +41,7 @@ const PARTICULAR: [HeaderName; 6] = [
     HeaderName::from_static("traceparent"),
 ];
 
-/// Returns the kept answer to a plain request, if it is good.
+/// Returns the cached response to a plain request, if it is good.
 pub fn find(app: &App, request: &Request) -> Option<Found> {
     let (method, headers) = (request.method(), request.headers());
     let is_plain = (method == Method::GET || method == Method::HEAD)
@@ -96,7 +96,7 @@ const STORED: HeaderValue = HeaderValue::from_static("shopnode; fwd=miss; stored
 const NOT_STORED: HeaderValue = HeaderValue::from_static("shopnode; fwd=miss");
 
 /// Returns the conditions and the accepted encodings of a request that [`serve`] can answer, and removes the conditions
-/// from it. So the route makes a whole answer, which others can use.
+/// from it. So the route makes a whole response, which others can use.
 pub fn take_conditions(app: &App, request: &mut Request) -> Option<HeaderMap> {
     let headers = request.headers();
     let is_late = min_index(headers).ok()?.is_some_and(|wanted| wanted > app.core.applied());
@@ -113,12 +113,12 @@ pub fn take_conditions(app: &App, request: &mut Request) -> Option<HeaderMap> {
     Some(conditions)
 }
 
-/// A request to a route whose answer is the same for every caller.
+/// A request to a route whose response is the same for every caller.
 pub struct Asked {
     /// The path and query.
     pub key: String,
     pub route: RouteName,
-    /// Whether the answer shows the state.
+    /// Whether the response shows the state.
     pub is_stateful: bool,
     /// What [`take_conditions`] returned.
     pub conditions: HeaderMap,
@@ -160,9 +160,9 @@ pub async fn serve(app: &App, asked: Asked, build: impl Future<Output = Response
 
 /// What a route has made.
 enum Made {
-    /// An answer for everybody.
+    /// A response for everybody.
     Entry(Entry),
-    /// An answer that is not kept: an error, another node's, or a large one.
+    /// A response that is not kept: an error, another node's, or a large one.
     Other(Response),
 }
 
@@ -178,11 +178,11 @@ async fn made(asked: &Asked, response: Response, before: MadeAt) -> Made {
     }
 }
 
-/// Returns the state that an answer shows, or `None` if the answer is not to be kept.
+/// Returns the state that a response shows, or `None` if the response is not to be kept.
 fn made_at(asked: &Asked, response: &Response, before: MadeAt) -> Option<MadeAt> {
     let headers = response.headers();
     let is_small = response.body().size_hint().exact().is_some_and(|bytes| bytes <= MOST_BODY_BYTES);
-    // Another node's answer may be from a later state than this node's.
+    // Another node's response may be from a later state than this node's.
     let is_others = headers.contains_key(NODE);
     if response.status() != StatusCode::OK || !is_small || is_others || headers.contains_key(SET_COOKIE) {
         return None;
@@ -199,7 +199,7 @@ fn made_at(asked: &Asked, response: &Response, before: MadeAt) -> Option<MadeAt>
     })
 }
 
-/// Answers with a kept answer, and says how fresh it is.
+/// Answers with a cached response, and says how fresh it is.
 fn respond(app: &App, found: &Found, request: &HeaderMap, status: HeaderValue) -> Result<Response, Problem> {
     let mut response = found.entry.answer(request)?;
     let headers = response.headers_mut();
@@ -208,7 +208,7 @@ fn respond(app: &App, found: &Found, request: &HeaderMap, status: HeaderValue) -
     if let Some(until) = found.entry.made_at.until {
         app.response_cache.outside.end_in(until.0.since(app.clock.now()), headers);
     }
-    // The answer is as old as the last contact with the cluster: until then the node knows of every change.
+    // The response is as old as the last contact with the cluster: until then the node knows of every change.
     match app.health.silence() {
         Some(silence) => {
             headers.insert(LAG, HeaderValue::from(silence.as_millis() as u64));
@@ -222,7 +222,7 @@ fn respond(app: &App, found: &Found, request: &HeaderMap, status: HeaderValue) -
     Ok(response)
 }
 
-/// Applies the conditions of a request to an answer that is not kept.
+/// Applies the conditions of a request to a response that is not kept.
 fn with_conditions(mut response: Response, conditions: &HeaderMap) -> Response {
     response.headers_mut().entry(CACHE_STATUS).or_insert(NOT_STORED);
     let tag = response.headers().get(ETAG).and_then(|tag| tag.to_str().ok()).map(str::to_owned);

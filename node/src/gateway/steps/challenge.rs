@@ -1,4 +1,4 @@
-//! Answers the HTTP-01 challenge of a certificate authority (RFC 8555, section 8.3). It comes without credentials, to any
+//! Responds to the HTTP-01 challenge of a certificate authority (RFC 8555, section 8.3). It comes without credentials, to any
 //! node and any port: a load balancer may lead port 80 to the port for https.
 
 use axum::extract::Request;
@@ -12,7 +12,7 @@ use crate::gateway::state::app::App;
 
 const PATH: &str = "/.well-known/acme-challenge/";
 
-/// Returns the answer to a challenge, or `None` if the request is none, or this node has its certificate from elsewhere.
+/// Returns the response to a challenge, or `None` if the request is none, or this node has its certificate from elsewhere.
 pub fn answer(app: &App, request: &Request) -> Option<Response> {
     let token = request.uri().path().strip_prefix(PATH).filter(|_| app.http.tls.acme.enabled)?;
     let found = app.read_now(|view| Ok(queries::answer_to_token(view, token)?));

@@ -1,6 +1,6 @@
-//! Lets pages of apps call the shop from a browser, and read its answers (CORS; Fetch Standard, section 3.3).
+//! Lets pages of apps call the shop from a browser, and read its responses (CORS; Fetch Standard, section 3.3).
 //!
-//! Only origins of registered apps may do that. They send a token in `Authorization`: no answer allows credentials, so a browser
+//! Only origins of registered apps may do that. They send a token in `Authorization`: no response allows credentials, so a browser
 //! shows a page of another site nothing that the shop has answered to a cookie.
 //!
 //! This step comes before all limits. Otherwise a browser could not read that a node is overloaded, and when to ask again.
@@ -22,10 +22,10 @@ const ENDPOINTS: [&str; 2] = ["/oauth/token", "/oauth/userinfo"];
 /// The routes that they need, by the beginning of the path.
 const ROUTES: [&str; 2] = ["/store/v1/", "/.well-known/"];
 
-/// Otherwise a cache could give the answer for one origin to another.
+/// Otherwise a cache could give the response for one origin to another.
 const BY_ORIGIN: HeaderValue = HeaderValue::from_static("origin");
 
-/// What browsers may do with the answer to a request.
+/// What browsers may do with the response to a request.
 #[derive(Debug)]
 pub enum Sharing {
     /// No other site may call this path.
@@ -50,14 +50,14 @@ impl Sharing {
         }
     }
 
-    /// Returns the answer to the question that a browser sends first (the preflight), if the request is one.
+    /// Returns the response to the question that a browser sends first (the preflight), if the request is one.
     pub fn preflight(&self, request: &Request) -> Option<Response> {
         let is_preflight = request.method() == Method::OPTIONS
             && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);
         (is_preflight && matches!(self, Sharing::With(_))).then(preflight)
     }
 
-    /// Marks an answer for the browser, and for the caches between it and the node.
+    /// Marks a response for the browser, and for the caches between it and the node.
     pub fn mark(self, headers: &mut HeaderMap) {
         if !matches!(self, Sharing::Never) {
             headers.append(VARY, BY_ORIGIN);

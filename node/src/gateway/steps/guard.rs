@@ -1,4 +1,4 @@
-//! The guard: asks the operators' rules about a request, and limits addresses that only collect refusals. It judges
+//! The guard: evaluates the operators' rules, and limits addresses whose requests are all rejected. It judges
 //! method, path, header fields and address, and never what people write.
 //!
 //! The rules are in the replicated state. Each node compares its copy with the state once a second.
@@ -121,7 +121,7 @@ impl Guard {
         (country, found)
     }
 
-    /// Notes the answer to a request of an address whose refusals count.
+    /// Notes the response to a request of an address whose refusals count.
     pub fn answered(&self, address: ClientAddress, status: StatusCode) {
         if let Some(score) = &self.score {
             score.answered(address.into(), status, Instant::now());

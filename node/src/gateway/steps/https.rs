@@ -15,7 +15,7 @@ use crate::gateway::state::app::App;
 /// The routes of health probes. Load balancers do not follow redirects.
 const PROBES: [&str; 2] = ["/livez", "/readyz"];
 
-/// Returns the answer to a request that has to use https, or `None` if the request may go on.
+/// Returns the response to a request that has to use https, or `None` if the request may go on.
 pub fn redirect(app: &App, request: &Request) -> Option<Response> {
     match request.extensions().get::<Channel>()? {
         Channel::Http | Channel::Https => None,

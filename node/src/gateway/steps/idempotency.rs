@@ -15,7 +15,7 @@ use crate::gateway::handler::problem::Problem;
 
 /// The header field of the request.
 pub const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
-/// Marks an answer that is the stored answer to an earlier request.
+/// Marks a response that is the stored response to an earlier request.
 pub const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
 
 const LONGEST_KEY: usize = 255;
@@ -44,7 +44,7 @@ pub fn key(headers: &HeaderMap) -> Result<Option<String>, Problem> {
 /// whether the body is the same.
 ///
 /// All guests are one principal, because a guest may repeat a request from another network. So the keys of guests
-/// must be random: a stored answer goes to every guest that sends the same key and body.
+/// must be random: a stored response goes to every guest that sends the same key and body.
 pub fn dedupe(
     principal: &Principal,
     method: &Method,

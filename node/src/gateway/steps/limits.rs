@@ -21,7 +21,7 @@ use super::observe::Arrival;
 use crate::gateway::handler::problem::Problem;
 use crate::gateway::state::app::App;
 
-/// The most requests that are served at once. The next one is answered `overloaded`. The number is high enough to
+/// The peak number of requests that are served at once. The next one is answered `overloaded`. The number is high enough to
 /// keep the disk busy with group commits. Under load, `load.rs` allows fewer.
 pub const REQUESTS_AT_ONCE: usize = 1024;
 /// The longest request target.
@@ -84,7 +84,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
     }
     match answered {
         Ok(response) => {
-            // Another node's answer says how loaded that node is.
+            // Another node's response says how loaded that node is.
             if is_measured && response.status().is_success() && !response.headers().contains_key(NODE) {
                 let now = std::time::Instant::now();
                 app.load.note(now.saturating_duration_since(start), under_way(app), now);
@@ -98,7 +98,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
     }
 }
 
-/// Takes a place among the requests under way.
+/// Takes a place among the requests in flight.
 ///
 /// # Errors
 /// `overloaded` when there is none for requests of this importance.

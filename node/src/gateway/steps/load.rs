@@ -1,18 +1,18 @@
-//! Adapts the number of requests at once to the time that reads take, so that a node answers what it can carry and refuses
+//! Adapts the concurrency limit to read latency, so that a node serves what it can handle and rejects
 //! the rest quickly.
 //!
-//! When guests read the catalogue, the answer comes from this node's memory or disk. Such reads take longer only if
+//! When guests read the catalogue, the response comes from this node's memory or disk. Such reads take longer only if
 //! requests wait for each other. Every [`WINDOW`] the node compares their 90th percentile with the one that it had with
-//! few requests under way. If reads are slow, the limit falls towards the number at which they were not, else it rises. Reads
+//! few requests in flight. If reads are slow, the limit falls towards the number at which they were not, else it rises. Reads
 //! that are quick enough for people never lower it, however slow the node is compared with itself.
 //! This is the gradient of Envoy's adaptive concurrency
 //! (<https://www.envoyproxy.io/docs/envoy/latest/configuration/http/http_filters/adaptive_concurrency_filter>), without
-//! its pauses for measuring: with few requests under way, every window is a measurement.
+//! its pauses for measuring: with few requests in flight, every window is a measurement.
 //!
 //! A read never waits once it runs. Without more, reads would wait unseen in the runtime's queue, ahead of orders. So
 //! guests [wait for a turn](Load::wait_for_turn), where they are counted and timed.
 //!
-//! A refusal costs processor time, too. So the more guests are refused, the [later](Load::retry_after) they should return.
+//! A refusal costs CPU time, too. So the more guests are refused, the [later](Load::retry_after) they should return.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -30,7 +30,7 @@ use crate::telemetry::Metrics;
 
 /// The reads whose time is measured. Images and pages take longer by themselves.
 const MEASURED: &str = "/store/v1/products";
-/// No limit falls below this. With so few requests under way, a slow read is not slow because of the others: many of them only
+/// No limit falls below this. With so few requests in flight, a slow read is not slow because of the others: many of them only
 /// wait, for a majority, for a disk, or for their turn to check a password or to scale an image.
 const LEAST: usize = 64;
 /// The places that only orders and payments get.
@@ -49,7 +49,7 @@ const OLD: Duration = Duration::from_secs(10);
 const LEAST_READS: usize = 20;
 /// The most reads of a window that are compared.
 const MOST_READS: usize = 512;
-/// The windows with few requests under way that are remembered.
+/// The windows with few requests in flight that are remembered.
 const CALM_WINDOWS: usize = 60;
 /// Reads that take no longer are no overload. On a small machine other work alone can make them take several times as long as
 /// on an idle one.
@@ -129,9 +129,9 @@ struct Measured {
     window_began: Instant,
     /// The times of the window's reads, in microseconds.
     reads_us: Vec<u32>,
-    /// The most requests that were under way in the window.
+    /// The peak number of requests that were in flight in the window.
     peak: usize,
-    /// The 90th percentiles of the last windows with few requests under way.
+    /// The 90th percentiles of the last windows with few requests in flight.
     calm_us: VecDeque<u32>,
 }
 
@@ -184,7 +184,7 @@ impl Load {
         (behind(last_ms) - now_ms).div_ceil(1_000)
     }
 
-    /// Returns how many of the requests under way are no orders. Many orders alone must not close carts and the console.
+    /// Returns how many of the requests in flight are no orders. Many orders alone must not close carts and the console.
     fn besides_orders(&self, under_way: usize) -> usize {
         under_way.saturating_sub(REQUESTS_AT_ONCE - self.paying.available_permits())
     }
@@ -216,12 +216,12 @@ impl Load {
         self.metrics.http.limit.set(limit as i64);
     }
 
-    /// Returns how many requests of this importance may be under way.
+    /// Returns how many requests of this importance may be in flight.
     fn room(&self, importance: Importance) -> usize {
         importance.share_of(self.limit.load(Ordering::Relaxed))
     }
 
-    /// Notes that a [measured](is_measured) read has succeeded, with so many requests under way.
+    /// Notes that a [measured](is_measured) read has succeeded, with so many requests in flight.
     pub fn note(&self, took: Duration, under_way: usize, now: Instant) {
         // A read that meets another one here is left out. The others say enough.
         let Ok(mut measured) = self.measured.try_lock() else { return };
@@ -276,7 +276,7 @@ mod tests {
     use super::{Importance, LEAST, Load, OLD, REQUESTS_AT_ONCE, WINDOW, is_measured};
     use crate::telemetry::Metrics;
 
-    /// A node that answers two reads a millisecond, however many are under way. Time passes only here.
+    /// A node that answers two reads a millisecond, however many are in flight. Time passes only here.
     struct Node {
         load: Load,
         now: Instant,
@@ -351,7 +351,7 @@ mod tests {
         let mut node = Node::new();
         let highest = node.limit();
         node.serve(4, 100);
-        // Many people sign in. Their passwords use all processors, and most of them wait.
+        // Many people sign in. Their passwords use all CPUs, and most of them wait.
         (0..100).for_each(|_| node.pass(200, Duration::from_millis(40)));
         assert_eq!(node.limit(), highest);
         // Even if reads are slow, some guests may look around.
@@ -394,7 +394,7 @@ mod tests {
             node.pass(LEAST, Duration::from_secs(1));
         }
         assert_eq!(node.limit(), highest);
-        // The node has become slower for good. It measures that at the lowest limit, and gets out of it again.
+        // The node has become slower permanently. It measures that at the lowest limit, and gets out of it again.
         let mut node = Node::new();
         node.serve(4, 100);
         for _ in 0..400 {

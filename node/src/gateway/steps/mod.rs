@@ -8,7 +8,7 @@ pub(crate) mod authenticate;
 pub(crate) mod authorize;
 /// Passes a read on to a less busy node.
 pub(crate) mod balance;
-/// Answers from kept answers, and keeps new ones.
+/// Answers from kept responses, and keeps new ones.
 pub(crate) mod cache;
 /// Answers a certificate authority that checks the shop's names.
 pub(crate) mod challenge;

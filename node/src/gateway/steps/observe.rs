@@ -1,5 +1,5 @@
 //! The outermost step. It gives the request an id, a span and its time of arrival, writes the body of problems, and
-//! turns a panic into a problem. It also logs and counts the answer.
+//! turns a panic into a problem. It also logs and counts the response.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Instant;
@@ -26,7 +26,7 @@ use crate::gateway::state::app::App;
 use crate::telemetry::store::LIST_SEPARATOR;
 use crate::telemetry::{adopt, mark_failed, mark_routine, trace_of_caller};
 
-/// The id of the request, in the answer, the log and the events.
+/// The id of the request, in the response, the log and the events.
 pub const REQUEST_ID: HeaderName = HeaderName::from_static("shopnode-request-id");
 
 /// The id that a proxy gave the request.
@@ -58,13 +58,13 @@ pub struct Arrival {
     pub at: Instant,
 }
 
-/// Runs the inner steps, and reports their answer.
+/// Runs the inner steps, and reports their response.
 pub async fn observe(
     app: &App,
     mut request: Request,
     next: impl AsyncFnOnce(Request) -> Response,
 ) -> Response {
-    // A request that a kept answer was not given to has its id already.
+    // A request that a kept response was not given to has its id already.
     let known = request.extensions().get::<Arrival>().copied();
     let arrival =
         known.map_or_else(|| fresh_request_id(&app.clock).map(|id| Arrival { id, at: Instant::now() }), Ok);

@@ -72,9 +72,9 @@ pub struct RateLimits {
 
 /// Failed sign-ins of one account, or orders claimed by their postal code: ten, and then one a minute.
 const ACCOUNT: RateLimitClass = RateLimitClass { per_minute: 1, burst: 10 };
-/// Requests of one member of staff with a token: 500 a second. A script that sends one request after the other stays below it.
+/// Requests of one staff member with a token: 500 a second. A script that sends one request after the other stays below it.
 const STAFF: RateLimitClass = RateLimitClass { per_minute: 30_000, burst: 15_000 };
-/// Images that nodes scale for one address. Each takes a tenth of a second of a processor, and is then kept for everybody.
+/// Images that nodes scale for one address. Each takes a tenth of a second of CPU time, and is then kept for everybody.
 const IMAGE: RateLimitClass = RateLimitClass { per_minute: 240, burst: 240 };
 /// Calls to Stripe Tax and VIES for the quotes of one address, so that one shopper cannot use up what all share.
 const TAX_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 1, burst: 20 };
@@ -243,7 +243,7 @@ impl RateLimits {
         self.of(class).map(|keyed| keyed.charge(address.into())).transpose().map_err(refused)
     }
 
-    /// Charges a request with a token in `Authorization` to the member of staff who sent it.
+    /// Charges a request with a token in `Authorization` to the staff member who sent it.
     ///
     /// # Errors
     /// `rate_limited` when there were too many.
@@ -266,7 +266,7 @@ impl RateLimits {
     }
 }
 
-/// Counts a request against its caller's limit. Returns the status of the limit for the answer.
+/// Counts a request against its caller's limit. Returns the status of the limit for the response.
 ///
 /// # Errors
 /// `rate_limited` after too many requests.
@@ -284,7 +284,7 @@ pub fn admit(app: &App, request: &Request) -> Result<Option<LimitStatus>, Proble
     status.map_err(refused)
 }
 
-/// Adds the status of a limit to the header fields of an answer.
+/// Adds the status of a limit to the header fields of a response.
 pub fn add_headers(status: &LimitStatus, headers: &mut HeaderMap) {
     for (name, text) in [(POLICY, status.policy()), (LIMIT, status.limit())] {
         if let Ok(value) = HeaderValue::from_str(&text) {
@@ -293,7 +293,7 @@ pub fn add_headers(status: &LimitStatus, headers: &mut HeaderMap) {
     }
 }
 
-/// Makes the answer to a request over its limit.
+/// Makes the response to a request over its limit.
 pub(super) fn refused(status: LimitStatus) -> Problem {
     let detail = format!(
         "the rate limit `{}` allows {} requests in {} s",

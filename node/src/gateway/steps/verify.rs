@@ -175,7 +175,7 @@ pub fn session(app: &App, id: SessionId) -> Result<Option<Principal>, Problem> {
     Ok(found.map(|session| Principal::Customer { id: session.customer, session: id }))
 }
 
-/// Returns the member of staff of a session, if the session is open in this node's state. The role decides the scopes anew for
+/// Returns the staff member of a session, if the session is open in this node's state. The role decides the scopes anew for
 /// each request. It asks no other node.
 ///
 /// # Errors

@@ -1,4 +1,4 @@
-//! The waiting room lets so many visitors a minute begin to buy, in the order in which they came.
+//! The waiting room admits a set number of visitors per minute, in order of arrival.
 //!
 //! A node gives each visitor the next free time, and signs it as a ticket. Every node of the cluster admits the ticket from
 //! then on, so nothing is written. Each node gives away its share of the minute. Visitors who reach the nodes evenly, as

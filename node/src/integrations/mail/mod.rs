@@ -1,4 +1,4 @@
-//! Mail to customers: `templates` writes it, and `smtp` sends it.
+//! Email to customers: `templates` writes it, and `smtp` sends it.
 //!
 //! The same content gives the same mail on every node and on every retry, byte for byte. The caller sets the
 //! `Message-ID` and the date, so a mailbox that receives the mail twice shows it once.

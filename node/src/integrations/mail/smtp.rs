@@ -31,7 +31,7 @@ use reply::{Stage, classify};
 pub use oauth::OAuthConfig;
 pub use reply::Reply;
 
-/// The deadline for `QUIT`, after the server has accepted the mail. Its answer changes nothing.
+/// The deadline for `QUIT`, after the server has accepted the mail. Its response changes nothing.
 const FAREWELL: Duration = Duration::from_secs(1);
 const UNANSWERED: &str = "mail_unanswered";
 

@@ -1,4 +1,4 @@
-//! Writes mails. Those about an order are plain text and simple HTML.
+//! Writes emails. Those about an order are plain text and simple HTML.
 //!
 //! Every value comes from outside and is sanitized. Control characters, line breaks and marks that reverse the
 //! text direction become spaces. HTML is escaped, and only an https URL becomes a link.

@@ -1,7 +1,7 @@
 //! Text messages to customers, through a provider that speaks Twilio's Messages API.
 //!
 //! Source: <https://www.twilio.com/docs/messaging/api/message-resource>. The API has no idempotency keys. The
-//! worker therefore never repeats a request without an answer: it searches the provider's list of messages.
+//! worker therefore never repeats a request without a response: it searches the provider's list of messages.
 
 mod phone;
 mod twilio;
@@ -27,11 +27,11 @@ pub struct Text {
 /// The longest body that the provider accepts.
 pub const MAX_BODY_CHARS: usize = 1_600;
 
-/// Why no answer confirms that the provider accepted a text message. The error holds codes only, because the
+/// Why no response confirms that the provider accepted a text message. The error holds codes only, because the
 /// provider's texts quote numbers.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SmsError {
-    /// The provider refuses this text for good. The code is the provider's, or `http_` and the status.
+    /// The provider refuses this text permanently. The code is the provider's, or `http_` and the status.
     #[error("the provider refuses the text message for good: {code}")]
     Refused { code: String },
     /// The provider did not accept the text, for a reason other than the text. Its code concerns the account,

@@ -1,4 +1,4 @@
-//! Tests of the Twilio adapter: how it classifies each answer, with the catcher and with servers that do not
+//! Tests of the Twilio adapter: how it classifies each response, with the catcher and with servers that do not
 //! answer.
 
 mod table;
@@ -36,7 +36,7 @@ async fn catcher() -> sms_catcher::Handle {
     sms_catcher::serve(listener, "AC1".to_owned(), SecretString::from("secret")).unwrap()
 }
 
-/// The deadline is short where no answer will come, and otherwise long enough for a slow machine.
+/// The deadline is short where no response will come, and otherwise long enough for a slow machine.
 const PATIENT: Duration = Duration::from_secs(20);
 const IN_VAIN: Duration = Duration::from_millis(500);
 

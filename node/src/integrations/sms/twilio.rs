@@ -1,19 +1,19 @@
 //! Sends text messages, and searches for sent ones. Each request is bounded in time and size, and is never
 //! repeated.
 //!
-//! The table shows what each answer proves. The codes are those of Twilio's Error and Warning Dictionary
+//! The table shows what each response proves. The codes are those of Twilio's Error and Warning Dictionary
 //! (<https://www.twilio.com/docs/api/errors>). Each row has a test in `tests/table.rs`.
 //!
 //! | answer | proves | the worker |
 //! | --- | --- | --- |
 //! | 201 with an id | accepted | records the text as sent |
-//! | [`FINAL`]: the number is invalid, not a mobile one, or its owner has opted out; the text is empty, too long, or cannot be sent | refused for good | gives this text up |
+//! | [`FINAL`]: the number is invalid, not a mobile one, or its owner has opted out; the text is empty, too long, or cannot be sent | refused permanently | gives this text up |
 //! | [`REGIONAL`]: account or sender cannot reach that region or number yet | not accepted | tries this text again later |
 //! | any other 4xx: a suspended account, a full queue, an unfit sender or messaging service, and codes that are unknown here | not accepted | holds all texts back |
 //! | 401, 429 (RFC 9110, 15.5.2; RFC 6585, 4), no connection | not accepted | holds all texts back |
-//! | 408, 5xx, a time-out, a broken connection, an unreadable answer (RFC 9110, 15.5.9, 15.6) | nothing | looks the text up, and holds the others back |
+//! | 408, 5xx, a time-out, a broken connection, an unreadable response (RFC 9110, 15.5.9, 15.6) | nothing | looks the text up, and holds the others back |
 //!
-//! The API has no idempotency keys. So the worker sends a text again only after an answer proves that the
+//! The API has no idempotency keys. So the worker sends a text again only after a response proves that the
 //! provider did not accept it.
 
 use std::fmt;
@@ -32,7 +32,7 @@ use super::{SmsError, Text};
 use crate::base::http_client;
 use crate::telemetry::trace_fields;
 
-/// The largest answer that is read. No answer of this API comes near it.
+/// The largest response that is read. No response of this API comes near it.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
 /// The longest wait that is honoured when the provider asks for one.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
@@ -43,7 +43,7 @@ const MAX_PAGES: usize = 10;
 /// The deadline for all requests of one look-up together.
 const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Codes that refuse the recipient's number or this text for good. After any other code the text waits, also
+/// Codes that refuse the recipient's number or this text permanently. After any other code the text waits, also
 /// after codes that are newer than this list (<https://www.twilio.com/docs/api/errors>).
 const FINAL: [u32; 14] = [
     21211, // the number is invalid
@@ -85,7 +85,7 @@ pub struct TwilioConfig {
     /// The account's token; never logged.
     pub token: SecretString,
     pub sender: Sender,
-    /// The deadline for a whole request, including the answer's body.
+    /// The deadline for a whole request, including the response's body.
     pub total_timeout: Duration,
 }
 
@@ -252,7 +252,7 @@ impl Listed {
     }
 }
 
-/// Decides what an answer to a text message proves.
+/// Decides what a response to a text message proves.
 pub(super) fn read_answer(answer: &Answer) -> Result<(), SmsError> {
     match answer.status {
         200 | 201 => match serde_json::from_slice::<Accepted>(&answer.body) {

@@ -12,7 +12,7 @@ use crate::integrations::provider::{
     Authorize, CallError, CaptureMode, IdempotencyKey, Operation, PaymentProvider, codes,
 };
 
-/// The deadline is short where no answer will come, and otherwise long enough for a slow machine.
+/// The deadline is short where no response will come, and otherwise long enough for a slow machine.
 fn adapter(base_url: String, in_vain: bool) -> Stripe {
     let config = StripeConfig::new("stripe", base_url, SecretString::from("sk_canary"));
     let total_timeout = if in_vain { Duration::from_millis(500) } else { Duration::from_secs(20) };

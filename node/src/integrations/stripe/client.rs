@@ -13,7 +13,7 @@ use crate::base::http_client;
 use crate::integrations::provider::{CallError, IdempotencyKey, codes};
 use crate::telemetry::trace_fields;
 
-/// The largest answer that is read. No object of this protocol comes near it, but a list may: see `pages`.
+/// The largest response that is read. No object of this protocol comes near it, but a list may: see `pages`.
 const MAX_ANSWER_BYTES: usize = 256 * 1024;
 /// The longest wait that is honoured when the provider asks for one.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
@@ -31,7 +31,7 @@ pub(super) type Fields = Vec<(&'static str, String)>;
 pub(super) struct Answer {
     pub status: u16,
     pub retry_after: Option<Duration>,
-    /// Whether the provider repeats the answer to an earlier request with the same key.
+    /// Whether the provider repeats the response to an earlier request with the same key.
     pub replayed: bool,
     /// The provider's time, in seconds since 1970.
     pub date_s: Option<i64>,
@@ -108,7 +108,7 @@ impl Client {
         self.get_if_small(path, query, traceparent).await?.ok_or_else(too_large)
     }
 
-    /// Sends a GET request. Returns `None` when the answer is too large.
+    /// Sends a GET request. Returns `None` when the response is too large.
     pub(super) async fn get_if_small(
         &self,
         path: &str,
@@ -146,7 +146,7 @@ impl Client {
     }
 }
 
-/// Returns the error for an answer that is too large.
+/// Returns the error for a response that is too large.
 pub(super) fn too_large() -> CallError {
     CallError::Unknown {
         code: codes::MALFORMED_ANSWER.to_owned(),
@@ -190,7 +190,7 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     Some(Duration::from_secs(seconds).min(MAX_RETRY_AFTER))
 }
 
-/// Returns the time of an answer (RFC 9110, section 6.6.1).
+/// Returns the time of a response (RFC 9110, section 6.6.1).
 fn date_s(headers: &HeaderMap) -> Option<i64> {
     let date = jiff::fmt::rfc2822::parse(headers.get(DATE)?.to_str().ok()?).ok()?;
     Some(date.timestamp().as_second())

@@ -23,7 +23,7 @@ pub struct StripeConfig {
     pub publishable_key: Option<String>,
     /// The deadline for connecting, TLS included.
     pub connect_timeout: Duration,
-    /// The deadline for the whole call, including the answer's body.
+    /// The deadline for the whole call, including the response's body.
     pub total_timeout: Duration,
 }
 

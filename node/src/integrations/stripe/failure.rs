@@ -1,4 +1,4 @@
-//! Decides what an answer with an error status proves.
+//! Decides what a response with an error status proves.
 //!
 //! Source: <https://docs.stripe.com/error-low-level>.
 
@@ -14,7 +14,7 @@ use crate::integrations::provider::{CallError, Observed, Source, codes};
 pub(super) enum CallOutcome<T> {
     /// The provider executed the call and returned this object.
     Done(T),
-    /// The bank refused (402). `observed` is set if the answer shows the payment.
+    /// The bank refused (402). `observed` is set if the response shows the payment.
     Declined { code: String, detail: String, observed: Option<Box<Observed>> },
 }
 
@@ -45,7 +45,7 @@ struct ErrorObject {
     payment_intent: Option<Box<Intent>>,
 }
 
-/// Reads an answer: the object, a refusal by the bank, or a failure of the matching kind.
+/// Reads a response: the object, a refusal by the bank, or a failure of the matching kind.
 pub(super) fn read_answer<T: DeserializeOwned>(
     answer: Answer,
     source: &Source,
@@ -84,7 +84,7 @@ pub(super) fn read_answer<T: DeserializeOwned>(
     })
 }
 
-/// Returns the error for an answer that confirms the call but cannot be read: the outcome is unknown.
+/// Returns the error for a response that confirms the call but cannot be read: the outcome is unknown.
 pub(super) fn malformed(error: &Malformed) -> CallError {
     CallError::Unknown { code: codes::MALFORMED_ANSWER.to_owned(), detail: brief(&error.to_string()) }
 }

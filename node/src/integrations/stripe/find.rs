@@ -1,4 +1,4 @@
-//! Finds the payments of an attempt whose answer was lost.
+//! Finds the payments of an attempt whose response was lost.
 //!
 //! The provider's search is fast, but may be an hour old, and not every provider has one. It can prove that a
 //! payment exists, never that none does. The list of all payments in a window is current, and proves both when

@@ -1,5 +1,5 @@
 //! Reads lists page by page. Each object can carry 25 KB of metadata, so a page of a hundred may be larger than
-//! the largest answer. The next request then asks for half as many.
+//! the largest response. The next request then asks for half as many.
 //!
 //! Source: <https://docs.stripe.com/api/pagination>.
 

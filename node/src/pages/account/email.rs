@@ -1,4 +1,4 @@
-//! The pages on which customers change their mail address: the first asks for the new address, the second for the code that the
+//! The pages on which customers change their email address: the first asks for the new address, the second for the code that the
 //! shop has mailed to it.
 
 use axum::extract::Extension;

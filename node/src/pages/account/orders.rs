@@ -33,7 +33,7 @@ struct List {
     instructions: Option<String>,
     /// The cursor of the next page.
     next: Option<Cursor>,
-    /// What was ordered as a guest with the customer's mail address.
+    /// What was ordered as a guest with the customer's email address.
     unclaimed: Vec<UnclaimedOrderView>,
     form: Form,
 }
@@ -69,7 +69,7 @@ async fn add(call: Call, form: Form) -> Result<Response, Problem> {
     refused_page(&call, &problem, "account/orders.html", &content)
 }
 
-/// Adds one or all of the orders that were placed as a guest with the customer's mail address.
+/// Adds one or all of the orders that were placed as a guest with the customer's email address.
 async fn add_by_postal_code(call: &Call, form: &Form) -> Result<(), Problem> {
     let number = form.optional("number").map(|_| form.parse::<u64>("number")).transpose()?;
     let postal_code = form.optional("postal_code").map(|code| Private(code.to_owned()));

@@ -1,4 +1,4 @@
-//! A person signs in for an app (RFC 6749, section 4.1; OpenID Connect Core, section 3.1).
+//! The authorization endpoint (RFC 6749, section 4.1; OpenID Connect Core, section 3.1).
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -40,7 +40,7 @@ async fn ask(
     authorize(&call, address, parameters, None).await
 }
 
-/// Takes the person's answer. An app may send its request by POST too.
+/// Takes the person's response. An app may send its request by POST too.
 async fn answer(
     call: Call,
     Extension(address): Extension<ClientAddress>,
@@ -55,7 +55,7 @@ async fn answer(
     authorize(&call, address, parameters.without(&["answer"]), Some(agrees)).await
 }
 
-/// The address of the app that gets the answer.
+/// The address of the app that gets the response.
 struct Receiver<'a> {
     call: &'a Call,
     app: &'a RegisteredApp,

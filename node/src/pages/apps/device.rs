@@ -1,4 +1,4 @@
-//! A person lets a device in that has no browser: types the code that it shows, and agrees (RFC 8628, section 3.3).
+//! Device authorization: the user enters the code that a device shows, and gives consent (RFC 8628, section 3.3).
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -93,7 +93,7 @@ async fn answer(
     }
 }
 
-/// Returns whether the person may let a device in. It gets what a member of staff may do, and stays signed in. So staff must have
+/// Returns whether the person may let a device in. It gets what a staff member may do, and stays signed in. So staff must have
 /// signed in recently.
 fn may_answer(app: &RegisteredApp, person: &SignedIn, now: Timestamp) -> bool {
     app.app.audience == Audience::Customers || now.since(person.at) <= RECENT_S * 1_000

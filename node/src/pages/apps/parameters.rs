@@ -1,4 +1,4 @@
-//! The parameters with which an app sends a person here.
+//! The parameters of an app's authorization or logout request.
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;

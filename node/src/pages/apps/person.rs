@@ -1,4 +1,4 @@
-//! The person who is signed in to this browser: a customer or a member of staff, as the app wants it.
+//! The person who is signed in to this browser: a customer or a staff member, as the app wants it.
 
 use axum::response::Response;
 use shop::Timestamp;

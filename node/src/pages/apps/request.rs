@@ -1,4 +1,4 @@
-//! What an app asks for when it sends a person here (RFC 6749, section 4.1.1; OpenID Connect Core, section 3.1.2.1).
+//! An app's authorization request (RFC 6749, section 4.1.1; OpenID Connect Core, section 3.1.2.1).
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -1,4 +1,4 @@
-//! The pages on which a member of staff manages password, authenticator app, recovery codes and sessions. `passkeys.rs` has the
+//! The pages on which a staff member manages password, authenticator app, recovery codes and sessions. `passkeys.rs` has the
 //! others.
 
 use axum::response::Response;

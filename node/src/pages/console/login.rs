@@ -1,4 +1,4 @@
-//! The page on which members of staff sign in. With `?again` it proves that a member who is signed in is still there.
+//! The page on which staff members sign in. With `?again` it proves that a member who is signed in is still there.
 
 use axum::extract::Extension;
 use axum::response::Response;

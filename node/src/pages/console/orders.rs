@@ -77,7 +77,7 @@ async fn search(call: &Call, uri: &Uri) -> Result<Value, Problem> {
     Ok(json!({"data": data, "next_cursor": next_cursor, "to_send": to_send.await?.value}))
 }
 
-/// Returns the recent orders of guests and customers with a mail address, newest first.
+/// Returns the recent orders of guests and customers with an email address, newest first.
 fn by_email(view: &View<'_>, text: &str) -> Result<Vec<(OrderId, Order)>, Fault> {
     let Ok(email) = user::normalize_email(text) else { return Ok(Vec::new()) };
     let mut found = unclaimed(view, &email, None, PER_PAGE)?.items;

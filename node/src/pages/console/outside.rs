@@ -1,4 +1,4 @@
-//! The way of staff to the company's provider and back.
+//! Staff sign-in through the company's identity provider.
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -16,7 +16,7 @@ use crate::pages::answer::{refused_page, see_other};
 use crate::pages::form::{Form, parameter};
 
 pub fn routes(routes: Routes) -> Routes {
-    // A provider may add parameters to its answer.
+    // A provider may add parameters to its response.
     let policy = Policy::open().linearizable().takes_any_query();
     routes.page("/console/login/provider", &[], get(leave), policy).page(
         "/console/login/provider/back",
@@ -54,7 +54,7 @@ async fn come_back(
     };
     let (mut response, signed_in) = match finish(&call, address, &returned).await {
         Ok(Arrival::SignedIn { signed_in, next }) => (lead_on(&next), signed_in),
-        // An answer with the codes, and not a redirect: nothing shows them again.
+        // A response with the codes, and not a redirect: nothing shows them again.
         Ok(Arrival::Joined { signed_in, codes }) => (super::account::show_codes(&call, codes)?, signed_in),
         Ok(Arrival::Added) => return Ok(see_other(LIST)),
         Err(problem) => return refused(&call, &problem),

@@ -1,4 +1,4 @@
-//! The passkeys of a member of staff, and the accounts at the company's provider.
+//! The passkeys of a staff member, and the accounts at the company's provider.
 
 use axum::response::Response;
 use axum::routing::{get, post};

@@ -1,4 +1,4 @@
-//! Reads that one node passes on to another.
+//! Reads that one node forwards to another.
 
 use prometheus::{Error, IntCounterVec, IntGauge};
 
@@ -13,7 +13,7 @@ pub enum Spilled {
     Late,
     Refused,
     Failed,
-    /// The answer was too long to pass on.
+    /// The response was too long to pass on.
     TooLong,
 }
 
@@ -21,7 +21,7 @@ pub enum Spilled {
 pub struct BalanceMetrics {
     spilled: IntCounterVec,
     for_peers: IntCounterVec,
-    /// Reads that wait for another node's answer.
+    /// Reads that wait for another node's response.
     pub waiting: IntGauge,
     /// Nodes that get no reads from this one for a while.
     pub set_aside: IntGauge,

@@ -1,4 +1,4 @@
-//! Answers that the node keeps.
+//! The node's response cache.
 
 use prometheus::{Error, IntCounter, IntGauge};
 
@@ -8,9 +8,9 @@ use super::Register;
 pub struct CacheMetrics {
     /// Requests that were answered from the cache. The counters are looked up once, because a hit is short.
     pub hits: IntCounter,
-    /// Requests whose answer was made anew.
+    /// Requests whose response was made anew.
     pub misses: IntCounter,
-    /// Requests that waited for the answer to another one.
+    /// Requests that waited for the response to another one.
     pub collapsed: IntCounter,
     pub entries: IntGauge,
     pub bytes: IntGauge,

@@ -11,7 +11,7 @@ use super::{DISK_SECONDS, REQUEST_SECONDS, Register};
 pub enum CommandOutcome {
     /// The command was executed.
     Done,
-    /// The cluster returned the stored answer of an earlier, identical request.
+    /// The cluster returned the stored response of an earlier, identical request.
     Replayed,
     /// The command was rejected: a 4xx.
     Rejected,

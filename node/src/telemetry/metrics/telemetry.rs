@@ -1,4 +1,4 @@
-//! The logs, spans and samples that this node keeps.
+//! The logs, spans and samples that this node stores.
 
 use prometheus::{Error, IntCounterVec, IntGaugeVec};
 

@@ -1,4 +1,4 @@
-//! Keeps this node's logs, spans and samples on its disk. Nothing of it goes through the replicated log.
+//! Stores this node's logs, spans and samples on its disk. None of it goes through the replicated log.
 //!
 //! A record is a line of JSON that begins with `{"time_us":`. Callers append it to bounded memory, and never wait for
 //! the disk. One thread compresses the records into blocks (`block.rs`) and appends these to files (`segments.rs`),

@@ -1,4 +1,4 @@
-//! Gets the certificate for clients from an ACME authority, and renews it.
+//! Obtains the HTTPS certificate from an ACME CA, and renews it.
 //!
 //! One node does this work for all, by a lease. Account, certificate and challenges are in the replicated state, so
 //! every node serves the certificate, and the authority may ask any node.
@@ -28,12 +28,12 @@ use renewal::{Suggestion, renew_at};
 
 /// How often the worker looks whether a certificate is due.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// A node that takes the lease need not wait longer than this after a failure. An operator who has mended the cause
+/// A node that takes the lease need not wait longer than this after a failure. An operator who has fixed the cause
 /// restarts the node. Let's Encrypt allows an account five failures an hour for each name
 /// (<https://letsencrypt.org/docs/failed-validation-limit/>).
 const EARLY_AFTER_MILLIS: u64 = 12 * 60 * 1_000;
 
-/// The reconciler of the queue `certificate` on a node that orders none. It gives back a lease from before the configuration
+/// The reconciler of the queue `certificate` on a node that orders none. It releases a lease from before the configuration
 /// changed.
 pub struct NoCertificates;
 
@@ -58,7 +58,7 @@ impl Reconciler for NoCertificates {
 /// The reconciler of the queue `certificate`.
 pub struct Certificates {
     orders: Orders,
-    /// An order, or a question about a renewal, that is under way.
+    /// An order, or a question about a renewal, that is in flight.
     running: Option<AbortOnDropHandle<Option<Suggestion>>>,
     /// When the authority wants the present certificate to be renewed.
     suggestion: Option<Suggestion>,

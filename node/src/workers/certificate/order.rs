@@ -1,4 +1,4 @@
-//! One order at the authority, step by step (RFC 8555, section 7.4).
+//! One order at the CA, step by step (RFC 8555, section 7.4).
 
 use std::sync::Arc;
 use std::time::Duration;

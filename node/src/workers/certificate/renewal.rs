@@ -1,4 +1,4 @@
-//! Decides when a certificate is renewed: when the authority suggests it (ARI, RFC 9773), else by its age.
+//! Decides when a certificate is renewed: when the CA suggests it (ARI, RFC 9773), else by its age.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Encrypts the secrets of the account and the certificate, and opens them.
+//! Encrypts and decrypts the secrets of the account and the certificate.
 
 use net::{IdentityError, Validity, validity_of};
 use rustls::crypto::aws_lc_rs::default_provider;

@@ -41,7 +41,7 @@ enum Source {
 }
 
 struct SignedOut {
-    /// The person's mail address.
+    /// The person's email address.
     to: String,
     /// The app's name.
     app: String,

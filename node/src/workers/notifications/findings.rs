@@ -1,4 +1,4 @@
-//! Mails the operators when a finding has lasted, and once more when it has been over for as long.
+//! Emails the operators when a finding has persisted, and again when it has been resolved for as long.
 //!
 //! The node that sends the shop's mail does this in a task of its own, because looking waits for other nodes. It sends
 //! first and records then: a node that dies in between causes a second mail, never a missing one.

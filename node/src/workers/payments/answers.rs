@@ -7,7 +7,7 @@ use super::translate;
 use crate::integrations::provider::{Observed, PaymentProvider, Retrieve, Source};
 use crate::integrations::stripe::against_silence::{authorize, http, server};
 
-/// Returns the report that an answer leads to, in short.
+/// Returns the report that a response leads to, in short.
 fn word(observed: &Observed) -> String {
     match translate::reports(observed, shop::LEVELS.most).as_slice() {
         [(_, Report::Payment(report)), ..] => match (&report.failure, &report.next_action) {
@@ -26,7 +26,7 @@ fn kind(action: &shop::payment::NextAction) -> &'static str {
     }
 }
 
-/// Returns what the worker does about this answer, to a call first sent `tried_ms` ago.
+/// Returns what the worker does about this response, to a call first sent `tried_ms` ago.
 async fn done(status: &str, body: &str, tried_ms: u64) -> String {
     let (stripe, request) = server(http(status, body), false).await;
     let answer = stripe.authorize(&authorize()).await;

@@ -1,6 +1,6 @@
 //! Decides what the worker does about a failed call to the payment provider.
 //!
-//! The table lists what the worker does about each answer of Stripe. One request creates a payment and takes no
+//! The table lists what the worker does about each response of Stripe. One request creates a payment and takes no
 //! money; a second one confirms it. Each row has a test in `answers.rs` or `tests/kept_errors.rs`. The
 //! documents are at docs.stripe.com.
 //!
@@ -14,7 +14,7 @@
 //! | 400, 404 and other 4xx | refused: reports a payment as declined, a refund as failed; after any other call, looks the payment up | /api/errors |
 //! | 401, 403, no connection | repeats the call later: the API key or the network is wrong, not the card | /api/errors |
 //! | 409, 429 | repeats the call later, under the same key | /rate-limits, /api/idempotent_requests |
-//! | a time-out, a broken connection, an unreadable answer | the same; after 23 hours, only looks the payment up | /error-low-level |
+//! | a time-out, a broken connection, an unreadable response | the same; after 23 hours, only looks the payment up | /error-low-level |
 //! | 5xx, 424 | the same, as long as the error may be temporary | /error-low-level |
 //! | the same with `Idempotent-Replayed`, or for 5 minutes | looks the payment up, because Stripe repeats the error under this key; if the call was not executed, sends it under the next key | /api/idempotent_requests |
 //! | 400 `idempotency_error` | the same: the key belongs to another request, as after a change of `http.public_url` | /api/idempotent_requests |

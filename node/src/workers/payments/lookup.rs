@@ -22,14 +22,14 @@ pub(super) enum EarlierCall {
     NotMade,
     /// The call was made, and its result is now committed.
     Recorded,
-    /// The provider's answer does not decide it.
+    /// The provider's response does not decide it.
     Unknown,
 }
 
 impl Work<'_> {
     /// Asks the provider whether the earlier cluster has made this call.
     ///
-    /// When that stays unknown, the worker records the call as one without an answer, so that staff see an
+    /// When that stays unknown, the worker records the call as one without a response, so that staff see an
     /// unknown payment. The worker then searches again after growing pauses. It does not send the call before a
     /// search was complete.
     pub(super) async fn find_earlier_call(
@@ -218,7 +218,7 @@ impl Work<'_> {
         Ok(seen.into_iter().map(Answer::Payment).collect())
     }
 
-    /// Finds a refund whose answer was lost, by its payment. `payment` is the provider's id of the payment, if
+    /// Finds a refund whose response was lost, by its payment. `payment` is the provider's id of the payment, if
     /// known.
     async fn find_refund(
         &self,
@@ -256,7 +256,7 @@ impl Work<'_> {
     }
 }
 
-/// The code of an answer that proves nothing.
+/// The code of a response that proves nothing.
 const LOOK_UP: &str = "look_up";
 
 pub(super) fn unknown(detail: &str) -> CallError {

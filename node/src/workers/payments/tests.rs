@@ -1,5 +1,5 @@
 //! Tests of the payment worker: a shop of one node, and the sandbox over real HTTP. The node stops with
-//! payments whose answers were lost, and starts when the provider has forgotten their keys. A repeated request
+//! payments whose responses were lost, and starts when the provider has forgotten their keys. A repeated request
 //! would then charge again.
 
 mod kept_errors;

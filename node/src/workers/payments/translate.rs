@@ -75,7 +75,7 @@ fn status(
         Theirs::RequiresConfirmation | Theirs::RequiresMethod if *source == provider::Source::Poll => {
             (PaymentStatus::RequiresAction, Some(NextAction::ProviderLibrary), None)
         }
-        // The answer to a call may show the state just before confirmation: the payment is in progress.
+        // The response to a call may show the state just before confirmation: the payment is in progress.
         Theirs::RequiresConfirmation | Theirs::RequiresMethod | Theirs::Processing => {
             (PaymentStatus::Processing, None, None)
         }

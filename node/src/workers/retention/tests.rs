@@ -38,7 +38,7 @@ const AWAY_MILLIS: i64 = 40 * 24 * 60 * 60 * 1_000;
 /// The records that a sweep reads.
 #[derive(Debug, PartialEq, Eq)]
 struct Kept {
-    /// When each answer was given.
+    /// When each response was given.
     replies: Vec<Timestamp>,
     carts: Vec<CartId>,
     notifications: Vec<u64>,

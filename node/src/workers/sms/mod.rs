@@ -2,7 +2,7 @@
 //! result.
 //!
 //! The worker commits that it is sending a text before the request leaves, and sends only what the outcome of
-//! that command names. It never repeats a request without an answer: it looks for the text at the provider.
+//! that command names. It never repeats a request without a response: it looks for the text at the provider.
 //! After a crash, the next worker does the same for each text that is still `sending`.
 //!
 //! A text that came with a backup may have been sent by the earlier cluster after the backup. The worker

@@ -1,5 +1,5 @@
 //! Tests of the text message worker: a shop of one node, and the catcher over real HTTP. The catcher accepts
-//! texts, refuses them, or drops its answers.
+//! texts, refuses them, or drops its responses.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -214,7 +214,7 @@ async fn each_answer_is_followed_by_what_it_proves() {
         bench.ship(Some(PHONE)).await;
     }
     let worker = bench.work();
-    // The text that was not accepted is sent later, and those accepted without an answer are found.
+    // The text that was not accepted is sent later, and those accepted without a response are found.
     until("three texts are not sent", || bench.count(Status::Sent) == 3).await;
     worker.stop().await;
     // The text that never arrived is still looked for.
@@ -274,7 +274,7 @@ async fn a_text_that_left_before_a_crash_is_found_and_not_sent_again() {
     let worker = bench.work();
     bench.ship(Some(PHONE)).await;
     until("the text does not leave", || bench.catcher.texts().len() == 1).await;
-    // The worker ends before the answer, and cannot report what it sent.
+    // The worker ends before the response, and cannot report what it sent.
     worker.task.abort();
     let _ = worker.task.await;
     assert_eq!(bench.count(Status::Sending), 1);

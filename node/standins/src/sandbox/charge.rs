@@ -15,7 +15,7 @@ pub(super) struct RequestContext<'a> {
     pub base_url: &'a str,
     pub now_s: i64,
     pub idempotency_key: Option<&'a str>,
-    /// Whether the answer shows the charge as an object.
+    /// Whether the response shows the charge as an object.
     pub expand: bool,
     /// Whether a fault declines the card.
     pub decline: bool,
@@ -27,7 +27,7 @@ impl<'a> RequestContext<'a> {
     }
 }
 
-/// The result of an executed request: its answer, its webhooks, and when the answer is sent.
+/// The result of an executed request: its response, its webhooks, and when the response is sent.
 pub(super) struct Executed {
     pub status: StatusCode,
     pub body: Value,
@@ -43,7 +43,7 @@ pub(super) enum AnswerTiming {
 }
 
 impl Executed {
-    /// Returns an answer with the payment as it is now.
+    /// Returns a response with the payment as it is now.
     pub(super) fn with_intent(
         store: &Store,
         id: &str,

@@ -118,7 +118,7 @@ pub(super) struct Control {
     /// Deletes the waiting faults.
     #[serde(default)]
     pub clear_faults: bool,
-    /// Deletes the stored answers of all idempotency keys, as Stripe does after a day. Payments and refunds
+    /// Deletes the stored responses of all idempotency keys, as Stripe does after a day. Payments and refunds
     /// stay.
     #[serde(default)]
     pub forget_keys: bool,

@@ -31,22 +31,22 @@ pub(super) enum Target {
 pub(super) enum Fault {
     /// Any card is declined.
     Decline,
-    /// The answer comes late, by `delay_ms`.
+    /// The response comes late, by `delay_ms`.
     Slow,
     /// The connection breaks, and the request is not executed.
     DropBefore,
     /// The request is executed, and the connection breaks.
     DropAfter,
-    /// The answer is 500. The request is not executed, and the answer is not stored: it comes from a proxy
+    /// The response is 500. The request is not executed, and the response is not stored: it comes from a proxy
     /// before the processor.
     ErrorBefore,
-    /// The request is executed, and the answer is 500. Every later request with the same key gets the same
+    /// The request is executed, and the response is 500. Every later request with the same key gets the same
     /// answer.
     ErrorAfter,
-    /// The request is not executed, and the answer is 500. Every later request with the same key gets the same
+    /// The request is not executed, and the response is 500. Every later request with the same key gets the same
     /// answer.
     ErrorKept,
-    /// The answer is 429 with `Retry-After`, and the request is not executed.
+    /// The response is 429 with `Retry-After`, and the request is not executed.
     RateLimit,
 }
 

@@ -1,6 +1,6 @@
 //! Stores answers, and returns them again for the same idempotency key.
 //!
-//! Source: <https://docs.stripe.com/api/idempotent_requests>. The answer to an executed request is stored,
+//! Source: <https://docs.stripe.com/api/idempotent_requests>. The response to an executed request is stored,
 //! errors included. A refusal before execution is not.
 
 use std::collections::HashMap;
@@ -15,7 +15,7 @@ use super::refusal::Refusal;
 /// The most keys. Stripe deletes them after a day; the sandbox does it on request.
 const MAX_KEYS: usize = 500_000;
 
-/// An answer, sent or lost.
+/// A response, sent or lost.
 #[derive(Clone)]
 pub(super) struct Answer {
     pub status: StatusCode,
@@ -42,7 +42,7 @@ pub(super) fn fingerprint(path: &str, body: &[u8]) -> [u8; 32] {
 }
 
 impl Answers {
-    /// Returns the stored answer, if this request was executed before.
+    /// Returns the stored response, if this request was executed before.
     pub(super) fn replay(
         &self,
         key: &str,
@@ -68,7 +68,7 @@ impl Answers {
         }
     }
 
-    /// Stores the answer of an executed request, before the client sees it.
+    /// Stores the response of an executed request, before the client sees it.
     pub(super) fn remember(&mut self, key: &str, fingerprint: [u8; 32], answer: Answer, ready: Instant) {
         self.0.insert(key.to_owned(), Stored { fingerprint, answer, ready });
     }

@@ -9,9 +9,9 @@ pub(super) enum Method {
     Declined,
     /// The card's holder must confirm the payment on a page first.
     ThreeDs,
-    /// The card pays, and the answer comes late.
+    /// The card pays, and the response comes late.
     Slow,
-    /// The card pays, and the answer never comes.
+    /// The card pays, and the response never comes.
     DropResponse,
 }
 

@@ -1,4 +1,4 @@
-//! Handles a request that changes something, from its headers to its answer, faults included.
+//! Handles a request that changes something, from its headers to its response, faults included.
 
 use std::time::Duration;
 
@@ -76,7 +76,7 @@ fn asks_for_money(body: &[u8]) -> bool {
     Form::parse(body).is_ok_and(|mut form| matches!(form.take_bool("confirm"), Ok(Some(true))))
 }
 
-/// An answer, and how to send it.
+/// A response, and how to send it.
 struct Outgoing {
     answer: Answer,
     replayed: bool,
@@ -129,7 +129,7 @@ pub(super) async fn apply_before(planned: &PlannedFault, disconnect: &Disconnect
     }
 }
 
-/// Replays a stored answer, or executes the request and stores its answer. Both happen in one step under the
+/// Replays a stored response, or executes the request and stores its response. Both happen in one step under the
 /// lock.
 fn execute(
     app: &App,

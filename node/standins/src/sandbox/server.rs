@@ -1,4 +1,4 @@
-//! Accepts connections. A handler can close its connection without an answer, which simulates a lost answer.
+//! Accepts connections. A handler can close its connection without a response, which simulates a lost response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ const HEADER_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct Disconnect(Arc<Notify>);
 
 impl Disconnect {
-    /// Closes the connection without an answer. Never returns: the request ends with its connection.
+    /// Closes the connection without a response. Never returns: the request ends with its connection.
     pub(crate) async fn now<T>(&self) -> T {
         self.0.notify_one();
         std::future::pending().await

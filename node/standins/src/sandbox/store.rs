@@ -17,7 +17,7 @@ use super::refusal::Refusal;
 use super::tax::Tax;
 use super::webhooks::{Notice, Outbox};
 
-/// The most payments, of about 1 KiB each with their answers.
+/// The most payments, of about 1 KiB each with their responses.
 pub(super) const MAX_INTENTS: usize = 250_000;
 /// The most refunds.
 pub(super) const MAX_REFUNDS: usize = 250_000;

@@ -23,7 +23,7 @@ use super::store::App;
 pub(super) const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most deliveries of one event. The first pause is a second, and each further one is twice as long.
 const MAX_ATTEMPTS: u32 = 8;
-/// The most deliveries that wait. Further ones are lost, as with a real processor that gives up.
+/// The maximum number of queued deliveries. Further ones are lost, as with a real processor that gives up.
 const MAX_WAITING: usize = 50_000;
 const REVERSED_WINDOW_MS: u64 = 200;
 

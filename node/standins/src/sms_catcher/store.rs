@@ -27,19 +27,19 @@ pub struct Text {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "fault")]
 pub enum Fault {
-    /// The catcher refuses the text for good, as for an invalid number.
+    /// The catcher refuses the text permanently, as for an invalid number.
     Refuse,
-    /// The answer is 429 with `Retry-After`, and the text is not accepted.
+    /// The response is 429 with `Retry-After`, and the text is not accepted.
     RateLimit,
-    /// The text is not accepted. The answer has this status, 400 or above, and this code.
+    /// The text is not accepted. The response has this status, 400 or above, and this code.
     Answer { status: u16, code: u32 },
     /// The connection breaks, and the text is not accepted.
     DropBefore,
     /// The text is accepted, and the connection breaks.
     DropAfter,
-    /// The text is accepted, and the answer is 500.
+    /// The text is accepted, and the response is 500.
     ErrorAfter,
-    /// The text is accepted, and the answer comes late.
+    /// The text is accepted, and the response comes late.
     Slow { delay_ms: u64 },
 }
 

@@ -1,4 +1,4 @@
-//! Answers the TLS-ALPN-01 challenge of a certificate authority (RFC 8737).
+//! Responds to the TLS-ALPN-01 challenge of a certificate authority (RFC 8737).
 
 use std::sync::Arc;
 

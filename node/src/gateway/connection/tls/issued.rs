@@ -1,4 +1,4 @@
-//! Serves the certificate that a worker has got from an authority. It is in the replicated state, so each node serves it
+//! Serves the certificate that a worker obtained from a CA. It is in the replicated state, so each node serves it
 //! from the commit that brings it.
 
 use std::sync::Arc;

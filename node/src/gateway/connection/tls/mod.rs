@@ -32,7 +32,7 @@ const ALPN: [&[u8]; 2] = [b"h2", b"http/1.1"];
 pub struct Tls {
     config: Arc<ServerConfig>,
     served: Arc<Served>,
-    /// The answers to a certificate authority that checks the shop's names.
+    /// The responses to a certificate authority that checks the shop's names.
     answers: Option<Answers>,
 }
 
@@ -68,7 +68,7 @@ impl Tls {
         self.served.0.store(Some(Arc::clone(&certificate.key)));
     }
 
-    /// Runs the handshake. Returns `None` if the client was an authority with a challenge, which has its answer. The
+    /// Runs the handshake. Returns `None` if the client was an authority with a challenge, which has its response. The
     /// caller sets the deadline.
     pub(super) async fn accept(&self, stream: TcpStream) -> io::Result<Option<TlsStream<TcpStream>>> {
         let started = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
@@ -76,7 +76,7 @@ impl Tls {
         let proof = answers.and_then(|answers| challenge::answer(&started.client_hello(), answers));
         match proof {
             Some(config) => {
-                // The certificate was the answer. Nothing else is sent (RFC 8737, section 3).
+                // The certificate was the response. Nothing else is sent (RFC 8737, section 3).
                 let mut answered = started.into_stream(Arc::new(config)).await?;
                 // An authority may close first.
                 let _ = answered.shutdown().await;

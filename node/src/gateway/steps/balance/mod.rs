@@ -1,4 +1,4 @@
-//! Lets another node answer a read while this node is busy. It takes the less loaded of two nodes drawn at random
+//! Lets another node serve a read while this node is busy. It takes the less loaded of two nodes drawn at random
 //! ("power of two choices", Mitzenmacher 2001). Commands always go to the leader.
 //!
 //! This step decides whether the node is busy, which node gets a read, and which nodes are set aside after failures.

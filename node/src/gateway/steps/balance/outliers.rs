@@ -1,4 +1,4 @@
-//! Sets nodes aside that fail to answer reads, after Envoy's outlier detection. A node is set aside after several
+//! Temporarily excludes nodes that fail to serve reads, after Envoy's outlier detection. A node is excluded after several
 //! failures in a row, and each time for twice as long. At most half of the nodes are set aside at once. A node that
 //! returns is on probation: one failure sets it aside again.
 

@@ -1,4 +1,4 @@
-//! Passes a read on to another node. If that fails in any way, the result is `None`, and this node answers the
+//! Forwards a read to another node. If that fails in any way, the result is `None`, and this node serves the
 //! request.
 
 use std::net::IpAddr;
@@ -50,7 +50,7 @@ impl Balance {
         Some(PassedRead { node, question, deadline })
     }
 
-    /// Sends the read, and returns the other node's answer.
+    /// Sends the read, and returns the other node's response.
     pub async fn ask(&self, PassedRead { node, question, deadline }: PassedRead) -> Option<Response> {
         let others = self.others.get()?;
         let under_way = UnderWay::begin(self, node);

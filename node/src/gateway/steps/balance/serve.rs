@@ -1,4 +1,4 @@
-//! Answers reads that other nodes pass on. They go through the same steps as other requests, from authentication on.
+//! Serves reads that other nodes forward. They go through the same steps as other requests, from authentication on.
 //! The node that passed on the read has done the steps before: limits, hygiene and rate limits.
 
 use std::panic::AssertUnwindSafe;

@@ -1,4 +1,4 @@
-//! Two gateways with different states, so that an answer shows which one it is from.
+//! Two gateways with different states, so that a response shows which one it is from.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -219,7 +219,7 @@ async fn whatever_fails_there_is_answered_here_and_the_node_is_set_aside() {
             let seen = pair.here.call(PRODUCT, &[], "").await;
             assert_eq!((seen.status.as_u16(), seen.header("shopnode-node")), (404, ""), "{outcome}");
         }
-        // An answer that is too long does not count as a failure.
+        // A response that is too long does not count as a failure.
         let expected = if outcome == "too_long" { (6, 0) } else { (3, 1) };
         tokio::time::sleep(CHECK_EVERY * 2).await;
         let metrics = &pair.here.app.metrics;

@@ -1,4 +1,4 @@
-//! One rule as a node asks it, and what it has counted.
+//! One rule as a node evaluates it, and its counters.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};

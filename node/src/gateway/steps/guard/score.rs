@@ -1,4 +1,4 @@
-//! Finds addresses that only collect refusals, as scanners do, and gives them a strict limit for some minutes. It never
+//! Finds addresses whose requests are all rejected, such as scanners, and gives them a strict limit for some minutes. It never
 //! shuts anybody out. One request that succeeds clears an address: people behind a shared address buy something.
 
 use std::collections::HashMap;
@@ -63,7 +63,7 @@ impl Score {
         if is_strict { self.limit.charge(caller).map(drop) } else { Ok(()) }
     }
 
-    /// Notes an answer. Only answers that say something about the caller count.
+    /// Notes a response. Only answers that say something about the caller count.
     pub fn answered(&self, caller: Caller, status: StatusCode, now: Instant) {
         let mut callers = self.callers();
         match status.as_u16() {

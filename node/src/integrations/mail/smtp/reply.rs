@@ -1,4 +1,4 @@
-//! Decides whether a server's refusal concerns this mail, or the server and the sender.
+//! Decides whether a server's rejection concerns this email, or the server and the sender.
 //!
 //! Three things decide: the stage of the dialogue (RFC 5321, section 3), the reply's code (section 4.2), and
 //! the enhanced status. Most servers put that status first into the reply's text (RFC 2034). Its second number
@@ -7,12 +7,12 @@
 //! Some servers, such as Postfix, delay their refusals until the client names the recipient. Only the status
 //! distinguishes those refusals.
 //!
-//! The first row that matches a server's answer counts. Each row has a test in `tests/table.rs`.
+//! The first row that matches a server's response counts. Each row has a test in `tests/table.rs`.
 //!
 //! | answer | document | the worker |
 //! | --- | --- | --- |
 //! | 250 after the message | RFC 5321, 4.2.5 | notes the mail as sent |
-//! | no connection, no answer, a certificate without a trusted issuer, no STARTTLS | RFC 3207, RFC 8314 | holds all mail back |
+//! | no connection, no response, a certificate without a trusted issuer, no STARTTLS | RFC 3207, RFC 8314 | holds all mail back |
 //! | 530, 534, 535, 538, and any refusal of `AUTH` | RFC 4954, 6 | holds all mail back |
 //! | any refusal of the greeting or `EHLO`; 421, 454, 500, 502 to 504, 521, 555 at any time | RFC 5321, 3.1, 3.8, 4.2.2; RFC 7504 | holds all mail back |
 //! | any refusal of `MAIL FROM`, but X.3.4 and X.6 | RFC 5321, 3.3 | holds all mail back |
@@ -20,7 +20,7 @@
 //! | another 5xx without a status, whose text names relaying, the sender, or a blacklist | none: Exim's usage | holds all mail back |
 //! | another 4xx to `RCPT TO` or the message: greylisting (4.7.1), a mailbox that is full for now | RFC 5321, 4.5.4.1 | tries this mail again later |
 //! | 5.4 (routing); 5.5 or 5.7 after the message, or with words that name the recipient; 5.2.0 after the message | RFC 3463, 3.3 to 3.8 | tries this mail again later |
-//! | no answer, once the server has the whole mail | RFC 5321, 4.5.3.2.6 | tries this mail again, 12 times at most: it may arrive each time |
+//! | no response, once the server has the whole mail | RFC 5321, 4.5.3.2.6 | tries this mail again, 12 times at most: it may arrive each time |
 //! | another 5xx to `RCPT TO` (no such user, 5.1.1, 5.2.1; 556) or to the message (5.6; 5.3.4, too big; 554) | RFC 5321, 3.3; RFC 3463, 3.2, 3.3, 3.7; RFC 7504 | gives this mail up |
 //! | a name before the `@` that needs SMTPUTF8, and a server without it | RFC 6531, 3.2 | gives this mail up |
 //!

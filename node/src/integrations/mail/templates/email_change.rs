@@ -1,4 +1,4 @@
-//! Writes the two mails about a change of a customer's mail address: plain text, in the customer's language.
+//! Writes the two mails about a change of a customer's email address: plain text, in the customer's language.
 
 use super::{Rendered, harmless};
 use crate::base::language::Language;

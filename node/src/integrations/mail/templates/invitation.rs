@@ -1,4 +1,4 @@
-//! Writes the mail that invites a member of staff: plain text, in the language of the person who invites.
+//! Writes the mail that invites a staff member: plain text, in the language of the person who invites.
 
 use super::{Rendered, harmless};
 use crate::base::language::Language;

@@ -1,4 +1,4 @@
-//! Writes the plain text of a mail, for mail programs without HTML and for people who prefer text.
+//! Writes the plain text of an email, for email clients without HTML and for people who prefer text.
 
 use super::View;
 

@@ -52,7 +52,7 @@ async fn a_payment_is_found_when_our_clock_is_wrong() {
     }
 }
 
-/// An object may have 25 KB of metadata, so a full page may be larger than the largest answer.
+/// An object may have 25 KB of metadata, so a full page may be larger than the largest response.
 #[tokio::test]
 async fn a_list_of_large_objects_is_read_whole() {
     let bench = Bench::start().await;

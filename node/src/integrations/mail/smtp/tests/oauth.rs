@@ -39,7 +39,7 @@ struct Provider {
     refresh_token: String,
     /// Whether each refresh token is valid once, as RFC 6749, section 6, allows.
     rotates: bool,
-    /// An answer that replaces that of the token endpoint.
+    /// A response that replaces that of the token endpoint.
     fault: Option<(StatusCode, Value)>,
     mechanisms: &'static str,
     delivered: usize,

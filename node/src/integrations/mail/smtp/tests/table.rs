@@ -8,7 +8,7 @@ use super::server::{Protection, Scripted, closed_port};
 use super::{config, mail, outcome};
 use crate::integrations::mail::{Mail, MailError, Mailer, MailerConfig, Security};
 
-/// What the worker does about an answer.
+/// What the worker does about a response.
 #[derive(Clone, Copy)]
 enum Follows {
     GivenUp,
