@@ -1,5 +1,9 @@
-//! The HTTP routes, one file for each slice. A handler parses the request, submits commands and renders the answer. Its
-//! only decision is whether the caller owns an object.
+//! The HTTP routes of the JSON API, one module for each area. A handler parses the request, submits commands and
+//! renders the response.
+//!
+//! These modules also contain use cases, many of which the pages call too: sign-in, passkeys, invitations, calls to tax
+//! services, imports, jobs and the health rules. They make the decisions that the state machine cannot, such as
+//! verifying credentials, as well as checking that the caller owns an object.
 
 mod audit;
 mod backups;
@@ -76,7 +80,7 @@ pub fn router_with(
     let text = openapi::text(&document);
     let router =
         router.layer(axum::Extension(text)).fallback(storefront::answer).method_not_allowed_fallback(
-            async || Problem::new(Code::MethodNotAllowed, "this path does not take this method"),
+            async || Problem::new(Code::MethodNotAllowed, "this path does not support this method"),
         );
     (router, document)
 }
