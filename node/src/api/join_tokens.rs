@@ -1,4 +1,4 @@
-//! Routes for join tokens. Each token lets one machine join the cluster. Only the answer that creates a token contains
+//! Routes for join tokens. Each token lets one machine join the cluster. Only the response that creates a token contains
 //! its text. The client gets it again if it repeats that request with the same `Idempotency-Key`.
 
 use axum::response::Response;
@@ -22,7 +22,9 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(revoke), Policy::staff(Scope::ClusterWrite).recent())
 }
 
-/// Lists the join tokens. Used, revoked and expired ones stay in the list for a week.
+/// Lists the join tokens.
+///
+/// Used, revoked and expired tokens remain in the list for a week.
 #[utoipa::path(
     get, path = "/admin/v1/cluster/tokens", tag = "cluster", operation_id = "list_join_tokens",
     params(JoinTokensQuery),
@@ -38,7 +40,9 @@ async fn list(call: Call, Query(query): Query<JoinTokensQuery>) -> Result<Respon
     seen.await?.answer()
 }
 
-/// Creates a token with which one machine can join the cluster. Only this answer contains it.
+/// Creates a token that lets one machine join the cluster.
+///
+/// The token is returned only in this response.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/tokens", tag = "cluster", operation_id = "create_join_token",
     request_body = JoinTokenInput,
@@ -47,8 +51,8 @@ async fn list(call: Call, Query(query): Query<JoinTokensQuery>) -> Result<Respon
 async fn create(call: Call, body: Json<JoinTokenInput>) -> Result<Response, Problem> {
     let pin = call.app.read_local(pin).await?.value;
     let minted = call.app.keys.derived_secrets.secret(&call.dedupe(body.fingerprint)).map_err(|error| {
-        tracing::error!(%error, "no secret could be created");
-        Problem::new(Code::Internal, "no secret could be created")
+        tracing::error!(%error, "failed to generate a secret");
+        Problem::new(Code::Internal, "failed to generate a secret")
     })?;
     let secret = JoinSecret(minted);
     let done = call.execute(body.value.command(secret.hash())?, body.fingerprint).await?;
@@ -62,11 +66,11 @@ async fn create(call: Call, body: Json<JoinTokenInput>) -> Result<Response, Prob
     }
 }
 
-/// Revokes an unused token at once.
+/// Revokes an unused join token immediately.
 #[utoipa::path(
     delete, path = "/admin/v1/cluster/tokens/{id}", tag = "cluster", operation_id = "revoke_join_token",
     params(("id" = JoinTokenId, Path)),
-    responses((status = 204, description = "It is revoked"))
+    responses((status = 204, description = "The token was revoked"))
 )]
 async fn revoke(call: Call, PathId(id): PathId<JoinTokenId>) -> Result<Response, Problem> {
     Ok(call.execute(RevokeJoinToken { id }, call.no_body()).await?.no_content())

@@ -30,7 +30,7 @@ pub fn routes(routes: Routes) -> Routes {
 pub struct ProbeView {
     #[schema(example = "ok")]
     pub status: String,
-    /// What the node rejects although it can serve, and the reason.
+    /// What the node rejects even though it is ready, and why.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refuses: Option<String>,
 }
@@ -41,21 +41,23 @@ impl ProbeView {
     }
 }
 
-/// Returns whether the process answers. Restart a node that does not.
+/// Checks whether the process is alive.
+///
+/// Restart a node that does not respond.
 #[utoipa::path(
     get, path = "/livez", tag = "operations", operation_id = "livez",
-    responses((status = 200, description = "It runs", body = ProbeView))
+    responses((status = 200, description = "The process is alive", body = ProbeView))
 )]
 async fn live() -> Result<Response, Problem> {
     json(StatusCode::OK, &ProbeView::ok(), None)
 }
 
-/// Returns whether the node can serve.
+/// Checks whether the node is ready to serve requests.
 ///
-/// While it cannot, a load balancer sends requests elsewhere, and the answer contains the reasons.
+/// While the node is not ready, the response lists the reasons, and load balancers should send requests elsewhere.
 #[utoipa::path(
     get, path = "/readyz", tag = "operations", operation_id = "readyz",
-    responses((status = 200, description = "It can serve", body = ProbeView))
+    responses((status = 200, description = "The node is ready", body = ProbeView))
 )]
 async fn ready(State(app): State<App>) -> Result<Response, Problem> {
     let reasons = app.health.unready();
@@ -63,7 +65,7 @@ async fn ready(State(app): State<App>) -> Result<Response, Problem> {
         let refuses = app
             .health
             .refuses_data()
-            .then(|| format!("{}: orders and other new data, until the disks have room", Code::DiskFull));
+            .then(|| format!("{}: orders and other new data, until disk space is freed", Code::DiskFull));
         return json(StatusCode::OK, &ProbeView { refuses, ..ProbeView::ok() }, None);
     }
     Err(Problem::new(Code::NotReady, reasons.join("; ")).retry_after(1))
@@ -80,7 +82,7 @@ async fn count(app: &App) {
     match tokio::time::timeout(COUNT_WITHIN, backlog(app, Part::FIRST)).await {
         Ok(Ok(backlog)) => app.metrics.shop.sample(&backlog),
         ended => {
-            tracing::warn!(problem = ?ended.err().map(|_| "it took too long"), "the backlogs were not counted")
+            tracing::warn!(problem = ?ended.err().map(|_| "timed out"), "failed to count the backlogs")
         }
     }
 }
@@ -112,8 +114,8 @@ async fn scrape(State(app): State<App>) -> Result<Response, Problem> {
     match app.health.metrics_text() {
         Ok(text) => Ok(([(CONTENT_TYPE, metrics::CONTENT_TYPE)], text).into_response()),
         Err(error) => {
-            tracing::error!(%error, "the metrics could not be rendered");
-            Err(Problem::new(Code::Internal, "metrics could not be written"))
+            tracing::error!(%error, "failed to render the metrics");
+            Err(Problem::new(Code::Internal, "failed to render the metrics"))
         }
     }
 }

@@ -1,8 +1,8 @@
-//! Routes for the certificate authorities of the cluster, and their rotation.
+//! Routes for the cluster's certificate authorities (CAs) and their rotation.
 //!
-//! 1. An operator adds a new authority while every node answers.
-//! 2. Nodes renew their certificates under it by themselves.
-//! 3. Once no node has a certificate of the old authority, the operator retires it.
+//! 1. An operator adds a new CA while every node is reachable.
+//! 2. Nodes renew their certificates with it automatically.
+//! 3. Once no node uses the old CA, the operator retires it.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -49,12 +49,12 @@ fn hex(bytes: &[u8; 32]) -> String {
 
 type Signers = BTreeMap<u64, Option<[u8; 32]>>;
 
-/// Lists the cluster's certificate authorities, retired ones included, with the nodes that have a certificate of each.
+/// Lists the cluster's certificate authorities (CAs), including retired ones, and the nodes that use each.
 ///
-/// This node asks every other node, for half a second at most.
+/// This node queries every other node, with a timeout of half a second.
 #[utoipa::path(
     get, path = "/admin/v1/cluster/authorities", tag = "cluster", operation_id = "list_authorities",
-    responses((status = 200, description = "Authorities, oldest first", body = AuthoritiesView))
+    responses((status = 200, description = "Certificate authorities, oldest first", body = AuthoritiesView))
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
     let signers = call.app.cluster.signers().await;
@@ -66,46 +66,48 @@ async fn list(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &view, Some(known.index))
 }
 
-/// Creates a new certificate authority, which signs all certificates from now on.
+/// Creates a new certificate authority (CA), which signs all certificates from now on.
 ///
-/// The old authority stays trusted until it is retired. Nodes renew their certificates by themselves within half a
-/// minute. Join tokens that were created before pin the old authority and are rejected: create new ones. Rejected while
-/// a node does not answer: that node would not learn of the new authority, and would trust no node with its
-/// certificate.
+/// The old CA remains trusted until it is retired. Nodes renew their certificates automatically within 30 seconds.
+/// Existing join tokens pin the old CA and are rejected, so create new ones. The request is rejected while any node is
+/// unreachable: that node would not learn about the new CA, and would not trust the certificates that it signs.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/authorities", tag = "cluster", operation_id = "rotate_authority",
     request_body = Option<Empty>,
-    responses((status = 201, description = "The authority that signs now", body = AuthorityView))
+    responses((status = 201, description = "The new signing CA", body = AuthorityView))
 )]
 async fn rotate(call: Call, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let silent = ids_where(&call.app.cluster.signers().await, |signer| signer.is_none());
     if !silent.is_empty() {
         let detail = format!(
-            "nodes that do not answer and would not know the new authority: {silent}; bring them back, or remove them"
+            "unreachable nodes would not learn about the new CA: {silent}; bring them back online or remove them"
         );
         return Err(Problem::new(Code::AuthorityInUse, detail));
     }
     let command = call.app.cluster.new_authority().map_err(|error| {
-        tracing::error!(error = format!("{error:#}"), "no authority could be created");
-        Problem::new(Code::Internal, "no authority could be created; the node's log has the reason")
+        tracing::error!(error = format!("{error:#}"), "failed to create a certificate authority");
+        Problem::new(
+            Code::Internal,
+            "failed to create a certificate authority; see the node's log for details",
+        )
     })?;
     let done = call.execute(command, body.fingerprint).await?;
     let known = call.read_after(done.index, |view| Ok(cluster::authorities(view)?)).await?.value;
     // A repeated request creates nothing. The signing authority is the one that its first attempt created.
     let signing =
         views(known, &Signers::new()).into_iter().find(|view| view.state == AuthorityState::Signing);
-    let view = signing.ok_or_else(|| Problem::new(Code::NotReady, "no authority signs"))?;
+    let view = signing.ok_or_else(|| Problem::new(Code::NotReady, "the cluster has no signing CA"))?;
     done.created(&format!("/admin/v1/cluster/authorities/{}", view.fingerprint), &view)
 }
 
-/// Retires a certificate authority for good: nodes no longer trust its certificates.
+/// Permanently retires a certificate authority (CA): nodes no longer trust its certificates.
 ///
-/// Rejected while a node has a certificate of it, or does not say which authority signed its certificate.
+/// The request is rejected while a node still uses this CA, or does not report which CA signed its certificate.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/authorities/{fingerprint}/retire", tag = "cluster", operation_id = "retire_authority",
-    params(("fingerprint" = String, Path, description = "The authority's fingerprint, from the list")),
+    params(("fingerprint" = String, Path, description = "The CA's fingerprint, from the list")),
     request_body = Option<RetireAuthorityInput>,
-    responses((status = 200, description = "The authority as it is now", body = AuthorityView))
+    responses((status = 200, description = "The retired CA", body = AuthorityView))
 )]
 async fn retire(
     call: Call,
@@ -119,7 +121,8 @@ async fn retire(
     let done = call.execute(RetireAuthority { fingerprint }, body.fingerprint).await?;
     let known = call.read_after(done.index, |view| Ok(cluster::authorities(view)?)).await?.value;
     let view = views(known, &signers).into_iter().find(|view| view.fingerprint == hex(&fingerprint));
-    let view = view.ok_or_else(|| Problem::new(Code::NotFound, "this authority no longer exists"))?;
+    let view =
+        view.ok_or_else(|| Problem::new(Code::NotFound, "this certificate authority no longer exists"))?;
     done.answer(StatusCode::OK, &view)
 }
 
@@ -127,11 +130,11 @@ async fn retire(
 fn may_retire(fingerprint: &[u8; 32], signers: &Signers, ignore_silent: bool) -> Result<(), String> {
     let holding = ids_where(signers, |signer| signer.as_ref() == Some(fingerprint));
     if !holding.is_empty() {
-        return Err(format!("nodes with a certificate of it: {holding}"));
+        return Err(format!("nodes that still use this CA: {holding}"));
     }
     let silent = ids_where(signers, |signer| signer.is_none());
     if !silent.is_empty() && !ignore_silent {
-        return Err(format!("nodes that do not say whose certificate they have: {silent}"));
+        return Err(format!("nodes that did not report which CA they use: {silent}"));
     }
     Ok(())
 }
@@ -184,12 +187,8 @@ mod tests {
             assert_eq!(rejected.as_deref(), expect);
         };
         check(&[(1, Some(2)), (2, Some(2))], false, None);
-        check(
-            &[(1, Some(1)), (2, Some(2)), (3, Some(1))],
-            true,
-            Some("nodes with a certificate of it: 1, 3"),
-        );
-        let silent = "nodes that do not say whose certificate they have: 2";
+        check(&[(1, Some(1)), (2, Some(2)), (3, Some(1))], true, Some("nodes that still use this CA: 1, 3"));
+        let silent = "nodes that did not report which CA they use: 2";
         check(&[(1, Some(2)), (2, None)], false, Some(silent));
         check(&[(1, Some(2)), (2, None)], true, None);
     }

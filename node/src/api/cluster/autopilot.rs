@@ -14,7 +14,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(put), Policy::only(Scope::ClusterWrite).recent())
 }
 
-/// Returns the settings of the autopilot.
+/// Returns the autopilot settings.
 #[utoipa::path(
     get, path = "/admin/v1/cluster/autopilot", tag = "cluster", operation_id = "get_autopilot",
     responses((status = 200, description = "The settings", body = Autopilot))
@@ -23,11 +23,11 @@ async fn get(call: Call) -> Result<Response, Problem> {
     call.read(|view| Ok(cluster::autopilot(view)?)).await?.answer()
 }
 
-/// Replaces the settings of the autopilot.
+/// Replaces the autopilot settings.
 #[utoipa::path(
     put, path = "/admin/v1/cluster/autopilot", tag = "cluster", operation_id = "put_autopilot",
     request_body = Autopilot,
-    responses((status = 200, description = "The settings as they are now", body = Autopilot))
+    responses((status = 200, description = "The updated settings", body = Autopilot))
 )]
 async fn put(call: Call, body: Json<Autopilot>) -> Result<Response, Problem> {
     let done = call.execute(SetAutopilot { autopilot: body.value }, body.fingerprint).await?;

@@ -1,4 +1,4 @@
-//! Routes for the answers that a node keeps. Each node has a cache of its own.
+//! Routes for the response cache. Each node has its own.
 
 use axum::body::Body;
 use axum::response::Response;
@@ -14,17 +14,19 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(empty), Policy::only(Scope::ClusterWrite).stateless())
 }
 
-/// Returns what the cache of this node holds.
+/// Returns statistics about this node's response cache.
 #[utoipa::path(
     get, path = "/admin/v1/cache", tag = "cluster", operation_id = "get_cache",
-    responses((status = 200, description = "The cache of the node that answers", body = CacheView))
+    responses((status = 200, description = "The cache of the responding node", body = CacheView))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
     let storefront = call.app.storefront.as_ref().map(|storefront| storefront.cache_view());
     json(StatusCode::OK, &call.app.response_cache.view(call.app.node, storefront), None)
 }
 
-/// Drops all answers that this node keeps, those of a storefront too. It makes them anew when they are asked for.
+/// Clears this node's response cache, including cached storefront responses.
+///
+/// Responses are cached again as they are requested.
 #[utoipa::path(
     delete, path = "/admin/v1/cache", tag = "cluster", operation_id = "empty_cache",
     responses((status = 204, description = "The cache is empty"))

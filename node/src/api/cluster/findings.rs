@@ -23,26 +23,26 @@ use crate::cluster::view::FindingView;
 use crate::gateway::{App, Call, Policy, Problem, Routes, json};
 use crate::workers::backlog::Part;
 
-/// The most jobs, newest first, among which the last backup is searched.
+/// The maximum number of jobs, newest first, that are searched for the last backup.
 const MOST_JOBS: usize = 5_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::only(Scope::ClusterRead).stateless())
 }
 
-/// What needs an operator's attention.
+/// Problems that need an operator's attention.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FindingsView {
-    /// Empty if all is well.
+    /// Empty if no problems were found.
     pub data: Vec<FindingView>,
 }
 
-/// Lists what needs an operator's attention in the whole cluster, each with the command that mends it.
+/// Lists problems across the cluster that need an operator's attention, each with a command to fix it.
 ///
-/// This node asks every other node, for a second at most. A node that does not answer is a finding itself.
+/// This node queries every other node, with a timeout of one second. An unreachable node is itself reported as a finding.
 #[utoipa::path(
     get, path = "/admin/v1/cluster/findings", tag = "cluster", operation_id = "list_findings",
-    responses((status = 200, description = "What needs attention", body = FindingsView))
+    responses((status = 200, description = "The findings", body = FindingsView))
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &FindingsView { data: find(&call.app).await? }, None)

@@ -22,7 +22,7 @@ pub fn routes(routes: Routes) -> Routes {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct TransferInput {
-    /// The id of the voter that should lead, or its name as a string. Unset: the voter that is best able to take over.
+    /// The voter that should become leader: its id, or its name as a string. Default: the voter best able to take over.
     #[schema(value_type = Option<serde_json::Value>, example = 2)]
     pub to: Option<Reference<NodeId>>,
 }
@@ -35,11 +35,11 @@ pub struct LeaderView {
     pub term: u64,
 }
 
-/// Transfers leadership to another node, and answers once that node leads.
+/// Transfers leadership to another node, and responds once that node is the leader.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/leader/transfer", tag = "cluster", operation_id = "transfer_leader",
     request_body = Option<TransferInput>,
-    responses((status = 200, description = "Who leads now", body = LeaderView))
+    responses((status = 200, description = "The new leader", body = LeaderView))
 )]
 async fn transfer(call: Call, body: MaybeJson<TransferInput>) -> Result<Response, Problem> {
     let to = body

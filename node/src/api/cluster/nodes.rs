@@ -25,12 +25,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(remove), Policy::only(Scope::ClusterWrite).recent())
 }
 
-/// Makes a learner a voter. The learner must answer, and its lag must be within the autopilot's limit.
+/// Promotes a learner to voter.
+///
+/// The learner must be reachable, and its lag must be within the autopilot's limit.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/nodes/{id}/promote", tag = "cluster", operation_id = "promote_node",
     params(Named<NodeId>),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The node as it is now", body = NodeView))
+    responses((status = 200, description = "The updated node", body = NodeView))
 )]
 async fn promote(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) -> Result<Response, Problem> {
     let settings = call.read(|view| Ok(cluster::autopilot(view)?)).await?;
@@ -38,42 +40,43 @@ async fn promote(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) ->
     change_membership(&call, node, change, Operation::Promote).await
 }
 
-/// Makes a voter a learner.
+/// Demotes a voter to learner.
 ///
-/// Rejected when the remaining voters would have no majority that answers.
+/// The request is rejected if the remaining voters would have no reachable majority.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/nodes/{id}/demote", tag = "cluster", operation_id = "demote_node",
     params(Named<NodeId>),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The node as it is now", body = NodeView))
+    responses((status = 200, description = "The updated node", body = NodeView))
 )]
 async fn demote(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) -> Result<Response, Problem> {
     change_membership(&call, node, MembershipChange::Demote { node }, Operation::Demote).await
 }
 
-/// Drains a node: it gives up leadership and its background work, and load balancers send it no new requests.
+/// Drains a node: it hands over leadership and background work, and load balancers send it no new requests.
 ///
-/// The node still answers requests and votes. Rejected when no other voter would be in service.
+/// The node still serves requests and votes. The request is rejected if no other voter would be in service.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/nodes/{id}/drain", tag = "cluster", operation_id = "drain_node",
     params(Named<NodeId>),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The node as it is now", body = NodeView))
+    responses((status = 200, description = "The updated node", body = NodeView))
 )]
 async fn drain(call: Call, Named(node): Named<NodeId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     if !another_serves(&call, node).await {
-        let detail = format!("no other voter is in service: without node {node}, no node would answer");
+        let detail =
+            format!("no other voter is in service: without node {node}, no node would serve requests");
         return Err(Problem::new(Code::LastVoter, detail));
     }
     set_standing(&call, node, Standing::Draining, body.fingerprint).await
 }
 
-/// Ends the draining of a node.
+/// Returns a draining node to service.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/nodes/{id}/undrain", tag = "cluster", operation_id = "undrain_node",
     params(Named<NodeId>),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The node as it is now", body = NodeView))
+    responses((status = 200, description = "The updated node", body = NodeView))
 )]
 async fn undrain(
     call: Call,
@@ -83,14 +86,14 @@ async fn undrain(
     set_standing(&call, node, Standing::Active, body.fingerprint).await
 }
 
-/// Asks a node to rewrite its state into new, small files, whatever the size of the current ones.
+/// Asks a node to compact its state into new, smaller files, regardless of the size of the current ones.
 ///
-/// Nodes compact one at a time. The node's metrics and log show when it has done so.
+/// Nodes compact one at a time. The node's metrics and log show when compaction has finished.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/nodes/{id}/compact", tag = "cluster", operation_id = "compact_node",
     params(Named<NodeId>),
     request_body = Option<Empty>,
-    responses((status = 202, description = "The node has the request; its current status", body = NodeView))
+    responses((status = 202, description = "Compaction was requested; the body is the node's current status", body = NodeView))
 )]
 async fn compact(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) -> Result<Response, Problem> {
     let view = current_view(&call, node).await?;
@@ -99,13 +102,15 @@ async fn compact(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) ->
     json(StatusCode::ACCEPTED, &view, None)
 }
 
-/// Removes a node for good: the other nodes reject its certificate from now on, and its id is never reused.
+/// Permanently removes a node.
 ///
-/// Rejected when the remaining voters would have no majority that answers.
+/// The other nodes reject its certificate from now on, and its id is never reused.
+///
+/// The request is rejected if the remaining voters would have no reachable majority.
 #[utoipa::path(
     delete, path = "/admin/v1/cluster/nodes/{id}", tag = "cluster", operation_id = "remove_node",
     params(Named<NodeId>),
-    responses((status = 204, description = "It was removed"))
+    responses((status = 204, description = "The node was removed"))
 )]
 async fn remove(call: Call, Named(node): Named<NodeId>) -> Result<Response, Problem> {
     call.app.cluster.change(MembershipChange::MayRemove { node }, call.deadline).await?;
@@ -122,14 +127,14 @@ async fn remove(call: Call, Named(node): Named<NodeId>) -> Result<Response, Prob
         call.execute(SetNodeStanding { id: node, standing: Standing::Removed }, call.no_body()).await?;
     // The node counts as removed even if this fails: the autopilot later takes removed nodes out of the Raft group.
     if let Err(refusal) = call.app.cluster.change(MembershipChange::Remove { node }, call.deadline).await {
-        tracing::warn!(node, code = %refusal.code, why = refusal.detail, "node removed, and still in the Raft group");
+        tracing::warn!(node, code = %refusal.code, why = refusal.detail, "node removed, but still in the Raft group");
     } else {
         tell(&call, Operation::RemoveMember, Some(node)).await;
     }
     Ok(done.no_content())
 }
 
-/// Returns whether another node votes, answers and does not drain.
+/// Returns whether another node is a voter, is reachable and is not draining.
 async fn another_serves(call: &Call, node: u64) -> bool {
     let serves = |view: &NodeView| view.role == NodeRole::Voter && view.state == NodeState::Alive;
     call.app.cluster.view().await.nodes.iter().any(|view| view.id != node && serves(view))
@@ -153,12 +158,12 @@ async fn set_standing(
     fingerprint: [u8; 32],
 ) -> Result<Response, Problem> {
     let done = call.execute(SetNodeStanding { id: node, standing }, fingerprint).await?;
-    // The answer shows the new standing, also where this node has not applied the command yet.
+    // The response shows the new standing, also where this node has not applied the command yet.
     let view = NodeView { standing, ..current_view(call, node).await? };
     done.answer(StatusCode::OK, &view)
 }
 
 async fn current_view(call: &Call, node: u64) -> Result<NodeView, Problem> {
-    let missing = || Problem::new(Code::NotFound, format!("there is no node {node}"));
+    let missing = || Problem::new(Code::NotFound, format!("node {node} not found"));
     view_of(call, node).await.ok_or_else(missing)
 }

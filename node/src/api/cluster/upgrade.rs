@@ -22,23 +22,23 @@ pub fn routes(routes: Routes) -> Routes {
 /// The progress of the cluster's upgrade, as this node sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UpgradeView {
-    /// The version of the rules that all nodes compute by. Programs that do not support it refuse to start.
+    /// The version of the rules that all nodes apply. Releases that do not support it fail to start.
     pub active_version: u32,
-    /// When and through which program it was last raised; null if never.
+    /// When and by which release the active version was last raised; null if never.
     pub raised: Option<RaiseView>,
-    /// The highest version that the programs of the nodes support.
+    /// The highest version that any node supports.
     pub newest_version: u32,
     /// The next step of the upgrade.
     pub step: UpgradeStep,
-    /// The next step in words, with the nodes' ids.
+    /// A description of the next step, with the ids of the nodes involved.
     pub advice: String,
     pub nodes: Vec<UpgradeNode>,
 }
 
-/// The last raise of the active version.
+/// The most recent increase of the active version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RaiseView {
-    /// The version of the program that raised it. That version and later ones support it.
+    /// The release that raised the active version. That release and later ones support it.
     pub program: String,
     pub at: Timestamp,
 }
@@ -48,28 +48,28 @@ pub struct RaiseView {
 pub enum UpgradeStep {
     /// Nothing to do: no node supports a newer version.
     None,
-    /// Some nodes run an older program than others, or do not answer.
+    /// Some nodes run an older release than others, or are unreachable.
     UpgradeNodes,
-    /// Every node supports a newer version. Finalize the upgrade, or put any node back to the earlier program.
+    /// Every node supports a newer version. Finalize the upgrade, or roll any node back to the previous release.
     Finalize,
 }
 
-/// A node in an upgrade.
+/// The upgrade status of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UpgradeNode {
     pub id: u64,
     pub name: String,
-    /// The version of its program, as last reported.
+    /// The release that the node runs, as last reported.
     pub version: String,
-    /// The active versions that its program supports; null when it does not answer.
+    /// The active versions that the node supports; null if it is unreachable.
     pub levels: Option<Levels>,
-    /// When its program started, by its own clock; null when the node does not say.
+    /// When the node's process started, by its own clock; null if the node does not report it.
     pub started_at: Option<Timestamp>,
     pub standing: Standing,
     pub state: NodeState,
     pub leads: bool,
     pub applied_index: u64,
-    /// Committed entries that the node has not applied, as far as the answering node knows.
+    /// The number of committed entries that the node has not applied, as far as the responding node knows.
     pub lag: u64,
 }
 
@@ -104,11 +104,11 @@ impl UpgradeView {
 pub(super) struct Plan {
     /// The highest version that any node supports.
     newest: u32,
-    /// The highest version that all answering nodes support.
+    /// The highest version that all reachable nodes support.
     common: u32,
     /// Nodes that do not support the newest version.
     pub(super) old: Vec<u64>,
-    /// Nodes that do not answer. The versions that they support are unknown.
+    /// Unreachable nodes. The versions that they support are unknown.
     silent: Vec<u64>,
 }
 
@@ -149,22 +149,24 @@ impl Plan {
             missing.push(format!("{} older than version {}", are(&self.old), active + 1));
         }
         if !self.silent.is_empty() {
-            missing.push(format!("{} silent", are(&self.silent)));
+            missing.push(format!("{} unreachable", are(&self.silent)));
         }
-        format!("the active version stays {active}: {}", missing.join(", "))
+        format!("the active version remains {active}: {}", missing.join(", "))
     }
 
     fn advice(&self, active: u32) -> String {
         match self.step(active) {
-            UpgradeStep::None if self.silent.is_empty() => "nothing: no node supports a newer version".into(),
-            UpgradeStep::None => format!("bring back the nodes that do not answer: {}", names(&self.silent)),
+            UpgradeStep::None if self.silent.is_empty() => {
+                "nothing to do: no node supports a newer version".into()
+            }
+            UpgradeStep::None => format!("bring unreachable nodes back online: {}", names(&self.silent)),
             UpgradeStep::Finalize if self.old.is_empty() => format!(
-                "every node supports version {}: `shopctl upgrade finalize` ends the upgrade; until then any node can go \
-                 back to the earlier program",
+                "every node supports version {}: `shopctl upgrade finalize` completes the upgrade; until then any node can be rolled \
+                 back to the previous release",
                 self.newest
             ),
             UpgradeStep::Finalize => format!(
-                "`shopctl upgrade finalize` raises the active version to {}; version {} needs newer programs: {}",
+                "`shopctl upgrade finalize` raises the active version to {}; version {} requires a newer release on {}",
                 self.common,
                 self.newest,
                 names(&self.old)
@@ -172,7 +174,7 @@ impl Plan {
             UpgradeStep::UpgradeNodes => {
                 let upgrade = self.old.first().map(|id| format!("`shopctl upgrade node {id}` is next"));
                 let silent =
-                    format!("bring back or remove the nodes that do not answer: {}", names(&self.silent));
+                    format!("bring unreachable nodes back online or remove them: {}", names(&self.silent));
                 let silent = (!self.silent.is_empty()).then_some(silent);
                 upgrade.into_iter().chain(silent).collect::<Vec<_>>().join("; ")
             }
@@ -190,11 +192,12 @@ fn names(nodes: &[u64]) -> String {
     format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, ids.join(", "))
 }
 
-/// Returns the progress of the cluster's upgrade: the program of each node, and the next step. This node asks every
-/// other node.
+/// Returns the progress of the cluster's upgrade: each node's release, and the next step.
+///
+/// This node queries every other node.
 #[utoipa::path(
     get, path = "/admin/v1/cluster/upgrade", tag = "cluster", operation_id = "get_upgrade",
-    responses((status = 200, description = "The upgrade", body = UpgradeView))
+    responses((status = 200, description = "The upgrade status", body = UpgradeView))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &view(&call).await?, None)
@@ -202,12 +205,12 @@ async fn get(call: Call) -> Result<Response, Problem> {
 
 /// Finalizes an upgrade: raises the active version to the newest that every node supports.
 ///
-/// After that, programs that do not support this version cannot be used any more. Rejected while a node is too old or
-/// does not answer. Changes nothing when the active version is already the newest.
+/// Afterwards, releases that do not support this version can no longer be used. The request is rejected while a node is
+/// too old or unreachable. It has no effect if the active version is already the newest.
 #[utoipa::path(
     post, path = "/admin/v1/cluster/upgrade/finalize", tag = "cluster", operation_id = "finalize_upgrade",
     request_body = Option<Empty>,
-    responses((status = 200, description = "The upgrade as it is now", body = UpgradeView))
+    responses((status = 200, description = "The new upgrade status", body = UpgradeView))
 )]
 async fn finalize(call: Call, _: MaybeJson<Empty>) -> Result<Response, Problem> {
     // This node knows the active version only after it has caught up.
@@ -222,7 +225,7 @@ async fn finalize(call: Call, _: MaybeJson<Empty>) -> Result<Response, Problem> 
         tracing::info!(active_version = to, "the cluster's active version was raised");
         index = Some(done.index);
     }
-    // The answer shows the new version, also when another node leads.
+    // The response shows the new version, also when another node leads.
     call.app.core.barrier(Consistency::Local, index, call.deadline).await?;
     json(StatusCode::OK, &view(&call).await?, None)
 }
@@ -301,10 +304,22 @@ mod tests {
         check(1, &[two, two, one], UpgradeNodes, Err("node 3 is older than version 2"), "upgrade node 3");
         check(1, &[two, two, two], Finalize, Ok(2), "every node supports version 2");
         check(1, &[three, three, three], Finalize, Ok(3), "every node supports version 3");
-        check(1, &[three, two, three], Finalize, Ok(2), "needs newer programs: node 2");
-        check(1, &[two, two, None], UpgradeNodes, Err("node 3 is silent"), "do not answer: node 3");
-        check(1, &[two, one, None], UpgradeNodes, Err("older than version 2, node 3 is silent"), "node 3");
-        check(2, &[two, two, None], Nothing, Ok(2), "do not answer: node 3");
+        check(1, &[three, two, three], Finalize, Ok(2), "requires a newer release on node 2");
+        check(
+            1,
+            &[two, two, None],
+            UpgradeNodes,
+            Err("node 3 is unreachable"),
+            "back online or remove them: node 3",
+        );
+        check(
+            1,
+            &[two, one, None],
+            UpgradeNodes,
+            Err("older than version 2, node 3 is unreachable"),
+            "node 3",
+        );
+        check(2, &[two, two, None], Nothing, Ok(2), "unreachable nodes back online: node 3");
     }
 
     #[test]

@@ -19,11 +19,11 @@ pub(super) async fn view_of(call: &Call, node: u64) -> Option<NodeView> {
 
 /// Returns the cluster's status, as this node sees it.
 ///
-/// This node asks every other node. A node that does not answer within half a second is `down`. Digests are those of
-/// the last index for which all answering nodes have one.
+/// This node queries every other node. A node that does not respond within half a second is reported as `down`. Digests
+/// are for the latest index at which all responding nodes have one.
 #[utoipa::path(
     get, path = "/admin/v1/cluster", tag = "cluster", operation_id = "get_cluster",
-    responses((status = 200, description = "Leader, indexes, nodes", body = ClusterView))
+    responses((status = 200, description = "The leader, indexes and nodes", body = ClusterView))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &call.app.cluster.view().await, None)

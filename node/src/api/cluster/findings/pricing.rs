@@ -1,4 +1,4 @@
-//! Finds pricing rules that need a decision of the merchant.
+//! Finds pricing rules that need a decision from the merchant.
 
 use shop::Timestamp;
 use shop::pricing::PROVEN_EMAIL_SINCE;
@@ -34,7 +34,7 @@ fn tax_rates_outdated(view: &View<'_>) -> Result<Option<FindingView>, Fault> {
     let corrections = view.get::<Tax>(&())?.map(|table| table.urgent_corrections()).unwrap_or_default();
     Ok(corrections.first().map(|first| {
         let cause =
-            format!("tax rates need corrections: {}, such as for {}", corrections.len(), first.rate().area);
+            format!("outdated tax rates: {}, for example in {}", corrections.len(), first.rate().area);
         finding("tax_rates_outdated", cause, "shopctl tax correct")
     }))
 }
@@ -44,7 +44,7 @@ fn promotion_open_to_guests(view: &View<'_>, now: Timestamp) -> Result<Option<Fi
         let (name, promotion) = entry?;
         if promotion.is_unlimited_for_guests(now) {
             let cause = format!(
-                "the limit for each customer of promotion {name} does not hold for guests: set `guests` to `refused` or `allowed`"
+                "the per-customer limit of promotion {name} does not apply to guests: set `guests` to `refused` or `allowed`"
             );
             let found =
                 finding("promotion_open_to_guests", cause, "shopctl explain promotion_open_to_guests");

@@ -1,4 +1,4 @@
-//! Decides what needs attention. Each rule is a function of plain values, so tests try both sides of its bound.
+//! The health rules. Each is a function of plain values, so tests can check both sides of its threshold.
 
 mod payments;
 
@@ -15,19 +15,19 @@ use crate::telemetry::metrics::Backlog;
 
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
-/// A certificate that expires sooner is near its end. Nodes renew theirs 15 days before.
+/// A certificate that expires sooner than this is reported. Nodes renew theirs 15 days before expiry.
 const CERTIFICATE_LEFT_MS: u64 = 7 * DAY_MS;
-/// A backup each night, and one that was missed.
+/// Allows for nightly backups with one missed run.
 const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
-/// A message that is due for longer is not being sent.
+/// A message that is overdue by more than this counts as stuck.
 const DUE_MS: u64 = 10 * MINUTE_MS;
-/// More messages that failed within a day are no longer single wrong addresses.
+/// More failures than this in a day suggest a problem other than a few invalid addresses.
 pub const MOST_FAILED: usize = 10;
 /// As in the alert `PaymentsWait`.
 const MOST_PAYMENTS_DUE: u64 = 100;
 const MOST_GROUP_LAG: u64 = 10_000;
 
-/// The work that waits or has failed, as the state has it.
+/// Pending and failed work, read from the state.
 #[derive(Debug, Default)]
 pub struct Work {
     pub backlog: Backlog,
@@ -98,7 +98,7 @@ pub fn in_log(word: &str) -> String {
 fn unreachable(node: &NodeView) -> Option<FindingView> {
     let is_silent = matches!(node.state, NodeState::Down | NodeState::Suspect);
     let kind = if node.role == NodeRole::Voter { "voter" } else { "node" };
-    let cause = format!("{kind} {} does not answer", node.id);
+    let cause = format!("{kind} {} is not responding", node.id);
     is_silent.then(|| finding("node_unreachable", Some(node.id), cause, "systemctl start shopnode"))
 }
 
@@ -111,10 +111,10 @@ fn not_ready(node: &NodeView) -> Option<FindingView> {
     (!node.unready.is_empty()).then(|| finding("node_not_ready", Some(node.id), cause, command))
 }
 
-/// Two voters need each other, so they are worse than one. Three bear the loss of one.
+/// Two voters need each other, so they are worse than one. Three tolerate the loss of one.
 fn voter_missing(cluster: &ClusterView) -> Option<FindingView> {
     let voters = cluster.nodes.iter().filter(|node| node.role == NodeRole::Voter).count();
-    let cause = "only 2 nodes vote: the shop accepts no orders when one of them is lost".to_owned();
+    let cause = "the cluster has only 2 voters: if either fails, the shop cannot accept orders".to_owned();
     (voters == 2).then(|| finding("voter_missing", None, cause, "shopctl token create"))
 }
 
@@ -124,14 +124,18 @@ fn digest_differs(node: &NodeView, cluster: &ClusterView) -> Option<FindingView>
     let digests = cluster.nodes.iter().filter_map(|node| node.digest.as_ref());
     let (same, other): (Vec<_>, Vec<_>) =
         digests.filter(|digest| digest.index == own.index).partition(|digest| digest.value == own.value);
-    let cause =
-        format!("node {} holds other data than {} nodes at index {}", node.id, other.len(), own.index);
+    let cause = format!(
+        "the data of node {} differs from that of {} nodes at index {}",
+        node.id,
+        other.len(),
+        own.index
+    );
     let command = "systemctl stop shopnode && runuser -u shopnode -- shopnode rejoin --data /var/lib/shopnode && \
                    systemctl start shopnode";
     (other.len() >= same.len()).then(|| finding("digests_differ", Some(node.id), cause, command))
 }
 
-/// Compares each clock with the middle one. Of two clocks, either may be wrong.
+/// Compares each clock with the median. With only two clocks, either may be wrong.
 fn clocks_apart(clocks: &ClocksView) -> Vec<FindingView> {
     let mut ahead: Vec<i64> = clocks.clocks.iter().filter_map(|clock| clock.ahead_ms).collect();
     ahead.sort_unstable();
@@ -139,7 +143,7 @@ fn clocks_apart(clocks: &ClocksView) -> Vec<FindingView> {
     let apart = clocks.clocks.iter().filter_map(|clock| {
         let apart_ms = clock.ahead_ms?.abs_diff(*middle);
         let cause =
-            format!("the clock of node {} is {} s apart from the others", clock.node, apart_ms / 1_000);
+            format!("the clock of node {} differs from the others by {} s", clock.node, apart_ms / 1_000);
         let command = "timedatectl set-ntp true && systemctl restart shopnode";
         (apart_ms > MOST_OFFSET_MS).then(|| finding("clocks_apart", Some(clock.node), cause, command))
     });
@@ -148,9 +152,10 @@ fn clocks_apart(clocks: &ClocksView) -> Vec<FindingView> {
 
 fn disk_low(node: &NodeView) -> Option<FindingView> {
     let disk = node.disk.filter(|disk| disk.room != Room::Enough)?;
-    let refuses = if disk.refuses { ", and the shop refuses orders" } else { "" };
-    let cause = format!("{} MiB are free on the disk of node {}{refuses}", disk.free_bytes >> 20, node.id);
-    // A compaction needs room itself.
+    let refuses = if disk.refuses { ", and the shop is rejecting orders" } else { "" };
+    let cause =
+        format!("only {} MiB of disk space is free on node {}{refuses}", disk.free_bytes >> 20, node.id);
+    // Compaction itself needs free space.
     let command = match disk.room {
         Room::Short => "du -xh / | sort -h | tail -n 20".to_owned(),
         _ => format!("shopctl node compact {}", node.id),
@@ -181,7 +186,7 @@ fn backup_failed(backups: &Backups) -> Option<FindingView> {
 
 fn backup_old(backups: &Backups, now: Timestamp) -> Option<FindingView> {
     let last = backups.last.filter(|last| now.since(*last) > BACKUP_AGE_MS)?;
-    let cause = format!("no backup was completed for {} days", now.since(last) / DAY_MS);
+    let cause = format!("no backup has completed in {} days", now.since(last) / DAY_MS);
     let found = finding("backup_old", None, cause, "shopctl backup create");
     Some(FindingView { since: Some(last), ..found })
 }
@@ -189,14 +194,20 @@ fn backup_old(backups: &Backups, now: Timestamp) -> Option<FindingView> {
 fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
     let (due, refunds) = (backlog.payments_due, backlog.refunds_failed);
     let payments = (due > MOST_PAYMENTS_DUE).then(|| {
-        finding("payments_wait", None, format!("{due} orders wait for the card processor"), in_log("payment"))
+        finding(
+            "payments_wait",
+            None,
+            format!("{due} orders are waiting for the card processor"),
+            in_log("payment"),
+        )
     });
     let refunds = (refunds > 0).then(|| {
-        let cause = format!("the refunds of {refunds} orders have failed");
+        let cause = format!("refunds have failed for {refunds} orders");
         finding("refund_failed", None, cause, "shopctl order list --refund-failed")
     });
     let to_send = (backlog.refunds_to_send > 0).then(|| {
-        let cause = format!("orders with a refund that staff have to send: {}", backlog.refunds_to_send);
+        let cause =
+            format!("orders with a refund that staff must send manually: {}", backlog.refunds_to_send);
         finding("refund_to_send", None, cause, "shopctl order list --refund-to-send")
     });
     let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MOST_GROUP_LAG).map(|(group, lag)| {
@@ -210,12 +221,12 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
 /// Finds messages that are not sent, and many that have failed. `noun` is that of `shopctl`.
 fn messages(messages: &Messages, [waits, failed]: [&str; 2], noun: &str, now: Timestamp) -> Vec<FindingView> {
     let waiting = messages.due.filter(|due| now.since(*due) > DUE_MS).map(|due| {
-        let cause = "messages are due and are not sent".to_owned();
+        let cause = "messages are overdue and have not been sent".to_owned();
         FindingView { since: Some(due), ..finding(waits, None, cause, in_log(noun)) }
     });
     let of_today = || messages.failed.iter().filter(|at| now.since(**at) < DAY_MS);
     let failing = (of_today().count() > MOST_FAILED).then(|| {
-        let cause = format!("more than {MOST_FAILED} messages have failed within a day");
+        let cause = format!("more than {MOST_FAILED} messages have failed in the last 24 hours");
         let found = finding(failed, None, cause, format!("shopctl {noun} list --status failed"));
         FindingView { since: of_today().min().copied(), ..found }
     });
@@ -225,11 +236,11 @@ fn messages(messages: &Messages, [waits, failed]: [&str; 2], noun: &str, now: Ti
 fn upgrade(cluster: &ClusterView) -> Vec<FindingView> {
     let (plan, active) = (Plan::of(cluster), cluster.active_version);
     let old = plan.old.iter().map(|id| {
-        let cause = format!("node {id} runs an older program than others");
+        let cause = format!("node {id} runs an older release than other nodes");
         finding("node_older", Some(*id), cause, format!("shopctl upgrade node {id}"))
     });
     let raise = plan.target(active).ok().filter(|target| *target > active).map(|target| {
-        let cause = format!("the active version is {active}, and every node supports {target}");
+        let cause = format!("the active version is {active}, but every node supports {target}");
         finding("active_version_behind", None, cause, "shopctl upgrade finalize")
     });
     old.chain(raise).collect()

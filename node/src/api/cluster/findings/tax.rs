@@ -1,4 +1,4 @@
-//! What needs attention at Stripe Tax and VIES.
+//! Findings about Stripe Tax and VIES.
 
 use shop::Timestamp;
 use shop::order::Orders;
@@ -24,29 +24,37 @@ fn problem(problem: &TaxProblem) -> FindingView {
     let (code, cause, command) = match problem.kind {
         TaxProblemKind::Fallback => (
             "tax_fallback",
-            format!("the shop's own rates replaced Stripe Tax, whose reports lack these sales; {orders}"),
+            format!(
+                "the shop's own rates were used instead of Stripe Tax, so these sales are missing from its reports; {orders}"
+            ),
             in_log("Stripe"),
         ),
         TaxProblemKind::CalculationRefused => (
             "tax_calculation_refused",
-            format!("Stripe Tax refused a cart, last at {last_at}, so it cannot be ordered: {detail}"),
+            format!(
+                "Stripe Tax rejected a cart, most recently at {last_at}, so the cart cannot be ordered: {detail}"
+            ),
             in_log("tax"),
         ),
         TaxProblemKind::TransactionFailed => (
             "tax_transaction_failed",
-            format!("the shop gave up recording sales or refunds at Stripe Tax ({detail}); {orders}"),
+            format!(
+                "the shop stopped retrying to record sales or refunds in Stripe Tax ({detail}); {orders}"
+            ),
             in_log("Stripe"),
         ),
         TaxProblemKind::RequesterInvalid => (
             "vies_requester_invalid",
             format!(
-                "VIES did not know the shop's VAT id {detail}, last at {last_at}, so checks have no consultation number"
+                "VIES did not recognize the shop's VAT id {detail}, most recently at {last_at}, so checks have no consultation number"
             ),
             "shopctl tax show".to_owned(),
         ),
         TaxProblemKind::ViesBlocked => (
             "vies_blocked",
-            format!("VIES blocked the shop, last at {last_at}, so businesses pay tax: {detail}"),
+            format!(
+                "VIES blocked the shop, most recently at {last_at}, so business customers are charged tax: {detail}"
+            ),
             in_log("tax"),
         ),
     };
@@ -58,10 +66,10 @@ fn waiting(read: &impl Read, now: Timestamp) -> Result<Option<FindingView>, Faul
     calls.retain(|(_, call)| now.since(call.created_at) > DUE_MS);
     let Some((id, oldest)) = calls.iter().min_by_key(|(_, call)| call.created_at) else { return Ok(None) };
     let cause = format!(
-        "sales or refunds are not recorded at Stripe Tax; orders affected: at least {}, the oldest is {}: {}",
+        "sales or refunds have not been recorded in Stripe Tax; orders affected: at least {}, the oldest is {}: {}",
         calls.len(),
         read.get::<Orders>(id)?.map_or(0, |order| order.number),
-        oldest.last_error.as_deref().unwrap_or("no node has tried"),
+        oldest.last_error.as_deref().unwrap_or("not attempted yet"),
     );
     let found = finding("tax_transactions_wait", None, cause, in_log("Stripe"));
     Ok(Some(FindingView { since: Some(oldest.created_at), ..found }))

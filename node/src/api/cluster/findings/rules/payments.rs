@@ -1,4 +1,4 @@
-//! Findings about money that the shop may not get or keep.
+//! Findings about payments that are at risk.
 
 use shop::broker::Settings;
 use shop::payment::{PAY_LATER_SINCE, Warning};
@@ -25,7 +25,13 @@ pub(super) fn at_risk(number: u64, warning: &Warning) -> FindingView {
 pub(super) fn pay_later_open(settings: &Settings, active_version: u32) -> Option<FindingView> {
     let has_chosen = settings.manual_payments_for.is_some() || settings.manual_payment_days.is_some();
     (settings.manual_payments && !has_chosen && active_version >= PAY_LATER_SINCE).then(|| {
-        let cause = "any guest can order with the provider `manual`, and such orders keep their stock without a deadline";
-        finding("pay_later_open", None, cause.to_owned(), "shopctl payment pay-later --for customers --days 14")
+        let cause =
+            "any guest can order with the provider `manual`, and these orders reserve stock indefinitely";
+        finding(
+            "pay_later_open",
+            None,
+            cause.to_owned(),
+            "shopctl payment pay-later --for customers --days 14",
+        )
     })
 }
