@@ -1,4 +1,4 @@
-//! Routes for the backups of the node that answers: create, list, verify. A request names a backup, never a path.
+//! Routes to create, list and verify this node's backups. A request specifies a backup by name, never by path.
 
 mod run;
 #[cfg(test)]
@@ -31,15 +31,19 @@ impl From<BackupError> for Problem {
             BackupError::Unknown(_) => Problem::new(Code::NotFound, error.to_string()),
             other => {
                 // The client must not learn paths on this machine; the log has them.
-                tracing::warn!(code = other.code(), error = %other, "backups cannot be used");
-                Problem::new(Code::BackupUnusable, format!("{}; the node's log says more", other.code()))
+                tracing::warn!(code = other.code(), error = %other, "cannot access backups");
+                Problem::new(
+                    Code::BackupUnusable,
+                    format!("{}; see the node's log for details", other.code()),
+                )
             }
         }
     }
 }
 
-/// Lists the backups of the node that answers, newest first. The list is empty if this node is not configured to keep
-/// backups.
+/// Lists the backups of the responding node, newest first.
+///
+/// The list is empty if backups are not configured on this node.
 #[utoipa::path(
     get, path = "/admin/v1/backups", tag = "backups", operation_id = "list_backups",
     params(BackupsQuery),
@@ -47,7 +51,7 @@ impl From<BackupError> for Problem {
 )]
 async fn list(call: Call, Query(query): Query<BackupsQuery>) -> Result<Response, Problem> {
     let before: Option<String> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let bad = |_| Rejection::new(Code::InvalidParameter, "cursor: this is no cursor of this list");
+    let bad = |_| Rejection::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
     let before: Option<Name> = before.map(|name| name.parse()).transpose().map_err(bad)?;
     let limit = query.limit.unwrap_or_default().get();
     let (keeper, node) = (call.app.backups.clone(), call.app.node);
@@ -56,7 +60,7 @@ async fn list(call: Call, Query(query): Query<BackupsQuery>) -> Result<Response,
         shelf => shelf?.list(before.as_ref(), limit + 1),
     });
     let mut found =
-        listed.await.map_err(|_| Problem::new(Code::Internal, "the backups could not be read"))??;
+        listed.await.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
     let more = found.len() > limit;
     found.truncate(limit);
     let next_cursor = found.last().filter(|_| more).map(|last| Cursor::at(&last.name.to_string()));
@@ -77,22 +81,22 @@ fn view(node: u64, shelved: StoredBackup) -> BackupView {
     BackupView { name: shelved.name.to_string(), node, bytes: shelved.bytes, manifest }
 }
 
-/// Starts a backup of the shop's current state, in the place that this node's configuration names.
+/// Starts a backup of the shop's current state to the destination configured on this node.
 ///
-/// Poll the job: once it is completed, its `detail` has the backup's name.
+/// Poll the job. When it completes, its `detail` contains the backup's name.
 #[utoipa::path(
     post, path = "/admin/v1/backups", tag = "backups", operation_id = "create_backup",
     request_body = Empty,
     responses((status = 202, description = "The job", body = JobAccepted))
 )]
 async fn create(call: Call, body: MaybeJson<Empty>) -> Result<Response, Problem> {
-    // In a task of its own, so that a failure is recorded even if the client gives up.
+    // Runs in a separate task, so that a failure is recorded even if the client disconnects.
     let checked = tokio::spawn(run::check(call.app.clone())).await;
-    checked.map_err(|_| Problem::new(Code::Internal, "the backups were not read"))??;
+    checked.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
     begin(&call, body.fingerprint, JobKind::Backup, run::Work::Create).await
 }
 
-/// Starts a full check of a backup: every chunk, checksum and record, and the digest of each table.
+/// Starts a full verification of a backup: every chunk, checksum and record, and the digest of each table.
 #[utoipa::path(
     post, path = "/admin/v1/backups/{name}/verify", tag = "backups", operation_id = "verify_backup",
     params(("name" = String, Path, description = "The backup's name, from the list")),
@@ -102,7 +106,7 @@ async fn create(call: Call, body: MaybeJson<Empty>) -> Result<Response, Problem>
 async fn verify(call: Call, PathId(name): PathId<Name>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let (keeper, wanted) = (call.app.backups.clone(), name.clone());
     let found = tokio::task::spawn_blocking(move || keeper.open_store()?.find(&wanted)).await;
-    found.map_err(|_| Problem::new(Code::Internal, "the backups were not read"))??;
+    found.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
     begin(&call, body.fingerprint, JobKind::BackupVerification, run::Work::Verify(name)).await
 }
 

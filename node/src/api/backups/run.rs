@@ -48,8 +48,8 @@ impl Drop for StopsWork {
     }
 }
 
-/// Checks whether a backup can begin. If not, it leaves a failed job, which findings report like any other failed backup. A node
-/// that is not configured for backups has not failed at one.
+/// Checks whether a backup can start. If not, records a failed job, which findings report like any other failed backup.
+/// A node that is not configured for backups records no failure.
 pub(super) async fn check(app: App) -> Result<(), BackupError> {
     let backups = app.backups.clone();
     let checked =
@@ -58,7 +58,7 @@ pub(super) async fn check(app: App) -> Result<(), BackupError> {
         && !matches!(error, BackupError::NotConfigured(_))
         && let Err(problem) = record_failure(&app, detail(error)).await
     {
-        tracing::warn!(code = problem.code().as_str(), "the failure of a backup could not be recorded");
+        tracing::warn!(code = problem.code().as_str(), "failed to record a backup failure");
     }
     checked
 }
@@ -92,7 +92,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
         }
     };
     if job.report(shared.progress(), Vec::new()).await.is_err() {
-        tracing::warn!("the progress of a backup job could not be stored");
+        tracing::warn!("failed to store the progress of a backup job");
     }
     done.map(Some).map_err(|error| {
         tracing::error!(code = error.code(), %error, "backup job failed");
@@ -117,14 +117,14 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
             let now = app.clock.now();
             let (name, manifest) =
                 app.backups.create(app.core.store(), images, index, version, now, report)?;
-            tracing::info!(%name, index = manifest.index, records = manifest.records, "backup made");
+            tracing::info!(%name, index = manifest.index, records = manifest.records, "backup created");
             let (index, digest) = (manifest.index, manifest.digest);
-            Ok(format!("backup {name} has the shop at index {index}, digest {digest}"))
+            Ok(format!("backup {name} created at index {index}, digest {digest}"))
         }
         Work::Verify(name) => {
             let manifest = app.backups.verify(name, report)?;
             let (index, digest) = (manifest.index, manifest.digest);
-            Ok(format!("backup {name} is whole: index {index}, digest {digest}"))
+            Ok(format!("backup {name} is intact: index {index}, digest {digest}"))
         }
     }
 }

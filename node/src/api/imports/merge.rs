@@ -1,5 +1,5 @@
-//! Merges a batch of a file with the shop's state. What the file does not say stays, and stock that is already right is
-//! not set again.
+//! Merges a batch of a file with the shop's state. Values that the file omits are preserved, and stock that already
+//! matches is not set again.
 
 use std::collections::BTreeSet;
 
@@ -45,7 +45,8 @@ pub fn products(
             check_content(&found.content, &mut checks);
             for (at, variant) in found.content.variants.iter().enumerate() {
                 if variant.options.len() != found.content.options.len() {
-                    let detail = format!("SKU {} is new and has no options: they need columns", variant.sku);
+                    let detail =
+                        format!("SKU {} is new and has no options: add the option columns", variant.sku);
                     checks.fail(format!("/variants/{at}/options"), detail);
                 }
             }
@@ -57,7 +58,8 @@ pub fn products(
         let unpriced = found.content.variants.iter().position(|variant| variant.prices.is_empty());
         if let (Status::Published, Some(variant)) = (found.content.status, unpriced) {
             let (row, column) = found.places.of_price(variant);
-            let detail = format!("{}: has no price in {currency}: nobody can order it", found.content.slug);
+            let detail =
+                format!("{}: has no price in {currency}, so it cannot be ordered", found.content.slug);
             merged.notes.warn(row, column, detail);
         }
         merged.uncounted.extend(uncounted(&found, known.as_ref()).map(|at| found.places.of_units(at)));

@@ -1,8 +1,8 @@
 //! Product imports: a client uploads a CSV file and gets a job.
 //!
-//! The node keeps the file on its disk until the job ends. It imports the file in batches through the log, so a crash
-//! loses no finished batch. A client may upload the same file again: the products stay the same, and the stock becomes
-//! what the file says.
+//! The node stores the file on disk until the job finishes. It imports the file in batches through the log, so a crash
+//! loses no finished batch. A client may upload the same file again: the products stay the same, and the stock is set
+//! to the file's quantities.
 
 mod merge;
 mod read;
@@ -43,15 +43,15 @@ pub fn routes(routes: Routes) -> Routes {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct ImportQuery {
-    /// Only check the file: report errors and how many products would change, and write nothing.
+    /// Only validate the file: report errors and how many products would change, without writing anything.
     pub dry_run: bool,
-    /// The encoding of the file, like `windows-1250`. Unset: the `charset` of the media type, or else it is detected.
+    /// The encoding of the file, such as `windows-1250`. Default: the `charset` of the media type, or else auto-detected.
     #[param(inline)]
     pub encoding: Option<Encoding>,
-    /// Keep the stock of variants that the shop has already counted, because the file is older than the last sales.
+    /// Preserve the stock of variants that already have a stock count. Use this if the file is older than the latest sales.
     pub keep_stock: bool,
-    /// The decimal separator of the file's numbers. Needed only if nothing in the file shows whether `1.234` is above a
-    /// thousand.
+    /// The decimal separator used in the file. Required only if the file is ambiguous, for example about whether
+    /// `1.234` is more than a thousand.
     #[param(inline)]
     pub decimal: Option<Decimal>,
 }
@@ -70,15 +70,15 @@ fn charset(headers: &HeaderMap) -> Option<Encoding> {
     label.trim().trim_matches('"').parse().ok().filter(|named| *named != Encoding::default())
 }
 
-/// Imports products and stock from a product or inventory export of Shopify, as CSV or as an `.xlsx` workbook.
+/// Imports products and stock from a Shopify product or inventory export, as CSV or as an `.xlsx` workbook.
 ///
-/// Poll the job for progress and for errors by row and column. Values without a column in the file stay as they are.
-/// Variants that a product file leaves out are removed, unless it has no columns for options. An inventory file sets
-/// stock alone.
+/// Poll the job for progress and for errors by row and column. Values that have no column in the file are left
+/// unchanged. Variants that are missing from a product file are removed, unless the file has no option columns. An
+/// inventory file only sets stock.
 #[utoipa::path(
     post, path = "/admin/v1/imports", tag = "catalog", operation_id = "import_products",
     params(ImportQuery),
-    request_body(content = String, content_type = "text/csv", description = "At most 256 MiB; a workbook 32 MiB"),
+    request_body(content = String, content_type = "text/csv", description = "At most 256 MiB, or 32 MiB for a workbook"),
     responses((status = 202, description = "The job", body = JobAccepted))
 )]
 async fn create(call: Call, Query(query): Query<ImportQuery>, upload: Upload) -> Result<Response, Problem> {
@@ -107,7 +107,7 @@ async fn create(call: Call, Query(query): Query<ImportQuery>, upload: Upload) ->
         let (spool, id) = (job.app.spool.clone(), job.id);
         let kept = spawn_blocking(move || spool.keep(&arriving, id, &about)).await;
         if let Err(error) = kept.map_err(io::Error::other).and_then(|kept| kept) {
-            return Err(format!("this node cannot keep the file ({error}): send it to another one"));
+            return Err(format!("this node cannot store the file ({error}): upload it to another node"));
         }
         let survey = Some(Arc::new(survey));
         run::run(job, Work { about, survey, dry_run, before: Progress::default() }).await
@@ -126,7 +126,7 @@ pub(super) fn resume(app: &App, id: JobId, job: &Job) -> Result<bool, Problem> {
 }
 
 fn not_kept(error: io::Error) -> Problem {
-    tracing::error!(%error, "a file that was sent could not be kept");
-    let detail = format!("this node cannot keep the file ({error}): send it to another one");
+    tracing::error!(%error, "failed to store an uploaded file");
+    let detail = format!("this node cannot store the file ({error}): upload it to another node");
     Problem::new(Code::NotReady, detail).retry_after(5)
 }

@@ -59,7 +59,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
     };
     run.all(work).await.unwrap_or_else(|problem| {
         tracing::error!(code = problem.code().as_str(), "import failed");
-        Err(format!("{}: send the file again to go on", problem.code()))
+        Err(format!("{}: upload the file again to continue", problem.code()))
     })
 }
 
@@ -122,7 +122,7 @@ impl Run {
             let why = if is_unreadable {
                 "the file cannot be read: nothing was imported"
             } else {
-                "the file has no product"
+                "the file contains no products"
             };
             return Ok(Err(survey.read_as().map_or(why.to_owned(), |read_as| format!("{why}; {read_as}"))));
         }
@@ -212,7 +212,7 @@ impl Run {
         let (survey, currency) = (Arc::clone(survey), about.currency);
         let mut products = products;
         if self.job.app.health.active_version() < shop::extended::EXTENDED_SINCE {
-            // Until the upgrade is finalized, a file gives what it gave the earlier program.
+            // Until the upgrade is finalized, a file is imported as the previous release imported it.
             products
                 .iter_mut()
                 .flat_map(|found| &mut found.content.variants)
@@ -232,8 +232,7 @@ impl Run {
         }
         // A whole file may lack quantities, so one warning stands for all.
         if let Some((row, column)) = uncounted.first().filter(|_| self.summary.uncounted == 0) {
-            let detail =
-                "new variants without a quantity, like this one, are sold out: import the inventory export";
+            let detail = "new variants without a quantity, like this one, are out of stock: import the inventory export";
             notes.warn(*row, column, detail);
         }
         self.summary.uncounted += uncounted.len();
@@ -386,7 +385,7 @@ impl Run {
 }
 
 fn unreadable(error: io::Error) -> Problem {
-    tracing::error!(%error, "an imported file cannot be read");
+    tracing::error!(%error, "failed to read an import file");
     Problem::new(Code::StorageFault, "the file cannot be read")
 }
 

@@ -53,20 +53,20 @@ impl Summary {
         let some =
             |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
         if self.refused > 0 {
-            words.push(format!("{} left out", some(self.refused.into(), "product is", "products are")));
+            words.push(format!("{} skipped", some(self.refused.into(), "product is", "products are")));
         }
         if self.gone > 0 {
             let done = match (dry_run, self.gone) {
-                (true, _) => "would go",
-                (false, 1) => "is gone",
-                (false, _) => "are gone",
+                (true, _) => "would be removed",
+                (false, 1) => "was removed",
+                (false, _) => "were removed",
             };
             words.push(format!("{} not in the file {done}", some(self.gone.into(), "variant", "variants")));
         }
         if self.counted > 0 {
-            let done = if dry_run { "would be set" } else { "is set" };
+            let done = if dry_run { "would be set" } else { "was set" };
             let variants = some(self.counted.into(), "variant", "variants");
-            words.push(format!("the stock of {variants} {done}, {} units in all", self.units));
+            words.push(format!("the stock of {variants} {done}, {} units in total", self.units));
         }
         if self.uncounted > 0 {
             words.push(format!(
@@ -76,13 +76,13 @@ impl Summary {
         }
         if !self.unknown_locations.is_empty() {
             let names = list(self.unknown_locations.iter());
-            words.push(format!("locations that the shop lacks count for its default one: {names}"));
+            words.push(format!("unknown locations count towards the default location: {names}"));
         }
         if self.warnings > 0 {
             words.push(some(self.warnings.into(), "warning", "warnings"));
         }
         if !survey.unused().is_empty() {
-            words.push(format!("columns that are not used: {}", list(survey.unused().iter())));
+            words.push(format!("unused columns: {}", list(survey.unused().iter())));
         }
         (!words.is_empty()).then(|| words.join("; "))
     }

@@ -12,9 +12,9 @@ use crate::api::imports;
 use crate::gateway::{App, Problem};
 
 const SEND_AGAIN: &str =
-    "the node stopped during this job: send the file again; finished products are not imported twice";
-const REPLACED: &str = "the node stopped during this job, and a later import has started since: send this file again only if \
-     it has other products";
+    "the node stopped during this job: upload the file again; finished products are not imported twice";
+const REPLACED: &str = "the node stopped during this job, and a newer import has started since: upload this file again only if \
+     it contains different products";
 const BEGIN_AGAIN: &str = "the node stopped during this job: start it again";
 /// The age up to which an import resumes by itself. After more time, the shop may have sold stock that the file still
 /// counts.
@@ -33,14 +33,18 @@ pub async fn resume_jobs(app: App) {
                 Ok(ended) => {
                     if ended + resumed.len() > 0 {
                         let went_on = resumed.len();
-                        tracing::info!(ended, went_on, "the last stop of this node interrupted jobs");
+                        tracing::info!(
+                            ended,
+                            went_on,
+                            "found jobs that were interrupted when this node last stopped"
+                        );
                     }
                     app.spool.keep_only(&resumed);
                     app.jobs.lost_are_ended();
                     return;
                 }
                 Err(problem) => {
-                    tracing::debug!(code = problem.code().as_str(), "interrupted jobs are not handled yet")
+                    tracing::debug!(code = problem.code().as_str(), "cannot recover interrupted jobs yet")
                 }
             }
         }

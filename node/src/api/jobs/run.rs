@@ -86,7 +86,7 @@ impl RunningJob {
                 self.app.spool.remove(self.id);
             } else {
                 tracing::error!(
-                    "the result of a job could not be stored: the next start of this node marks the job as ended"
+                    "failed to store the result of a job: the job will be marked as ended when this node restarts"
                 );
             }
         };
@@ -127,7 +127,10 @@ impl RunningJob {
             match self.app.submit_as(self.actor, self.request, command.clone(), deadline).await {
                 Ok(reply) => return Ok(reply.result),
                 Err(problem) if problem.code() == Code::CommandTooLarge => {
-                    return Ok(Err(Rejection::new(Code::CommandTooLarge, "it has more than 256 KiB")));
+                    return Ok(Err(Rejection::new(
+                        Code::CommandTooLarge,
+                        "the data exceeds the limit of 256 KiB",
+                    )));
                 }
                 Err(_) if tries < TRIES => tokio::time::sleep(PAUSE).await,
                 Err(problem) => return Err(problem),
