@@ -1,5 +1,5 @@
-//! The way to an outside OpenID provider and back, for customers and for staff. A sealed cookie has what the shop must know later, so
-//! no node stores anything.
+//! The redirect flow with an OpenID Connect identity provider, for customers and staff. Its state is in an encrypted
+//! cookie, so no node stores anything.
 
 use std::fmt::Display;
 
@@ -17,7 +17,8 @@ use crate::integrations::openid::{Attempt, OpenId, OutsidePerson};
 
 /// How long a person may take for one step, such as the sign-in at the provider: 10 minutes.
 const STEP_MILLIS: u64 = 10 * 60 * 1_000;
-/// The longest path to which the sign-in leads on. A browser keeps a cookie of 4,096 bytes at most (RFC 6265, section 6.1).
+/// The maximum length of the path to redirect to after sign-in. Browsers store cookies of at most 4,096 bytes (RFC
+/// 6265, section 6.1).
 const MAX_NEXT_BYTES: usize = 1_000;
 
 /// What the browser keeps while the person is at the provider.
@@ -30,7 +31,7 @@ struct Journey<T> {
     errand: T,
 }
 
-/// A value that is good for one step.
+/// A value that is valid for one step.
 #[derive(Serialize, Deserialize)]
 struct Timed<T> {
     since_ms: u64,
@@ -48,7 +49,7 @@ pub struct Returned {
 /// Returns the address at which the person signs in, and the cookie that the browser needs when it comes back.
 ///
 /// # Errors
-/// `outside_sign_in_failed` if the provider does not answer, and `rate_limited` after too many tries.
+/// `outside_sign_in_failed` if the provider does not respond, and `rate_limited` after too many tries.
 pub async fn begin<T: Serialize + Send>(
     call: &Call,
     address: ClientAddress,
@@ -65,7 +66,7 @@ pub async fn begin<T: Serialize + Send>(
     Ok((url.into(), sealed_cookie(call, cookie_name, &journey)?))
 }
 
-/// Verifies the provider's answer. Returns the person, and what they want.
+/// Verifies the provider's response. Returns the person, and what they want.
 ///
 /// # Errors
 /// As [`begin`]. `outside_sign_in_failed` also if this browser has not begun the sign-in, or the person has refused it at the provider.
@@ -80,7 +81,7 @@ pub async fn arrive<T: DeserializeOwned + Send>(
     let journey = opened_cookie::<Journey<T>>(call, cookie_name)
         .filter(|journey| returned.state.as_ref() == Some(&URL_SAFE_NO_PAD.encode(journey.state)));
     let (Some(journey), Some(code)) = (journey, &returned.code) else {
-        return Err(failed(&"the browser has not begun it, or the person has refused"));
+        return Err(failed(&"the sign-in was not started in this browser, or the user denied it"));
     };
     let Journey { state, nonce, verifier, errand } = journey;
     let attempt = Attempt { state, nonce, verifier };
@@ -94,7 +95,7 @@ pub fn short(next: &str) -> String {
     Some(next).filter(|next| next.len() <= MAX_NEXT_BYTES).unwrap_or_default().to_owned()
 }
 
-/// Seals a value for one step, bound to a name. The text is good in a cookie and in an address.
+/// Seals a value for one step, bound to a name. The text is valid in a cookie and in an address.
 ///
 /// # Errors
 /// When it cannot be sealed.
@@ -131,11 +132,11 @@ fn fresh<const N: usize>() -> Result<[u8; N], Problem> {
 }
 
 fn failed(reason: &dyn Display) -> Problem {
-    tracing::warn!(%reason, "a person was not signed in with the outside provider");
-    Problem::new(Code::OutsideSignInFailed, "the outside provider did not sign the person in")
+    tracing::warn!(%reason, "sign-in with the identity provider failed");
+    Problem::new(Code::OutsideSignInFailed, "sign-in with the identity provider failed")
 }
 
 fn internal(error: &dyn Display) -> Problem {
-    tracing::error!(%error, "a sign-in could not be sealed");
-    Problem::new(Code::Internal, "a sign-in could not be sealed")
+    tracing::error!(%error, "failed to encrypt the sign-in state");
+    Problem::new(Code::Internal, "failed to encrypt the sign-in state")
 }

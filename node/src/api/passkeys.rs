@@ -1,7 +1,8 @@
-//! What all people do with passkeys: add, list, rename and remove them, and prove with one who they are. The routes of customers are
-//! in `users/passkeys.rs`. Those of staff, in `staff/passkeys.rs`, call the same functions with another [`Owner`].
+//! Passkey operations shared by customers and staff: register, list, rename, remove and authenticate. The routes for
+//! customers are in `users/passkeys.rs`. Those for staff, in `staff/passkeys.rs`, call the same functions with another
+//! [`Owner`].
 //!
-//! Nothing is written before an answer is verified: the challenge contains all that a node must know later.
+//! Nothing is written before a response is verified: the challenge contains all that a node must know later.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -30,7 +31,7 @@ use crate::base::user_agent::device;
 use crate::gateway::cookies::{self, cookie, refuse_cross_site, set_cookie};
 use crate::gateway::{App, Call, ClientAddress, CommandResult, Problem, ReadResult, recent_sign_in, verify};
 
-/// The greatest age of the sign-in with which a person may add a passkey: 10 minutes.
+/// The maximum age of the sign-in with which a person may add a passkey: 10 minutes.
 const RECENT_MILLIS: u64 = 10 * 60 * 1_000;
 /// How long a browser waits for the person: 5 minutes, within the range of section 15.1 of the specification, and less than the
 /// lifetime of a challenge.
@@ -77,12 +78,12 @@ pub fn warn_if_lost(app: &App) {
         tracing::warn!(
             before,
             now,
-            "no passkey works: http.public_url has another host than when they were added"
+            "all passkeys are invalid: the host in http.public_url changed after they were registered"
         );
     }
 }
 
-/// Returns the options for a new passkey. `name` is the person's mail address, and `display_name` what authenticators show beside it.
+/// Returns the options for a new passkey. `name` is the person's email address, and `display_name` what authenticators show beside it.
 ///
 /// # Errors
 /// `recent_sign_in_needed`, `sign_in_off` if the shop has no domain, and as [`Call::read`].
@@ -151,7 +152,7 @@ pub fn verified_new(call: &Call, person: &Person, input: PasskeyInput) -> Result
         party.new_passkey(&response.attestation_object.0, People::of(person.owner).must_be_verified())
     };
     let NewPasskey { credential, public_key, counter, is_backed_up } = made().map_err(|reason| {
-        tracing::info!(%reason, "a new passkey was refused");
+        tracing::info!(%reason, "passkey registration rejected");
         refused()
     })?;
     let owner = person.owner;
@@ -245,7 +246,7 @@ pub async fn sign_in<C: Into<Command> + Send>(
     command: impl FnOnce(Assertion) -> C + Send,
 ) -> Result<CommandResult, Problem> {
     let passkey = assertion.passkey;
-    // All guests share their idempotency keys. The stored answer is for this challenge alone.
+    // All guests share their idempotency keys. The stored response is for this challenge alone.
     let fingerprint = call.fingerprint(&[&fingerprint[..], &assertion.challenge].concat());
     let reply = call.submit(command(assertion), fingerprint).await?;
     if let Err(rejection) = &reply.result
@@ -255,15 +256,16 @@ pub async fn sign_in<C: Into<Command> + Send>(
     }
     let done = CommandResult::of(reply)?;
     if matches!(done.outcome, shop::Outcome::Passkey(Outcome::CounterWentBack)) {
-        let reason = format!("the signature counter of {passkey} did not grow: it may have been copied");
+        let reason =
+            format!("the signature counter of {passkey} did not increase: the passkey may have been copied");
         return Err(refuse(call, address, &reason));
     }
     Ok(done)
 }
 
-/// Logs why a passkey was refused, and counts the failure. The answer has no reason, so nobody learns which passkeys exist.
+/// Logs why a passkey was rejected, and counts the failure. The response has no reason, so nobody learns which passkeys exist.
 fn refuse(call: &Call, address: ClientAddress, reason: &dyn std::fmt::Display) -> Problem {
-    tracing::info!(%reason, "a sign-in with a passkey was refused");
+    tracing::info!(%reason, "passkey sign-in rejected");
     call.app.rate_limits.charge_failure(address).err().unwrap_or_else(refused)
 }
 
@@ -324,7 +326,7 @@ fn passkey(call: &Call, owner: Owner, credential: &[u8]) -> Result<Option<(Passk
 
 fn party(call: &Call) -> Result<RelyingParty, Problem> {
     RelyingParty::of(&call.app.http).ok_or_else(|| {
-        let detail = "passkeys need http.public_url with a domain, which browsers reach by https";
+        let detail = "passkeys require an https URL with a domain name in http.public_url";
         Problem::new(Code::SignInOff, detail)
     })
 }
@@ -360,6 +362,6 @@ fn refused() -> Problem {
 }
 
 fn internal(error: &dyn std::fmt::Display) -> Problem {
-    tracing::error!(%error, "a challenge could not be made");
-    Problem::new(Code::Internal, "a challenge could not be made")
+    tracing::error!(%error, "failed to generate a challenge");
+    Problem::new(Code::Internal, "failed to generate a challenge")
 }

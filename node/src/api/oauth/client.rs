@@ -30,8 +30,10 @@ impl Caller {
 
     /// Returns the app, which people can sign in for.
     pub fn as_app(&self) -> Result<&RegisteredApp, TokenError> {
-        let not_allowed =
-            TokenError::new("unauthorized_client", "nobody can sign in for this client: it is no app");
+        let not_allowed = TokenError::new(
+            "unauthorized_client",
+            "this client is not an app, so users cannot sign in to it",
+        );
         self.app.as_ref().ok_or(not_allowed)
     }
 }
@@ -75,7 +77,10 @@ fn credentials(headers: &HeaderMap, form: &Form) -> Result<(String, Option<Strin
         return Ok((id.ok_or(TokenError::client())?.to_owned(), secret.map(str::to_owned)));
     };
     if secret.is_some() {
-        return Err(TokenError::new("invalid_request", "the client authenticates in two ways"));
+        return Err(TokenError::new(
+            "invalid_request",
+            "the client used more than one authentication method",
+        ));
     }
     let basic = field.to_str().ok().and_then(|text| text.split_once(' '));
     let encoded =
@@ -88,7 +93,10 @@ fn credentials(headers: &HeaderMap, form: &Form) -> Result<(String, Option<Strin
         Some((name, secret)) if id.is_none_or(|id| id == plain(name)) => {
             Ok((plain(name), Some(plain(secret)).filter(|secret| !secret.is_empty())))
         }
-        Some(_) => Err(TokenError::new("invalid_request", "two clients are named")),
+        Some(_) => Err(TokenError::new(
+            "invalid_request",
+            "client_id does not match the client in the Authorization header",
+        )),
         None => Err(TokenError::client()),
     }
 }

@@ -1,4 +1,4 @@
-//! Devices without a browser ask for a code (RFC 8628). The person types it on the page `/device`.
+//! The device authorization grant (RFC 8628): a device without a browser requests a code, which the user enters at `/device`.
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -22,10 +22,10 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(begin), Policy::open().stateless().reads(Media::Form, Some(BODY_BYTES)))
 }
 
-/// The form of a device's request.
+/// The form parameters of a device authorization request.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeviceAuthorizationRequest {
-    /// With `client_secret`, unless both come by HTTP Basic. Public apps have no secret.
+    /// Send with `client_secret`, unless both are sent with HTTP Basic authentication. Public apps have no secret.
     pub client_id: Option<String>,
     pub client_secret: Option<String>,
     /// Scopes, separated by spaces.
@@ -33,26 +33,26 @@ pub struct DeviceAuthorizationRequest {
     pub scope: Option<String>,
 }
 
-/// The codes of a device (RFC 8628, section 3.2).
+/// The device authorization response (RFC 8628, section 3.2).
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeviceAuthorizationView {
-    /// The device sends it to `/oauth/token` until the person has answered.
+    /// The device polls `/oauth/token` with this code until the user approves or denies the request.
     pub device_code: String,
-    /// The person types it at `verification_uri`.
+    /// The code that the user enters at `verification_uri`.
     #[schema(example = "BCDF-GHJK")]
     pub user_code: String,
     pub verification_uri: String,
-    /// The same address with the code, for a link or a QR code.
+    /// `verification_uri` with the user code included, for a link or a QR code.
     pub verification_uri_complete: String,
-    /// Seconds for which the codes are good.
+    /// The lifetime of the codes in seconds.
     #[schema(example = 600)]
     pub expires_in: u64,
-    /// Seconds between two requests to `/oauth/token`.
+    /// The minimum number of seconds between requests to `/oauth/token`.
     #[schema(example = 5)]
     pub interval: u64,
 }
 
-/// Begins the sign-in of a device without a browser.
+/// Starts sign-in on a device without a browser.
 #[utoipa::path(
     post, path = "/oauth/device_authorization", tag = "auth", operation_id = "device_authorization",
     request_body(content = DeviceAuthorizationRequest, content_type = "application/x-www-form-urlencoded"),
@@ -60,8 +60,8 @@ pub struct DeviceAuthorizationView {
         (status = 200, description = "The codes", body = DeviceAuthorizationView),
         (status = 400, description = "The request is invalid", content(
             (TokenErrorView = "application/json"), (shop::http::Problem = "application/problem+json"))),
-        (status = 401, description = "The client is unknown, revoked, or the secret is wrong", body = TokenErrorView,
-            headers(("WWW-Authenticate" = String, description = "The challenge"))),
+        (status = 401, description = "The client is unknown or revoked, or the secret is incorrect", body = TokenErrorView,
+            headers(("WWW-Authenticate" = String, description = "The authentication challenge"))),
     )
 )]
 async fn begin(
@@ -83,19 +83,22 @@ async fn request(
     let form = Form::read(body)?;
     let caller = authenticate(app, headers, &form).await?;
     let asked = form.get("scope").unwrap_or_default();
-    let asked: Scopes =
-        asked.parse().map_err(|_| TokenError::new("invalid_scope", "there is no such scope"))?;
+    let asked: Scopes = asked.parse().map_err(|_| TokenError::new("invalid_scope", "unknown scope"))?;
     let allowed = caller.as_app()?.scopes;
     if asked.is_empty() || !allowed.covers(asked) {
-        return Err(TokenError::new("invalid_scope", "ask for scopes that the app may have").into());
+        return Err(TokenError::new(
+            "invalid_scope",
+            "request one or more scopes, and only those that the app is allowed",
+        )
+        .into());
     }
     // Anybody can name a public app, and each request adds a record. So it counts like failed credentials.
     app.rate_limits.charge_failure(address)?;
     // A repeated request gets the same code.
     let fingerprint = call.fingerprint(body);
     let random = app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "a code could not be made");
-        Problem::new(Code::Internal, "a code could not be made")
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
     })?;
     let code = UserCode::of(&random);
     let tag = app.keys.grants.user_code_tag(&code);

@@ -32,13 +32,16 @@ impl TokenError {
 
     /// Returns the same error for an unknown client, a revoked client and a wrong secret.
     pub const fn client() -> Self {
-        let description = "the client is unknown or revoked, or its secret is wrong";
+        let description = "the client is unknown or revoked, or its secret is incorrect";
         Self { status: StatusCode::UNAUTHORIZED, error: "invalid_client", description }
     }
 
     /// Returns the same error for every code and refresh token that is not accepted.
     pub const fn grant() -> Self {
-        Self::new("invalid_grant", "the code or token is unknown, used, expired or revoked, or another app's")
+        Self::new(
+            "invalid_grant",
+            "the code or token is unknown, already used, expired or revoked, or was issued to another app",
+        )
     }
 
     fn answer(self) -> Result<Response, Problem> {
@@ -58,7 +61,7 @@ impl TokenError {
 pub(super) enum Refusal {
     /// The app gets an error that the standards name.
     Named(TokenError),
-    /// The node cannot answer now.
+    /// The node cannot serve the request now.
     Problem(Problem),
 }
 
@@ -78,7 +81,7 @@ impl From<Problem> for Refusal {
     }
 }
 
-/// Answers an app. A failure that may be a guess counts against its address.
+/// Responds to an app. A failure that may be a guess counts against its IP address.
 pub(super) fn answer<T: Serialize>(
     app: &App,
     address: ClientAddress,
@@ -96,7 +99,7 @@ pub(super) fn answer<T: Serialize>(
     }
 }
 
-/// Forbids caches to store an answer with a token (section 5.1).
+/// Forbids caches to store a response with a token (section 5.1).
 fn without_cache(mut response: Response) -> Response {
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response.headers_mut().insert(PRAGMA, HeaderValue::from_static("no-cache"));

@@ -33,7 +33,7 @@ impl Form {
         for (name, value) in form_pairs(text).into_iter().filter(|(_, value)| !value.is_empty()) {
             let Some(name) = KNOWN.into_iter().find(|known| *known == name) else { continue };
             if form.insert(name, value).is_some() {
-                return Err(TokenError::new("invalid_request", "a parameter is sent twice"));
+                return Err(TokenError::new("invalid_request", "a parameter is included more than once"));
             }
         }
         Ok(Self(form))
@@ -45,6 +45,6 @@ impl Form {
 
     /// Returns a parameter that the request needs.
     pub fn need(&self, name: &str) -> Result<&str, TokenError> {
-        self.get(name).ok_or(TokenError::new("invalid_request", "a parameter is missing"))
+        self.get(name).ok_or(TokenError::new("invalid_request", "a required parameter is missing"))
     }
 }

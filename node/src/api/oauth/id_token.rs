@@ -1,4 +1,4 @@
-//! The keys of ID tokens: the first is made when an app needs it.
+//! The signing keys for ID tokens. The first is created when an app needs it.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -28,7 +28,7 @@ pub async fn ensure(app: &App) -> Result<Keys, Problem> {
     if id_token::signer(&known, app.clock.now()).is_some() {
         return Ok(known);
     }
-    // Two nodes may do this at once. Then there are two keys.
+    // Two nodes may do this concurrently, which creates two keys.
     let (command, deadline) = (new_key(app).await?, Instant::now() + SUBMIT_TIMEOUT);
     let reply = app.submit_as(Actor::System, app.fresh_request()?, command, deadline).await?;
     reply.result?;
@@ -50,7 +50,7 @@ pub async fn new_key(app: &App) -> Result<AddIdTokenKey, Problem> {
 pub(super) async fn issue(app: &App, grant: &Grant, nonce: Option<String>) -> Result<String, Problem> {
     let keys = ensure(app).await?;
     let now = app.clock.now();
-    let missing = || Problem::new(Code::NotReady, "this shop has no key to sign with yet").retry_after(1);
+    let missing = || Problem::new(Code::NotReady, "this shop has no signing key yet").retry_after(1);
     let key = id_token::signer(&keys, now).ok_or_else(missing)?;
     let now_s = now.millis() / 1_000;
     let claims = IdClaims {
@@ -66,6 +66,6 @@ pub(super) async fn issue(app: &App, grant: &Grant, nonce: Option<String>) -> Re
 }
 
 fn not_signed(error: SealError) -> Problem {
-    tracing::error!(%error, "an ID token cannot be signed");
-    Problem::new(Code::Internal, "an ID token cannot be signed")
+    tracing::error!(%error, "failed to sign an ID token");
+    Problem::new(Code::Internal, "failed to sign an ID token")
 }

@@ -73,9 +73,9 @@ pub struct MetadataView {
     pub ui_locales_supported: Vec<String>,
     pub claims_parameter_supported: bool,
     pub request_parameter_supported: bool,
-    /// It has to be said, because apps assume that it is true.
+    /// Stated explicitly, because the specification's default is true.
     pub request_uri_parameter_supported: bool,
-    /// Answers to an app name the issuer (RFC 9207).
+    /// Authorization responses include the issuer (RFC 9207).
     pub authorization_response_iss_parameter_supported: bool,
     pub service_documentation: String,
 }
@@ -89,7 +89,7 @@ async fn metadata(State(app): State<App>) -> Result<Response, Problem> {
     json(StatusCode::OK, &view(&app), None)
 }
 
-/// Returns the same metadata, where apps of OpenID Connect look for it.
+/// Returns the authorization server metadata at the OpenID Connect Discovery location.
 #[utoipa::path(
     get, path = "/.well-known/openid-configuration", tag = "auth", operation_id = "openid_configuration",
     responses((status = 200, description = "The metadata", body = MetadataView))

@@ -1,10 +1,10 @@
-//! The authorization server for clients and apps (RFC 6749, RFC 8414, OpenID Connect Core). `pages/apps` has its pages for
-//! people.
+//! The authorization server for clients and apps (RFC 6749, RFC 8414, OpenID Connect Core). Its user-facing pages are
+//! in `pages/apps`.
 //!
 //! - `client.rs` authenticates the client that sends a request.
 //! - `token.rs` issues tokens: to a client itself, for a code, for a refresh token, and to a device.
-//! - `revoke.rs` ends what a person has granted, and says whether a token is good.
-//! - `metadata.rs` publishes the keys and the addresses of all this.
+//! - `revoke.rs` revokes grants and introspects tokens.
+//! - `metadata.rs` publishes the keys and the endpoint URLs.
 
 mod client;
 mod device;

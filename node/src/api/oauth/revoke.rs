@@ -1,4 +1,4 @@
-//! Apps end what they were granted (RFC 7009), and ask whether a token is good (RFC 7662).
+//! Token revocation (RFC 7009) and introspection (RFC 7662).
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -16,7 +16,7 @@ use super::form::Form;
 use super::token::BODY_BYTES;
 use crate::gateway::{App, Call, ClientAddress, Media, Policy, Problem, Raw, Routes, verify};
 
-/// The age up to which this node may not have applied a grant yet. A grant has the id of its code, which is good for a while.
+/// The age up to which this node may not have applied a grant yet. A grant has the id of its code, which is valid for a while.
 const YOUNG_MILLIS: u64 = 2 * CODE_MILLIS;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -24,29 +24,31 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(revoke), policy).add(routes!(introspect), policy)
 }
 
-/// The form that names a token.
+/// The form parameters of a revocation or introspection request.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct TokenQuestion {
     pub token: String,
-    /// With `client_secret`, unless both come by HTTP Basic. Public apps have no secret.
+    /// Send with `client_secret`, unless both are sent with HTTP Basic authentication. Public apps have no secret.
     pub client_id: Option<String>,
     pub client_secret: Option<String>,
 }
 
-/// The answer to a revocation: an empty object.
+/// The response to a revocation: an empty object.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RevokedView {}
 
-/// Ends the grant of a refresh token or an access token, with all tokens of that grant. An unknown token succeeds too.
+/// Revokes the grant of a refresh token or access token, including all tokens of that grant.
+///
+/// The request also succeeds for an unknown token.
 #[utoipa::path(
     post, path = "/oauth/revoke", tag = "auth", operation_id = "revoke_token",
     request_body(content = TokenQuestion, content_type = "application/x-www-form-urlencoded"),
     responses(
-        (status = 200, description = "The token is good no more", body = RevokedView),
+        (status = 200, description = "The token is no longer valid", body = RevokedView),
         (status = 400, description = "The request is invalid", content(
             (TokenErrorView = "application/json"), (shop::http::Problem = "application/problem+json"))),
-        (status = 401, description = "The client is unknown, revoked, or the secret is wrong", body = TokenErrorView,
-            headers(("WWW-Authenticate" = String, description = "The challenge"))),
+        (status = 401, description = "The client is unknown or revoked, or the secret is incorrect", body = TokenErrorView,
+            headers(("WWW-Authenticate" = String, description = "The authentication challenge"))),
     )
 )]
 async fn revoke(
@@ -66,8 +68,8 @@ async fn end(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<RevokedVie
         Some((id, _)) => Some(id),
         None => match verify::claims_of(&call.app, token).await? {
             Ok(claims) if claims.grant.is_none() && claims.client_id == caller.id.to_string() => {
-                // No state has these tokens, so none can be ended alone (section 2.2.1).
-                let detail = "a client's own access token ends with its time, or with the client";
+                // These tokens are stateless, so they cannot be revoked individually (section 2.2.1).
+                let detail = "a client credentials token cannot be revoked individually: wait until it expires, or revoke the client";
                 return Err(TokenError::new("unsupported_token_type", detail).into());
             }
             claims => claims.ok().and_then(|claims| claims.grant),
@@ -79,7 +81,7 @@ async fn end(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<RevokedVie
     Ok(RevokedView {})
 }
 
-/// Whether a token is good. Only `active` is there if it is not, or if it is not the asking client's.
+/// Whether a token is active. Only `active` is present if the token is inactive or belongs to another client.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct IntrospectionView {
     pub active: bool,
@@ -88,12 +90,12 @@ pub struct IntrospectionView {
     pub scope: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_id: Option<String>,
-    /// The person, or the client itself.
+    /// The user, or the client itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sub: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_type: Option<String>,
-    /// Seconds since 1970.
+    /// Expiry time, in seconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exp: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -104,16 +106,18 @@ pub struct IntrospectionView {
     pub aud: Option<String>,
 }
 
-/// Says whether a token is good. A client can ask about its own tokens, and the shop's own clients about all.
+/// Returns whether a token is active.
+///
+/// A client can introspect its own tokens. The shop's own clients can introspect all tokens.
 #[utoipa::path(
     post, path = "/oauth/introspect", tag = "auth", operation_id = "introspect_token",
     request_body(content = TokenQuestion, content_type = "application/x-www-form-urlencoded"),
     responses(
-        (status = 200, description = "Whether the token is good, and whose it is", body = IntrospectionView),
+        (status = 200, description = "Whether the token is active, and its subject", body = IntrospectionView),
         (status = 400, description = "The request is invalid", content(
             (TokenErrorView = "application/json"), (shop::http::Problem = "application/problem+json"))),
-        (status = 401, description = "The client is unknown, revoked, or the secret is wrong", body = TokenErrorView,
-            headers(("WWW-Authenticate" = String, description = "The challenge"))),
+        (status = 401, description = "The client is unknown or revoked, or the secret is incorrect", body = TokenErrorView,
+            headers(("WWW-Authenticate" = String, description = "The authentication challenge"))),
     )
 )]
 async fn introspect(
@@ -131,8 +135,8 @@ async fn look_up(app: &App, headers: &HeaderMap, body: &[u8]) -> Result<Introspe
     let form = Form::read(body)?;
     let caller = authenticate(app, headers, &form).await?;
     if caller.is_public() {
-        // Anybody can name a public app, and would learn whether a stolen token is good (section 2.1).
-        return Err(TokenError::new("unauthorized_client", "a public app cannot ask about tokens").into());
+        // Anybody can name a public app, and would learn whether a stolen token is valid (section 2.1).
+        return Err(TokenError::new("unauthorized_client", "a public app cannot introspect tokens").into());
     }
     let token = form.need("token")?;
     match app.keys.grants.open_refresh_token(token) {

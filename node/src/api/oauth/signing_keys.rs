@@ -20,7 +20,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(retire), Policy::staff(Scope::ClientsWrite).recent())
 }
 
-/// What a key signs: `EdDSA` access tokens, `RS256` ID tokens.
+/// The algorithm of a key: `EdDSA` signs access tokens, and `RS256` signs ID tokens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub enum SigningAlgorithm {
     #[serde(rename = "EdDSA")]
@@ -32,13 +32,13 @@ pub enum SigningAlgorithm {
 /// A key that signs tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SigningKeyView {
-    /// Its name in tokens (`kid`).
+    /// The key id used in tokens (`kid`).
     pub id: String,
     pub algorithm: SigningAlgorithm,
-    /// Whether it signs new tokens.
+    /// Whether the key signs new tokens.
     pub signs: bool,
     pub created_at: Timestamp,
-    /// Since then it only verifies what it has signed.
+    /// When the key was retired. A retired key only verifies tokens that it has already signed.
     pub retired_at: Option<Timestamp>,
 }
 
@@ -49,7 +49,7 @@ pub struct SigningKeyInput {
     pub algorithm: SigningAlgorithm,
 }
 
-/// Lists the keys that sign tokens, in one page.
+/// Lists the token signing keys, in one page.
 #[utoipa::path(
     get, path = "/admin/v1/signing-keys", tag = "clients", operation_id = "list_signing_keys",
     responses((status = 200, description = "Keys", body = Page<SigningKeyView>))
@@ -84,12 +84,14 @@ fn all(view: &storage::View<'_>, now: Timestamp) -> Result<Vec<SigningKeyView>, 
     Ok(keys)
 }
 
-/// Adds a key. A key for access tokens signs at once, and the one before it is retired. A key for ID tokens signs after 10 minutes,
-/// so that apps can fetch it; the one that signs until then is retired at the next rotation.
+/// Rotates a signing key.
+///
+/// A new key for access tokens is used immediately, and the previous key is retired. A new key for ID tokens is used
+/// after 10 minutes, so that apps can fetch it first; the key in use until then is retired at the next rotation.
 #[utoipa::path(
     post, path = "/admin/v1/signing-keys", tag = "clients", operation_id = "rotate_signing_key",
     request_body = SigningKeyInput,
-    responses((status = 201, description = "All keys as they are now", body = Page<SigningKeyView>))
+    responses((status = 201, description = "All keys after the rotation", body = Page<SigningKeyView>))
 )]
 async fn rotate(call: Call, body: Json<SigningKeyInput>) -> Result<Response, Problem> {
     let algorithm = body.value.algorithm;
@@ -99,8 +101,8 @@ async fn rotate(call: Call, body: Json<SigningKeyInput>) -> Result<Response, Pro
         SigningAlgorithm::Rs256 => id_token::new_key(&call.app).await?.into(),
         SigningAlgorithm::EdDsa => {
             let key = new_signing_key(&call.app.keys.seal).map_err(|error| {
-                tracing::error!(%error, "a signing key could not be made");
-                Problem::new(Code::Internal, "a signing key could not be made")
+                tracing::error!(%error, "failed to generate a signing key");
+                Problem::new(Code::Internal, "failed to generate a signing key")
             })?;
             AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed }.into()
         }
@@ -118,11 +120,13 @@ async fn rotate(call: Call, body: Json<SigningKeyInput>) -> Result<Response, Pro
     crate::gateway::json(http::StatusCode::CREATED, &seen.value, Some(seen.index))
 }
 
-/// Removes a key that somebody may have copied. What it has signed is refused at once: clients and apps fetch new tokens.
+/// Deletes a signing key that may be compromised.
+///
+/// Tokens that it signed are rejected immediately, so clients and apps must request new ones.
 #[utoipa::path(
     delete, path = "/admin/v1/signing-keys/{id}", tag = "clients", operation_id = "retire_signing_key",
     params(("id" = String, Path)),
-    responses((status = 204, description = "It is removed"))
+    responses((status = 204, description = "The key was deleted"))
 )]
 async fn retire(call: Call, PathId(id): PathId<String>) -> Result<Response, Problem> {
     Ok(call.execute(RemoveSigningKey { key_id: id }, call.no_body()).await?.no_content())

@@ -32,20 +32,21 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(issue), Policy::open().stateless().reads(Media::Form, Some(BODY_BYTES)))
 }
 
-/// The form of a request for a token.
+/// The form parameters of a token request.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct TokenRequest {
-    /// `client_credentials` for a client itself. Apps of people send `authorization_code`, `refresh_token` or
+    /// `client_credentials` for a client acting on its own behalf. Apps acting for a user send `authorization_code`,
+    /// `refresh_token` or
     /// `urn:ietf:params:oauth:grant-type:device_code`.
     #[schema(example = "client_credentials")]
     pub grant_type: String,
-    /// With `client_secret`, unless both come by HTTP Basic. Public apps have no secret.
+    /// Send with `client_secret`, unless both are sent with HTTP Basic authentication. Public apps have no secret.
     pub client_id: Option<String>,
     pub client_secret: Option<String>,
-    /// Scopes, separated by spaces. Unset: all scopes of the client, or all that the person has granted.
+    /// Scopes, separated by spaces. Default: all scopes of the client, or all that the user has granted.
     #[schema(example = "orders:place")]
     pub scope: Option<String>,
-    /// The authorization code, with the `redirect_uri` that got it and the PKCE `code_verifier`.
+    /// The authorization code. Send it with the `redirect_uri` of the authorization request and the PKCE `code_verifier`.
     pub code: Option<String>,
     pub redirect_uri: Option<String>,
     pub code_verifier: Option<String>,
@@ -64,24 +65,26 @@ pub struct TokenView {
     pub expires_in: u64,
     /// The scopes of the token, separated by spaces.
     pub scope: String,
-    /// For apps that may stay signed in. It replaces the one that the app has sent.
+    /// Returned to apps that may stay signed in. It replaces the refresh token that the app sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refresh_token: Option<String>,
-    /// With the scope `openid`: who has signed in (OpenID Connect Core, section 2).
+    /// Returned with the scope `openid`. Identifies the user who signed in (OpenID Connect Core, section 2).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id_token: Option<String>,
 }
 
-/// Issues an access token. The client sends its id and secret in the form or by HTTP Basic.
+/// Issues an access token.
+///
+/// The client sends its id and secret in the form or with HTTP Basic authentication.
 #[utoipa::path(
     post, path = "/oauth/token", tag = "auth", operation_id = "token",
     request_body(content = TokenRequest, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, description = "An access token (RFC 9068)", body = TokenView),
-        (status = 400, description = "The request is invalid, or asks for scopes that the client does not have", content(
+        (status = 400, description = "The request is invalid, or requests scopes that the client does not have", content(
             (TokenErrorView = "application/json"), (shop::http::Problem = "application/problem+json"))),
-        (status = 401, description = "The client is unknown, revoked, or the secret is wrong", body = TokenErrorView,
-            headers(("WWW-Authenticate" = String, description = "The challenge"))),
+        (status = 401, description = "The client is unknown or revoked, or the secret is incorrect", body = TokenErrorView,
+            headers(("WWW-Authenticate" = String, description = "The authentication challenge"))),
     )
 )]
 async fn issue(
@@ -97,9 +100,11 @@ async fn answer_to(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<Toke
     let form = Form::read(body)?;
     let kind = form.get("grant_type").ok_or(TokenError::new("invalid_request", "grant_type is missing"))?;
     if !["client_credentials", "authorization_code", "refresh_token", DEVICE_CODE].contains(&kind) {
-        return Err(
-            TokenError::new("unsupported_grant_type", "the server metadata lists the grant types").into()
-        );
+        return Err(TokenError::new(
+            "unsupported_grant_type",
+            "unsupported grant type: see grant_types_supported in the server metadata",
+        )
+        .into());
     }
     let caller = authenticate(&call.app, headers, &form).await?;
     match kind {
@@ -112,7 +117,11 @@ async fn answer_to(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<Toke
 
 async fn of_client(app: &App, caller: &Caller, form: &Form) -> Result<TokenView, Refusal> {
     let Some(client) = caller.client.as_ref().filter(|_| !caller.is_public()) else {
-        return Err(TokenError::new("unauthorized_client", "a public app has no token of its own").into());
+        return Err(TokenError::new(
+            "unauthorized_client",
+            "a public app cannot use the client_credentials grant",
+        )
+        .into());
     };
     // Only people can grant the others.
     let scopes = narrowed(client.scopes.without(Scopes::OF_PEOPLE), form.get("scope"))?.to_string();
@@ -177,7 +186,7 @@ async fn of_refresh_token(call: &Call, caller: &Caller, form: &Form) -> Result<T
     tokens(&call.app, id, &grant, (None, asked)).await
 }
 
-/// Refuses scopes that the person has not granted, before the refresh token is exchanged. Otherwise the app would lose it. A grant
+/// Rejects scopes that the person has not granted, before the refresh token is exchanged. Otherwise the app would lose it. A grant
 /// keeps its scopes, so an old state of this node is good enough.
 async fn check_scopes(app: &App, caller: &Caller, id: GrantId, asked: Option<&str>) -> Result<(), Refusal> {
     let now = app.clock.now();
@@ -187,7 +196,7 @@ async fn check_scopes(app: &App, caller: &Caller, id: GrantId, asked: Option<&st
         verify::catch_up(app).await?;
         found = look()?.value;
     }
-    // The command refuses a grant that has ended, and that of another app.
+    // The command rejects a grant that has ended, and that of another app.
     if let Some(grant) = found.filter(|grant| grant.client == caller.id) {
         narrowed(grant.scopes, asked)?;
     }
@@ -198,7 +207,9 @@ async fn of_device(call: &Call, caller: &Caller, form: &Form) -> Result<TokenVie
     let app = &call.app;
     let id = app.keys.grants.open_device_code(form.need("device_code")?).ok_or(TokenError::grant())?;
     if app.device_polls.is_too_soon(id) {
-        return Err(TokenError::new("slow_down", "wait for 5 seconds more between two requests").into());
+        return Err(
+            TokenError::new("slow_down", "polling too fast: increase the interval by 5 seconds").into()
+        );
     }
     let now = app.clock.now();
     // A request that this node does not know is used, too old, or newer than the node's state. The command finds out which.
@@ -206,31 +217,31 @@ async fn of_device(call: &Call, caller: &Caller, form: &Form) -> Result<TokenVie
     if let Some(request) = request.filter(|request| request.client == caller.id) {
         match request.answer {
             None => {
-                let detail = "the person has not answered yet";
+                let detail = "the user has not yet approved or denied the request";
                 return Err(TokenError::new("authorization_pending", detail).into());
             }
             Some(DeviceAnswer::Refused) => {
-                return Err(TokenError::new("access_denied", "the person has refused").into());
+                return Err(TokenError::new("access_denied", "the user denied the request").into());
             }
             Some(DeviceAnswer::Allowed { .. }) => {}
         }
     } else if now.since(id.created_at()) >= DEVICE_MILLIS {
         return Err(
-            TokenError::new("expired_token", "nobody has answered in time: ask for a new code").into()
+            TokenError::new("expired_token", "the device code has expired: request a new code").into()
         );
     }
     let (id, grant) = carry_out(call, RedeemDevice { id, client: caller.id }).await?;
     tokens(app, id, &grant, (None, None)).await
 }
 
-/// Carries out a command that opens or renews a grant. With an `Idempotency-Key`, a copied token would get the stored answer, and
+/// Carries out a command that opens or renews a grant. With an `Idempotency-Key`, a copied token would get the stored response, and
 /// nobody would notice the copy.
 async fn carry_out(call: &Call, command: impl Into<Command>) -> Result<(GrantId, Grant), Refusal> {
     let done = call.execute_without_key(command).await?;
     match done.outcome {
         shop::Outcome::Grant(Outcome::Granted { id, grant }) => Ok((id, grant)),
         shop::Outcome::Grant(Outcome::Misused) => {
-            tracing::warn!("a code or refresh token was used twice, so its grant has ended");
+            tracing::warn!("a code or refresh token was reused, so its grant was revoked");
             Err(TokenError::grant().into())
         }
         other => Err(unexpected(&other).into()),
@@ -265,8 +276,8 @@ async fn signed(
     let keys = verify::ensure_signing_key(app).await?;
     let us = (app.public_base.as_str(), app.keys.audience.as_str());
     let access_token = sign(&keys, us, &scope, app.clock.now_ms() / 1_000).map_err(|error| {
-        tracing::error!(%error, "no token could be signed");
-        Problem::new(Code::NotReady, "this shop has no key to sign tokens with yet").retry_after(1)
+        tracing::error!(%error, "failed to sign a token");
+        Problem::new(Code::NotReady, "this shop has no token signing key yet").retry_after(1)
     })?;
     Ok(TokenView {
         access_token,
@@ -284,6 +295,6 @@ fn narrowed(allowed: Scopes, asked: Option<&str>) -> Result<Scopes, TokenError> 
     match asked.parse::<Scopes>() {
         Ok(asked) if allowed.covers(asked) => Ok(asked),
         Ok(_) => Err(TokenError::new("invalid_scope", "the client does not have all of these scopes")),
-        Err(_) => Err(TokenError::new("invalid_scope", "there is no such scope")),
+        Err(_) => Err(TokenError::new("invalid_scope", "unknown scope")),
     }
 }

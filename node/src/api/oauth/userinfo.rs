@@ -1,4 +1,4 @@
-//! What an app may know about the person who has signed in (OpenID Connect Core, section 5.3).
+//! The UserInfo endpoint: claims about the signed-in user (OpenID Connect Core, section 5.3).
 
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
@@ -16,15 +16,15 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(get), policy).add(routes!(post), policy)
 }
 
-/// The claims about a person. The scopes of the token decide which are there.
+/// Claims about a user. The token's scopes determine which are included.
 #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 pub struct UserInfoView {
-    /// The person's id, as in the ID token.
+    /// The user's id, as in the ID token.
     #[schema(example = "cus_01kcz0000000000000000000000")]
     pub sub: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// When the data last changed, in seconds since 1970.
+    /// When the data last changed, in seconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub updated_at: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -42,7 +42,7 @@ pub struct UserInfoView {
 /// A postal address (OpenID Connect Core, section 5.1.1).
 #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 pub struct AddressClaim {
-    /// The whole address, with line breaks.
+    /// The full address, with line breaks.
     pub formatted: String,
     pub street_address: String,
     pub locality: String,
@@ -53,7 +53,7 @@ pub struct AddressClaim {
     pub country: String,
 }
 
-/// Returns what the app may know about the person.
+/// Returns the claims about the user that the app may read.
 #[utoipa::path(
     get, path = "/oauth/userinfo", tag = "auth", operation_id = "userinfo",
     responses((status = 200, description = "The claims", body = UserInfoView))
@@ -62,8 +62,9 @@ async fn get(call: Call) -> Result<Response, Problem> {
     claims(&call).await
 }
 
-/// Returns what the app may know about the person, like GET. The token may also come as `access_token` in a form (RFC 6750, section
-/// 2.2).
+/// Returns the claims about the user that the app may read, like GET.
+///
+/// The token can also be sent as the form parameter `access_token` (RFC 6750, section 2.2).
 #[utoipa::path(
     post, path = "/oauth/userinfo", tag = "auth", operation_id = "userinfo_by_post",
     responses((status = 200, description = "The claims", body = UserInfoView))
@@ -73,7 +74,7 @@ async fn post(call: Call) -> Result<Response, Problem> {
 }
 
 async fn claims(call: &Call) -> Result<Response, Problem> {
-    let gone = || Problem::new(Code::NotFound, "the account is gone");
+    let gone = || Problem::new(Code::NotFound, "the account no longer exists");
     match call.principal {
         Principal::CustomerApp { id, scopes, .. } => {
             let seen = call.read(move |view| {
@@ -98,7 +99,7 @@ async fn claims(call: &Call) -> Result<Response, Problem> {
             });
             seen.await?.answer()
         }
-        _ => Err(Problem::new(Code::Forbidden, "this token is a client's own, and not a person's")),
+        _ => Err(Problem::new(Code::Forbidden, "this token was issued to a client, not to a user")),
     }
 }
 
@@ -110,7 +111,7 @@ fn of_customer(sub: String, personal: &Personal, updated_at: u64, scopes: Scopes
     }
     if scopes.names(Scope::Email) {
         view.email = Some(personal.email.clone());
-        // The customer has signed in with a code that was mailed there.
+        // The customer has signed in with a code that was emailed there.
         view.email_verified = Some(true);
     }
     if scopes.names(Scope::Address) {

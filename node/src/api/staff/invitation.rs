@@ -1,8 +1,8 @@
-//! Invitations: the link, what it opens, and how it is accepted.
+//! Staff invitations: creating the link, looking it up and accepting it.
 //!
-//! The secret is in the fragment of the link. Browsers send no fragment, so it is in no log, and a mail scanner that opens the link
-//! uses nothing up. A person accepts an invitation with a password and an authenticator app, with a passkey, or at the company's
-//! provider.
+//! The secret is in the link's fragment. Browsers do not send fragments, so it appears in no log, and an email scanner
+//! that opens the link does not consume the invitation. An invitation is accepted with a password and an authenticator
+//! app, with a passkey, or through the company's identity provider.
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -115,7 +115,7 @@ impl Invitation {
             return Err(Problem::at(
                 Code::InvitationInvalid,
                 "/invitation",
-                "no open invitation has this code",
+                "no pending invitation has this code",
             ));
         };
         let totp = call.app.keys.staff.next_totp(&secret_sha256);
@@ -161,7 +161,7 @@ impl Invitation {
         Ok((SignedIn::of(call, done, self.email().to_owned(), None)?, codes))
     }
 
-    /// Returns the errand with which the person joins at the company's provider.
+    /// Returns the intent with which the person joins at the company's provider.
     pub fn errand(&self) -> Errand {
         Errand::Join(self.secret_sha256)
     }
@@ -252,11 +252,13 @@ pub(super) fn prove_app(call: &Call, code: Option<&TypedCode>, secret: &[u8]) ->
         Some(TypedCode::Totp(code)) => totp::step_of(secret, *code, now_s),
         _ => None,
     };
-    let wrong = "the app shows another code: scan the QR code again, and check the phone's clock";
+    let wrong = "the code is incorrect: scan the QR code again, and check the phone's clock";
     step.ok_or_else(|| Problem::at(Code::SignInFailed, "/code", wrong))
 }
 
-/// Shows an open invitation and the secret for the authenticator app. It uses nothing up.
+/// Returns a pending invitation and the secret for the authenticator app.
+///
+/// The request does not consume the invitation.
 #[utoipa::path(
     post, path = "/admin/v1/staff/invitation", tag = "staff", operation_id = "show_invitation",
     request_body = InvitationInput,
@@ -278,13 +280,15 @@ async fn show(
     json(StatusCode::OK, &view, None)
 }
 
-/// Accepts an invitation with a password and the code that the authenticator app shows. Only this answer has the recovery codes.
+/// Accepts an invitation with a password and a code from the authenticator app.
+///
+/// The recovery codes are returned only in this response.
 #[utoipa::path(
     put, path = "/admin/v1/staff/invitation", tag = "staff", operation_id = "accept_invitation",
     request_body = AcceptInput,
     responses(
         (status = 201, description = "The recovery codes and the first session", body = JoinedView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn accept(
@@ -303,14 +307,16 @@ async fn accept(
     signed_in.created(input.wants_token, &view)
 }
 
-/// Accepts an invitation with a passkey alone. The body has what `navigator.credentials.create()` returned for the options that
-/// `POST` shows. Only this answer has the recovery codes.
+/// Accepts an invitation with only a passkey.
+///
+/// The body contains the result of `navigator.credentials.create()` for the options from
+/// `POST /admin/v1/staff/invitation`. The recovery codes are returned only in this response.
 #[utoipa::path(
     put, path = "/admin/v1/staff/invitation/passkey", tag = "staff", operation_id = "accept_invitation_with_passkey",
     request_body = AcceptWithPasskeyInput,
     responses(
         (status = 201, description = "The recovery codes and the first session, as a cookie", body = JoinedView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn accept_passkey(

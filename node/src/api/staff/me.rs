@@ -44,10 +44,9 @@ pub fn routes(routes: Routes) -> Routes {
 pub fn me(call: &Call) -> Result<(StaffId, Option<StaffSessionId>), Problem> {
     match call.principal {
         Principal::Staff { id, session, .. } => Ok((id, session)),
-        _ => Err(Problem::new(
-            Code::Internal,
-            "the route's policy admits callers that are no members of staff",
-        )),
+        _ => {
+            Err(Problem::new(Code::Internal, "the route's policy admits callers that are not staff members"))
+        }
     }
 }
 
@@ -86,10 +85,10 @@ pub(super) fn new_recovery_codes(
     Ok((shown, tags))
 }
 
-/// Returns the member who is signed in.
+/// Returns the signed-in staff member.
 #[utoipa::path(
     get, path = "/admin/v1/staff/me", tag = "staff", operation_id = "get_staff_me",
-    responses((status = 200, description = "The member", body = StaffView))
+    responses((status = 200, description = "The staff member", body = StaffView))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
     let (id, _) = me(&call)?;
@@ -100,11 +99,11 @@ async fn get(call: Call) -> Result<Response, Problem> {
     seen.await?.answer()
 }
 
-/// Sets the member's password, and ends all other sessions.
+/// Sets the staff member's password, and revokes all other sessions.
 #[utoipa::path(
     put, path = "/admin/v1/staff/me/password", tag = "staff", operation_id = "put_staff_password",
     request_body = PasswordInput,
-    responses((status = 204, description = "It counts from now on"))
+    responses((status = 204, description = "The password was set"))
 )]
 async fn put_password(call: Call, body: Json<PasswordInput>) -> Result<Response, Problem> {
     let PasswordInput { password, code } = &body.value;
@@ -141,10 +140,12 @@ pub async fn change_password(
     change(call, &current, credential, fingerprint).await
 }
 
-/// Returns the secret for the member's next authenticator app. It counts once `PUT` has proven it.
+/// Returns the secret for setting up a new authenticator app.
+///
+/// The secret takes effect once it is confirmed with `PUT`.
 #[utoipa::path(
     get, path = "/admin/v1/staff/me/totp", tag = "staff", operation_id = "get_staff_totp",
-    responses((status = 200, description = "The next secret", body = TotpView))
+    responses((status = 200, description = "The new secret", body = TotpView))
 )]
 async fn get_totp(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &next_totp(&call).await?, None)
@@ -160,11 +161,11 @@ pub async fn next_totp(call: &Call) -> Result<TotpView, Problem> {
     totp_view(call, secret.as_slice(), &current.personal.reveal().email)
 }
 
-/// Replaces the member's authenticator app, and ends all other sessions.
+/// Replaces the staff member's authenticator app, and revokes all other sessions.
 #[utoipa::path(
     put, path = "/admin/v1/staff/me/totp", tag = "staff", operation_id = "put_staff_totp",
     request_body = CodeInput,
-    responses((status = 204, description = "The new app counts from now on"))
+    responses((status = 204, description = "The authenticator app was replaced"))
 )]
 async fn put_totp(call: Call, body: Json<CodeInput>) -> Result<Response, Problem> {
     Ok(change_totp(&call, body.value.code.reveal(), body.fingerprint).await?.no_content())
@@ -180,7 +181,7 @@ pub async fn change_totp(call: &Call, code: &str, fingerprint: [u8; 32]) -> Resu
     checks.finish()?;
     let current = credentials(&stored(call).await?.value)?;
     if !current.has_password() {
-        let detail = "the app belongs to a password, and the member has none: set both with PUT /admin/v1/staff/me/password";
+        let detail = "an authenticator app requires a password, and this staff member has none: set both with PUT /admin/v1/staff/me/password";
         return Err(Problem::new(Code::Conflict, detail));
     }
     let (sealed, step) = proven_app(call, &current, code.as_ref())?;
@@ -199,11 +200,13 @@ fn proven_app(
     Ok((keys.seal_totp(&secret).map_err(not_sealed)?, step))
 }
 
-/// Replaces the member's recovery codes. Only this answer shows the new ones.
+/// Replaces the staff member's recovery codes.
+///
+/// The new codes are returned only in this response.
 #[utoipa::path(
     post, path = "/admin/v1/staff/me/recovery-codes", tag = "staff", operation_id = "renew_staff_recovery_codes",
     request_body = Option<Empty>,
-    responses((status = 201, description = "The new codes; the old ones are void", body = RecoveryCodesView))
+    responses((status = 201, description = "The new codes; the old ones are no longer valid", body = RecoveryCodesView))
 )]
 async fn renew_codes(call: Call, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let (done, codes) = renew_recovery_codes(&call, body.fingerprint).await?;
@@ -239,7 +242,7 @@ async fn change(
     call.execute(command, fingerprint).await
 }
 
-/// Lists the member's open sessions in one page, oldest first.
+/// Lists the staff member's active sessions in one page, oldest first.
 #[utoipa::path(
     get, path = "/admin/v1/staff/me/sessions", tag = "staff", operation_id = "list_staff_sessions",
     responses((status = 200, description = "Sessions", body = Page<StaffSessionView>))
@@ -262,21 +265,21 @@ pub async fn sessions(call: &Call) -> Result<ReadResult<Page<StaffSessionView>>,
     .await
 }
 
-/// Ends all sessions of the member except the current one.
+/// Revokes all of the staff member's sessions except the current one.
 #[utoipa::path(
     delete, path = "/admin/v1/staff/me/sessions", tag = "staff", operation_id = "end_other_staff_sessions",
-    responses((status = 204, description = "All other sessions have ended"))
+    responses((status = 204, description = "All other sessions were revoked"))
 )]
 async fn end_other_sessions(call: Call) -> Result<Response, Problem> {
     let (_, current) = me(&call)?;
     Ok(end(&call, WhichSessions::AllBut(current)).await?.no_content())
 }
 
-/// Ends one session of the member, which signs out its device.
+/// Revokes one of the staff member's sessions, which signs out its device.
 #[utoipa::path(
     delete, path = "/admin/v1/staff/me/sessions/{id}", tag = "staff", operation_id = "end_staff_session",
     params(("id" = StaffSessionId, Path)),
-    responses((status = 204, description = "The session has ended, now or earlier"))
+    responses((status = 204, description = "The session was revoked or had already ended"))
 )]
 async fn end_session(call: Call, PathId(id): PathId<StaffSessionId>) -> Result<Response, Problem> {
     Ok(end(&call, WhichSessions::One(id)).await?.no_content())

@@ -1,4 +1,4 @@
-//! Routes for those who manage the staff: members, their roles, and invitations.
+//! Routes for managing staff: members, their roles, and invitations.
 
 use axum::response::Response;
 use http::StatusCode;
@@ -35,11 +35,11 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(reset), change)
 }
 
-/// Lists the members of staff, disabled ones included.
+/// Lists staff members, including disabled ones.
 #[utoipa::path(
     get, path = "/admin/v1/staff", tag = "staff", operation_id = "list_staff",
     params(StaffQuery),
-    responses((status = 200, description = "Members", body = Page<StaffView>))
+    responses((status = 200, description = "Staff members", body = Page<StaffView>))
 )]
 async fn list(call: Call, Query(query): Query<StaffQuery>) -> Result<Response, Problem> {
     let (email, (after, limit)) = (query.email()?, query.read()?);
@@ -53,11 +53,13 @@ async fn list(call: Call, Query(query): Query<StaffQuery>) -> Result<Response, P
     seen.await?.answer()
 }
 
-/// Invites a new member. Only this answer has the link, which is good once and for 7 days.
+/// Invites a new staff member.
+///
+/// The link is returned only in this response. It can be used once and expires after 7 days.
 #[utoipa::path(
     post, path = "/admin/v1/staff", tag = "staff", operation_id = "invite_staff",
     request_body = StaffInput,
-    responses((status = 201, description = "The member and the link", body = StaffInvited))
+    responses((status = 201, description = "The staff member and the invitation link", body = StaffInvited))
 )]
 async fn invite(call: Call, body: Json<StaffInput>) -> Result<Response, Problem> {
     let (personal, secret) = (body.value.personal()?, Secret::new(&call, body.fingerprint)?);
@@ -72,11 +74,11 @@ async fn invite(call: Call, body: Json<StaffInput>) -> Result<Response, Problem>
     invited(&call, &done, &secret)
 }
 
-/// Returns a member of staff.
+/// Returns a staff member.
 #[utoipa::path(
     get, path = "/admin/v1/staff/{id}", tag = "staff", operation_id = "get_staff",
     params(Named<StaffId>),
-    responses((status = 200, description = "The member", body = StaffView))
+    responses((status = 200, description = "The staff member", body = StaffView))
 )]
 async fn get(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
@@ -86,23 +88,25 @@ async fn get(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem>
     seen.await?.answer()
 }
 
-/// Removes a member with all personal data.
+/// Removes a staff member and all their personal data.
 #[utoipa::path(
     delete, path = "/admin/v1/staff/{id}", tag = "staff", operation_id = "remove_staff",
     params(Named<StaffId>),
-    responses((status = 204, description = "The member is gone, with all sessions"))
+    responses((status = 204, description = "The staff member was removed, and all their sessions were revoked"))
 )]
 async fn remove(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem> {
     let command = RemoveMember { by: call.principal.scopes(), id };
     Ok(call.execute(command, call.no_body()).await?.no_content())
 }
 
-/// Gives a member another role, which counts from the next request on.
+/// Assigns a role to a staff member.
+///
+/// The role takes effect with the next request.
 #[utoipa::path(
     put, path = "/admin/v1/staff/{id}/role", tag = "staff", operation_id = "assign_staff_role",
     params(Named<StaffId>),
     request_body = RoleInput,
-    responses((status = 204, description = "The member has the role"))
+    responses((status = 204, description = "The role was assigned"))
 )]
 async fn assign_role(
     call: Call,
@@ -113,36 +117,38 @@ async fn assign_role(
     Ok(call.execute(command, body.fingerprint).await?.no_content())
 }
 
-/// Disables a member. All sessions end on every node with this change.
+/// Disables a staff member, and revokes all their sessions on every node.
 #[utoipa::path(
     post, path = "/admin/v1/staff/{id}/disable", tag = "staff", operation_id = "disable_staff",
     params(Named<StaffId>),
     request_body = Option<Empty>,
-    responses((status = 204, description = "The member cannot sign in"))
+    responses((status = 204, description = "The staff member can no longer sign in"))
 )]
 async fn disable(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let command = SetStanding { by: call.principal.scopes(), id, is_disabled: true };
     Ok(call.execute(command, body.fingerprint).await?.no_content())
 }
 
-/// Enables a member again, who then has to sign in.
+/// Re-enables a staff member, who must then sign in again.
 #[utoipa::path(
     post, path = "/admin/v1/staff/{id}/enable", tag = "staff", operation_id = "enable_staff",
     params(Named<StaffId>),
     request_body = Option<Empty>,
-    responses((status = 204, description = "The member can sign in"))
+    responses((status = 204, description = "The staff member can sign in"))
 )]
 async fn enable(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let command = SetStanding { by: call.principal.scopes(), id, is_disabled: false };
     Ok(call.execute(command, body.fingerprint).await?.no_content())
 }
 
-/// Invites a member again who has lost password, phone or invitation. What the member had before opens nothing any more.
+/// Re-invites a staff member who has lost their password, phone or invitation.
+///
+/// All their previous credentials become invalid.
 #[utoipa::path(
     post, path = "/admin/v1/staff/{id}/reset", tag = "staff", operation_id = "reset_staff",
     params(Named<StaffId>),
     request_body = Option<Empty>,
-    responses((status = 201, description = "The link, which only this answer has", body = StaffInvited))
+    responses((status = 201, description = "The invitation link, which is returned only in this response", body = StaffInvited))
 )]
 async fn reset(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let secret = Secret::new(&call, body.fingerprint)?;
@@ -157,9 +163,9 @@ async fn reset(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) ->
     invited(&call, &done, &secret)
 }
 
-/// Returns the mail with the invitation, or `None` in a shop that sends none.
+/// Returns the email with the invitation, or `None` in a shop that sends none.
 fn mail(call: &Call, to: &str, secret: &Secret) -> Result<Option<Vec<u8>>, Problem> {
-    // Customers can sign in only where the shop sends mail.
+    // Customers can sign in only where the shop sends email.
     let sealed = || sealed_mail(call, to, Message::Invitation(secret.text()));
     call.app.customers_sign_in.then(sealed).transpose()
 }

@@ -38,7 +38,7 @@ pub fn check_is_on(call: &Call) -> Result<(), Problem> {
     if call.app.staff_sign_in {
         return Ok(());
     }
-    Err(Problem::new(Code::SignInOff, "this node needs http.public_url, which begins with https://"))
+    Err(Problem::new(Code::SignInOff, "staff sign-in requires an https URL in http.public_url"))
 }
 
 /// Checks whether staff can have passwords in this shop.
@@ -49,11 +49,14 @@ fn check_passwords(call: &Call) -> Result<(), Problem> {
     if call.app.staff_passwords {
         return Ok(());
     }
-    Err(Problem::new(Code::Forbidden, "staff have no passwords in this shop: see staff_sign_in.only"))
+    Err(Problem::new(
+        Code::Forbidden,
+        "passwords are disabled for staff in this shop: see staff_sign_in.only",
+    ))
 }
 
 fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such member of staff")
+    Problem::new(Code::NotFound, "staff member not found")
 }
 
 fn busy(error: PasswordError) -> Problem {
@@ -61,11 +64,11 @@ fn busy(error: PasswordError) -> Problem {
 }
 
 fn not_made(error: NoRandomness) -> Problem {
-    tracing::error!(%error, "a secret could not be made");
-    Problem::new(Code::Internal, "a secret could not be made")
+    tracing::error!(%error, "failed to generate a secret");
+    Problem::new(Code::Internal, "failed to generate a secret")
 }
 
 fn not_sealed(error: SealError) -> Problem {
-    tracing::error!(%error, "a secret of a member of staff could not be sealed or opened");
-    Problem::new(Code::Internal, "a secret could not be sealed or opened")
+    tracing::error!(%error, "failed to encrypt or decrypt a staff member's secret");
+    Problem::new(Code::Internal, "failed to encrypt or decrypt a secret")
 }

@@ -1,7 +1,8 @@
-//! Members of staff sign in with an account at the company's provider, which `[staff_sign_in]` names.
+//! Staff sign-in through the company's identity provider, which is configured in `[staff_sign_in]`.
 //!
-//! The provider decides who has the account, and the shop who is a member. A member gets an account by accepting an invitation with it,
-//! or by adding it while signed in. So a new colleague at the provider is nobody here, whatever their mail address is.
+//! The provider authenticates the account, and the shop decides who is a staff member. A member links an account by
+//! accepting an invitation with it, or by adding it while signed in. So a new account at the provider has no access
+//! here, whatever its email address is.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -22,7 +23,7 @@ use crate::auth::Principal;
 use crate::gateway::{Call, ClientAddress, Problem, cookies, unauthenticated};
 use crate::integrations::openid::OpenId;
 
-/// The place to which the errand in a link is sealed.
+/// The place to which the intent in a link is sealed.
 const ERRAND: &str = "staff/errand";
 
 /// What a member wants at the provider.
@@ -39,17 +40,17 @@ pub enum Errand {
 pub enum Arrival {
     /// `next` is the page that comes after the sign-in.
     SignedIn { signed_in: SignedIn, next: String },
-    /// The member has accepted the invitation. Only this answer has the recovery codes.
+    /// The member has accepted the invitation. Only this response has the recovery codes.
     Joined { signed_in: SignedIn, codes: Vec<String> },
     /// The account is one of the member's from now on.
     Added,
 }
 
-/// Returns the name of the company's provider and the address that leads there, if there is one. The address is good for 10 minutes,
+/// Returns the name of the company's provider and the address that leads there, if there is one. The address is valid for 10 minutes,
 /// and no other site can make one that adds an account.
 ///
 /// # Errors
-/// When the errand cannot be sealed.
+/// When the intent cannot be sealed.
 pub fn way(call: &Call, errand: Errand) -> Result<Option<(String, String)>, Problem> {
     let Some(provider) = &call.app.staff_provider else { return Ok(None) };
     let errand = outside::sealed(call, ERRAND, &errand)?;
@@ -60,7 +61,7 @@ pub fn way(call: &Call, errand: Errand) -> Result<Option<(String, String)>, Prob
 /// [`way`] has sealed. Without one, the member only signs in.
 ///
 /// # Errors
-/// `sign_in_off`, and as [`outside::begin`]. `outside_sign_in_failed` also if the errand is too old.
+/// `sign_in_off`, and as [`outside::begin`]. `outside_sign_in_failed` also if the intent is too old.
 pub async fn begin(
     call: &Call,
     address: ClientAddress,
@@ -71,13 +72,16 @@ pub async fn begin(
     let errand = match errand {
         None => Errand::SignIn,
         Some(text) => outside::opened(call, ERRAND, text).ok_or_else(|| {
-            Problem::new(Code::OutsideSignInFailed, "the link is too old: open the page before it again")
+            Problem::new(
+                Code::OutsideSignInFailed,
+                "the link has expired: go back and reload the previous page",
+            )
         })?,
     };
     outside::begin(call, address, provider, cookies::STAFF_PROVIDER, (errand, short(next))).await
 }
 
-/// Verifies the provider's answer, and does what the member wanted there.
+/// Verifies the provider's response, and does what the member wanted there.
 ///
 /// # Errors
 /// `sign_in_off`, and as [`arrive`]. `sign_in_failed` if no member who can sign in has the account, `invitation_invalid`,
@@ -107,7 +111,12 @@ pub async fn finish(call: &Call, address: ClientAddress, returned: &Returned) ->
         Errand::Add(session) => {
             let member = match call.principal {
                 Principal::Staff { id, session: Some(present), .. } if present.0 == session => id,
-                _ => return Err(unauthenticated("the session in which this began has ended", "")),
+                _ => {
+                    return Err(unauthenticated(
+                        "the session that started this sign-in is no longer valid",
+                        "",
+                    ));
+                }
             };
             call.execute(LinkAccount { member, account, issuer }, call.no_body()).await?;
             Ok(Arrival::Added)
@@ -115,7 +124,7 @@ pub async fn finish(call: &Call, address: ClientAddress, returned: &Returned) ->
     }
 }
 
-/// Returns the outside accounts of the member of the request.
+/// Returns the identity provider accounts of the member of the request.
 ///
 /// # Errors
 /// As [`Call::read`].
@@ -125,20 +134,24 @@ pub async fn accounts(call: &Call) -> Result<Vec<LinkedAccount>, Problem> {
     Ok(found.into_iter().map(LinkedAccount::of).collect())
 }
 
-/// Removes an outside account from the member of the request.
+/// Removes an identity provider account from the member of the request.
 ///
 /// # Errors
 /// `not_found` if the id is none, `last_way_in`, and as [`Call::submit`].
 pub async fn unlink(call: &Call, id: &str) -> Result<(), Problem> {
     let (member, _) = me(call)?;
     let account = URL_SAFE_NO_PAD.decode(id).ok().and_then(|bytes| bytes.try_into().ok());
-    let account = account.ok_or_else(|| Problem::new(Code::NotFound, "there is no such account"))?;
+    let account = account.ok_or_else(|| Problem::new(Code::NotFound, "account not found"))?;
     call.execute(UnlinkAccount { member, account }, call.no_body()).await.map(drop)
 }
 
 fn provider(call: &Call) -> Result<&OpenId, Problem> {
     check_is_on(call)?;
-    let missing =
-        || Problem::new(Code::SignInOff, "this node has no provider for staff: see staff_sign_in.issuer");
+    let missing = || {
+        Problem::new(
+            Code::SignInOff,
+            "no identity provider for staff is configured on this node: see staff_sign_in.issuer",
+        )
+    };
     call.app.staff_provider.as_ref().ok_or_else(missing)
 }

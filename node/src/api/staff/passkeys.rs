@@ -1,5 +1,5 @@
-//! Routes for the passkeys of members of staff, and to sign in with one. A passkey replaces password and authenticator app, so the
-//! authenticator has to verify the person.
+//! Routes for staff passkeys, and for signing in with one. A passkey replaces both the password and the authenticator
+//! app, so user verification is required.
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -40,12 +40,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(remove), member.recent())
 }
 
-/// Returns the options for `navigator.credentials.get()`. They are good for 10 minutes, in this browser.
+/// Returns the options for `navigator.credentials.get()`.
+///
+/// The options are valid for 10 minutes, in this browser only.
 #[utoipa::path(
     post, path = "/admin/v1/session/passkey/options", tag = "staff", operation_id = "request_staff_passkey_options",
     responses(
         (status = 200, description = "The options; a cookie binds them to the browser", body = PasskeyRequestOptions),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_in_options(call: Call) -> Result<Response, Problem> {
@@ -56,14 +58,16 @@ async fn sign_in_options(call: Call) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// Signs in a member of staff with a passkey. The body has what `navigator.credentials.get()` returned. The new session replaces the one
-/// with which the request came, so this also proves again who the member is.
+/// Signs in a staff member with a passkey.
+///
+/// The body contains the result of `navigator.credentials.get()`. The new session replaces the one that the request was
+/// sent with, so this also re-authenticates a signed-in member.
 #[utoipa::path(
     post, path = "/admin/v1/session/passkey", tag = "staff", operation_id = "sign_in_staff_with_passkey",
     request_body = PasskeySignInInput,
     responses(
         (status = 201, description = "The session, as a cookie", body = StaffSignedInView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_in(
@@ -93,7 +97,7 @@ pub fn person(call: &Call) -> Result<Person, Problem> {
     }
 }
 
-/// Lists the member's passkeys in one page, oldest first.
+/// Lists the staff member's passkeys in one page, oldest first.
 #[utoipa::path(
     get, path = "/admin/v1/staff/me/passkeys", tag = "staff", operation_id = "list_staff_passkeys",
     responses((status = 200, description = "Passkeys", body = Page<PasskeyView>))
@@ -102,10 +106,12 @@ async fn list(call: Call) -> Result<Response, Problem> {
     passkeys::list(&call, person(&call)?.owner).await?.answer()
 }
 
-/// Returns the options for `navigator.credentials.create()`. It needs a sign-in of the last 10 minutes.
+/// Returns the options for `navigator.credentials.create()`.
+///
+/// Requires a sign-in within the last 10 minutes.
 #[utoipa::path(
     post, path = "/admin/v1/staff/me/passkeys/options", tag = "staff", operation_id = "create_staff_passkey_options",
-    responses((status = 200, description = "The options, good for 10 minutes in this session", body = PasskeyCreationOptions))
+    responses((status = 200, description = "The options, valid for 10 minutes in this session", body = PasskeyCreationOptions))
 )]
 async fn creation_options(call: Call) -> Result<Response, Problem> {
     let personal = stored(&call).await?.value.personal.into_inner();
@@ -115,7 +121,9 @@ async fn creation_options(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &options, None)
 }
 
-/// Adds a passkey. The body has what `navigator.credentials.create()` returned. It needs a sign-in of the last 10 minutes.
+/// Adds a passkey.
+///
+/// The body contains the result of `navigator.credentials.create()`. Requires a sign-in within the last 10 minutes.
 #[utoipa::path(
     post, path = "/admin/v1/staff/me/passkeys", tag = "staff", operation_id = "add_staff_passkey",
     request_body = PasskeyInput,
@@ -131,12 +139,12 @@ async fn add(call: Call, body: Json<PasskeyInput>) -> Result<Response, Problem> 
     }
 }
 
-/// Gives a passkey another name.
+/// Renames a passkey.
 #[utoipa::path(
     patch, path = "/admin/v1/staff/me/passkeys/{id}", tag = "staff", operation_id = "rename_staff_passkey",
     params(("id" = PasskeyId, Path)),
     request_body(content = PasskeyNameInput, content_type = "application/merge-patch+json"),
-    responses((status = 204, description = "The passkey has this name"))
+    responses((status = 204, description = "The passkey was renamed"))
 )]
 async fn rename(
     call: Call,
@@ -147,11 +155,13 @@ async fn rename(
     Ok(passkeys::rename(&call, owner, id, &body.value, body.fingerprint).await?.no_content())
 }
 
-/// Removes a passkey, unless the member could not sign in any more. Sessions that it has opened go on.
+/// Removes a passkey, unless it is the staff member's last sign-in method.
+///
+/// Sessions that were created with it remain valid.
 #[utoipa::path(
     delete, path = "/admin/v1/staff/me/passkeys/{id}", tag = "staff", operation_id = "remove_staff_passkey",
     params(("id" = PasskeyId, Path)),
-    responses((status = 204, description = "The passkey is removed, now or earlier"))
+    responses((status = 204, description = "The passkey was removed, by this or an earlier request"))
 )]
 async fn remove(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
     Ok(passkeys::remove(&call, person(&call)?.owner, id).await?.no_content())

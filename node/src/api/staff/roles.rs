@@ -17,7 +17,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(delete), Policy::staff(Scope::StaffWrite).recent())
 }
 
-/// Lists all roles in one page: the built-in ones, then the shop's own.
+/// Lists all roles in one page: built-in roles first, then custom roles.
 #[utoipa::path(
     get, path = "/admin/v1/roles", tag = "staff", operation_id = "list_roles",
     responses((status = 200, description = "Roles", body = Page<RoleView>))
@@ -37,23 +37,25 @@ fn all(view: &View<'_>) -> Result<Vec<RoleView>, Fault> {
     Ok(all)
 }
 
-/// Makes a role, or changes what it allows. The change counts for its members from the next request on.
+/// Creates a role, or updates its scopes.
+///
+/// The change takes effect for its members with their next request.
 #[utoipa::path(
     put, path = "/admin/v1/roles/{name}", tag = "staff", operation_id = "put_role",
-    params(("name" = String, Path, description = "Small letters, digits and `-`")),
+    params(("name" = String, Path, description = "Lowercase letters, digits and `-`")),
     request_body = RoleScopes,
-    responses((status = 204, description = "The role allows these scopes"))
+    responses((status = 204, description = "The role was saved"))
 )]
 async fn put(call: Call, PathId(name): PathId<String>, body: Json<RoleScopes>) -> Result<Response, Problem> {
     let command = body.value.command(call.principal.scopes(), &name)?;
     Ok(call.execute(command, body.fingerprint).await?.no_content())
 }
 
-/// Deletes a role that no member has.
+/// Deletes a role that is not assigned to any staff member.
 #[utoipa::path(
     delete, path = "/admin/v1/roles/{name}", tag = "staff", operation_id = "delete_role",
     params(("name" = String, Path)),
-    responses((status = 204, description = "The role is gone"))
+    responses((status = 204, description = "The role was deleted"))
 )]
 async fn delete(call: Call, PathId(name): PathId<String>) -> Result<Response, Problem> {
     let command = DeleteRole { by: call.principal.scopes(), name };

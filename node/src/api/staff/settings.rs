@@ -1,4 +1,4 @@
-//! What the shop demands of its staff.
+//! Routes for the settings that apply to staff.
 
 use axum::response::Response;
 use shop::Code;
@@ -16,7 +16,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(put), Policy::staff(Scope::StaffWrite).recent())
 }
 
-/// Returns what the shop demands of its staff.
+/// Returns the staff settings, such as the refund limit.
 #[utoipa::path(
     get, path = "/admin/v1/staff/settings", tag = "staff", operation_id = "get_staff_settings",
     responses((status = 200, description = "The settings", body = StaffSettings))
@@ -25,18 +25,19 @@ async fn get(call: Call) -> Result<Response, Problem> {
     call.read(|view| Ok(StaffSettings::from(&settings(view)?))).await?.answer()
 }
 
-/// Sets what the shop demands of its staff.
+/// Replaces the staff settings, such as the refund limit.
 #[utoipa::path(
     put, path = "/admin/v1/staff/settings", tag = "staff", operation_id = "put_staff_settings",
     request_body = StaffSettings,
-    responses((status = 204, description = "It counts from now on"))
+    responses((status = 204, description = "The settings take effect immediately"))
 )]
 async fn put(call: Call, body: Json<StaffSettings>) -> Result<Response, Problem> {
     Ok(call.execute(body.value.command()?, body.fingerprint).await?.no_content())
 }
 
-/// Submits a change that gives money back. A member of staff who has not signed in recently gives back no more than the limit, with
-/// all refunds of the order. Apply compares them, after it has looked for a stored answer: a repeated request gets the first one.
+/// Submits a change that causes a refund. A staff member who has not signed in recently can refund at most the limit,
+/// counting all refunds of the order. Apply checks the limit after it has looked for a stored response, so a repeated
+/// request gets the first one.
 ///
 /// # Errors
 /// `recent_sign_in_needed`, and as [`Call::execute`].

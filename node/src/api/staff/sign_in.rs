@@ -1,8 +1,9 @@
 //! Signing in with a password and a second factor, and signing out.
 //!
-//! Known and unknown accounts get the same answers after the same work. The first ten failures of an account say whether the
-//! password or the code was wrong. Later answers do not, so nobody learns of a right password, and failures cost an address more.
-//! The account itself is never locked. A browser that has signed in before has limits of its own, which no stranger uses up.
+//! Known and unknown accounts get the same responses after the same work. The first ten failures of an account say
+//! whether the password or the code was wrong. Later responses do not, so nobody can confirm a password, and failures
+//! count more heavily against the IP address. The account itself is never locked. A browser that has signed in before
+//! has its own limits, which others cannot exhaust.
 
 use axum::body::Body;
 use axum::extract::Extension;
@@ -41,13 +42,13 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(sign_out), Policy::open())
 }
 
-/// Signs in a member of staff.
+/// Signs in a staff member.
 #[utoipa::path(
     post, path = "/admin/v1/session", tag = "staff", operation_id = "sign_in_staff",
     request_body = StaffSignInInput,
     responses(
         (status = 201, description = "The session: a cookie, or a token if `wants_token` is set", body = StaffSignedInView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_in(
@@ -64,7 +65,7 @@ async fn sign_in(
     if owners_only.is_some() {
         let found = call.read_records(|view| Ok(by_email(view, &typed.email)?)).await?.value;
         if found.is_none_or(|(_, member)| member.role != shop::staff::OWNER) {
-            return Err(Problem::new(Code::RefusedByRule, "only an owner can sign in from here"));
+            return Err(Problem::new(Code::RefusedByRule, "only an owner can sign in from this location"));
         }
     }
     let device = match &input.device_token {
@@ -75,11 +76,13 @@ async fn sign_in(
     signed_in.answer(input.wants_token)
 }
 
-/// Signs in a member again who is signed in, for changes that need a recent sign-in. The new session replaces the old one.
+/// Re-authenticates a signed-in staff member, for operations that require a recent sign-in.
+///
+/// The new session replaces the old one.
 #[utoipa::path(
     post, path = "/admin/v1/session/proof", tag = "staff", operation_id = "prove_staff_session",
     request_body = ProofInput,
-    responses((status = 201, description = "The new session: a token if the request came with one, else a cookie", body = StaffSignedInView))
+    responses((status = 201, description = "The new session: a token if the request used one, otherwise a cookie", body = StaffSignedInView))
 )]
 async fn prove(
     call: Call,
@@ -95,12 +98,14 @@ async fn prove(
     signed_in.answer(call.headers.contains_key(header::AUTHORIZATION))
 }
 
-/// Signs out. The session ends on every node. A request without a session succeeds too.
+/// Signs out, which revokes the session on every node.
+///
+/// A request without a session also succeeds.
 #[utoipa::path(
     delete, path = "/admin/v1/session", tag = "staff", operation_id = "sign_out_staff",
     responses(
         (status = 204, description = "Signed out"),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_out(call: Call) -> Result<Response, Problem> {
@@ -156,7 +161,7 @@ pub struct Typed {
 
 impl Typed {
     /// # Errors
-    /// `invalid_value` for what can be neither a mail address nor a code.
+    /// `invalid_value` for what can be neither an email address nor a code.
     pub fn read(email: &str, password: &Private<String>, code: &str) -> Result<Self, Rejection> {
         let mut checks = Checks::new();
         let email = shop::user::http::read_email(&mut checks, "/email", email);
@@ -200,7 +205,7 @@ impl SignedIn {
         Ok(Self { done, member, session, session_token: keys.session_token(session), device_token })
     }
 
-    /// Returns the session that a command has opened for a member whose mail address nobody has typed.
+    /// Returns the session that a command has opened for a member whose email address nobody has typed.
     ///
     /// # Errors
     /// As [`Call::read`].
@@ -242,7 +247,7 @@ impl SignedIn {
         self.created(wants_token, &self.view(wants_token))
     }
 
-    /// Answers 201 with `value`, and signs in a browser.
+    /// Responds with 201 with `value`, and signs in a browser.
     pub(super) fn created(
         &self,
         wants_token: bool,
@@ -291,19 +296,19 @@ pub async fn open_session(
     let Some((member, credentials)) = found.filter(|_| is_right) else {
         // Nobody learns which accounts have no password.
         return Err(if is_blank {
-            attempt.failed("/code", "the code is wrong")
+            attempt.failed("/code", "the code is incorrect")
         } else {
-            attempt.failed("/password", "the mail address or the password is wrong")
+            attempt.failed("/password", "the email address or password is incorrect")
         });
     };
     let Some(factor) = factor_of(call, member, &credentials, &code)? else {
-        return Err(attempt.failed("/code", "the code is wrong"));
+        return Err(attempt.failed("/code", "the code is incorrect"));
     };
     let replaces = present_session(call);
     let user_agent = Private(user_agent(&call.headers));
     let command = SignIn { member, compared_with: credentials.set_at_index, factor, replaces, user_agent };
     let done = call.execute(command, fingerprint).await.map_err(|refused| match refused.code() {
-        Code::SignInFailed => attempt.failed("/code", "the code was used: wait for the next one"),
+        Code::SignInFailed => attempt.failed("/code", "the code was already used: wait for the next one"),
         _ => refused,
     })?;
     SignedIn::of(call, done, email, device)
@@ -358,7 +363,7 @@ impl<'a> Attempt<'a> {
         Ok(Self { call, address, counted, is_known: known.is_some() })
     }
 
-    /// Counts the failure, and returns the answer to it.
+    /// Counts the failure, and returns the response to it.
     fn failed(&self, pointer: &str, detail: &str) -> Problem {
         let limits = &self.call.app.rate_limits;
         let is_told = limits.charge_account(self.counted);
@@ -371,6 +376,6 @@ impl<'a> Attempt<'a> {
         if is_told {
             return Problem::at(Code::SignInFailed, pointer, detail);
         }
-        Problem::new(Code::SignInFailed, "the mail address, the password or the code is wrong")
+        Problem::new(Code::SignInFailed, "the email address, password or code is incorrect")
     }
 }

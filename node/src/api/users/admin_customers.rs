@@ -55,7 +55,7 @@ async fn list(call: Call, Query(query): Query<CustomersQuery>) -> Result<Respons
 #[utoipa::path(
     get, path = "/admin/v1/customers/{id}", tag = "customers", operation_id = "get_any_customer",
     params(Named<CustomerId>),
-    responses((status = 200, description = "The customer", body = CustomerView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The customer", body = CustomerView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, Named(id): Named<CustomerId>) -> Result<Response, Problem> {
     let seen = call
@@ -86,14 +86,14 @@ pub struct CustomerExport {
     pub outside_accounts: Vec<OutsideAccountExport>,
     /// The apps that may use the customer's account.
     pub apps: Vec<GrantedAppView>,
-    /// The mail addresses that the customer had within the last 7 days.
+    /// The email addresses that the customer had within the last 7 days.
     pub earlier_emails: Vec<EarlierEmail>,
-    /// The newest orders that were placed as a guest with the customer's mail address: at most 100. They belong to nobody, so erasing
-    /// the customer leaves them.
+    /// The newest guest orders (at most 100) that were placed with the customer's email address. They are not assigned
+    /// to any customer, so erasing the customer does not erase them.
     pub unclaimed_orders: Vec<UnclaimedOrderView>,
 }
 
-/// An account at an outside provider with which the customer signs in.
+/// An identity provider account that the customer signs in with.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct OutsideAccountExport {
     #[schema(example = "https://accounts.example.com")]
@@ -101,7 +101,7 @@ pub struct OutsideAccountExport {
     pub linked_at: Timestamp,
 }
 
-/// A mail address that the customer has changed.
+/// A previous email address of the customer.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct EarlierEmail {
     #[schema(value_type = String, format = "email")]
@@ -147,14 +147,13 @@ impl CustomerExport {
     }
 }
 
-/// Exports all data that the shop stores about a customer, as a data protection request needs it. It needs the scope
-/// `orders:read`, too.
+/// Exports all data that the shop stores about a customer, for a data subject access request.
 ///
-/// It includes the internal details of the customer and the orders.
+/// The export includes the internal details of the customer and the orders. Also requires the scope `orders:read`.
 #[utoipa::path(
     get, path = "/admin/v1/customers/{id}/export", tag = "customers", operation_id = "export_customer",
     params(Named<CustomerId>, ExportQuery),
-    responses((status = 200, description = "The customer and a page of its orders", body = CustomerExport))
+    responses((status = 200, description = "The customer and one page of their orders", body = CustomerExport))
 )]
 async fn export(
     call: Call,
@@ -188,7 +187,8 @@ fn orders_of(
     placers.extend(owner.map(|_| None));
     if let Some((placer, customer, _)) = after {
         let place = placers.iter().position(|known| *known == placer).filter(|_| customer == Some(id));
-        let foreign = || Problem::new(Code::InvalidParameter, "cursor: this is no cursor of this list");
+        let foreign =
+            || Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
         placers.drain(..place.ok_or_else(foreign)?);
     }
     let (mut data, mut after) = (Vec::new(), after);
@@ -205,23 +205,23 @@ fn orders_of(
     Ok(Page { data: data.into_iter().map(|(_, _, view)| view).collect(), next_cursor: None })
 }
 
-/// Erases the personal data of a customer, also in the customer's orders.
+/// Erases the personal data of a customer, including in their orders.
 #[utoipa::path(
     post, path = "/admin/v1/customers/{id}/erase", tag = "customers", operation_id = "erase_customer",
     params(Named<CustomerId>),
-    responses((status = 204, description = "Erased"))
+    responses((status = 204, description = "The personal data was erased"))
 )]
 async fn erase(call: Call, Named(id): Named<CustomerId>) -> Result<Response, Problem> {
     // Staff may erase every client's customers, also if the staff member is itself a client.
     erase_whole(&call, id, None).await
 }
 
-/// Changes a customer's group, tax exemptions, details and internal details, by a merge patch (RFC 7396).
+/// Updates a customer's group, tax exemptions, details and internal details with a JSON merge patch (RFC 7396).
 #[utoipa::path(
     patch, path = "/admin/v1/customers/{id}", tag = "customers", operation_id = "patch_any_customer",
     params(Named<CustomerId>),
     request_body(content = CustomerPatch, content_type = "application/merge-patch+json"),
-    responses((status = 204, description = "It is changed"))
+    responses((status = 204, description = "The customer was updated"))
 )]
 async fn patch(call: Call, Named(id): Named<CustomerId>, body: Json<Value>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;

@@ -45,11 +45,11 @@ pub(super) fn apps(view: &View<'_>, person: Person, now: Timestamp) -> Result<Ve
     Ok(apps)
 }
 
-/// Ends everything that an app may do for the customer, on all devices.
+/// Revokes an app's access to the customer's account, on all devices.
 #[utoipa::path(
     delete, path = "/store/v1/me/apps/{id}", tag = "store", operation_id = "forget_my_app",
     params(("id" = ClientId, Path)),
-    responses((status = 204, description = "The app may do nothing more"))
+    responses((status = 204, description = "The app's access was revoked"))
 )]
 async fn forget(call: Call, PathId(client): PathId<ClientId>) -> Result<Response, Problem> {
     Ok(end(&call, client).await?.no_content())

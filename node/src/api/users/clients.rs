@@ -1,4 +1,4 @@
-//! Routes for API clients and their keys. Only the answer that creates a secret contains it. The client gets it again
+//! Routes for API clients and their keys. Only the response that creates a secret contains it. The client gets it again
 //! if it repeats that request with the same `Idempotency-Key`.
 
 use axum::response::Response;
@@ -33,7 +33,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(set_app), Policy::staff(Scope::ClientsWrite).recent())
 }
 
-/// Lists the API clients, revoked ones included.
+/// Lists the API clients, including revoked ones.
 #[utoipa::path(
     get, path = "/admin/v1/clients", tag = "clients", operation_id = "list_clients",
     params(ClientsQuery),
@@ -48,7 +48,9 @@ async fn list(call: Call, Query(query): Query<ClientsQuery>) -> Result<Response,
     seen.await?.answer()
 }
 
-/// Creates an API client. Only this answer contains its secret. With `app` people can sign in for it.
+/// Creates an API client.
+///
+/// Its secret is returned only in this response. With `app`, users can sign in to the client.
 #[utoipa::path(
     post, path = "/admin/v1/clients", tag = "clients", operation_id = "create_client",
     request_body = ClientInput,
@@ -86,18 +88,18 @@ async fn create(call: Call, body: Json<ClientInput>) -> Result<Response, Problem
 )]
 async fn get(call: Call, Named(id): Named<ClientId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
-        let missing = || Problem::new(Code::NotFound, "there is no such client");
+        let missing = || Problem::new(Code::NotFound, "client not found");
         let client = client(view, id)?.ok_or_else(missing)?;
         Ok(view_of(view, id, &client)?)
     });
     seen.await?.answer()
 }
 
-/// Revokes an API client at once, with its tokens and keys.
+/// Revokes an API client immediately, including its tokens and keys.
 #[utoipa::path(
     delete, path = "/admin/v1/clients/{id}", tag = "clients", operation_id = "revoke_client",
     params(Named<ClientId>),
-    responses((status = 204, description = "It is revoked"))
+    responses((status = 204, description = "The client was revoked"))
 )]
 async fn revoke(call: Call, Named(id): Named<ClientId>) -> Result<Response, Problem> {
     let found = call.read_records(|view| Ok(client(view, id)?)).await?.value;
@@ -105,19 +107,21 @@ async fn revoke(call: Call, Named(id): Named<ClientId>) -> Result<Response, Prob
     Ok(call.execute(RevokeClient { id }, call.no_body()).await?.no_content())
 }
 
-/// Replaces how people sign in for a client. A client without these settings becomes an app.
+/// Replaces a client's app settings, which control how users sign in to it.
+///
+/// A client that had no app settings becomes an app.
 #[utoipa::path(
     put, path = "/admin/v1/clients/{id}/app", tag = "clients", operation_id = "set_app",
     params(Named<ClientId>),
     request_body = AppSettings,
-    responses((status = 200, description = "The client as it is now", body = ClientView))
+    responses((status = 200, description = "The updated client", body = ClientView))
 )]
 async fn set_app(
     call: Call,
     Named(id): Named<ClientId>,
     body: Json<AppSettings>,
 ) -> Result<Response, Problem> {
-    let missing = || Problem::new(Code::NotFound, "there is no such client");
+    let missing = || Problem::new(Code::NotFound, "client not found");
     let found = call.read_records(|view| client(view, id)?.ok_or_else(missing)).await?.value;
     // The settings decide where people's codes go. So nobody sets them for a client that may do more.
     check_may_change(&call, "client", found.scopes)?;
@@ -130,7 +134,9 @@ async fn set_app(
     seen.await?.answer()
 }
 
-/// Creates an API key for a client. Only this answer contains the key.
+/// Creates an API key for a client.
+///
+/// The key is returned only in this response.
 #[utoipa::path(
     post, path = "/admin/v1/clients/{id}/keys", tag = "clients", operation_id = "create_api_key",
     params(Named<ClientId>),
@@ -156,11 +162,11 @@ async fn create_key(
     }
 }
 
-/// Revokes an API key at once.
+/// Revokes an API key immediately.
 #[utoipa::path(
     delete, path = "/admin/v1/keys/{id}", tag = "clients", operation_id = "revoke_api_key",
     params(Named<ApiKeyId>),
-    responses((status = 204, description = "It is revoked"))
+    responses((status = 204, description = "The key was revoked"))
 )]
 async fn revoke_key(call: Call, Named(id): Named<ApiKeyId>) -> Result<Response, Problem> {
     let found = call.read_records(|view| Ok(api_key(view, id)?)).await?.value;
@@ -171,7 +177,7 @@ async fn revoke_key(call: Call, Named(id): Named<ApiKeyId>) -> Result<Response, 
 /// Refuses to change credentials that may do more than the caller, such as the admin's key.
 fn check_may_change(call: &Call, subject: &str, scopes: shop::user::Scopes) -> Result<(), Problem> {
     check_may_grant(call.principal.scopes(), scopes)
-        .map_err(|_| Problem::new(Code::Forbidden, format!("this {subject} may do more than you")))
+        .map_err(|_| Problem::new(Code::Forbidden, format!("this {subject} has scopes that you do not have")))
 }
 
 fn view_of(view: &View<'_>, id: ClientId, client: &Client) -> Result<ClientView, storage::Fault> {
@@ -184,8 +190,8 @@ fn view_of(view: &View<'_>, id: ClientId, client: &Client) -> Result<ClientView,
 
 fn minted(call: &Call, fingerprint: [u8; 32]) -> Result<Zeroizing<[u8; 32]>, Problem> {
     call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "no secret could be created");
-        Problem::new(Code::Internal, "no secret could be created")
+        tracing::error!(%error, "failed to generate a secret");
+        Problem::new(Code::Internal, "failed to generate a secret")
     })
 }
 

@@ -24,7 +24,8 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// Creates a customer.
 ///
-/// From active version 9 on, a shopper gets the same response if the email address already has an account, which stays as it is.
+/// From active version 9 on, a shopper gets the same response if an account with this email address already exists.
+/// That account is not changed.
 #[utoipa::path(
     post, path = "/store/v1/customers", tag = "store", operation_id = "create_customer",
     request_body = CustomerInput,
@@ -44,7 +45,7 @@ async fn create(
         too_many.unwrap_or(refused)
     })?;
     match &done.outcome {
-        // The state stores outcomes, and must not store personal data with them. The answer therefore takes it from the
+        // The state stores outcomes, and must not store personal data with them. The response therefore takes it from the
         // request.
         shop::Outcome::User(Outcome::Customer { id, revision }) => {
             let customer = shop::user::Customer {
@@ -65,19 +66,19 @@ async fn create(
 #[utoipa::path(
     get, path = "/store/v1/customers/{id}", tag = "store", operation_id = "get_customer",
     params(("id" = CustomerId, Path)),
-    responses((status = 200, description = "The customer", body = CustomerView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The customer", body = CustomerView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, PathId(id): PathId<CustomerId>) -> Result<Response, Problem> {
     let seen = find(&call, id).await?;
     seen.answer_revision(seen.value.revision, &call)
 }
 
-/// Changes a customer by a merge patch (RFC 7396).
+/// Updates a customer with a JSON merge patch (RFC 7396).
 #[utoipa::path(
     patch, path = "/store/v1/customers/{id}", tag = "store", operation_id = "patch_customer",
     params(("id" = CustomerId, Path)),
-    request_body(content = CustomerInput, content_type = "application/merge-patch+json", description = "Any of the members; null removes one"),
-    responses((status = 200, description = "The customer as it is now", body = CustomerView))
+    request_body(content = CustomerInput, content_type = "application/merge-patch+json", description = "The fields to update; null removes a field"),
+    responses((status = 200, description = "The updated customer", body = CustomerView))
 )]
 async fn patch(call: Call, PathId(id): PathId<CustomerId>, body: Json<Value>) -> Result<Response, Problem> {
     let client = call.principal.client();
@@ -95,11 +96,11 @@ async fn patch(call: Call, PathId(id): PathId<CustomerId>, body: Json<Value>) ->
     }
 }
 
-/// Erases the personal data of a customer, also in the customer's orders.
+/// Erases the personal data of a customer, including in their orders.
 #[utoipa::path(
     delete, path = "/store/v1/customers/{id}", tag = "store", operation_id = "erase_own_customer",
     params(("id" = CustomerId, Path)),
-    responses((status = 204, description = "Erased"))
+    responses((status = 204, description = "The personal data was erased"))
 )]
 async fn erase(call: Call, PathId(id): PathId<CustomerId>) -> Result<Response, Problem> {
     let client = call.principal.client();
@@ -107,7 +108,7 @@ async fn erase(call: Call, PathId(id): PathId<CustomerId>) -> Result<Response, P
 }
 
 pub(super) fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such customer, or it is not yours")
+    Problem::new(Code::NotFound, "customer not found, or not accessible with these credentials")
 }
 
 async fn find(call: &Call, id: CustomerId) -> Result<ReadResult<CustomerView>, Problem> {
@@ -136,7 +137,6 @@ pub(super) async fn erase_whole(
             _ => return Ok(first.no_content()),
         }
     }
-    let detail =
-        "the customer has very many orders: repeat the request with a new idempotency key to erase the rest";
+    let detail = "the customer has too many orders to erase in one request: retry with a new idempotency key to erase the rest";
     Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1))
 }

@@ -1,4 +1,4 @@
-//! Routes with which customers change the mail address that they sign in with. `node/shop/src/user/email_change.rs` describes
+//! Routes with which customers change the email address that they sign in with. `node/shop/src/user/email_change.rs` describes
 //! what is stored.
 
 use axum::extract::Extension;
@@ -18,7 +18,7 @@ use crate::gateway::{
     Call, ClientAddress, CommandResult, Json, Policy, Problem, Routes, recent_sign_in, unexpected,
 };
 
-/// The greatest age of a session that may change the mail address, in seconds.
+/// The maximum age of a session that may change the email address, in seconds.
 const RECENT_S: u64 = 10 * 60;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -28,11 +28,13 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(undo), Policy::open())
 }
 
-/// Mails a code to a new mail address, which proves that the address is the customer's. It needs a sign-in of the last ten minutes.
+/// Sends a verification code to a new email address.
+///
+/// Requires a sign-in within the last 10 minutes.
 #[utoipa::path(
     post, path = "/store/v1/me/email/code", tag = "store", operation_id = "request_new_email_code",
     request_body = NewEmailInput,
-    responses((status = 202, description = "The shop mails a code, unless the address has reached its limit", body = NewEmailView))
+    responses((status = 202, description = "A code is emailed, unless the address has reached its rate limit", body = NewEmailView))
 )]
 async fn request_code(
     call: Call,
@@ -45,7 +47,7 @@ async fn request_code(
         .answer(StatusCode::ACCEPTED, &NewEmailView { expires_in: CODE_MILLIS / 1_000 })
 }
 
-/// Mails a code to the new address of a signed-in customer.
+/// Emails a code to the new address of a signed-in customer.
 ///
 /// # Errors
 /// `sign_in_off`, `recent_sign_in_needed`, `rate_limited`, and as [`Call::submit`].
@@ -57,11 +59,11 @@ pub async fn ask(
 ) -> Result<CommandResult, Problem> {
     check_is_on(call)?;
     let device = device(call, email)?;
-    // Each request may send a mail to a stranger, so it counts like failed credentials.
+    // Each request may send an email to a stranger, so it counts like failed credentials.
     call.app.rate_limits.charge_failure(address)?;
     let random = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "a code could not be made");
-        Problem::new(Code::Internal, "a code could not be made")
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
     })?;
     let mut number = [0; 8];
     number.copy_from_slice(&random[..8]);
@@ -93,12 +95,13 @@ fn device(call: &Call, email: &str) -> Result<Device, Problem> {
     Ok(Device { id: session.0, email: email.to_owned(), is_known: false })
 }
 
-/// Changes the mail address with the code that was mailed to the new one, and ends the customer's other sessions. For seven
-/// days the owner of the old address can undo the change.
+/// Changes the customer's email address, and revokes their other sessions.
+///
+/// Requires the code that was sent to the new address. The owner of the old address can undo the change for seven days.
 #[utoipa::path(
     put, path = "/store/v1/me/email", tag = "store", operation_id = "change_my_email",
     request_body = ChangeEmailInput,
-    responses((status = 200, description = "The customer as it is now", body = CustomerView))
+    responses((status = 200, description = "The updated customer", body = CustomerView))
 )]
 async fn change(
     call: Call,
@@ -110,7 +113,7 @@ async fn change(
     done.answer(StatusCode::OK, &view)
 }
 
-/// Changes the mail address of a signed-in customer, if the code is right.
+/// Changes the email address of a signed-in customer, if the code is right.
 ///
 /// # Errors
 /// `sign_in_code_invalid`, `already_exists`, and as [`ask`].
@@ -141,7 +144,7 @@ pub async fn change_to(
         shop::Outcome::User(Outcome::Customer { .. }) => {}
         shop::Outcome::User(Outcome::WrongCode { tries_left }) => {
             call.app.rate_limits.charge_failure(address)?;
-            return Err(wrong(&format!("the code is wrong: {tries_left} tries are left")));
+            return Err(wrong(&format!("the code is incorrect: {tries_left} attempts remaining")));
         }
         other => return Err(unexpected(other)),
     }
@@ -152,12 +155,13 @@ pub async fn change_to(
     Ok((done, view))
 }
 
-/// Restores the mail address from before a change, and ends all sessions of the account. The token is in the link that was mailed
-/// to the old address.
+/// Reverts an email address change, and revokes all sessions of the account.
+///
+/// The token is in the link that was sent to the old address.
 #[utoipa::path(
     post, path = "/store/v1/email/undo", tag = "store", operation_id = "undo_email_change",
     request_body = UndoEmailInput,
-    responses((status = 204, description = "The account has its old mail address again"))
+    responses((status = 204, description = "The previous email address was restored"))
 )]
 async fn undo(
     call: Call,
@@ -182,7 +186,7 @@ pub async fn undo_with(
         return Err(Problem::at(
             Code::InvalidValue,
             "/token",
-            "expected the whole token of the link in the mail",
+            "expected the complete token from the link in the email",
         ));
     };
     call.execute(UndoEmailChange { change }, fingerprint).await

@@ -56,7 +56,7 @@ const ORDERS_CHECKED: usize = 100;
 /// # Errors
 /// `internal` on a route that admits other callers.
 pub fn customer_of(call: &Call) -> Result<CustomerId, Problem> {
-    let missing = || Problem::new(Code::Internal, "the route's policy admits callers that are no customers");
+    let missing = || Problem::new(Code::Internal, "the route's policy admits callers that are not customers");
     call.principal.customer().ok_or_else(missing)
 }
 
@@ -67,14 +67,14 @@ pub fn customer_of(call: &Call) -> Result<CustomerId, Problem> {
 pub fn me(call: &Call) -> Result<(CustomerId, SessionId), Problem> {
     match call.principal {
         Principal::Customer { id, session } => Ok((id, session)),
-        _ => Err(Problem::new(Code::Internal, "the route's policy admits callers that are no customers")),
+        _ => Err(Problem::new(Code::Internal, "the route's policy admits callers that are not customers")),
     }
 }
 
 /// Returns the signed-in customer.
 #[utoipa::path(
     get, path = "/store/v1/me", tag = "store", operation_id = "get_me",
-    responses((status = 200, description = "The customer", body = CustomerView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The customer", body = CustomerView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
     let id = customer_of(&call)?;
@@ -84,12 +84,13 @@ async fn get(call: Call) -> Result<Response, Problem> {
     seen.answer_revision(seen.value.revision, &call)
 }
 
-/// Changes the customer's own data by a merge patch (RFC 7396). The mail address changes by `PUT /store/v1/me/email` only,
-/// because the customer signs in with it.
+/// Updates the signed-in customer with a JSON merge patch (RFC 7396).
+///
+/// The email address is used to sign in, so it can only be changed with `PUT /store/v1/me/email`.
 #[utoipa::path(
     patch, path = "/store/v1/me", tag = "store", operation_id = "patch_me",
-    request_body(content = CustomerInput, content_type = "application/merge-patch+json", description = "Any member except `email`; null removes a member"),
-    responses((status = 200, description = "The customer as it is now", body = CustomerView))
+    request_body(content = CustomerInput, content_type = "application/merge-patch+json", description = "The fields to update, except `email`; null removes a field"),
+    responses((status = 200, description = "The updated customer", body = CustomerView))
 )]
 async fn patch(call: Call, body: Json<Value>) -> Result<Response, Problem> {
     let id = customer_of(&call)?;
@@ -101,7 +102,7 @@ async fn patch(call: Call, body: Json<Value>) -> Result<Response, Problem> {
 /// Changes the customer's own data by a merge patch.
 ///
 /// # Errors
-/// `invalid_value` with the members that are wrong, and as [`Call::carry_out_if`].
+/// `invalid_value` with the invalid fields, and as [`Call::carry_out_if`].
 pub async fn change(call: &Call, patch: Value, fingerprint: [u8; 32]) -> Result<CommandResult, Problem> {
     let id = customer_of(call)?;
     let (current, personal) = stored(call, id).await?;
@@ -110,16 +111,16 @@ pub async fn change(call: &Call, patch: Value, fingerprint: [u8; 32]) -> Result<
         return Err(Problem::at(
             Code::InvalidValue,
             "/email",
-            "the mail address is changed by PUT /store/v1/me/email",
+            "use PUT /store/v1/me/email to change the email address",
         ));
     }
     update(call, command, fingerprint).await
 }
 
-/// Erases the customer's personal data, also in the customer's orders, and ends all sessions.
+/// Erases the customer's personal data, including in their orders, and revokes all sessions.
 #[utoipa::path(
     delete, path = "/store/v1/me", tag = "store", operation_id = "erase_me",
-    responses((status = 204, description = "Erased"), (status = 409, description = "An order is still to be shipped", body = shop::http::Problem, content_type = "application/problem+json"))
+    responses((status = 204, description = "The personal data was erased"), (status = 409, description = "An order has not been shipped yet", body = shop::http::Problem, content_type = "application/problem+json"))
 )]
 async fn erase(call: Call) -> Result<Response, Problem> {
     let mut response = erase_me(&call).await?;
@@ -161,7 +162,7 @@ async fn list_addresses(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     post, path = "/store/v1/me/addresses", tag = "store", operation_id = "add_my_address",
     request_body = Address,
-    responses((status = 201, description = "All addresses as they are now", body = Page<Address>))
+    responses((status = 201, description = "The updated list of addresses", body = Page<Address>))
 )]
 async fn add_address(call: Call, body: Json<Address>) -> Result<Response, Problem> {
     let changed = add(&call, &body.value, body.fingerprint).await?;
@@ -171,12 +172,12 @@ async fn add_address(call: Call, body: Json<Address>) -> Result<Response, Proble
 /// Adds an address at the end of the customer's list.
 ///
 /// # Errors
-/// `invalid_value` with the members that are wrong, `limit_reached`, and as [`Call::carry_out_if`].
+/// `invalid_value` with the invalid fields, `limit_reached`, and as [`Call::carry_out_if`].
 pub async fn add(call: &Call, typed: &Address, fingerprint: [u8; 32]) -> Result<ChangedAddresses, Problem> {
     let address = checked(typed)?;
     change_addresses(call, fingerprint, None, |addresses| {
         if addresses.len() >= MAX_ADDRESSES {
-            let detail = format!("a customer has at most {MAX_ADDRESSES} addresses: remove one first");
+            let detail = format!("a customer can have at most {MAX_ADDRESSES} addresses: remove one first");
             return Err(Problem::new(Code::LimitReached, detail));
         }
         addresses.push(address);
@@ -185,12 +186,12 @@ pub async fn add(call: &Call, typed: &Address, fingerprint: [u8; 32]) -> Result<
     .await
 }
 
-/// Replaces the address at a position of the list, from 0.
+/// Replaces the address at a zero-based position in the list.
 #[utoipa::path(
     put, path = "/store/v1/me/addresses/{position}", tag = "store", operation_id = "replace_my_address",
-    params(("position" = u8, Path, description = "Its place in the list, from 0")),
+    params(("position" = u8, Path, description = "The zero-based position in the list")),
     request_body = Address,
-    responses((status = 200, description = "All addresses as they are now", body = Page<Address>))
+    responses((status = 200, description = "The updated list of addresses", body = Page<Address>))
 )]
 async fn replace_address(
     call: Call,
@@ -204,7 +205,7 @@ async fn replace_address(
 /// request has no `If-Match`.
 ///
 /// # Errors
-/// `invalid_value` with the members that are wrong, `not_found`, `precondition_failed`, and as [`Call::carry_out_if`].
+/// `invalid_value` with the invalid fields, `not_found`, `precondition_failed`, and as [`Call::carry_out_if`].
 pub async fn replace(
     call: &Call,
     position: u8,
@@ -220,11 +221,13 @@ pub async fn replace(
     .await
 }
 
-/// Removes the address at a position of the list, from 0. The addresses after it move up.
+/// Removes the address at a zero-based position in the list.
+///
+/// The following addresses move up.
 #[utoipa::path(
     delete, path = "/store/v1/me/addresses/{position}", tag = "store", operation_id = "remove_my_address",
-    params(("position" = u8, Path, description = "Its place in the list, from 0")),
-    responses((status = 200, description = "All addresses as they are now", body = Page<Address>))
+    params(("position" = u8, Path, description = "The zero-based position in the list")),
+    responses((status = 200, description = "The updated list of addresses", body = Page<Address>))
 )]
 async fn remove_address(call: Call, PathId(position): PathId<u8>) -> Result<Response, Problem> {
     remove(&call, position, call.no_body(), None).await?.answer(StatusCode::OK)
@@ -252,7 +255,7 @@ pub async fn remove(
 }
 
 fn no_address() -> Problem {
-    Problem::new(Code::NotFound, "there is no address at this position")
+    Problem::new(Code::NotFound, "no address exists at this position")
 }
 
 fn checked(typed: &Address) -> Result<Address, Rejection> {
@@ -283,7 +286,10 @@ async fn change_addresses(
     let id = customer_of(call)?;
     let (current, mut personal) = stored(call, id).await?;
     if revision.is_some_and(|seen| seen != current.revision) {
-        return Err(Problem::new(Code::PreconditionFailed, "the customer's data has changed meanwhile"));
+        return Err(Problem::new(
+            Code::PreconditionFailed,
+            "the customer's data has changed since it was read",
+        ));
     }
     change(&mut personal.addresses)?;
     let command =
@@ -350,7 +356,7 @@ pub async fn orders(call: &Call, query: &MyOrdersQuery) -> Result<ReadResult<Pag
     let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let limit = query.limit.unwrap_or_default().get();
     if after.is_some_and(|(owner, customer, _)| (owner, customer) != (None, Some(id))) {
-        return Err(Problem::new(Code::InvalidParameter, "cursor: this is no cursor of this list"));
+        return Err(Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list"));
     }
     let seen = call.read(move |view| {
         let found = list_of_owner(view, None, Some(id), newest_first, after, limit)?;
@@ -359,12 +365,13 @@ pub async fn orders(call: &Call, query: &MyOrdersQuery) -> Result<ReadResult<Pag
     seen.await
 }
 
-/// Assigns a guest's order to the customer. It needs the order's token, unless the order has the customer's mail address and no
-/// postal code.
+/// Assigns a guest order to the customer.
+///
+/// Requires the order's token, unless the order has the customer's email address and no postal code.
 #[utoipa::path(
     post, path = "/store/v1/me/orders/{id}", tag = "store", operation_id = "claim_order",
     params(("id" = OrderId, Path)),
-    responses((status = 200, description = "The order as it is now", body = OrderView))
+    responses((status = 200, description = "The updated order", body = OrderView))
 )]
 async fn claim_order(call: Call, PathId(order): PathId<OrderId>) -> Result<Response, Problem> {
     let token = call.headers.get(ORDER_TOKEN).and_then(|value| value.to_str().ok());
@@ -376,15 +383,16 @@ async fn claim_order(call: Call, PathId(order): PathId<OrderId>) -> Result<Respo
 /// Assigns a guest's order to the customer.
 ///
 /// # Errors
-/// `not_found` if the token is wrong and the order has another mail address, and as [`Call::submit`].
+/// `not_found` if the token is wrong and the order has another email address, and as [`Call::submit`].
 pub async fn claim(call: &Call, order: OrderId, token: Option<&str>) -> Result<CommandResult, Problem> {
     let customer = customer_of(call)?;
     let has_token = token.is_some_and(|token| call.app.keys.guests.opens_order(order, token));
     call.execute(ClaimOrder { order, customer, has_token }, call.no_body()).await
 }
 
-/// Lists orders that were placed as a guest with the customer's mail address, newest first. Only their number and date are shown
-/// until the customer claims them.
+/// Lists guest orders that were placed with the customer's email address, newest first.
+///
+/// Only their number and date are shown until the customer claims them.
 #[utoipa::path(
     get, path = "/store/v1/me/orders/unclaimed", tag = "store", operation_id = "list_my_unclaimed_orders",
     params(UnclaimedOrdersQuery),
@@ -398,7 +406,7 @@ async fn list_unclaimed_orders(
     unclaimed_orders(&call, after, query.limit.unwrap_or_default().get()).await?.answer()
 }
 
-/// Returns a page of the orders that were placed as a guest with the customer's mail address, newest first.
+/// Returns a page of the orders that were placed as a guest with the customer's email address, newest first.
 ///
 /// # Errors
 /// As [`Call::read`].
@@ -416,12 +424,13 @@ pub async fn unclaimed_orders(
     seen.await
 }
 
-/// Assigns orders that were placed as a guest with the customer's mail address to the customer. It needs the postal code of the
-/// order.
+/// Claims guest orders that were placed with the customer's email address.
+///
+/// Requires the postal code of the order.
 #[utoipa::path(
     post, path = "/store/v1/me/orders/unclaimed", tag = "store", operation_id = "claim_orders",
     request_body = ClaimInput,
-    responses((status = 200, description = "The orders that are the customer's now", body = Page<UnclaimedOrderView>))
+    responses((status = 200, description = "The claimed orders", body = Page<UnclaimedOrderView>))
 )]
 async fn claim_orders(call: Call, body: Json<ClaimInput>) -> Result<Response, Problem> {
     let done = claim_by_postal_code(&call, body.value, body.fingerprint).await?;
@@ -436,7 +445,7 @@ async fn claim_orders(call: Call, body: Json<ClaimInput>) -> Result<Response, Pr
     done.answer(StatusCode::OK, &Page { data: claimed.iter().map(view).collect(), next_cursor: None })
 }
 
-/// Assigns orders that were placed as a guest with the customer's mail address to the customer.
+/// Assigns orders that were placed as a guest with the customer's email address to the customer.
 ///
 /// # Errors
 /// `not_found` if no such order has the postal code, `rate_limited` after too many tries, and as [`Call::submit`].
@@ -451,7 +460,7 @@ pub async fn claim_by_postal_code(
     call.execute(typed.command(customer, &unclaimed)?, fingerprint).await
 }
 
-/// Lists the customer's open sessions in one page, oldest first.
+/// Lists the customer's active sessions in one page, oldest first.
 #[utoipa::path(
     get, path = "/store/v1/me/sessions", tag = "store", operation_id = "list_my_sessions",
     responses((status = 200, description = "Sessions", body = Page<SessionView>))
@@ -474,10 +483,10 @@ pub async fn sessions(call: &Call) -> Result<ReadResult<Page<SessionView>>, Prob
     seen.await
 }
 
-/// Ends all sessions of the customer except the current one.
+/// Revokes all of the customer's sessions except the current one.
 #[utoipa::path(
     delete, path = "/store/v1/me/sessions", tag = "store", operation_id = "end_my_other_sessions",
-    responses((status = 204, description = "All other sessions have ended"))
+    responses((status = 204, description = "All other sessions were revoked"))
 )]
 async fn end_other_sessions(call: Call) -> Result<Response, Problem> {
     let (_, session) = me(&call)?;
@@ -493,11 +502,11 @@ pub async fn end(call: &Call, which: WhichSessions) -> Result<CommandResult, Pro
     call.execute(EndSessions { customer, which }, call.no_body()).await
 }
 
-/// Ends one session, which signs out its device.
+/// Revokes one session, which signs out its device.
 #[utoipa::path(
     delete, path = "/store/v1/me/sessions/{id}", tag = "store", operation_id = "end_my_session",
     params(("id" = SessionId, Path)),
-    responses((status = 204, description = "The session has ended, now or earlier"))
+    responses((status = 204, description = "The session was revoked or had already ended"))
 )]
 async fn end_session(call: Call, PathId(id): PathId<SessionId>) -> Result<Response, Problem> {
     Ok(end(&call, WhichSessions::One(id)).await?.no_content())

@@ -1,8 +1,8 @@
-//! Customers sign in with an account at the outside provider of `[sign_in]`.
+//! Customer sign-in through the identity provider that is configured in `[sign_in]`.
 //!
 //! 1. [`begin`] sends the browser to the provider. A sealed cookie has what the shop must know later.
-//! 2. [`finish`] verifies the provider's answer. A known account opens a session.
-//! 3. An unknown account waits in another sealed cookie, while the customer signs in with a mailed code once. [`link`] then connects the
+//! 2. [`finish`] verifies the provider's response. A known account opens a session.
+//! 3. An unknown account waits in another sealed cookie, while the customer signs in with an emailed code once. [`link`] then connects the
 //!    two. So nobody gets a customer's orders by having the customer's address at the provider.
 
 use base64::Engine;
@@ -38,7 +38,7 @@ pub fn provider_name(call: &Call) -> Option<String> {
 /// Returns the address at which the customer signs in, and the cookie that the browser needs when it comes back.
 ///
 /// # Errors
-/// `sign_in_off`, `outside_sign_in_failed` if the provider does not answer, and `rate_limited` after too many tries.
+/// `sign_in_off`, `outside_sign_in_failed` if the provider does not respond, and `rate_limited` after too many tries.
 pub async fn begin(
     call: &Call,
     address: ClientAddress,
@@ -47,7 +47,7 @@ pub async fn begin(
     crate::api::outside::begin(call, address, provider(call)?, cookies::PROVIDER, short(next)).await
 }
 
-/// Verifies the provider's answer, and signs in the customer of the account.
+/// Verifies the provider's response, and signs in the customer of the account.
 ///
 /// # Errors
 /// `sign_in_off`, and as [`begin`]. `outside_sign_in_failed` also if this browser has not begun the sign-in, or the customer has refused
@@ -84,7 +84,7 @@ pub async fn link(call: &Call, customer: CustomerId) -> Result<Option<HeaderValu
     set_cookie(cookies::LINK, "", 0).map(Some)
 }
 
-/// An outside account with which a person signs in.
+/// An identity provider account with which a person signs in.
 #[derive(Serialize)]
 pub struct LinkedAccount {
     /// Names the account in the form that removes it.
@@ -100,7 +100,7 @@ impl LinkedAccount {
     }
 }
 
-/// Returns the outside accounts of a customer.
+/// Returns the identity provider accounts of a customer.
 ///
 /// # Errors
 /// As [`Call::read`].
@@ -109,18 +109,20 @@ pub async fn accounts(call: &Call, customer: CustomerId) -> Result<Vec<LinkedAcc
     Ok(found.into_iter().map(LinkedAccount::of).collect())
 }
 
-/// Removes an outside account from a customer.
+/// Removes an identity provider account from a customer.
 ///
 /// # Errors
 /// `not_found` if the id is none, and as [`Call::submit`].
 pub async fn unlink(call: &Call, customer: CustomerId, id: &str) -> Result<(), Problem> {
     let account = URL_SAFE_NO_PAD.decode(id).ok().and_then(|bytes| bytes.try_into().ok());
-    let account = account.ok_or_else(|| Problem::new(Code::NotFound, "there is no such account"))?;
+    let account = account.ok_or_else(|| Problem::new(Code::NotFound, "account not found"))?;
     call.execute(UnlinkAccount { customer, account }, call.no_body()).await.map(drop)
 }
 
 fn provider(call: &Call) -> Result<&OpenId, Problem> {
     check_is_on(call)?;
-    let missing = || Problem::new(Code::SignInOff, "this node has no outside provider: see sign_in.issuer");
+    let missing = || {
+        Problem::new(Code::SignInOff, "no identity provider is configured on this node: see sign_in.issuer")
+    };
     call.app.outside_provider.as_ref().ok_or_else(missing)
 }

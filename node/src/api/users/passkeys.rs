@@ -24,7 +24,7 @@ use crate::auth::passkey::People;
 use crate::gateway::cookies::{self, set_cookie};
 use crate::gateway::{Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, unexpected};
 
-/// The largest answer of a browser. An attestation with certificates has a few thousand bytes.
+/// The maximum size of a browser's response. An attestation with certificates has a few thousand bytes.
 pub const BODY_BYTES: usize = 64 * 1_024;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -39,12 +39,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(remove), customer)
 }
 
-/// Returns the options for `navigator.credentials.get()`. They are good for 10 minutes, in this browser.
+/// Returns the options for `navigator.credentials.get()`.
+///
+/// The options are valid for 10 minutes, in this browser only.
 #[utoipa::path(
     post, path = "/store/v1/session/passkey/options", tag = "store", operation_id = "request_passkey_options",
     responses(
         (status = 200, description = "The options; a cookie binds them to the browser", body = PasskeyRequestOptions),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_in_options(call: Call) -> Result<Response, Problem> {
@@ -55,13 +57,15 @@ async fn sign_in_options(call: Call) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// Signs in with a passkey. The body has what `navigator.credentials.get()` returned. A repeated request gets the same session.
+/// Signs in with a passkey.
+///
+/// The body contains the result of `navigator.credentials.get()`. A repeated request returns the same session.
 #[utoipa::path(
     post, path = "/store/v1/session/passkey", tag = "store", operation_id = "sign_in_with_passkey",
     request_body = PasskeySignInInput,
     responses(
         (status = 201, description = "The session, as a cookie", body = SignedInView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_in(
@@ -109,10 +113,12 @@ async fn list(call: Call) -> Result<Response, Problem> {
     passkeys::list(&call, person(&call)?.owner).await?.answer()
 }
 
-/// Returns the options for `navigator.credentials.create()`. It needs a sign-in of the last 10 minutes.
+/// Returns the options for `navigator.credentials.create()`.
+///
+/// Requires a sign-in within the last 10 minutes.
 #[utoipa::path(
     post, path = "/store/v1/me/passkeys/options", tag = "store", operation_id = "create_passkey_options",
-    responses((status = 200, description = "The options, good for 10 minutes in this session", body = PasskeyCreationOptions))
+    responses((status = 200, description = "The options, valid for 10 minutes in this session", body = PasskeyCreationOptions))
 )]
 async fn creation_options(call: Call) -> Result<Response, Problem> {
     let (id, _) = me(&call)?;
@@ -124,7 +130,9 @@ async fn creation_options(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &options, None)
 }
 
-/// Adds a passkey. The body has what `navigator.credentials.create()` returned. It needs a sign-in of the last 10 minutes.
+/// Adds a passkey.
+///
+/// The body contains the result of `navigator.credentials.create()`. Requires a sign-in within the last 10 minutes.
 #[utoipa::path(
     post, path = "/store/v1/me/passkeys", tag = "store", operation_id = "add_my_passkey",
     request_body = PasskeyInput,
@@ -140,12 +148,12 @@ async fn add(call: Call, body: Json<PasskeyInput>) -> Result<Response, Problem> 
     }
 }
 
-/// Gives a passkey another name.
+/// Renames a passkey.
 #[utoipa::path(
     patch, path = "/store/v1/me/passkeys/{id}", tag = "store", operation_id = "rename_my_passkey",
     params(("id" = PasskeyId, Path)),
     request_body(content = PasskeyNameInput, content_type = "application/merge-patch+json"),
-    responses((status = 204, description = "The passkey has this name"))
+    responses((status = 204, description = "The passkey was renamed"))
 )]
 async fn rename(
     call: Call,
@@ -156,11 +164,13 @@ async fn rename(
     Ok(passkeys::rename(&call, owner, id, &body.value, body.fingerprint).await?.no_content())
 }
 
-/// Removes a passkey. Sessions that it has opened go on.
+/// Removes a passkey.
+///
+/// Sessions that were created with it remain valid.
 #[utoipa::path(
     delete, path = "/store/v1/me/passkeys/{id}", tag = "store", operation_id = "remove_my_passkey",
     params(("id" = PasskeyId, Path)),
-    responses((status = 204, description = "The passkey is removed, now or earlier"))
+    responses((status = 204, description = "The passkey was removed, by this or an earlier request"))
 )]
 async fn remove(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
     Ok(passkeys::remove(&call, person(&call)?.owner, id).await?.no_content())

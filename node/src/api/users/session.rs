@@ -1,4 +1,4 @@
-//! Routes to sign in with a mailed code, and to sign out. `node/shop/src/user/sign_in.rs` describes what is stored. The pages to
+//! Routes to sign in with an emailed code, and to sign out. `node/shop/src/user/sign_in.rs` describes what is stored. The pages to
 //! sign in use the functions of this file, too.
 
 use axum::body::Body;
@@ -24,7 +24,7 @@ use crate::gateway::{Call, ClientAddress, CommandResult, Json, Policy, Problem, 
 
 /// How long a browser keeps its device token after a sign-in: a year.
 const DEVICE_KEPT_S: u64 = 365 * 24 * 60 * 60;
-/// The most characters of `User-Agent` that a session keeps.
+/// The maximum number of characters of `User-Agent` that a session stores.
 const USER_AGENT_CHARS: usize = 200;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -34,13 +34,15 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(sign_out), Policy::open())
 }
 
-/// Mails a code to sign in or to sign up with. The answer is the same whether a customer has the address or not.
+/// Emails a code for signing in or signing up.
+///
+/// The response is the same whether or not a customer has this email address.
 #[utoipa::path(
     post, path = "/store/v1/session/code", tag = "store", operation_id = "request_sign_in_code",
     request_body = SignInCodeInput,
     responses(
-        (status = 202, description = "The shop mails a code, unless the address has reached its limit", body = SignInCodeView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 202, description = "A code is emailed, unless the address has reached its rate limit", body = SignInCodeView),
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn request_code(
@@ -56,10 +58,10 @@ async fn request_code(
     Ok(response)
 }
 
-/// Mails a code. Returns the token of the device that requested it.
+/// Emails a code. Returns the token of the device that requested it.
 ///
 /// # Errors
-/// `sign_in_off`, `invalid_value` for the mail address, `rate_limited`, `cross_site`, and as [`Call::submit`].
+/// `sign_in_off`, `invalid_value` for the email address, `rate_limited`, `cross_site`, and as [`Call::submit`].
 pub async fn send_code(
     call: &Call,
     address: ClientAddress,
@@ -69,14 +71,14 @@ pub async fn send_code(
     check_is_on(call)?;
     let email = input.address()?;
     let asked = asked_before(call, input.device_token.as_ref(), &[cookies::DEVICE, cookies::SIGN_IN])?;
-    // Each request may send a mail to a stranger, so it counts like failed credentials.
+    // Each request may send an email to a stranger, so it counts like failed credentials.
     call.app.rate_limits.charge_failure(address)?;
 
     let keys = &call.app.keys;
     // A repeated request gets the same device and code, and so the same tags.
     let random = keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "a code could not be made");
-        Problem::new(Code::Internal, "a code could not be made")
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
     })?;
     let (mut fresh, mut number) = ([0; 16], [0; 8]);
     fresh.copy_from_slice(&random[..16]);
@@ -105,13 +107,15 @@ pub fn asked_cookie(device_token: &str) -> Result<HeaderValue, Problem> {
     set_cookie(cookies::SIGN_IN, device_token, CODE_MILLIS / 1_000)
 }
 
-/// Signs in with the mailed code, on the device that requested it. The first sign-in creates the customer.
+/// Signs in with the emailed code, on the device that requested it.
+///
+/// The first sign-in creates the customer.
 #[utoipa::path(
     post, path = "/store/v1/session", tag = "store", operation_id = "sign_in",
     request_body = SignInInput,
     responses(
         (status = 201, description = "The session: a cookie, or a token for an app that sent its `device_token`", body = SignedInView),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_in(
@@ -179,7 +183,7 @@ pub async fn open_session(
     let code = input.digits(CODE_DIGITS)?;
     let keys = &call.app.keys.sign_in;
     let Some(device) = asked_before(call, input.device_token.as_ref(), &[cookies::SIGN_IN])? else {
-        return Err(wrong("this device has not asked for a code"));
+        return Err(wrong("this device has not requested a code"));
     };
     let command = SignIn {
         address: keys.address_tag(&device.email),
@@ -188,7 +192,7 @@ pub async fn open_session(
         email: Private(device.email.clone()),
         user_agent: Private(user_agent(&call.headers)),
     };
-    // All guests share their idempotency keys. The stored answer is for this device and this address alone.
+    // All guests share their idempotency keys. The stored response is for this device and this address alone.
     let fingerprint = call.fingerprint(&[&fingerprint[..], &device.id, &command.address].concat());
     let done = call.execute(command, fingerprint).await.map_err(|refused| {
         let is_guess = refused.code() == Code::SignInCodeInvalid;
@@ -199,7 +203,7 @@ pub async fn open_session(
         shop::Outcome::User(Outcome::SignedIn { customer, session }) => (*customer, *session),
         shop::Outcome::User(Outcome::WrongCode { tries_left }) => {
             call.app.rate_limits.charge_failure(address)?;
-            return Err(wrong(&format!("the code is wrong: {tries_left} tries are left")));
+            return Err(wrong(&format!("the code is incorrect: {tries_left} attempts remaining")));
         }
         other => return Err(unexpected(other)),
     };
@@ -207,18 +211,20 @@ pub async fn open_session(
     Ok(SignedIn { done, customer, session, session_token: keys.session_token(session), device_token })
 }
 
-/// Returns the mail address for which this browser has requested a code in the last minutes.
+/// Returns the email address for which this browser has requested a code in the last minutes.
 pub fn asked_for(call: &Call) -> Option<String> {
     let device = call.app.keys.sign_in.device(cookie(&call.headers, cookies::SIGN_IN)?)?;
     Some(device.email)
 }
 
-/// Signs out. The session ends on every node. A request without a session succeeds too.
+/// Signs out, which revokes the session on every node.
+///
+/// A request without a session also succeeds.
 #[utoipa::path(
     delete, path = "/store/v1/session", tag = "store", operation_id = "sign_out",
     responses(
         (status = 204, description = "Signed out"),
-        (status = 403, description = "The request does not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
+        (status = 403, description = "The request is cross-site: it did not come from the shop's own pages", body = shop::http::Problem, content_type = "application/problem+json")
     )
 )]
 async fn sign_out(call: Call) -> Result<Response, Problem> {
@@ -260,7 +266,7 @@ pub fn check_is_on(call: &Call) -> Result<(), Problem> {
     if call.app.customers_sign_in {
         return Ok(());
     }
-    let detail = "this node needs http.public_url, which begins with https://, and mail.smtp_url";
+    let detail = "sign-in requires an https URL in http.public_url, and mail.smtp_url";
     Err(Problem::new(Code::SignInOff, detail))
 }
 
@@ -287,11 +293,11 @@ pub(super) fn wrong(detail: &str) -> Problem {
 }
 
 fn not_sealed(error: SealError) -> Problem {
-    tracing::error!(%error, "a device's token or a mail could not be sealed");
-    Problem::new(Code::Internal, "a token could not be made")
+    tracing::error!(%error, "failed to encrypt a device token or an email");
+    Problem::new(Code::Internal, "failed to create a token")
 }
 
-/// Returns a sealed mail in the language of the request.
+/// Returns a sealed email in the language of the request.
 ///
 /// # Errors
 /// When it cannot be sealed.
