@@ -22,9 +22,9 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(put_retention), Policy::staff(Scope::SettingsWrite).recent())
 }
 
-/// Lists what staff and API clients have changed, newest first.
+/// Lists changes made by staff and API clients, newest first.
 ///
-/// A page may have fewer entries than `limit`, or none, and still have a next page.
+/// A page can have fewer entries than `limit`, or none, and still have a next page.
 #[utoipa::path(
     get, path = "/admin/v1/audit", tag = "audit", operation_id = "list_audit",
     params(AuditQuery),
@@ -42,7 +42,7 @@ async fn list(call: Call, Query(query): Query<AuditQuery>) -> Result<Response, P
     seen.await?.answer()
 }
 
-/// Returns the id of the member of staff, client or key with this name. Other text is an id.
+/// Returns the id of the staff member, client or key with this name. Other text is an id.
 fn actor_id(view: &View<'_>, text: String) -> Result<String, Problem> {
     let found = [ids::<StaffId>(view, &text)?, ids::<ClientId>(view, &text)?, ids::<ApiKeyId>(view, &text)?];
     id_or(text, "actor", &found.concat())
@@ -70,7 +70,9 @@ fn id_or(text: String, noun: &str, found: &[String]) -> Result<String, Problem> 
     }
 }
 
-/// Returns an entry of the audit trail with the members that differ. Of personal data it says that it changed.
+/// Returns an audit trail entry with the fields that changed.
+///
+/// For personal data, the entry only records that it changed.
 #[utoipa::path(
     get, path = "/admin/v1/audit/{index}", tag = "audit", operation_id = "get_audit_entry",
     params(("index" = u64, Path, description = "The entry's `index`")),
@@ -79,7 +81,7 @@ fn id_or(text: String, noun: &str, found: &[String]) -> Result<String, Problem> 
 async fn get(call: Call, PathId(index): PathId<u64>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
         let Some((entry, changes)) = queries::entry(view, index)? else {
-            return Err(Problem::new(Code::NotFound, format!("the audit trail has no entry {index}")));
+            return Err(Problem::new(Code::NotFound, format!("audit trail entry {index} not found")));
         };
         let entry = AuditEntryView::of(view, index, &entry)?;
         let changes = changes.iter().map(AuditChangeView::of).collect::<Result<_, _>>()?;
@@ -88,20 +90,22 @@ async fn get(call: Call, PathId(index): PathId<u64>) -> Result<Response, Problem
     seen.await?.answer()
 }
 
-/// Returns how long the audit trail is kept.
+/// Returns the retention period of the audit trail.
 #[utoipa::path(
     get, path = "/admin/v1/audit/retention", tag = "audit", operation_id = "get_audit_retention",
-    responses((status = 200, description = "The retention", body = AuditRetention))
+    responses((status = 200, description = "The retention period", body = AuditRetention))
 )]
 async fn get_retention(call: Call) -> Result<Response, Problem> {
     call.read(|view| Ok(AuditRetention { days: queries::retention(view)?.days })).await?.answer()
 }
 
-/// Sets how long the audit trail is kept. It needs the scope `audit:read`, too. The change leaves an entry.
+/// Sets the retention period of the audit trail.
+///
+/// Also requires the scope `audit:read`. The change is recorded in the audit trail.
 #[utoipa::path(
     put, path = "/admin/v1/audit/retention", tag = "audit", operation_id = "put_audit_retention",
     request_body = AuditRetention,
-    responses((status = 200, description = "The retention as it is now", body = AuditRetention))
+    responses((status = 200, description = "The updated retention period", body = AuditRetention))
 )]
 async fn put_retention(call: Call, body: Json<AuditRetention>) -> Result<Response, Problem> {
     // A shorter time deletes entries.

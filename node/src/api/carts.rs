@@ -1,4 +1,4 @@
-//! Routes for carts. A guest opens a cart with its token. A client and a signed-in customer open their own carts.
+//! Routes for carts. A guest accesses a cart with its token. Clients and signed-in customers access their own carts.
 
 use axum::response::Response;
 use http::StatusCode;
@@ -39,7 +39,7 @@ pub fn routes(routes: Routes) -> Routes {
 fn missing() -> Problem {
     Problem::new(
         Code::NotFound,
-        "there is no such cart, or it is not yours (a guest sends its `cart_token` as the header Shopnode-Cart-Token)",
+        "cart not found, or not accessible with these credentials (guests must send the `cart_token` in the Shopnode-Cart-Token header)",
     )
 }
 
@@ -59,11 +59,13 @@ async fn is_own(call: &Call, id: CartId) -> Result<bool, Problem> {
     Ok(call.read_records(|view| Ok(queries::customer(view, id)?)).await?.value == Some(customer))
 }
 
-/// Creates a cart. It reserves no stock, and its prices are the current ones.
+/// Creates a cart.
+///
+/// A cart reserves no stock and always shows current prices.
 #[utoipa::path(
     post, path = "/store/v1/carts", tag = "store", operation_id = "create_cart",
     request_body = CartInput,
-    responses((status = 201, description = "The cart; a guest's has a `cart_token`", body = CartView))
+    responses((status = 201, description = "The cart, with a `cart_token` for guests", body = CartView))
 )]
 async fn create(call: Call, body: Json<CartInput>) -> Result<Response, Problem> {
     let command = body.value.command(call.principal.client())?;
@@ -101,7 +103,7 @@ async fn get(
     patch, path = "/store/v1/carts/{id}", tag = "store", operation_id = "replace_cart_items",
     params(("id" = CartId, Path)),
     request_body(content = CartPatch, content_type = "application/merge-patch+json"),
-    responses((status = 200, description = "The cart as it is now", body = CartView))
+    responses((status = 200, description = "The updated cart", body = CartView))
 )]
 async fn patch(call: Call, PathId(id): PathId<CartId>, body: Json<CartPatch>) -> Result<Response, Problem> {
     let caller = caller(&call, id).await?;
@@ -118,7 +120,7 @@ async fn patch(call: Call, PathId(id): PathId<CartId>, body: Json<CartPatch>) ->
     post, path = "/store/v1/carts/{id}/items", tag = "store", operation_id = "add_cart_item",
     params(("id" = CartId, Path)),
     request_body = LineInput,
-    responses((status = 201, description = "The cart as it is now", body = CartView))
+    responses((status = 201, description = "The updated cart", body = CartView))
 )]
 async fn add(call: Call, PathId(id): PathId<CartId>, body: Json<LineInput>) -> Result<Response, Problem> {
     let caller = caller(&call, id).await?;
@@ -130,12 +132,12 @@ async fn add(call: Call, PathId(id): PathId<CartId>, body: Json<LineInput>) -> R
     changed(&call, &done, StatusCode::CREATED).await
 }
 
-/// Changes the quantity of an item.
+/// Updates the quantity of a cart item.
 #[utoipa::path(
     patch, path = "/store/v1/carts/{id}/items/{item}", tag = "store", operation_id = "change_cart_item",
     params(("id" = CartId, Path), ("item" = CartItemId, Path)),
     request_body(content = ItemPatch, content_type = "application/merge-patch+json"),
-    responses((status = 200, description = "The cart as it is now", body = CartView))
+    responses((status = 200, description = "The updated cart", body = CartView))
 )]
 async fn change(
     call: Call,
@@ -155,7 +157,7 @@ async fn change(
 #[utoipa::path(
     delete, path = "/store/v1/carts/{id}/items/{item}", tag = "store", operation_id = "remove_cart_item",
     params(("id" = CartId, Path), ("item" = CartItemId, Path)),
-    responses((status = 200, description = "The cart as it is now", body = CartView))
+    responses((status = 200, description = "The updated cart", body = CartView))
 )]
 async fn remove(call: Call, PathIds(cart, item): PathIds<CartId, CartItemId>) -> Result<Response, Problem> {
     let caller = caller(&call, cart).await?;
@@ -167,12 +169,12 @@ async fn remove(call: Call, PathIds(cart, item): PathIds<CartId, CartItemId>) ->
     changed(&call, &done, StatusCode::OK).await
 }
 
-/// Places the items of a cart as an order.
+/// Places an order for the items in a cart.
 #[utoipa::path(
     post, path = "/store/v1/carts/{id}/place", tag = "store", operation_id = "place_cart",
     params(("id" = CartId, Path)),
     request_body = PlaceCartInput,
-    responses((status = 201, description = "The order; a guest's has an `order_token`", body = OrderView))
+    responses((status = 201, description = "The order, with an `order_token` for guests", body = OrderView))
 )]
 async fn place(
     call: Call,

@@ -19,12 +19,12 @@ pub fn routes(routes: Routes) -> Routes {
 pub struct ErrorPage {
     #[schema(example = "out_of_stock")]
     pub code: String,
-    /// The HTTP status it comes with.
+    /// The HTTP status that is returned with this code.
     #[schema(example = 409)]
     pub status: u16,
     #[schema(example = "There is not enough stock")]
     pub title: String,
-    /// What to do about it.
+    /// How to resolve the error.
     pub advice: String,
 }
 
@@ -32,11 +32,11 @@ pub struct ErrorPage {
 #[utoipa::path(
     get, path = "/errors/{code}", tag = "operations", operation_id = "explain_error",
     params(("code" = String, Path, description = "The `code` of a problem", example = "out_of_stock")),
-    responses((status = 200, description = "The page of the code", body = ErrorPage))
+    responses((status = 200, description = "The explanation of the code", body = ErrorPage))
 )]
 async fn get(Path(text): Path<String>) -> Result<Response, Problem> {
     let Some(code) = Code::find(&text) else {
-        return Err(Problem::new(Code::NotFound, "no error has this code"));
+        return Err(Problem::new(Code::NotFound, "unknown error code"));
     };
     let page = ErrorPage {
         code: code.as_str().to_owned(),

@@ -29,9 +29,9 @@ pub fn routes(routes: Routes) -> Routes {
 #[into_params(parameter_in = Query)]
 struct MetadataQuery {
     key: String,
-    /// The exact value. `42` finds the number and the text.
+    /// The exact value. `42` matches both the number and the string.
     value: String,
-    /// For orders and customers. `true`: searches `internal.metadata`. Otherwise `details.metadata` is searched, which
+    /// For orders and customers. If `true`, searches `internal.metadata`. Otherwise searches `details.metadata`, which
     /// customers can set.
     #[serde(default)]
     internal: bool,
@@ -98,7 +98,7 @@ async fn find<T: Serialize + Send + 'static>(
     let seen = call.read(move |view| {
         let ids = metadata::find(view, holder, (&query.key, &query.value), after, limit)?;
         let found = ids.try_map(|id| {
-            load(view, id)?.ok_or_else(|| Fault::corrupt("the index of metadata", "a record is not there"))
+            load(view, id)?.ok_or_else(|| Fault::corrupt("the index of metadata", "a record is missing"))
         })?;
         Ok(Page::of(found, |record| record))
     });

@@ -1,6 +1,6 @@
-//! Finds objects by what staff have in hand instead of an id: an order number, a slug, a SKU, a name.
+//! Looks up objects by a human-readable name instead of an id: an order number, a slug, a SKU or a name.
 //!
-//! Only admin routes use this. Order numbers can be guessed, so no store route takes one.
+//! Only admin routes use this. Order numbers can be guessed, so no store route accepts one.
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -211,7 +211,7 @@ impl Nameable for CustomerId {
 }
 
 impl Nameable for StaffId {
-    const NOUN: &'static str = "member of staff";
+    const NOUN: &'static str = "staff member";
     const NAME: &'static str = "email address";
 
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {

@@ -1,4 +1,4 @@
-//! Routes for notifications, for staff: mails and their delivery status.
+//! Routes for notifications, for staff: emails and their delivery status.
 
 use axum::response::Response;
 use shop::http::Page;
@@ -16,7 +16,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(retry), Policy::only(Scope::OrdersWrite))
 }
 
-/// Lists notifications, those of the newest events first.
+/// Lists email notifications, newest event first.
 #[utoipa::path(
     get, path = "/admin/v1/notifications", tag = "notifications", operation_id = "list_notifications",
     params(NotificationsQuery),
@@ -31,12 +31,12 @@ async fn list(call: Call, Query(query): Query<NotificationsQuery>) -> Result<Res
     seen.await?.answer()
 }
 
-/// Sends a failed mail again, with the full number of tries.
+/// Retries a failed email, with the attempt count reset.
 #[utoipa::path(
     post, path = "/admin/v1/notifications/{id}/retry", tag = "notifications", operation_id = "retry_notification",
     params(("id" = u64, Path, description = "The notification's `cause_seq`")),
     request_body = Option<Empty>,
-    responses((status = 204, description = "The mail is due again"))
+    responses((status = 204, description = "The email is queued again"))
 )]
 async fn retry(call: Call, PathId(seq): PathId<u64>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     Ok(call.execute(RetryNotification { seq }, body.fingerprint).await?.no_content())
@@ -51,7 +51,7 @@ mod tests {
 
     use crate::gateway::testing::Bench;
 
-    /// Creates four mails: one sent, one failed, two pending.
+    /// Creates four emails: one sent, one failed, two pending.
     fn with_mails() -> Bench {
         let bench = Bench::new();
         bench.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });

@@ -1,4 +1,4 @@
-//! Routes for text messages, for staff: messages and their delivery status.
+//! Routes for SMS messages and their delivery status, for staff.
 
 use axum::response::Response;
 use shop::http::Page;
@@ -16,11 +16,11 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(retry), Policy::only(Scope::OrdersWrite))
 }
 
-/// Lists text messages, those of the newest events first.
+/// Lists SMS messages, newest event first.
 #[utoipa::path(
     get, path = "/admin/v1/sms", tag = "notifications", operation_id = "list_sms",
     params(SmsQuery),
-    responses((status = 200, description = "Text messages", body = Page<SmsView>))
+    responses((status = 200, description = "SMS messages", body = Page<SmsView>))
 )]
 async fn list(call: Call, Query(query): Query<SmsQuery>) -> Result<Response, Problem> {
     let (status, before, limit) = query.read()?;
@@ -31,14 +31,14 @@ async fn list(call: Call, Query(query): Query<SmsQuery>) -> Result<Response, Pro
     seen.await?.answer()
 }
 
-/// Sends a failed text message again, with the full number of tries.
+/// Retries a failed SMS message, with the attempt count reset.
 ///
 /// If it is unknown whether the message was sent, it may arrive twice.
 #[utoipa::path(
     post, path = "/admin/v1/sms/{id}/retry", tag = "notifications", operation_id = "retry_sms",
-    params(("id" = u64, Path, description = "The text message's `cause_seq`")),
+    params(("id" = u64, Path, description = "The SMS message's `cause_seq`")),
     request_body = Option<Empty>,
-    responses((status = 204, description = "The message is due again"))
+    responses((status = 204, description = "The message is queued again"))
 )]
 async fn retry(call: Call, PathId(seq): PathId<u64>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     Ok(call.execute(RetryMessage { seq }, body.fingerprint).await?.no_content())
@@ -55,7 +55,7 @@ mod tests {
 
     use crate::gateway::testing::Bench;
 
-    /// Creates four text messages: one sent, one failed, one that may have been sent, one pending.
+    /// Creates four SMS messages: one sent, one failed, one that may have been sent, one pending.
     fn with_texts() -> Bench {
         let bench = Bench::new();
         bench.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });

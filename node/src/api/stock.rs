@@ -38,7 +38,7 @@ pub fn routes(routes: Routes) -> Routes {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct AvailabilityQuery {
-    /// 1 to 100 SKUs, separated by commas. Ask for a SKU that contains a comma by itself.
+    /// 1 to 100 SKUs, separated by commas. A SKU that contains a comma must be requested on its own.
     #[param(example = "TEA-1,TEA-2", min_length = 1, max_length = 6500)]
     pub sku: String,
 }
@@ -46,20 +46,20 @@ pub struct AvailabilityQuery {
 /// The number of SKUs that one request may name.
 const MOST_SKUS: usize = 100;
 
-/// Returns how many units of SKUs can be ordered now.
+/// Returns how many units of each SKU can be ordered now.
 ///
-/// The answer leaves out SKUs that are not for sale.
+/// SKUs that are not for sale are omitted from the response.
 #[utoipa::path(
     get, path = "/store/v1/availability", tag = "store", operation_id = "get_availability",
     params(AvailabilityQuery),
-    responses((status = 200, description = "Units over all locations", body = Page<AvailabilityView>))
+    responses((status = 200, description = "Available units across all locations", body = Page<AvailabilityView>))
 )]
 async fn availability(call: Call, Query(query): Query<AvailabilityQuery>) -> Result<Response, Problem> {
     let invalid = |detail: String| Problem::new(Code::InvalidParameter, format!("sku: {detail}"));
     let skus: Result<Vec<Sku>, _> = query.sku.split(',').take(MOST_SKUS + 1).map(str::parse).collect();
     let whole = query.sku.parse::<Sku>().ok().filter(|_| query.sku.contains(','));
     if skus.as_ref().is_ok_and(|skus| skus.len() > MOST_SKUS) {
-        return Err(invalid(format!("at most {MOST_SKUS} at once")));
+        return Err(invalid(format!("at most {MOST_SKUS} SKUs per request")));
     }
     let seen = call.read(move |view| {
         let mut data = Vec::new();
@@ -95,11 +95,13 @@ fn rows(view: &storage::View<'_>, typed: &Sku) -> Result<Vec<StockLevel>, storag
     }
 }
 
-/// Lists stock by SKU and location. With a SKU, the answer has all its locations.
+/// Lists stock by SKU and location.
+///
+/// With a SKU, the response contains all locations of that SKU.
 #[utoipa::path(
     get, path = "/admin/v1/stock", tag = "stock", operation_id = "list_stock",
     params(StockQuery),
-    responses((status = 200, description = "Rows of stock", body = Page<StockView>))
+    responses((status = 200, description = "Stock levels", body = Page<StockView>))
 )]
 async fn list(call: Call, Query(query): Query<StockQuery>) -> Result<Response, Problem> {
     let after: Option<(Sku, LocationId)> = query.cursor.as_ref().map(Cursor::key).transpose()?;
@@ -115,7 +117,7 @@ async fn list(call: Call, Query(query): Query<StockQuery>) -> Result<Response, P
     seen.await?.answer()
 }
 
-/// Lists the movements of a SKU at a location, newest first.
+/// Lists the stock movements of a SKU at a location, newest first.
 #[utoipa::path(
     get, path = "/admin/v1/stock/movements", tag = "stock", operation_id = "list_movements",
     params(MovementsQuery),
@@ -151,15 +153,17 @@ fn checked(view: &storage::View<'_>, row: &inventory::StockLevel, from: u64) -> 
         }
         _ => false,
     });
-    let refuse = || Problem::new(Code::InvalidParameter, "cursor: this is no cursor of this list");
+    let refuse = || Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
     of_row.then_some(from).ok_or_else(refuse)
 }
 
-/// Sets the units on hand of a SKU. With `if_on_hand`, only if that is the current number.
+/// Sets the units on hand of a SKU.
+///
+/// With `if_on_hand`, the request succeeds only if the current quantity matches.
 #[utoipa::path(
     post, path = "/admin/v1/stock/set", tag = "stock", operation_id = "set_stock",
     request_body = SetStockInput,
-    responses((status = 200, description = "The row as it is now", body = StockView))
+    responses((status = 200, description = "The updated stock level", body = StockView))
 )]
 async fn set(call: Call, body: Json<SetStockInput>) -> Result<Response, Problem> {
     let location = location(&call, body.value.location_id.clone()).await?;
@@ -170,7 +174,7 @@ async fn set(call: Call, body: Json<SetStockInput>) -> Result<Response, Problem>
 #[utoipa::path(
     post, path = "/admin/v1/stock/adjust", tag = "stock", operation_id = "adjust_stock",
     request_body = AdjustStockInput,
-    responses((status = 200, description = "The row as it is now", body = StockView))
+    responses((status = 200, description = "The updated stock level", body = StockView))
 )]
 async fn adjust(call: Call, body: Json<AdjustStockInput>) -> Result<Response, Problem> {
     let location = location(&call, body.value.location_id.clone()).await?;
@@ -181,7 +185,7 @@ async fn adjust(call: Call, body: Json<AdjustStockInput>) -> Result<Response, Pr
 #[utoipa::path(
     post, path = "/admin/v1/stock/transfer", tag = "stock", operation_id = "transfer_stock",
     request_body = TransferStockInput,
-    responses((status = 200, description = "Both rows as they are now", body = Page<StockView>))
+    responses((status = 200, description = "Both updated stock levels", body = Page<StockView>))
 )]
 async fn transfer(call: Call, body: Json<TransferStockInput>) -> Result<Response, Problem> {
     let from = resolve(&call, body.value.from_location_id.clone(), Place::Field("/from_location_id")).await?;
@@ -193,11 +197,11 @@ async fn transfer(call: Call, body: Json<TransferStockInput>) -> Result<Response
     done.answer(StatusCode::OK, &Page { data: rows_of(&done)?, next_cursor: None })
 }
 
-/// Sets the units of a SKU that are kept back from sale, and its threshold for low stock.
+/// Sets a SKU's safety stock, which is withheld from sale, and its low-stock threshold.
 #[utoipa::path(
     post, path = "/admin/v1/stock/thresholds", tag = "stock", operation_id = "set_stock_thresholds",
     request_body = ThresholdsInput,
-    responses((status = 200, description = "The row as it is now", body = StockView))
+    responses((status = 200, description = "The updated stock level", body = StockView))
 )]
 async fn thresholds(call: Call, body: Json<ThresholdsInput>) -> Result<Response, Problem> {
     let location = location(&call, body.value.location_id.clone()).await?;
@@ -225,7 +229,7 @@ async fn create_location(call: Call, body: Json<LocationInput>) -> Result<Respon
     let done = call.execute(body.value.command()?, body.fingerprint).await?;
     match &done.outcome {
         Outcome::Inventory(inventory::Outcome::LocationCreated(location)) => {
-            // The first location stays the default for good, so a repeated request gets the same answer.
+            // The first location is permanently the default, so a repeated request gets the same response.
             let default =
                 call.read_after(done.index, |view| Ok(queries::locations(view)?.default_location()));
             let view = LocationView::of(location, default.await?.value);

@@ -1,4 +1,4 @@
-//! The route with which a storefront gets tickets of the waiting room for its visitors.
+//! The route from which a storefront gets waiting room tickets for its visitors.
 
 use axum::extract::Extension;
 use axum::response::Response;
@@ -12,10 +12,10 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(get), Policy::open().stateless().looks_at(&[Field::Ticket]))
 }
 
-/// Returns the visitor's ticket: the one that the request has, or a new one.
+/// Returns the visitor's waiting room ticket: the one sent with the request, or a new one.
 #[utoipa::path(
     get, path = "/store/v1/waiting-room", tag = "orders", operation_id = "get_ticket",
-    responses((status = 200, description = "The ticket; none while the shop has no waiting room", body = WaitingRoomView))
+    responses((status = 200, description = "The ticket; none if the waiting room is disabled", body = WaitingRoomView))
 )]
 async fn get(call: Call, Extension(address): Extension<ClientAddress>) -> Result<Response, Problem> {
     let place = place_in_waiting_room(&call.app, &call.headers, address)?;

@@ -53,7 +53,7 @@ async fn of_topic(
     post, path = "/admin/v1/topics/{name}/events", tag = "events", operation_id = "publish_event",
     params(("name" = String, Path)),
     request_body = PublishInput,
-    responses((status = 201, description = "Its position in the feed", body = Published))
+    responses((status = 201, description = "The event's position in the feed", body = Published))
 )]
 async fn publish(
     call: Call,

@@ -32,7 +32,7 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such group")
+    Problem::new(Code::NotFound, "consumer group not found")
 }
 
 /// Lists the consumer groups with their positions and lag.
@@ -71,7 +71,7 @@ async fn get(call: Call, PathId(name): PathId<String>) -> Result<Response, Probl
 
 /// Adds a consumer to a group, and creates the group if it does not exist.
 ///
-/// A new epoch begins. Each member gets its new partitions with its next heartbeat.
+/// Starts a new epoch. Each member receives its new partitions with its next heartbeat.
 #[utoipa::path(
     post, path = "/admin/v1/groups/{group}/members", tag = "events", operation_id = "join_group",
     params(("group" = String, Path)),
@@ -91,14 +91,14 @@ async fn join(call: Call, PathId(group): PathId<String>, body: Json<JoinInput>) 
     done.created(&place, &MembershipView { group, member, epoch, session_seconds: SESSION_SECONDS })
 }
 
-/// Keeps a member's session alive and returns the partitions that it reads now.
+/// Keeps a member's session alive and returns its assigned partitions.
 ///
-/// 404 means that the membership has ended: join again.
+/// A 404 response means that the consumer is no longer a member and must rejoin the group.
 #[utoipa::path(
     post, path = "/admin/v1/groups/{group}/members/{member}/heartbeat", tag = "events", operation_id = "send_heartbeat",
     params(("group" = String, Path), ("member" = String, Path)),
     request_body = HeartbeatInput,
-    responses((status = 200, description = "The partitions that the member reads", body = AssignmentView))
+    responses((status = 200, description = "The partitions assigned to the member", body = AssignmentView))
 )]
 async fn heartbeat(
     call: Call,
@@ -112,24 +112,27 @@ async fn heartbeat(
     seen.answer()
 }
 
-/// Ends a membership. The other members get its partitions with their next heartbeat.
+/// Removes a member from a group.
+///
+/// Its partitions are reassigned to the other members with their next heartbeat.
 #[utoipa::path(
     delete, path = "/admin/v1/groups/{group}/members/{member}", tag = "events", operation_id = "leave_group",
     params(("group" = String, Path), ("member" = String, Path)),
-    responses((status = 204, description = "The membership has ended"))
+    responses((status = 204, description = "The member was removed"))
 )]
 async fn leave(call: Call, PathIds(group, member): PathIds<String, String>) -> Result<Response, Problem> {
     Ok(call.execute(LeaveGroup { group, member }, call.no_body()).await?.no_content())
 }
 
-/// Stores the positions up to which partitions are processed.
+/// Commits the positions up to which partitions have been processed.
 ///
-/// 409 `stale_epoch` means that the membership has changed since the last heartbeat. No position is stored then.
+/// A 409 `stale_epoch` response means that the membership has changed since the last heartbeat. In that case no
+/// position is committed.
 #[utoipa::path(
     post, path = "/admin/v1/groups/{group}/offsets", tag = "events", operation_id = "commit_offsets",
     params(("group" = String, Path)),
     request_body = CommitInput,
-    responses((status = 204, description = "It is remembered"))
+    responses((status = 204, description = "The positions were committed"))
 )]
 async fn commit(
     call: Call,
@@ -139,7 +142,9 @@ async fn commit(
     Ok(call.execute(body.value.command(group)?, body.fingerprint).await?.no_content())
 }
 
-/// Sets a partition's position, also backwards to read events again. A new epoch begins.
+/// Resets a partition's position and starts a new epoch.
+///
+/// The position can move backwards, to replay events.
 #[utoipa::path(
     post, path = "/admin/v1/groups/{group}/offsets/reset", tag = "events", operation_id = "reset_offset",
     params(("group" = String, Path)),
@@ -175,14 +180,14 @@ fn assignment(
 ) -> Result<AssignmentView, Problem> {
     let group = queries::group(view, name)?.ok_or_else(missing)?;
     if !group.has(member) {
-        return Err(Problem::new(Code::NotFound, "the group has no such member: join it again"));
+        return Err(Problem::new(Code::NotFound, "group member not found: rejoin the group"));
     }
     let mut positions = Vec::new();
     for topic in topics {
         let found = queries::topic(view, topic)?;
         let partitions = found.map(|topic| topic.partitions).ok_or_else(|| {
             // Not `not_found`, which means that the membership has ended: joining again would not help here.
-            Rejection::at(Code::InvalidValue, "/topics", format!("there is no topic {topic}"))
+            Rejection::at(Code::InvalidValue, "/topics", format!("topic {topic} does not exist"))
         })?;
         positions.extend(queries::assignment(view, (name, &group), member, (topic, partitions))?);
     }

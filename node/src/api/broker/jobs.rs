@@ -18,7 +18,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(get), Policy::only(Scope::CatalogRead))
 }
 
-/// Returns whether the caller may see a job. Those of backups name directories, buckets and their errors.
+/// Returns whether the caller may see a job. Backup jobs reveal directories, buckets and their errors.
 pub fn may_see_job(principal: &Principal, job: &Job) -> bool {
     !matches!(job.kind, JobKind::Backup | JobKind::BackupVerification)
         || principal.has(Scope::BackupsWrite)
@@ -53,7 +53,7 @@ async fn list(call: Call, Query(query): Query<JobsQuery>) -> Result<Response, Pr
 async fn get(call: Call, PathId(id): PathId<JobId>) -> Result<Response, Problem> {
     let principal = call.principal;
     let seen = call.read(move |view| {
-        let missing = || Problem::new(Code::NotFound, "there is no such job");
+        let missing = || Problem::new(Code::NotFound, "job not found");
         Ok(JobView::of(
             id,
             queries::job(view, id)?.filter(|job| may_see_job(&principal, job)).ok_or_else(missing)?,

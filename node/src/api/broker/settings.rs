@@ -19,24 +19,24 @@ pub fn routes(routes: Routes) -> Routes {
 /// Returns the current settings.
 #[utoipa::path(
     get, path = "/admin/v1/settings", tag = "settings", operation_id = "get_settings",
-    responses((status = 200, description = "The settings", body = SettingsView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The settings", body = SettingsView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call) -> Result<Response, Problem> {
     let seen = call.read(|view| Ok(SettingsView::from(&settings(view)?))).await?;
     seen.answer_revision(seen.value.revision, &call)
 }
 
-/// Changes the settings by a merge patch (RFC 7396).
+/// Updates the settings with a JSON merge patch (RFC 7396).
 #[utoipa::path(
     patch, path = "/admin/v1/settings", tag = "settings", operation_id = "patch_settings",
-    request_body(content = SettingsInput, content_type = "application/merge-patch+json", description = "Any of the members"),
-    responses((status = 200, description = "The settings as they are now", body = SettingsView))
+    request_body(content = SettingsInput, content_type = "application/merge-patch+json", description = "The fields to update"),
+    responses((status = 200, description = "The updated settings", body = SettingsView))
 )]
 async fn patch(call: Call, body: Json<Value>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;
     let current = call.read(|view| Ok(settings(view)?)).await?;
     let mut command = patch_settings(&current.value, body.value)?;
-    // The state machine compares the revision. A repeated request therefore gets its first answer, whatever the
+    // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
     // revision is now.
     command.if_revision = Some(expected.revision(current.value.revision));
     let done = call.execute(command, body.fingerprint).await?;

@@ -17,10 +17,10 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 pub(super) fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such topic")
+    Problem::new(Code::NotFound, "topic not found")
 }
 
-/// Lists all topics: at most 200.
+/// Lists all topics (at most 200).
 #[utoipa::path(
     get, path = "/admin/v1/topics", tag = "events", operation_id = "list_topics",
     responses((status = 200, description = "Topics", body = Page<TopicView>))

@@ -51,11 +51,11 @@ async fn create(call: Call, body: Json<CategoryInput>) -> Result<Response, Probl
 #[utoipa::path(
     get, path = "/admin/v1/categories/{slug}", tag = "catalog", operation_id = "get_category",
     params(("slug" = String, Path)),
-    responses((status = 200, description = "The category", body = CategoryView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The category", body = CategoryView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, PathId(slug): PathId<Slug>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
-        let missing = || Problem::new(Code::NotFound, "there is no such category");
+        let missing = || Problem::new(Code::NotFound, "category not found");
         let category = category(view, &slug)?.ok_or_else(missing)?;
         Ok(CategoryView::of(slug, &category))
     });
@@ -63,12 +63,12 @@ async fn get(call: Call, PathId(slug): PathId<Slug>) -> Result<Response, Problem
     seen.answer_revision(seen.value.revision, &call)
 }
 
-/// Changes a category.
+/// Updates a category.
 #[utoipa::path(
     patch, path = "/admin/v1/categories/{slug}", tag = "catalog", operation_id = "patch_category",
     params(("slug" = String, Path)),
     request_body(content = CategoryPatch, content_type = "application/merge-patch+json"),
-    responses((status = 200, description = "The category as it is now", body = CategoryView))
+    responses((status = 200, description = "The updated category", body = CategoryView))
 )]
 async fn patch(
     call: Call,

@@ -1,5 +1,5 @@
-//! Routes for the images that the shop stores itself. An image's address is the hash of its bytes. It never changes, so
-//! caches may keep it, and a second upload changes nothing.
+//! Routes for images that the shop hosts. An image's URL contains the hash of its content, so responses can be cached
+//! indefinitely and uploads are idempotent.
 
 use std::collections::BTreeSet;
 use std::io::SeekFrom;
@@ -51,26 +51,26 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// Uploads an image: PNG, JPEG, WebP, GIF or AVIF.
 ///
-/// A majority of the nodes has stored it when the request is answered. JPEG and PNG files lose their metadata, such as the
-/// place where a photo was taken. They keep their pixels, colours and orientation. `url` shows the image like that. The shop has
-/// the file as it was sent, too, at the address with its `hash`.
+/// The image is stored on a majority of the nodes before the response is sent. Metadata, such as the location of a
+/// photo, is stripped from JPEG and PNG files; pixels, colours and orientation are preserved. `url` serves the stripped
+/// image. The original file is also stored, and is served under its `hash`.
 #[utoipa::path(
     post, path = "/admin/v1/images", tag = "catalog", operation_id = "upload_image",
-    request_body(description = "At most 5 MiB, in the format that the Content-Type says", content(
+    request_body(description = "At most 5 MiB, in the format specified by Content-Type", content(
         (ImageBytes = "image/png"), (ImageBytes = "image/jpeg"), (ImageBytes = "image/webp"), (ImageBytes = "image/gif"), (ImageBytes = "image/avif")
     )),
-    responses((status = 201, description = "The image, also if it was there before", body = ImageView))
+    responses((status = 201, description = "The image, even if it was already uploaded", body = ImageView))
 )]
 async fn create(call: Call, request: Request) -> Result<Response, Problem> {
     let turn = tokio::time::timeout(TURN_LIMIT, call.app.uploads.acquire()).await;
     let _turn =
-        turn.map_err(|_| Problem::new(Code::Overloaded, "other images are being uploaded").retry_after(1))?;
+        turn.map_err(|_| Problem::new(Code::Overloaded, "too many concurrent image uploads").retry_after(1))?;
     let said = ImageType::parse(&media_type(request.headers()));
     let Raw(uploaded) = Raw::from_request(request, &call.app).await?;
     let format = ImageType::of(&uploaded).filter(|format| said == Some(*format)).ok_or_else(|| {
         Problem::new(
             Code::InvalidValue,
-            "the bytes are not an image of the format that the Content-Type says",
+            "the request body is not an image in the format specified by Content-Type",
         )
     })?;
     // An image is not a command, so the log does not reject it when a disk is full.
@@ -94,18 +94,18 @@ async fn create(call: Call, request: Request) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// Returns an image by the SHA-256 of its bytes. The bytes never change.
+/// Returns an image by the SHA-256 hash of its content, which never changes.
 ///
-/// With `width` a JPEG or PNG image is made smaller. Other formats, animations and smaller images come as they were uploaded.
+/// With `width`, JPEG and PNG images are scaled down. Other formats, animations and smaller images are returned as uploaded.
 #[utoipa::path(
     get, path = "/store/v1/images/{hash}", tag = "store", operation_id = "get_store_image",
-    params(("hash" = String, Path, description = "The SHA-256 from the answer to the upload"), ImageQuery),
+    params(("hash" = String, Path, description = "The SHA-256 hash from the upload response"), ImageQuery),
     responses(
         (status = 200, description = "The image", content(
             (ImageBytes = "image/png"), (ImageBytes = "image/jpeg"), (ImageBytes = "image/webp"), (ImageBytes = "image/gif"), (ImageBytes = "image/avif")
         )),
-        (status = 206, description = "The part that `Range` names"),
-        (status = 304, description = "Not changed")
+        (status = 206, description = "The byte range requested with `Range`"),
+        (status = 304, description = "Not modified")
     )
 )]
 async fn get(
@@ -151,7 +151,7 @@ async fn find(call: &Call, hash: BlobHash) -> Result<Image, Problem> {
     call.app.images.find(hash).await?.ok_or_else(missing)
 }
 
-/// Where the bytes of an answer come from.
+/// Where the bytes of a response come from.
 enum Source {
     /// The operating system keeps files that are read often in memory, so the node's cache does not.
     File(std::fs::File),
@@ -169,10 +169,10 @@ async fn send_uploaded(
 }
 
 fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such image")
+    Problem::new(Code::NotFound, "image not found")
 }
 
-/// Answers with an image, or the part of it that the client wants. `hash` is that of the bytes.
+/// Responds with an image, or with the requested range of it. `hash` is the hash of the bytes.
 async fn send(
     call: &Call,
     hash: BlobHash,
@@ -227,7 +227,7 @@ pub(super) async fn confirm(call: &Call, content: &Content) -> Result<(), Proble
     let hashes: BTreeSet<BlobHash> = named.iter().map(|(_, hash)| *hash).collect();
     let missing = call.app.images.confirm(hashes.into_iter().collect()).await?;
     let errors = named.iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| no_image(*at));
-    match Rejection::of_all(Code::InvalidValue, "an image is not there", errors.collect()) {
+    match Rejection::of_all(Code::InvalidValue, "an image does not exist", errors.collect()) {
         Some(rejection) => Err(rejection.into()),
         None => Ok(()),
     }
@@ -235,6 +235,6 @@ pub(super) async fn confirm(call: &Call, content: &Content) -> Result<(), Proble
 
 /// Returns the error for a product that names a missing image.
 pub fn no_image(at: usize) -> At {
-    let detail = "there is no such image: upload it first".to_owned();
+    let detail = "image not found: upload it first".to_owned();
     At { pointer: item("/images", at), code: Code::InvalidValue, detail }
 }

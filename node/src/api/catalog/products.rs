@@ -27,10 +27,10 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 pub(super) fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such product")
+    Problem::new(Code::NotFound, "product not found")
 }
 
-/// Lists all products, drafts included.
+/// Lists all products, including drafts.
 #[utoipa::path(
     get, path = "/admin/v1/products", tag = "catalog", operation_id = "list_products",
     params(ProductsQuery),
@@ -63,7 +63,7 @@ async fn create(call: Call, body: Json<ProductInput>) -> Result<Response, Proble
 #[utoipa::path(
     get, path = "/admin/v1/products/{id}", tag = "catalog", operation_id = "get_product",
     params(Named<ProductId>),
-    responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, Named(id): Named<ProductId>) -> Result<Response, Problem> {
     let show = shown_to(&call);
@@ -75,19 +75,19 @@ async fn get(call: Call, Named(id): Named<ProductId>) -> Result<Response, Proble
     seen.answer_revision(seen.value.revision, &call)
 }
 
-/// Changes a product by a merge patch (RFC 7396).
+/// Updates a product with a JSON merge patch (RFC 7396).
 #[utoipa::path(
     patch, path = "/admin/v1/products/{id}", tag = "catalog", operation_id = "patch_product",
     params(Named<ProductId>),
-    request_body(content = ProductInput, content_type = "application/merge-patch+json", description = "Any of the members; null removes one"),
-    responses((status = 200, description = "The product as it is now", body = ProductView))
+    request_body(content = ProductInput, content_type = "application/merge-patch+json", description = "The fields to update; null removes a field"),
+    responses((status = 200, description = "The updated product", body = ProductView))
 )]
 async fn patch(call: Call, Named(id): Named<ProductId>, body: Json<Value>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;
     let current = call.read(move |view| product(view, id)?.ok_or_else(missing)).await?;
     let mut command = patch_product(id, &current.value, body.value)?;
     confirm(&call, &command.content).await?;
-    // The state machine compares the revision. A repeated request therefore gets its first answer, whatever the
+    // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
     // revision is now.
     command.if_revision = expected.revision(command.if_revision);
     let done = call.execute(command, body.fingerprint).await?;
@@ -99,7 +99,7 @@ async fn patch(call: Call, Named(id): Named<ProductId>, body: Json<Value>) -> Re
 #[utoipa::path(
     delete, path = "/admin/v1/products/{id}", tag = "catalog", operation_id = "delete_product",
     params(Named<ProductId>),
-    responses((status = 204, description = "It is gone"))
+    responses((status = 204, description = "The product was deleted"))
 )]
 async fn delete(call: Call, Named(id): Named<ProductId>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;

@@ -1,5 +1,5 @@
-//! Public routes for the published catalogue, answered from this node's state. The node keeps the answers, and ends them
-//! with the change of what they show. They have strong entity tags, so other caches can revalidate them.
+//! Public routes for the published catalogue, served from this node's state. The node caches the responses and
+//! invalidates them when their data changes. They have strong entity tags, so other caches can revalidate them.
 
 use axum::response::Response;
 use serde::Serialize;
@@ -25,7 +25,7 @@ pub fn routes(routes: Routes) -> Routes {
 #[utoipa::path(
     get, path = "/store/v1/products", tag = "store", operation_id = "list_store_products",
     params(StoreProductsQuery),
-    responses((status = 200, description = "Products", body = Page<ProductView>), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "Products", body = Page<ProductView>), (status = 304, description = "Not modified"))
 )]
 async fn list_products(call: Call, Query(query): Query<StoreProductsQuery>) -> Result<Response, Problem> {
     let (filter, after, limit) = query.read()?;
@@ -42,8 +42,8 @@ async fn list_products(call: Call, Query(query): Query<StoreProductsQuery>) -> R
 /// Returns a published product, by id or slug.
 #[utoipa::path(
     get, path = "/store/v1/products/{id_or_slug}", tag = "store", operation_id = "get_store_product",
-    params(("id_or_slug" = String, Path, description = "Its id or its slug", example = "green-tea")),
-    responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not changed"))
+    params(("id_or_slug" = String, Path, description = "The product's id or slug", example = "green-tea")),
+    responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not modified"))
 )]
 async fn get_product(call: Call, PathId(name): PathId<String>) -> Result<Response, Problem> {
     let seen = call.read_records(|view| {
@@ -61,7 +61,7 @@ async fn get_product(call: Call, PathId(name): PathId<String>) -> Result<Respons
     answer(&call, seen, &shows)
 }
 
-/// Answers with products, and tells the cache when the next scheduled price begins or ends.
+/// Responds with products, and tells the cache when the next scheduled price starts or ends.
 fn answer(
     call: &Call,
     seen: ReadResult<(impl Serialize, Option<Timestamp>)>,
@@ -80,7 +80,7 @@ fn answer(
 #[utoipa::path(
     get, path = "/store/v1/categories", tag = "store", operation_id = "list_store_categories",
     params(CategoriesQuery),
-    responses((status = 200, description = "Categories", body = Page<CategoryView>), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "Categories", body = Page<CategoryView>), (status = 304, description = "Not modified"))
 )]
 async fn list_categories(call: Call, Query(query): Query<CategoriesQuery>) -> Result<Response, Problem> {
     let (after, limit) = query.read()?;

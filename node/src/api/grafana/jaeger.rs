@@ -29,7 +29,7 @@ pub fn routes(routes: Routes) -> Routes {
         .fold(routes, |routes, (path, route)| routes.page(&format!("{BASE}/api/{path}"), &[], route, policy))
 }
 
-/// Grafana takes the first trace without looking. So there is one, or the answer is 404.
+/// Grafana reads the first trace without checking, so the response has one trace or is a 404.
 async fn one(call: Call, PathId(id): PathId<String>) -> Answer {
     success([trace(&traces::find(&call.app, &id).await?)], [])
 }

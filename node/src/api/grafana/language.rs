@@ -1,4 +1,4 @@
-//! Reads the parts of LogQL and PromQL that the node answers. Anything else is refused, with the place where it begins.
+//! Parses the subset of LogQL and PromQL that the node supports. Anything else is rejected with its position.
 //!
 //! ```text
 //! expression = number {"+" number} | aggregate [by] "(" selection ")" [by] | selection
@@ -51,7 +51,7 @@ pub fn parse(text: &str) -> Result<Expression, String> {
     let expression = parser.expression().filter(|_| parser.0.trim().is_empty()).ok_or_else(|| {
         let rest: String = parser.0.trim().chars().take(40).collect();
         format!(
-            "cannot go on at {rest:?}: this node knows selectors, line and label filters, json, count_over_time and rate of \
+            "unsupported syntax at {rest:?}: this node supports selectors, line and label filters, json, count_over_time and rate of \
              log lines, and one of sum, avg, min and max"
         )
     })?;

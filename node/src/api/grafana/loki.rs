@@ -96,7 +96,9 @@ async fn query(app: &App, asked: &Parameters, steps: fn(&Parameters) -> Result<S
         Expression::Selection(selection) => match selection.counted {
             Some(counted) => count(app, &selection, counted, steps(asked)?).await,
             None if selection.aggregate.is_none() => lines(app, asked, &selection).await,
-            None => Err("lines are no numbers: put count_over_time(… [1m]) around them".to_owned().into()),
+            None => Err("cannot aggregate log lines directly: wrap the selector in count_over_time(… [1m])"
+                .to_owned()
+                .into()),
         },
     }
 }
@@ -132,8 +134,9 @@ async fn lines(app: &App, asked: &Parameters, selection: &Selection) -> Answer {
 async fn count(app: &App, selection: &Selection, counted: Counted, steps: Steps) -> Answer {
     // Nodes count in slices of which both a step and a range consist.
     let slice_us = common_divisor(counted.range_us, steps.step_us.unwrap_or(0));
-    let since_us =
-        (steps.start_us + 1).checked_sub(counted.range_us).ok_or("it begins before 1970".to_owned())?;
+    let since_us = (steps.start_us + 1)
+        .checked_sub(counted.range_us)
+        .ok_or("the time range starts before 1970".to_owned())?;
     let mut by = Vec::from(LABELS.map(str::to_owned));
     by.extend(selection.aggregate.iter().flat_map(|(_, by)| by.clone()));
     let wanted = Wanted::Counts { by: by.clone(), step_us: slice_us };
@@ -152,7 +155,9 @@ async fn count(app: &App, selection: &Selection, counted: Counted, steps: Steps)
             counts.filter(|(_, lines)| *lines > 0).map(|(time_us, lines)| (time_us, lines as f64 / divisor));
         size += 100 + series.entry(labels).or_insert(points.collect()).len();
         if size > MOST_POINTS {
-            return Err("its result is too large: count by fewer labels, or raise `step`".to_owned().into());
+            return Err("the result is too large: group by fewer labels, or increase `step`"
+                .to_owned()
+                .into());
         }
     }
     success(steps.data(aggregated(series, &selection.aggregate)), merged.missing)

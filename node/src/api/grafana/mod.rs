@@ -1,5 +1,5 @@
-//! The routes that Grafana's data sources for Jaeger, Loki and Prometheus call, below one base URL. Their forms are those
-//! of these programs, so the OpenAPI document does not list them.
+//! The routes that Grafana's Jaeger, Loki and Prometheus data sources call, under one base URL. They follow the APIs of
+//! those products, so the OpenAPI document does not list them.
 
 mod jaeger;
 mod language;
@@ -32,7 +32,7 @@ pub fn routes(routes: Routes) -> Routes {
 
 type Answer = Result<Response, Refusal>;
 
-/// Answers as Prometheus and Loki do. Jaeger's clients read only `data`.
+/// Responds in the format of Prometheus and Loki. Jaeger's clients read only `data`.
 fn success(data: impl Serialize, missing: impl IntoIterator<Item = MissingNode>) -> Answer {
     #[derive(Serialize)]
     struct Success<T> {

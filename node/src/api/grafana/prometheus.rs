@@ -1,4 +1,4 @@
-//! The samples that nodes keep, behind a part of Prometheus' HTTP API
+//! The samples that nodes store, behind a part of Prometheus' HTTP API
 //! (<https://prometheus.io/docs/prometheus/latest/querying/api/>). Each is a gauge with the label `node`.
 
 use std::collections::BTreeSet;
@@ -51,8 +51,10 @@ fn selected(app: &App, conditions: &[Condition]) -> Result<Vec<Labels>, Refusal>
     let mut all: Vec<Labels> =
         nodes.flat_map(|node| samples::names().map(move |name| labels(name, node))).collect();
     for condition in conditions {
-        let (matcher, label) =
-            (condition.matcher()?, condition.field.as_ref().ok_or("metrics have no lines".to_owned())?);
+        let (matcher, label) = (
+            condition.matcher()?,
+            condition.field.as_ref().ok_or("line filters are not supported for metrics".to_owned())?,
+        );
         all.retain(|labels| matcher.accepts(labels.get(label).map_or("", String::as_str)));
     }
     Ok(all)
@@ -74,9 +76,10 @@ async fn query(app: &App, asked: &Parameters, steps: Steps) -> Answer {
         Expression::Constant { value, is_vector } => return success(steps.constant(value, is_vector), []),
         Expression::Selection(selection) if selection.counted.is_none() => selection,
         _ => {
-            return Err(
-                format!("nodes keep rates and no counters: ask for {PREFIX}requests_per_second").into()
-            );
+            return Err(format!(
+                "nodes store rates, not counters: query a rate directly, such as {PREFIX}requests_per_second"
+            )
+            .into());
         }
     };
     let step_us = steps.step_us.unwrap_or(0);

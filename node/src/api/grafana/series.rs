@@ -33,11 +33,11 @@ impl Steps {
 
     pub fn range(asked: &Parameters) -> Result<Steps, Refusal> {
         let (start_us, end_us) = asked.range_us()?;
-        let length_us = end_us.checked_sub(start_us).ok_or("its end is before its start".to_owned())?;
+        let length_us = end_us.checked_sub(start_us).ok_or("`end` is before `start`".to_owned())?;
         let step_us = asked.duration_us("step")?.unwrap_or((length_us / 250 + 1).next_multiple_of(1_000_000));
         match length_us.checked_div(step_us) {
             Some(..=MOST_STEPS) => Ok(Steps { start_us, end_us, step_us: Some(step_us) }),
-            _ => Err(format!("it has more than {MOST_STEPS} steps: raise `step`").into()),
+            _ => Err(format!("the time range has more than {MOST_STEPS} steps: increase `step`").into()),
         }
     }
 
@@ -62,7 +62,7 @@ impl Steps {
     }
 }
 
-/// Grafana reads the answer as a stream, so the type has to come before the result.
+/// Grafana reads the response as a stream, so the type has to come before the result.
 #[derive(serde::Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Data {

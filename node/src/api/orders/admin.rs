@@ -49,7 +49,7 @@ async fn list(call: Call, Query(query): Query<OrdersQuery>) -> Result<Response, 
 #[utoipa::path(
     get, path = "/admin/v1/orders/{id}", tag = "orders", operation_id = "get_order",
     params(Named<OrderId>),
-    responses((status = 200, description = "The order", body = OrderView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The order", body = OrderView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
     let seen = call
@@ -58,11 +58,13 @@ async fn get(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem>
     seen.answer_revision(seen.value.revision, &call)
 }
 
-/// Returns the history of an order, step by step, oldest first. Each step has the index of its log entry.
+/// Returns the timeline of an order, oldest step first.
+///
+/// Each step includes the index of its log entry.
 #[utoipa::path(
     get, path = "/admin/v1/orders/{id}/timeline", tag = "orders", operation_id = "get_order_timeline",
     params(Named<OrderId>),
-    responses((status = 200, description = "Its history, in one page", body = Page<TimelineStepView>))
+    responses((status = 200, description = "The order's timeline, in one page", body = Page<TimelineStepView>))
 )]
 async fn timeline(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
@@ -74,14 +76,14 @@ async fn timeline(call: Call, Named(id): Named<OrderId>) -> Result<Response, Pro
     seen.await?.answer()
 }
 
-/// Cancels an order of which nothing has shipped, or units that have not shipped.
+/// Cancels an order from which nothing has shipped, or individual unshipped units.
 ///
-/// The shop refunds what was paid for them. Canceling single units needs active version 8.
+/// The amount paid for them is refunded. Canceling individual units requires active version 8.
 #[utoipa::path(
     post, path = "/admin/v1/orders/{id}/cancel", tag = "orders", operation_id = "cancel_order",
     params(Named<OrderId>),
     request_body = Option<CancelInput>,
-    responses((status = 200, description = "The order as it is now", body = OrderView))
+    responses((status = 200, description = "The updated order", body = OrderView))
 )]
 async fn cancel(
     call: Call,
@@ -94,14 +96,14 @@ async fn cancel(
     done.answer(StatusCode::OK, &OrderView::of(id, order))
 }
 
-/// Ships lines of an order, or all that has not shipped yet.
+/// Ships lines of an order, or everything that has not shipped yet.
 ///
-/// It is not refused if the payment is disputed or not captured: read the order's `warnings` first.
+/// The request succeeds even if the payment is disputed or not captured, so check the order's `warnings` first.
 #[utoipa::path(
     post, path = "/admin/v1/orders/{id}/fulfilments", tag = "orders", operation_id = "fulfil_order",
     params(Named<OrderId>),
     request_body = Option<FulfilmentInput>,
-    responses((status = 201, description = "The order as it is now", body = OrderView))
+    responses((status = 201, description = "The updated order", body = OrderView))
 )]
 async fn fulfil(
     call: Call,
@@ -119,7 +121,7 @@ async fn fulfil(
     post, path = "/admin/v1/fulfilments/{id}/deliver", tag = "orders", operation_id = "deliver_fulfilment",
     params(Named<FulfilmentId>),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The order as it is now", body = OrderView))
+    responses((status = 200, description = "The updated order", body = OrderView))
 )]
 async fn deliver(
     call: Call,
@@ -131,13 +133,13 @@ async fn deliver(
     done.answer(StatusCode::OK, &OrderView::of(id, order))
 }
 
-/// Erases the personal data of an order; the order itself stays.
+/// Erases the personal data of an order. The order itself is retained.
 ///
-/// For orders of guests. Erasing a customer also erases the customer's orders.
+/// Use this for guest orders. Erasing a customer also erases the personal data in that customer's orders.
 #[utoipa::path(
     post, path = "/admin/v1/orders/{id}/erase", tag = "orders", operation_id = "erase_order",
     params(Named<OrderId>),
-    responses((status = 204, description = "Erased, now or before"))
+    responses((status = 204, description = "The personal data was erased, by this or an earlier request"))
 )]
 async fn erase(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
     // The command skips unknown orders, because it also erases many at once.
@@ -146,12 +148,12 @@ async fn erase(call: Call, Named(id): Named<OrderId>) -> Result<Response, Proble
     Ok(done.no_content())
 }
 
-/// Changes an order's details and internal details, by a merge patch (RFC 7396).
+/// Updates an order's details and internal details with a JSON merge patch (RFC 7396).
 #[utoipa::path(
     patch, path = "/admin/v1/orders/{id}", tag = "orders", operation_id = "patch_order",
     params(Named<OrderId>),
     request_body(content = OrderPatch, content_type = "application/merge-patch+json"),
-    responses((status = 204, description = "It is changed"))
+    responses((status = 204, description = "The order was updated"))
 )]
 async fn patch(call: Call, Named(id): Named<OrderId>, body: Json<Value>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;

@@ -15,7 +15,7 @@ use crate::gateway::Call;
 use crate::integrations::provider::Retrieve;
 use crate::telemetry::{current_trace, format_traceparent};
 
-/// How long the answer waits for the provider.
+/// How long the response waits for the provider.
 const WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns whether the latest payment waits for the provider's library.

@@ -26,7 +26,7 @@ pub fn routes(routes: Routes) -> Routes {
 pub(super) fn missing() -> Problem {
     Problem::new(
         Code::NotFound,
-        "there is no such order, or it is not yours (a guest sends its `order_token` as the header Shopnode-Order-Token)",
+        "order not found, or not accessible with these credentials (guests must send the `order_token` in the Shopnode-Order-Token header)",
     )
 }
 
@@ -44,8 +44,8 @@ pub(super) async fn caller(call: &Call, id: OrderId, scope: Scope) -> Result<Cal
     if opened || is_own(call, id).await? { Ok(Caller::Shopper(None)) } else { Err(missing()) }
 }
 
-/// Returns whether the order belongs to the signed-in customer. An order never moves to another customer, so the answer stays
-/// true.
+/// Returns whether the order belongs to the signed-in customer. An order never moves to another customer, so the result
+/// stays true.
 async fn is_own(call: &Call, id: OrderId) -> Result<bool, Problem> {
     let Some(customer) = call.principal.customer() else { return Ok(false) };
     let found = call.read_records(|view| Ok(order::queries::get(view, id)?)).await?.value;
@@ -59,7 +59,7 @@ pub(super) fn placing(call: &Call) -> Placing {
     Placing { owner, is_guest, customer, providers: call.app.providers }
 }
 
-/// Answers 201 with the new order. A guest also gets the order's token.
+/// Responds with 201 with the new order. A guest also gets the order's token.
 pub(super) fn placed(call: &Call, done: &CommandResult) -> Result<axum::response::Response, Problem> {
     let (id, order) = order_of(done)?;
     let mut view = OrderView::of(id, order);

@@ -1,5 +1,5 @@
-//! The page to which a shopper returns from the bank. It shows the status of the order in words. The page contains no
-//! personal data and no items, because its address is its only protection.
+//! The page that a shopper returns to from the bank. It shows the status of the order. The page contains no personal
+//! data and no items, because its URL is its only protection.
 
 use std::sync::LazyLock;
 
@@ -43,7 +43,7 @@ const ROBOTS: HeaderName = HeaderName::from_static("x-robots-tag");
     params(("id" = OrderId, Path)),
     responses(
         (status = 200, description = "A page with the status of the order", body = String, content_type = "text/html"),
-        (status = 404, description = "A page that says that the order does not exist", body = String, content_type = "text/html")
+        (status = 404, description = "A page stating that the order does not exist", body = String, content_type = "text/html")
     )
 )]
 async fn show(call: Call, PathId(id): PathId<String>) -> Result<Response, Problem> {
@@ -55,7 +55,7 @@ async fn show(call: Call, PathId(id): PathId<String>) -> Result<Response, Proble
     });
     let (order, shop) = seen.await?.value;
     let Some(order) = order else {
-        let page = render(&shop, "Unknown order", "There is no order at this address.", None);
+        let page = render(&shop, "Unknown order", "No order was found for this link.", None);
         return Ok(respond(StatusCode::NOT_FOUND, page));
     };
     let status = PageStatus::of(&order);
@@ -99,19 +99,19 @@ impl PageStatus {
             PageStatus::Confirmed => ("thank you", "Your order is confirmed."),
             PageStatus::Waiting => (
                 "your payment is being checked",
-                "This takes a moment, and the page looks again by itself. You can also close it: the payment goes on.",
+                "This takes a moment, and the page refreshes automatically. You can also close it: your payment will still be processed.",
             ),
             PageStatus::NotPaid => (
                 "not paid",
-                "The payment did not go through, and nothing was charged. Go back to the shop to try again or to pay in another way.",
+                "The payment did not go through, and nothing was charged. Go back to the shop to try again or to use another payment method.",
             ),
             PageStatus::PartlyPaid => (
-                "the rest is not paid",
-                "Your gift card has paid a part. Go back to the shop to pay the rest. Otherwise the gift card gets its money back.",
+                "partially paid",
+                "Your gift card covered part of the total. Go back to the shop to pay the rest. Otherwise the amount is refunded to your gift card.",
             ),
             PageStatus::Over => (
-                "not carried out",
-                "This order was canceled, or its time was over. What was paid for it is given back.",
+                "canceled or expired",
+                "This order was canceled or has expired. Any amount that you paid will be refunded.",
             ),
         }
     }

@@ -33,11 +33,11 @@ pub fn routes(routes: Routes) -> Routes {
         )
 }
 
-/// Places an order in one call: lines, address, payment.
+/// Places an order in a single request, with its lines, address and payment.
 #[utoipa::path(
     post, path = "/store/v1/orders", tag = "store", operation_id = "place_order",
     request_body = PlaceOrderInput,
-    responses((status = 201, description = "The order; a guest's has an `order_token`", body = OrderView))
+    responses((status = 201, description = "The order, with an `order_token` for guests", body = OrderView))
 )]
 async fn place(call: Call, body: Json<PlaceOrderInput>) -> Result<Response, Problem> {
     let mut command = body.value.command(placing(&call))?;
@@ -45,7 +45,9 @@ async fn place(call: Call, body: Json<PlaceOrderInput>) -> Result<Response, Prob
     placed(&call, &call.execute(command, body.fingerprint).await?)
 }
 
-/// Lists the client's own orders. Staff need the scope `orders:read`, too.
+/// Lists the client's own orders.
+///
+/// Staff also need the scope `orders:read`.
 #[utoipa::path(
     get, path = "/store/v1/orders", tag = "store", operation_id = "list_own_orders",
     params(OwnOrdersQuery),
@@ -61,7 +63,7 @@ async fn list(call: Call, Query(query): Query<OwnOrdersQuery>) -> Result<Respons
     let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let limit = query.limit.unwrap_or_default().get();
     if after.is_some_and(|(of, _, _)| of != owner) {
-        return Err(Problem::new(Code::InvalidParameter, "cursor: this is no cursor of this list"));
+        return Err(Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list"));
     }
     let seen = call.read(move |view| {
         let found = queries::list_of_owner(view, owner, query.customer_id, newest_first, after, limit)?;
@@ -74,14 +76,14 @@ async fn list(call: Call, Query(query): Query<OwnOrdersQuery>) -> Result<Respons
 #[utoipa::path(
     get, path = "/store/v1/orders/{id}", tag = "store", operation_id = "get_own_order",
     params(("id" = OrderId, Path)),
-    responses((status = 200, description = "The order", body = OrderView), (status = 304, description = "Not changed"))
+    responses((status = 200, description = "The order", body = OrderView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, PathId(id): PathId<OrderId>) -> Result<Response, Problem> {
     let caller = caller(&call, id, Scope::OrdersRead).await?;
     let mut seen = call.read_records(|view| visible(view, id, caller)).await?;
     if matches!(caller, Caller::Shopper(_)) && client_library::is_awaited(&seen.value) {
         client_library::add_client_secret(&call, &mut seen.value).await;
-        // The answer has no entity tag: the client secret is not part of the order's revision.
+        // The response has no entity tag: the client secret is not part of the order's revision.
         return seen.answer();
     }
     seen.answer_revision(seen.value.revision, &call)
@@ -116,12 +118,14 @@ async fn pay(
     }
 }
 
-/// Cancels one of the caller's own orders, if nothing has shipped. The shop refunds what was paid.
+/// Cancels one of the caller's own orders, if nothing has shipped.
+///
+/// Any amount paid is refunded.
 #[utoipa::path(
     post, path = "/store/v1/orders/{id}/cancel", tag = "store", operation_id = "cancel_own_order",
     params(("id" = OrderId, Path)),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The order as it is now", body = OrderView))
+    responses((status = 200, description = "The updated order", body = OrderView))
 )]
 async fn cancel(
     call: Call,

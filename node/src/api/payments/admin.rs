@@ -43,8 +43,8 @@ pub fn routes(routes: Routes) -> Routes {
 pub struct PaymentsQuery {
     pub limit: Option<Limit>,
     pub cursor: Option<Cursor>,
-    /// Only payments with this status. With `created` and `sending`, a page may be short or empty and still have a
-    /// `next_cursor`.
+    /// Only return payments with this status. With `created` and `sending`, a page can be short or empty and still have
+    /// a `next_cursor`.
     pub status: Option<State>,
 }
 
@@ -58,12 +58,12 @@ pub struct PageQuery {
 }
 
 fn missing() -> Problem {
-    Problem::new(Code::NotFound, "there is no such payment")
+    Problem::new(Code::NotFound, "payment not found")
 }
 
-/// Lists payment attempts, those of the newest orders first.
+/// Lists payment attempts, newest order first.
 ///
-/// The limit counts orders: a page has all attempts of each order.
+/// The limit counts orders: a page contains all attempts of each order.
 #[utoipa::path(
     get, path = "/admin/v1/payments", tag = "payments", operation_id = "list_payments",
     params(PaymentsQuery),
@@ -86,11 +86,11 @@ async fn list(call: Call, Query(query): Query<PaymentsQuery>) -> Result<Response
     seen.await?.answer()
 }
 
-/// Lists payments and refunds of providers that belong to no order.
+/// Lists provider payments and refunds that do not match any order.
 #[utoipa::path(
     get, path = "/admin/v1/payments/unmatched", tag = "payments", operation_id = "list_unmatched_payments",
     params(PageQuery),
-    responses((status = 200, description = "Objects of providers", body = Page<UnmatchedView>))
+    responses((status = 200, description = "Unmatched payments and refunds", body = Page<UnmatchedView>))
 )]
 async fn unmatched(call: Call, Query(query): Query<PageQuery>) -> Result<Response, Problem> {
     let after: Option<UnmatchedId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
@@ -115,12 +115,14 @@ async fn get(call: Call, Named(id): Named<PaymentId>) -> Result<Response, Proble
     seen.await?.answer()
 }
 
-/// Captures an authorised payment, or a part of it. The provider releases the rest.
+/// Captures all or part of an authorised payment.
+///
+/// The provider releases the remainder.
 #[utoipa::path(
     post, path = "/admin/v1/payments/{id}/capture", tag = "payments", operation_id = "capture_payment",
     params(Named<PaymentId>),
     request_body = Option<CaptureInput>,
-    responses((status = 202, description = "It is under way", body = AttemptView))
+    responses((status = 202, description = "The capture is in progress", body = AttemptView))
 )]
 async fn capture(
     call: Call,
@@ -132,12 +134,12 @@ async fn capture(
     attempt(&call.execute(command, body.fingerprint).await?, StatusCode::ACCEPTED)
 }
 
-/// Releases an authorised payment without charging it.
+/// Voids an authorised payment, which releases the funds without a charge.
 #[utoipa::path(
     post, path = "/admin/v1/payments/{id}/void", tag = "payments", operation_id = "void_payment",
     params(Named<PaymentId>),
     request_body = Option<Empty>,
-    responses((status = 202, description = "It is under way", body = AttemptView))
+    responses((status = 202, description = "The void is in progress", body = AttemptView))
 )]
 async fn void(
     call: Call,
@@ -148,7 +150,7 @@ async fn void(
     attempt(&done, StatusCode::ACCEPTED)
 }
 
-/// Refunds a captured payment, or a part of it.
+/// Refunds all or part of a captured payment.
 #[utoipa::path(
     post, path = "/admin/v1/payments/{id}/refunds", tag = "payments", operation_id = "refund_payment",
     params(Named<PaymentId>),
@@ -173,7 +175,9 @@ async fn refund(
     }
 }
 
-/// Refunds units, shipping or an amount from all payments of an order. Gift cards get what the other payments cannot take.
+/// Refunds units, shipping or an amount across all payments of an order.
+///
+/// Any amount that the other payments cannot cover is refunded to gift cards.
 #[utoipa::path(
     post, path = "/admin/v1/orders/{id}/refunds", tag = "payments", operation_id = "refund_order",
     params(Named<OrderId>),
@@ -185,7 +189,7 @@ async fn refund_order(
     Named(id): Named<OrderId>,
     body: MaybeJson<OrderRefundInput>,
 ) -> Result<Response, Problem> {
-    let missing = || Problem::new(Code::NotFound, format!("there is no order {id}"));
+    let missing = || Problem::new(Code::NotFound, format!("order {id} not found"));
     let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(missing)).await?.value;
     let command = body.value.unwrap_or_default().command(id, order.currency)?;
     let done = give_back(&call, GivesBack::RefundOrder(command), body.fingerprint).await?;
@@ -202,7 +206,7 @@ async fn refund_order(
     post, path = "/admin/v1/orders/{id}/mark-paid", tag = "payments", operation_id = "mark_order_paid",
     params(Named<OrderId>),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The order as it is now", body = order::http::OrderView))
+    responses((status = 200, description = "The updated order", body = order::http::OrderView))
 )]
 async fn mark_paid(
     call: Call,
@@ -220,7 +224,7 @@ async fn mark_paid(
 
 /// Records that staff have sent the refund of a manual payment.
 ///
-/// Until then the refund is `pending`. The customer gets the email about it now. Needs active version 9.
+/// Until then the refund is `pending`. This request triggers the refund email to the customer. Requires active version 9.
 #[utoipa::path(
     post, path = "/admin/v1/refunds/{id}/mark-sent", tag = "payments", operation_id = "mark_refund_sent",
     params(Named<RefundId>),
@@ -240,12 +244,12 @@ async fn mark_refund_sent(
     done.answer(StatusCode::OK, &view.ok_or_else(|| unexpected(&done.outcome))?)
 }
 
-/// Removes an unmatched object from the list, once staff have settled it at the provider.
+/// Removes an unmatched payment or refund from the list, after staff have resolved it with the provider.
 #[utoipa::path(
     post, path = "/admin/v1/payments/unmatched/{id}/resolve", tag = "payments", operation_id = "resolve_unmatched_payment",
     params(("id" = UnmatchedId, Path)),
     request_body = Option<Empty>,
-    responses((status = 204, description = "It is no longer on the list"))
+    responses((status = 204, description = "The entry was removed from the list"))
 )]
 async fn resolve(
     call: Call,

@@ -32,9 +32,9 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(balance), Policy::guest_or(Scope::OrdersPlace))
 }
 
-/// Issues a gift card. Only this answer contains its code.
+/// Issues a gift card. Its code is returned only in this response.
 ///
-/// A member of staff without `staff:write` issues and renews cards up to `refund_limit_minor` in 24 hours.
+/// A staff member without `staff:write` can issue and renew cards up to a total of `refund_limit_minor` in 24 hours.
 #[utoipa::path(
     post, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "issue_gift_card",
     request_body = GiftCardInput,
@@ -49,7 +49,9 @@ async fn issue(call: Call, body: Json<GiftCardInput>) -> Result<Response, Proble
     done.created(&format!("/admin/v1/gift-cards/{}", view.id), &view)
 }
 
-/// Gives a gift card a new code, and lets it pay again. Only this answer contains the code; the old one is void.
+/// Gives a gift card a new code and re-enables it.
+///
+/// The new code is returned only in this response. The old code becomes invalid.
 #[utoipa::path(
     post, path = "/admin/v1/gift-cards/{id}/renew", tag = "payments", operation_id = "renew_gift_card",
     params(("id" = GiftCardId, Path)),
@@ -69,7 +71,7 @@ async fn renew(
     done.answer(StatusCode::OK, &GiftCardView { code: Some(code), ..view_of(&done)? })
 }
 
-/// Lists the gift cards, the oldest first.
+/// Lists the gift cards, oldest first.
 #[utoipa::path(
     get, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "list_gift_cards",
     params(PageQuery),
@@ -96,12 +98,12 @@ async fn get(call: Call, PathId(id): PathId<GiftCardId>) -> Result<Response, Pro
     call.read_records(|view| Ok(GiftCardView::of(id, gift_card::get(view, id)?))).await?.answer()
 }
 
-/// Stops a gift card until it is renewed.
+/// Disables a gift card until it is renewed.
 #[utoipa::path(
     post, path = "/admin/v1/gift-cards/{id}/disable", tag = "payments", operation_id = "disable_gift_card",
     params(("id" = GiftCardId, Path)),
     request_body = Option<Empty>,
-    responses((status = 200, description = "The card with what it had left", body = GiftCardView))
+    responses((status = 200, description = "The card with its remaining balance", body = GiftCardView))
 )]
 async fn disable(
     call: Call,
@@ -112,7 +114,9 @@ async fn disable(
     done.answer(StatusCode::OK, &view_of(&done)?)
 }
 
-/// Says what a gift card has left. It changes nothing; the code is in the body so that no log has it.
+/// Returns the balance of a gift card.
+///
+/// The request is read-only. The code is sent in the body to keep it out of logs.
 #[utoipa::path(
     post, path = "/store/v1/gift-cards/balance", tag = "store", operation_id = "get_gift_card_balance",
     request_body = GiftCodeInput,
@@ -151,8 +155,8 @@ fn view_of(done: &CommandResult) -> Result<GiftCardView, Problem> {
 /// Makes a code. A repeated request gets the same one.
 fn new_code(call: &Call, fingerprint: [u8; 32]) -> Result<(Private<String>, GiftCode), Problem> {
     let secret = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "no code could be created");
-        Problem::new(Code::Internal, "no code could be created")
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
     })?;
     Ok(code_of(&secret)?)
 }

@@ -1,5 +1,5 @@
-//! Routes for the webhooks of payment providers. The node rejects a webhook without a valid signature. It answers 2xx
-//! only once the event is committed; until then, the provider sends it again.
+//! Routes for the webhooks of payment providers. The node rejects a webhook without a valid signature. It responds with
+//! 2xx only once the event is committed; until then, the provider retries.
 
 use std::time::Duration;
 
@@ -26,14 +26,14 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(stripe), policy).add(routes!(sandbox), policy)
 }
 
-/// The answer to a webhook.
+/// The response to a webhook.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct Received {
     /// Always true.
     pub received: bool,
 }
 
-/// Receives an event of Stripe.
+/// Receives a webhook event from Stripe.
 #[utoipa::path(
     post, path = "/hooks/stripe", tag = "hooks", operation_id = "stripe_webhook",
     request_body(content = serde_json::Value, description = "An event, signed in `Stripe-Signature`"),
@@ -44,7 +44,7 @@ async fn stripe(call: Call, body: Raw) -> Result<Response, Problem> {
     take(call, body, Provider::Stripe, secrets).await
 }
 
-/// Receives an event of the sandbox, which uses Stripe's protocol.
+/// Receives a webhook event from the sandbox, which uses Stripe's protocol.
 #[utoipa::path(
     post, path = "/hooks/sandbox", tag = "hooks", operation_id = "sandbox_webhook",
     request_body(content = serde_json::Value, description = "An event, signed in `Stripe-Signature`"),
@@ -61,7 +61,7 @@ async fn take(
     provider: Provider,
     secrets: Option<SigningSecrets>,
 ) -> Result<Response, Problem> {
-    let missing = || Problem::new(Code::NotFound, "this provider is not configured here");
+    let missing = || Problem::new(Code::NotFound, "this payment provider is not configured on this node");
     let secrets = secrets.ok_or_else(missing)?;
     let signature = call.headers.get(SIGNATURE).and_then(|value| value.to_str().ok());
     let now_s = i64::try_from(call.app.clock.now_ms() / 1_000).unwrap_or(i64::MAX);
@@ -93,7 +93,7 @@ async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispu
         let dispute = &command.dispute.object;
         tracing::error!(
             dispute,
-            "a payment is disputed, and that cannot be recorded before `shopctl upgrade finalize`"
+            "a payment is disputed, but the dispute cannot be recorded until `shopctl upgrade finalize` is run"
         );
         return Err(too_low.into());
     }
@@ -106,7 +106,7 @@ async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispu
 /// Asks the provider which attempt a payment belongs to: a dispute does not have the payment's metadata.
 async fn attempt_of(call: &Call, provider: Provider, provider_id: String) -> Result<Option<String>, Problem> {
     let unavailable = |why: &str| {
-        tracing::warn!(why, "a disputed payment could not be looked up at the provider");
+        tracing::warn!(why, "failed to look up a disputed payment at the provider");
         Problem::new(Code::ProviderUnavailable, "the disputed payment could not be looked up")
     };
     let adapter = call.app.payments.get(provider.as_str()).ok_or_else(|| unavailable("no API key"))?;
@@ -123,7 +123,7 @@ async fn attempt_of(call: &Call, provider: Provider, provider_id: String) -> Res
 fn refused(error: WebhookError) -> Problem {
     if matches!(error, WebhookError::Body(_)) {
         // The signature was valid, so the provider sent it.
-        tracing::warn!(code = error.code(), %error, "an event of the payment provider cannot be read");
+        tracing::warn!(code = error.code(), %error, "failed to parse an event from the payment provider");
     } else {
         // Any client can send such a request, so an operator need not act.
         tracing::info!(code = error.code(), %error, "webhook rejected");

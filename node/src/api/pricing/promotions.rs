@@ -35,7 +35,7 @@ async fn list(call: Call, Query(query): Query<RulesQuery>) -> Result<Response, P
     call.read(move |view| Ok(query.promotions(view)?)).await?.answer()
 }
 
-/// Returns a promotion and its uses.
+/// Returns a promotion and its usage.
 #[utoipa::path(
     get, path = "/admin/v1/promotions/{name}", tag = "pricing", operation_id = "get_promotion",
     params(("name" = Slug, Path)),
@@ -43,7 +43,7 @@ async fn list(call: Call, Query(query): Query<RulesQuery>) -> Result<Response, P
 )]
 async fn get(call: Call, PathId(name): PathId<Slug>) -> Result<Response, Problem> {
     let seen = call.read_records(|view| {
-        let missing = || Problem::new(Code::NotFound, format!("there is no promotion {name}"));
+        let missing = || Problem::new(Code::NotFound, format!("promotion {name} not found"));
         Ok(PromotionView {
             promotion: view.get::<Promotions>(&name)?.ok_or_else(missing)?,
             uses: uses::of(view, &name)?,
@@ -52,16 +52,22 @@ async fn get(call: Call, PathId(name): PathId<Slug>) -> Result<Response, Problem
     seen.await?.answer()
 }
 
-/// Creates or replaces a promotion. The uses under its name stay.
+/// Creates or replaces a promotion.
+///
+/// The usage recorded under its name is preserved.
 #[utoipa::path(
     put, path = "/admin/v1/promotions/{name}", tag = "pricing", operation_id = "put_promotion",
     params(("name" = Slug, Path)),
     request_body = Promotion,
-    responses((status = 204, description = "It counts for the next order"))
+    responses((status = 204, description = "The promotion applies from the next order on"))
 )]
 async fn put(call: Call, PathId(name): PathId<Slug>, body: Json<Promotion>) -> Result<Response, Problem> {
     if body.value.name != name {
-        return Err(Problem::at(Code::InvalidValue, "/name", format!("the path names the promotion {name}")));
+        return Err(Problem::at(
+            Code::InvalidValue,
+            "/name",
+            format!("the name must match the promotion in the path: {name}"),
+        ));
     }
     Ok(call.execute(body.value.command()?, body.fingerprint).await?.no_content())
 }
@@ -70,13 +76,15 @@ async fn put(call: Call, PathId(name): PathId<Slug>, body: Json<Promotion>) -> R
 #[utoipa::path(
     delete, path = "/admin/v1/promotions/{name}", tag = "pricing", operation_id = "delete_promotion",
     params(("name" = Slug, Path)),
-    responses((status = 204, description = "It is gone"))
+    responses((status = 204, description = "The promotion was deleted"))
 )]
 async fn delete(call: Call, PathId(name): PathId<Slug>) -> Result<Response, Problem> {
     Ok(call.execute(DeletePromotion { name }, call.no_body()).await?.no_content())
 }
 
-/// Lists the variants that have price rules. A page may be empty and still have a next one.
+/// Lists the variants that have price rules.
+///
+/// A page can be empty and still have a next page.
 #[utoipa::path(
     get, path = "/admin/v1/prices", tag = "pricing", operation_id = "list_prices",
     params(RulesQuery),
@@ -86,11 +94,11 @@ async fn list_prices(call: Call, Query(query): Query<RulesQuery>) -> Result<Resp
     call.read(move |view| Ok(query.prices(view)?)).await?.answer()
 }
 
-/// Replaces price rules of variants: sales, prices by quantity, and price lists.
+/// Replaces the price rules of variants: sales, quantity pricing and price lists.
 #[utoipa::path(
     put, path = "/admin/v1/prices", tag = "pricing", operation_id = "put_prices",
     request_body = PricesInput,
-    responses((status = 204, description = "They count for the next order"))
+    responses((status = 204, description = "The price rules apply from the next order on"))
 )]
 async fn put_prices(call: Call, body: Json<PricesInput>) -> Result<Response, Problem> {
     Ok(call.execute(body.value.command()?, body.fingerprint).await?.no_content())

@@ -18,7 +18,9 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(create), Policy::guest_or(Scope::OrdersPlace))
 }
 
-/// Says what an order would cost now, and why. Nothing is stored or reserved.
+/// Calculates the current price of an order, with a breakdown.
+///
+/// Nothing is stored or reserved.
 #[utoipa::path(
     post, path = "/store/v1/quotes", tag = "store", operation_id = "quote",
     request_body = QuoteInput,

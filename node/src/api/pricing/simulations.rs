@@ -1,4 +1,4 @@
-//! The route that tries drafts on past orders.
+//! The route that simulates draft pricing rules on past orders.
 
 use std::sync::Arc;
 
@@ -20,7 +20,9 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(simulate), Policy::staff(Scope::OrdersRead))
 }
 
-/// Says what draft promotions, tax or shipping would have changed in past orders. Nothing is stored.
+/// Simulates the effect of draft promotions, tax or shipping on past orders.
+///
+/// Nothing is stored.
 #[utoipa::path(
     post, path = "/admin/v1/simulations", tag = "pricing", operation_id = "simulate",
     request_body = SimulationInput,

@@ -36,24 +36,24 @@ async fn get_tax(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     put, path = "/admin/v1/tax", tag = "pricing", operation_id = "put_tax",
     request_body = TaxTable,
-    responses((status = 204, description = "It counts for the next order"))
+    responses((status = 204, description = "The tax table applies from the next order on"))
 )]
 async fn put_tax(call: Call, body: Json<TaxTable>) -> Result<Response, Problem> {
     if body.value.provider != TaxProvider::Own && call.app.tax.provider.is_none() {
         return Err(Problem::at(
             Code::InvalidValue,
             "/provider",
-            "Stripe Tax needs `payments.stripe.key_file` on every node",
+            "Stripe Tax requires `payments.stripe.key_file` on every node",
         ));
     }
     let command = body.value.command(call.app.health.active_version())?;
     Ok(call.execute(command, body.fingerprint).await?.no_content())
 }
 
-/// Deletes the tax table: the shop charges no tax.
+/// Deletes the tax table, so that the shop charges no tax.
 #[utoipa::path(
     delete, path = "/admin/v1/tax", tag = "pricing", operation_id = "delete_tax",
-    responses((status = 204, description = "It is gone"))
+    responses((status = 204, description = "The tax table was deleted"))
 )]
 async fn delete_tax(call: Call) -> Result<Response, Problem> {
     Ok(call.execute(SetTax { table: None }, call.no_body()).await?.no_content())
@@ -72,7 +72,7 @@ async fn get_shipping(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     put, path = "/admin/v1/shipping", tag = "pricing", operation_id = "put_shipping",
     request_body = ShippingTable,
-    responses((status = 204, description = "It counts for the next order"))
+    responses((status = 204, description = "The shipping table applies from the next order on"))
 )]
 async fn put_shipping(call: Call, body: Json<ShippingTable>) -> Result<Response, Problem> {
     Ok(call.execute(body.value.command()?, body.fingerprint).await?.no_content())

@@ -1,4 +1,4 @@
-//! Asks VIES and the tax provider before an order is priced, and decides what follows when they give no result.
+//! Calls VIES and the tax provider before an order is priced, and handles their failures.
 
 use std::time::{Duration, Instant};
 
@@ -28,7 +28,7 @@ pub(super) enum NoTax {
 /// Puts the results of VIES and of the tax provider into an order that needs them.
 ///
 /// # Errors
-/// When the provider refuses the order. A repeated request is never refused here: it gets its first response.
+/// When the provider rejects the order. A repeated request is never rejected here: it gets its first response.
 pub async fn ask_tax_services(call: &Call, order: &mut PlaceOrder) -> Result<(), Problem> {
     if !may_need_services(call, order) {
         return Ok(());
@@ -92,7 +92,7 @@ pub(super) async fn ask(
         TaxError::Address => format!("the pickup location {} needs a valid postal code", question.place),
         TaxError::Refused(detail) => detail,
         TaxError::Busy | TaxError::Unavailable(_) => {
-            warn!(%error, "Stripe Tax has not responded");
+            warn!(%error, "Stripe Tax did not respond");
             if *purpose != Purpose::Quote && table.provider == TaxProvider::OutsideOrOwn {
                 app.metrics.shop.tax_fallbacks.inc();
             }
@@ -100,8 +100,7 @@ pub(super) async fn ask(
         }
     };
     report(call, TaxProblemKind::CalculationRefused, detail).await;
-    let detail =
-        "the tax provider refused to calculate this cart: the merchant finds the cause with `shopctl doctor`";
+    let detail = "the tax provider rejected this cart: the merchant can find the cause with `shopctl doctor`";
     Ok(Some(NoTax::Refused(Rejection::new(Code::TaxUnavailable, detail))))
 }
 
@@ -147,7 +146,7 @@ async fn check_vat_id(call: &Call, table: &TaxTable, id: &str, purpose: &Purpose
         }
         Err(TaxError::OverBudget) => call.app.metrics.shop.tax_estimates.inc(),
         Err(TaxError::Refused(detail)) => report(call, TaxProblemKind::ViesBlocked, detail).await,
-        Err(error) => warn!(%error, "VIES has not responded"),
+        Err(error) => warn!(%error, "VIES did not respond"),
     }
     Some(VatCheck { country, result: VatResult::Unavailable, at: now, consultation_number: None })
 }
@@ -159,19 +158,19 @@ fn is_within_share(call: &Call) -> bool {
     !is_shopper || call.app.rate_limits.charge_tax_lookup(ClientAddress(call.address))
 }
 
-/// Logs a problem, and stores it for `shopctl doctor`. The request goes on if that fails.
+/// Logs a problem, and stores it for `shopctl doctor`. The request continues if that fails.
 async fn report(call: &Call, kind: TaxProblemKind, detail: String) {
     let app = &call.app;
     if !app.tax.should_report(kind) {
         return;
     }
-    warn!(?kind, detail, "a tax service refuses the shop's requests");
+    warn!(?kind, detail, "a tax service is rejecting the shop's requests");
     if app.health.active_version() >= transactions::SINCE
         && let Ok(request) = app.fresh_request()
     {
         let deadline = call.deadline.min(Instant::now() + REPORT_TIMEOUT);
         if app.submit_as(Actor::System, request, ReportTaxProblem { kind, detail }, deadline).await.is_err() {
-            warn!(?kind, "the problem with the tax service was not stored");
+            warn!(?kind, "failed to store the problem with the tax service");
         }
     }
 }

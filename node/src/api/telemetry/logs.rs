@@ -29,7 +29,7 @@ pub fn routes(routes: Routes) -> Routes {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct LevelQuery {
-    /// This level and the more severe ones: `error`, `warn`, `info`, `debug` or `trace`.
+    /// The minimum level: `error`, `warn`, `info`, `debug` or `trace`.
     pub level: Option<String>,
 }
 
@@ -43,19 +43,19 @@ pub struct LogsView {
 
 #[derive(Debug, Serialize, ToSchema)]
 pub struct LogLineView {
-    /// By the clock of its node.
+    /// When the line was logged, by the clock of its node.
     pub time: Timestamp,
-    /// The same in microseconds since 1970.
+    /// The same time, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The node that wrote it.
+    /// The node that logged the line.
     pub node: u64,
     #[schema(example = "warn")]
     pub level: String,
-    /// The module that wrote it.
+    /// The module that logged the line.
     pub target: String,
     pub message: String,
     pub trace_id: Option<String>,
-    /// Its other fields, and those of the spans around it.
+    /// The line's other fields, and those of its enclosing spans.
     #[schema(value_type = Object)]
     pub fields: Map<String, Value>,
 }
@@ -78,7 +78,7 @@ impl LogLineView {
 
 /// Searches the logs of all nodes, newest first.
 ///
-/// `order` and `sku` find the lines that name them, and the lines of their recent traces.
+/// `order` and `sku` match the lines that mention the order or SKU, and the lines of its recent traces.
 #[utoipa::path(
     get, path = "/admin/v1/logs", tag = "operations", operation_id = "search_logs",
     params(SearchQuery, LevelQuery),

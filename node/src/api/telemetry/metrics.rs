@@ -31,13 +31,14 @@ pub fn routes(routes: Routes) -> Routes {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RangeQuery {
-    /// RFC 3339, or how long ago, such as `15m` or `30d`. An hour before `until` unless set.
+    /// The start of the range: RFC 3339, or a duration before now, such as `15m` or `30d`. Default: one hour before `until`.
     pub since: Option<String>,
-    /// In the same forms. Now unless set.
+    /// The end of the range, in the same formats. Default: now.
     pub until: Option<String>,
-    /// The least seconds between two points. The node raises it to what it keeps, and so that there are at most 2,000.
+    /// The minimum number of seconds between points. It is rounded up to the stored resolution, and increased so that
+    /// there are at most 2,000 points.
     pub step_s: Option<u32>,
-    /// Only what this node has recorded: its id or name.
+    /// Only data recorded by this node, specified by id or name.
     #[param(value_type = Option<String>)]
     pub node: Option<Reference<NodeId>>,
 }
@@ -47,14 +48,14 @@ pub struct MetricsRangeView {
     pub since: Timestamp,
     pub until: Timestamp,
     pub step_s: u64,
-    /// All nodes together: the sum of rates, the percentiles of all requests, and otherwise the worst value.
+    /// Aggregated over all nodes: rates are summed, percentiles cover all requests, and other metrics show the worst value.
     pub cluster: Vec<MetricsPointView>,
-    /// By the id of each node.
+    /// The points of each node, by node id.
     pub nodes: BTreeMap<String, Vec<MetricsPointView>>,
     pub missing: BTreeSet<MissingNode>,
 }
 
-/// The step that ends at `time`. A step in which a node did not run has no point.
+/// The values for the step that ends at `time`. There is no point for a step in which the node was not running.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct MetricsPointView {
     pub time: Timestamp,
@@ -64,7 +65,7 @@ pub struct MetricsPointView {
 
 /// Returns requests, errors, latency, orders, payments, queues, lag, disk and memory over time.
 ///
-/// Each node keeps a day at 10 seconds, and 30 days at 5 minutes.
+/// Each node retains one day at 10-second resolution, and 30 days at 5-minute resolution.
 #[utoipa::path(
     get, path = "/admin/v1/metrics/range", tag = "operations", operation_id = "get_metrics_range",
     params(RangeQuery),
@@ -115,7 +116,7 @@ pub async fn between(
     MetricsRangeView { since, until, step_s, cluster, nodes, missing: merged.missing }
 }
 
-/// Returns which samples answer a range, and a step that is a multiple of theirs.
+/// Returns which samples cover a range, and a step that is a multiple of theirs.
 fn resolution(since_us: u64, until_us: u64, step_us: u64, now_us: u64) -> (Kind, u64) {
     let step_us = step_us.max(until_us.saturating_sub(since_us) / MOST_POINTS).clamp(1, 30 * DAY_US);
     if step_us < ROLLUP_US && now_us.saturating_sub(since_us) < DAY_US {

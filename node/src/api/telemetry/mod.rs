@@ -1,5 +1,5 @@
-//! Routes that search the logs, traces and samples of all nodes. They need no majority, and name each node whose part is
-//! missing. The console and Grafana's routes use the same functions.
+//! Routes that search the logs, traces and samples of all nodes. They need no quorum, and list each node whose results
+//! are missing. The console and Grafana's routes use the same functions.
 
 pub mod logs;
 pub mod metrics;

@@ -1,4 +1,4 @@
-//! Asks all nodes at once, and merges what they find.
+//! Queries all nodes concurrently, and merges the results.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,12 +18,12 @@ use crate::gateway::{App, Problem};
 use crate::peers::Searched;
 use crate::telemetry::store::{Count, Query, SEARCH_LIMIT, Wanted, text_of};
 
-/// The time for all queries of one answer. It also ends the wait for this node's own disk, and before `shopctl` gives up.
+/// The time for all queries of one response. It also ends the wait for this node's own disk, and before `shopctl` gives up.
 const ALL_QUERIES: Duration = SEARCH_LIMIT.saturating_add(Duration::from_secs(1));
 /// The time that a query still gets when one node has used up all the rest.
 const LAST_QUERY: Duration = Duration::from_millis(500);
 
-/// A node whose part of a result is missing, or is not whole.
+/// A node whose results are missing or incomplete.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
 pub struct MissingNode {
     pub node: u64,
@@ -91,11 +91,11 @@ impl Merged {
         let nodes = nodes.iter().copied().filter(|node| !self.failed.contains(node));
         let searches = nodes.map(|node| timeout_at(deadline, search(node)).map(move |ended| (node, ended)));
         for (node, ended) in join_all(searches).await {
-            let searched =
-                ended.unwrap_or_else(|_| Err("has not finished: ask for a shorter time".to_owned()));
+            let searched = ended
+                .unwrap_or_else(|_| Err("did not finish the search: use a shorter time range".to_owned()));
             match searched {
                 Ok(found) => {
-                    let cut = "has not searched everything: ask for a shorter time";
+                    let cut = "returned incomplete results: use a shorter time range";
                     self.missing.extend(found.is_cut.then(|| MissingNode::new(node, cut)));
                     self.records.extend(found.records.into_iter().map(|(time_us, json)| Record {
                         time_us,
@@ -141,7 +141,7 @@ pub fn members(app: &App, only: Option<&Reference<NodeId>>) -> Result<Vec<u64>, 
         None => Ok(members.into_iter().collect()),
         Some(node) if members.contains(&node) => Ok(vec![node]),
         Some(node) => {
-            Err(Problem::new(Code::InvalidParameter, format!("node: {node} is none of {members:?}")))
+            Err(Problem::new(Code::InvalidParameter, format!("node: {node} is not one of {members:?}")))
         }
     }
 }

@@ -13,31 +13,31 @@ use crate::telemetry::store::{Condition, Kind, Query, Wanted};
 
 const MOST_RECORDS: usize = 1_000;
 
-/// What searches of logs and of traces share.
+/// The parameters shared by log and trace searches.
 #[derive(Debug, Clone, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct SearchQuery {
-    /// From this time on: RFC 3339, a date, or how long ago, such as `90s`, `15m`, `2h` or `7d`.
+    /// The start of the range: RFC 3339, a date, or a duration before now, such as `90s`, `15m`, `2h` or `7d`.
     pub since: Option<String>,
-    /// Before this time, in the same forms.
+    /// The end of the range (exclusive), in the same formats.
     pub until: Option<String>,
-    /// Only what this node has recorded: its id or name.
+    /// Only data recorded by this node, specified by id or name.
     #[param(value_type = Option<String>)]
     pub node: Option<Reference<NodeId>>,
-    /// As in `Shopnode-Request-Id`.
+    /// A request id, as in the `Shopnode-Request-Id` header.
     pub request_id: Option<String>,
     pub trace_id: Option<String>,
     /// The id or the number of an order.
     pub order: Option<String>,
     /// A SKU that was ordered.
     pub sku: Option<String>,
-    /// A text in any field. The case of ASCII letters does not matter.
+    /// Text to search for in any field. Case-insensitive for ASCII letters.
     pub text: Option<String>,
-    /// 100 unless set.
+    /// The maximum number of results. Default: 100.
     #[param(minimum = 1, maximum = 1000)]
     pub limit: Option<usize>,
     pub oldest_first: Option<bool>,
-    /// The `next_cursor` of the page before, or the `time_us` behind which to go on.
+    /// The `next_cursor` of the previous page, or the `time_us` after which to continue.
     pub cursor: Option<u64>,
 }
 

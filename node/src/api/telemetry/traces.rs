@@ -1,4 +1,4 @@
-//! Searches the spans of all nodes, and puts traces together.
+//! Searches the spans of all nodes, and assembles traces.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,7 @@ use crate::telemetry::store::{self, Condition, Kind, Test, Wanted};
 
 /// The spans with which a piece of work begins.
 pub const BEGINNINGS: [&str; 5] = ["http.request", "job", "notification", "payment", "text_message"];
-/// The most spans that one node adds to a result.
+/// The maximum number of spans that one node adds to a result.
 const MOST_SPANS: usize = 5_000;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -30,9 +30,9 @@ pub fn routes(routes: Routes) -> Routes {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct OutcomeQuery {
-    /// Only spans that failed, or only the others.
+    /// If true, only failed spans. If false, only successful spans.
     pub failed: Option<bool>,
-    /// Only spans that took at least so many milliseconds.
+    /// Only spans that took at least this many milliseconds.
     pub min_ms: Option<u32>,
 }
 
@@ -47,14 +47,15 @@ pub struct SpansView {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct TraceView {
     pub trace_id: String,
-    /// Each span stands behind its parent.
+    /// Each span follows its parent.
     pub spans: Vec<SpanView>,
     pub missing: BTreeSet<MissingNode>,
 }
 
 /// Searches the traces of all nodes, newest first.
 ///
-/// It lists the spans of requests, payments, mails, text messages and jobs; with `text` or `failed` also their steps.
+/// Lists the top-level spans of requests, payments, emails, SMS messages and jobs. With `text` or `failed`, their child
+/// spans are included.
 #[utoipa::path(
     get, path = "/admin/v1/traces", tag = "operations", operation_id = "search_traces",
     params(SearchQuery, OutcomeQuery),
@@ -94,7 +95,7 @@ pub fn beginnings() -> Condition {
 
 /// Returns one trace, with the spans of all nodes.
 ///
-/// A span named `missing` stands for one that no node has, although spans within it are known.
+/// A span named `missing` is a placeholder for a span that no node has, but whose children are known.
 #[utoipa::path(
     get, path = "/admin/v1/traces/{id}", tag = "operations", operation_id = "get_trace",
     params(("id" = String, Path, description = "A trace id, a request id, or the id or number of an order")),
@@ -104,7 +105,7 @@ async fn get(call: Call, PathId(id): PathId<String>) -> Result<Response, Problem
     json(StatusCode::OK, &find(&call.app, &id).await?, None)
 }
 
-/// Returns the trace that any of the ids means which people have at hand.
+/// Returns the trace for a trace id, a request id, or an order's id or number.
 pub async fn find(app: &App, id: &str) -> Result<TraceView, Problem> {
     let (id, mut merged) = (id.trim().to_ascii_lowercase(), Merged::default());
     let trace_id = if id.starts_with("req_") {
@@ -129,7 +130,7 @@ pub async fn find(app: &App, id: &str) -> Result<TraceView, Problem> {
         let reasons: String = merged.missing.iter().map(|it| format!("; {}", it.reason)).collect();
         Problem::new(
             Code::NotFound,
-            format!("no node has such a trace: it is unknown, too old, or was not sampled{reasons}"),
+            format!("trace not found on any node: it is unknown, too old, or was not sampled{reasons}"),
         )
     })
 }
@@ -160,7 +161,8 @@ pub async fn whole(app: &App, ids: Vec<String>, merged: &mut Merged) -> Result<V
             !node.is_member()
                 && spans.iter().any(|span| (node.joined_at..=node.changed_at).contains(&span.time))
         });
-        let removed = removed.map(|(node, _)| MissingNode::new(*node, "was removed, and its spans with it"));
+        let removed =
+            removed.map(|(node, _)| MissingNode::new(*node, "was removed, so its spans are unavailable"));
         let missing = merged.missing.iter().cloned().chain(removed).collect();
         TraceView { trace_id, spans: connect(spans), missing }
     };

@@ -1,4 +1,4 @@
-//! Puts the spans of one trace into the order of their tree.
+//! Arranges the spans of one trace in tree order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,20 +32,20 @@ pub struct SpanView {
     pub parent_id: Option<String>,
     #[schema(example = "apply")]
     pub name: String,
-    /// What it did, for people.
+    /// A human-readable description of the span.
     #[schema(example = "apply order.place")]
     pub title: String,
-    /// Null for a span that is missing.
+    /// Null for a missing span.
     pub node: Option<u64>,
-    /// When it began, by the clock of its node.
+    /// The start time, by the clock of the span's node.
     pub time: Timestamp,
-    /// The same in microseconds since 1970.
+    /// The same time, in microseconds since the Unix epoch.
     pub time_us: u64,
     pub duration_us: u64,
     pub failed: bool,
-    /// The number of spans above it, in a whole trace.
+    /// The number of ancestors of the span, when a full trace is returned.
     pub depth: usize,
-    /// Such as `request_id`, `order`, and `index`, the place of its command in the log.
+    /// Attributes such as `request_id`, `order` and `index` (the log index of the span's command).
     #[schema(value_type = Object)]
     pub fields: Map<String, Value>,
 }
@@ -103,7 +103,7 @@ pub fn connect(mut spans: Vec<SpanView>) -> Vec<SpanView> {
 }
 
 fn missing(span_id: String, parent_id: Option<String>, child: &SpanView) -> SpanView {
-    let (name, title) = (MISSING.to_owned(), format!("{MISSING}: what led to {}", child.title));
+    let (name, title) = (MISSING.to_owned(), format!("{MISSING}: parent of {}", child.title));
     SpanView {
         span_id,
         parent_id,
