@@ -4,7 +4,7 @@
 //! - *raw*: the finished batches go straight to the disk engine.
 //! - *store*: the entries are applied to a store on the disk engine, from encoded envelope to committed
 //!   batch.
-//! - *forgetful*: as *store*, but the shop stores no answers for repeated requests.
+//! - *forgetful*: as *store*, but the shop stores no responses for repeated requests.
 //! - *domain*: the entries are applied to a transaction over a map in memory, and nothing reaches a disk.
 //!
 //! Each way runs five times, in turn, on fresh directories; the medians are compared. The timer stops before
@@ -32,7 +32,7 @@ use storage::{Batch, Direction, Engine, Fault, KeyRange, MemoryEngine, Raw, Scan
 const SKUS: u64 = 2_000;
 const CUSTOMERS: usize = 500;
 const RUNS: usize = 200;
-/// The number of log entries in a batch: the most that the log hands over at once.
+/// The number of log entries in a batch: the maximum that the log delivers at a time.
 const RUN: usize = 64;
 const ROUNDS: usize = 5;
 const CACHE_BYTES: u64 = 256 << 20;
@@ -80,7 +80,7 @@ struct Workload {
     setup: Entries,
     /// Entries that place orders.
     orders: Entries,
-    /// The same orders, without a stored answer for each.
+    /// The same orders, without a stored response for each.
     forgetful: Entries,
 }
 

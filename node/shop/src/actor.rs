@@ -23,7 +23,7 @@ pub enum Actor {
     Provider,
     /// A customer who is signed in, from active version 8 on.
     Customer(CustomerId),
-    /// A member of staff who is signed in, from active version 8 on.
+    /// A staff member who is signed in, from active version 8 on.
     Staff(StaffId),
 }
 

@@ -1,5 +1,5 @@
-//! Applies one log entry: decodes it, looks for a stored answer, executes the command, stores its events and
-//! its answer. It does all of this or nothing.
+//! Applies one log entry: decodes it, looks for a stored response, executes the command, stores its events
+//! and its response. It does all of this or nothing.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Scope, Span, Txn};
@@ -24,14 +24,15 @@ use crate::replies::{ReplySlot, kept};
 use crate::time::Timestamp;
 use crate::{Actor, order, staff};
 
-/// How long the shop keeps the answer to an idempotency key, in log time: 7 days.
+/// How long the shop keeps the response to an idempotency key, in log time: 7 days.
 pub const KEY_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// How long the shop keeps the answer to a request id, in log time: 10 minutes.
+/// How long the shop keeps the response to a request id, in log time: 10 minutes.
 pub const REQUEST_KEPT_MILLIS: u64 = 10 * 60 * 1_000;
-/// The most keys that one command may change below active version 8.
+/// The maximum number of keys that one command may change below active version 8.
 pub const MAX_KEYS_PER_COMMAND: usize = 1_000;
 const MORE_KEYS_SINCE: u32 = 8;
-/// The most keys from active version 8 on: enough to replace all variants of the largest product.
+/// The maximum number of keys from active version 8 on: enough to replace all variants of the largest
+/// product.
 const MORE_KEYS_PER_COMMAND: usize = 5_000;
 
 /// What the log says about an entry, besides its command.
@@ -44,7 +45,7 @@ pub struct EntryInfo {
     pub active_version: u32,
 }
 
-/// The answer to a command.
+/// The response to a command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reply {
     pub result: Result<Outcome, Rejection>,
@@ -53,7 +54,7 @@ pub struct Reply {
     pub index: u64,
     /// Log time at which the command was executed.
     pub at: Timestamp,
-    /// Whether this is the stored answer to an earlier, identical request.
+    /// Whether this is the stored response to an earlier, identical request.
     pub replayed: bool,
 }
 
@@ -186,7 +187,7 @@ impl Shop {
             Err(Halt::Rejected(rejection)) => return Ok(done(Err(rejection))),
             Err(Halt::Fault(fault)) => return Err(fault),
         };
-        // Answers to request ids need no place in a batch: their keys are in time order, and are kept for
+        // Responses to request ids need no place in a batch: their keys are in time order, and are kept for
         // minutes only.
         let in_batch = matches!(envelope.dedupe, Dedupe::Key { .. }) && !ctx.events.is_empty();
         let answer = in_batch.then(|| Answer::of(&outcome)).transpose()?;
@@ -224,7 +225,7 @@ impl Shop {
     }
 }
 
-/// Returns whether this request was executed before and its answer is still kept. Such a repetition changes
+/// Returns whether this request was executed before and its response is still kept. Such a repetition changes
 /// nothing.
 ///
 /// # Errors
@@ -251,7 +252,7 @@ pub fn level_too_low(command: &Command, active_version: u32) -> Option<Rejection
 }
 
 /// Returns the rejection of a command that must not be proposed yet. Its data may need a higher level than
-/// its kind does: older programs could not read it in the log, and would stop.
+/// its kind does: older releases could not read it in the log, and would stop.
 pub fn not_to_be_proposed(command: &Command, active_version: u32) -> Option<Rejection> {
     if let Some(rejection) = level_too_low(command, active_version) {
         return Some(rejection);

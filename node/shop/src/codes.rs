@@ -15,7 +15,7 @@ macro_rules! codes {
             pub const ALL: &'static [Code] = &[$(Code::$variant,)*];
             /// The code as clients see it.
             pub const fn as_str(self) -> &'static str { match self { $(Code::$variant => $code,)* } }
-            /// The HTTP status of the answer (RFC 9110).
+            /// The HTTP status of the response (RFC 9110).
             pub const fn status(self) -> u16 { match self { $(Code::$variant => $status,)* } }
             /// One line that says what happened.
             pub const fn title(self) -> &'static str { match self { $(Code::$variant => $title,)* } }

@@ -19,7 +19,7 @@ pub enum Dedupe {
     /// Not at all: repeating the command does no harm, because it checks the state that it expects (workers'
     /// commands).
     Idempotent,
-    /// By the request id, kept for 10 minutes: a retry inside the cluster gets the stored answer.
+    /// By the request id, kept for 10 minutes: a retry inside the cluster gets the stored response.
     Request,
     /// By the client's `Idempotency-Key`, kept for 7 days.
     Key {
@@ -161,7 +161,7 @@ impl Command {
 }
 
 impl Command {
-    /// Returns the lowest active version at which this kind of command may be in the log: older programs do
+    /// Returns the lowest active version at which this kind of command may be in the log: older releases do
     /// not know it, and stop at it. The proposing node checks the active version first; apply rejects the
     /// command below it, on every node alike.
     pub fn needs_level(&self) -> u32 {

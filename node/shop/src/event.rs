@@ -90,11 +90,11 @@ pub struct Batch {
     pub events: Vec<Event>,
     /// The counters after this batch.
     pub counters: Counters,
-    /// The stored answer for a repeated request, as long as it is kept. It is here and not under the
+    /// The stored response for a repeated request, as long as it is kept. It is here and not under the
     /// request's hash: hashes have no order, so little should be stored under them.
     #[serde(skip)]
     pub answer: Option<Answer>,
-    /// As in the command. Version 3 stores it and the optional answer behind the fields of version 1.
+    /// As in the command. Version 3 stores it and the optional response behind the fields of version 1.
     #[serde(skip)]
     pub tracestate: Option<String>,
 }
@@ -139,8 +139,8 @@ impl Answer {
     }
 }
 
-/// Version 1 has no answer: the request had no key, or its answer was deleted. Version 2 appends the answer
-/// to the other fields. Version 4 takes its place where an event has an added field.
+/// Version 1 has no response: the request had no key, or its response was deleted. Version 2 appends the
+/// response to the other fields. Version 4 takes its place where an event has an added field.
 impl Value for Batch {
     const VERSION: u8 = 4;
 

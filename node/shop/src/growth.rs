@@ -170,7 +170,7 @@ impl Command {
                 | Staff::UnlinkAccount(_),
             ) => false,
             Self::Grant(Grant::CreateApp(_) | Grant::SetApp(_)) => true,
-            // Without them no member of staff could sign in to free space.
+            // Without them no staff member could sign in to free space.
             Self::Grant(
                 Grant::OpenGrant(_)
                 | Grant::RotateGrant(_)

@@ -1,9 +1,10 @@
 //! Levels: what all nodes of a cluster have to be able to compute before any of them may ask for it.
 //!
-//! A *level* is a number that goes up by one with each release that computes or stores something new. A program supports
-//! a stretch of them, [`LEVELS`]. The cluster's *active version* is the level in force: it is a record of the log's own,
-//! the same on every node, and goes up by [`RaiseActiveVersion`](crate::cluster::RaiseActiveVersion) alone, one step at a
-//! time, never down. Until then every node computes what the oldest one does, so that it can be put back.
+//! A *level* is a number that goes up by one with each release that computes or stores something new. A
+//! release supports a range of them, [`LEVELS`]. The cluster's *active version* is the level in force: it is
+//! a record of the log's own, the same on every node, and goes up by
+//! [`RaiseActiveVersion`](crate::cluster::RaiseActiveVersion) alone, one step at a time, never down. Until
+//! then every node computes what the oldest one does, so that it can be downgraded.
 //!
 //! The changelog says what each one brings.
 //!
@@ -13,10 +14,10 @@
 /// Where the log of a new cluster begins.
 pub const FIRST_LEVEL: u32 = 1;
 
-/// The least level at which a cluster ever was in use: that of the first released program.
+/// The least level at which a cluster ever was in use: that of the first release.
 pub const FOUNDED_AT: u32 = 7;
 
-/// The levels that this program supports.
+/// The levels that this release supports.
 pub const LEVELS: Levels = Levels { least: 7, most: 9 };
 
 /// An inclusive range of versions.
@@ -32,7 +33,8 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// Whether a program can run with this active version. Any program can apply the raises with which a log begins.
+    /// Whether a release can run with this active version. Any release can apply the raises with which a log
+    /// begins.
     pub const fn has(self, level: u32) -> bool {
         level < FOUNDED_AT || self.least <= level && level <= self.most
     }

@@ -4,8 +4,8 @@
 //! It never reads a clock, draws a random number, touches a file, a socket, a thread or an async runtime,
 //! iterates a hash map, or computes with floats. Time and seed arrive with each command.
 //!
-//! The way of one order: [`apply`] → `order/commands/place.rs` → `pricing` → `inventory` holds the stock → `payment`
-//! opens an attempt → [`ctx::Ctx::emit`] → one [`event::Batch`], one [`outcome::Outcome`].
+//! The path of one order: [`apply`] → `order/commands/place.rs` → `pricing` → `inventory` holds the stock →
+//! `payment` opens an attempt → [`ctx::Ctx::emit`] → one [`event::Batch`], one [`outcome::Outcome`].
 
 pub mod actor;
 pub mod apply;

@@ -2,7 +2,7 @@
 
 use storage::Fault;
 
-/// The most items of one page.
+/// The maximum number of items of one page.
 pub const MAX_LIMIT: usize = 100;
 
 /// Items in the order of their keys, and the key after which the list continues.

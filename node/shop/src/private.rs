@@ -4,8 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A personal value: a name, a mail address, a postal address. `Debug` hides it; it is stored and sent as the
-/// value itself.
+/// A personal value: a name, an email address, a postal address. `Debug` hides it; it is stored and sent as
+/// the value itself.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Private<T>(pub T);

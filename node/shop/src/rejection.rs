@@ -1,5 +1,5 @@
 //! Rejections of commands: deterministic, computed by apply, the same on every replica. A rejection becomes a
-//! 4xx answer and changes nothing.
+//! 4xx response and changes nothing.
 
 use serde::{Deserialize, Serialize};
 
@@ -48,7 +48,7 @@ impl Rejection {
     }
 }
 
-/// The longest detail and pointer, in bytes. An answer that cannot be encoded would be a fault, on every
+/// The longest detail and pointer, in bytes. A response that cannot be encoded would be a fault, on every
 /// node.
 const MAX_TEXT_BYTES: usize = 4_096;
 

@@ -1,7 +1,7 @@
-//! Finds and stores the answers to requests that clients may repeat.
+//! Finds and stores the responses to requests that clients may repeat.
 //!
-//! An answer to a request with an idempotency key is stored under the epoch of the feed at that time, then
-//! under the hash. Hashes have no order; the epoch keeps answers of one time in neighbouring pages.
+//! A response to a request with an idempotency key is stored under the epoch of the feed at that time, then
+//! under the hash. Hashes have no order; the epoch keeps responses of one time in neighbouring pages.
 
 use storage::{Fault, Read, Span, Txn};
 
@@ -19,7 +19,7 @@ fn epoch_of(counters: Counters) -> u64 {
     counters.next_seq >> EPOCH_BITS
 }
 
-/// The place where a command's answer is stored.
+/// The place where a command's response is stored.
 pub struct ReplySlot {
     hash: [u8; 32],
     pub fingerprint: [u8; 32],
@@ -38,7 +38,7 @@ enum Place {
 }
 
 impl ReplySlot {
-    /// Returns the place for a command's answer; `None` if it needs none. `counters` are those before the
+    /// Returns the place for a command's response; `None` if it needs none. `counters` are those before the
     /// command.
     pub fn of(envelope: &Envelope, counters: Counters) -> Option<Self> {
         match &envelope.dedupe {
@@ -99,7 +99,7 @@ fn newest(tx: &impl Read, current: u64, hash: [u8; 32]) -> Result<Option<(u64, S
     Ok(None)
 }
 
-/// Reads an answer from the place where it is kept.
+/// Reads a response from the place where it is kept.
 pub fn kept(tx: &Txn<'_>, answer: Kept) -> Result<Outcome, Fault> {
     match answer {
         Kept::Here(outcome) => Ok(outcome),

@@ -1,4 +1,4 @@
-//! Decides which commands the audit trail tells of.
+//! Decides which commands are audited.
 
 use crate::Command;
 use crate::audit::Command as Audit;

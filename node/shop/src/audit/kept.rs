@@ -1,4 +1,4 @@
-//! What the trail keeps of each table's records.
+//! What the trail stores of each table's records.
 //!
 //! The bytes are those that the table has, with all personal data, secrets and hashes emptied. Bytes that have to be
 //! emptied are encoded again: if a record gets a new version, [`emptied`] must write the old one below the active version

@@ -4,11 +4,12 @@
 //! request that have the same name, such as the steps of an import, share an entry. It keeps the first records that they
 //! changed, as they were before and after, and counts the others.
 //!
-//! Some changes are no commands, such as a transfer of the lead. The node that carries one out tells the trail by [`TellOperation`].
+//! Some changes are not commands, such as a leadership transfer. The node that performs one records it in the
+//! trail with [`TellOperation`].
 //!
-//! The trail never holds personal data, secrets or hashes. It says that a personal member has changed, and not its value.
-//! So nothing has to be removed from it when a customer is erased. The address that a request came from is cut after 90
-//! days. No command edits an entry, and only [`TrimTrail`] deletes one.
+//! The trail never holds personal data, secrets or hashes. It says that a personal field has changed, and not
+//! its value. So nothing has to be removed from it when a customer is erased. The address that a request came
+//! from is truncated after 90 days. No command edits an entry, and only [`TrimTrail`] deletes one.
 
 mod audited;
 mod commands;

@@ -10,7 +10,7 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-/// The most changed records that an entry keeps; it counts the others.
+/// The maximum number of changed records that an entry keeps; it counts the others.
 pub const MAX_CHANGES: u8 = 10;
 /// How long the address that a request came from is kept: 90 days.
 pub const ADDRESS_MILLIS: u64 = 90 * 24 * 60 * 60 * 1_000;

@@ -8,7 +8,8 @@ use crate::audit::{
 use crate::page::{Found, MAX_LIMIT};
 use crate::time::Timestamp;
 
-/// The most entries that one page reads. A page may end before it is full, and then names the place to go on.
+/// The maximum number of entries that one page reads. A page may end before it is full, and then names the
+/// place to go on.
 const MAX_EXAMINED: usize = 2_000;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 

@@ -336,7 +336,7 @@ fn raises(command: &Command) -> bool {
     raise.to == 8
 }
 
-/// The recorded logs contain every command. A member of staff sends them all.
+/// The recorded logs contain every command. A staff member sends them all.
 #[test]
 fn no_entry_has_personal_data_secrets_or_hashes() {
     let (mut sent, mut told) = (BTreeSet::new(), BTreeSet::new());

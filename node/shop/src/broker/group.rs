@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most groups of a shop.
+/// The maximum number of groups of a shop.
 pub const MAX_GROUPS: usize = 1_000;
-/// The most members of a group.
+/// The maximum number of members of a group.
 pub const MAX_MEMBERS: usize = 100;
 /// The longest name of a group or a member, in bytes.
 pub const MAX_NAME_BYTES: usize = 64;

@@ -1,4 +1,5 @@
-//! The guard: which requests the nodes log, limit or refuse before they look at anything else, and the waiting room.
+//! The guard: which requests the nodes log, rate-limit or reject before any other processing, and the waiting
+//! room.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read};
@@ -11,7 +12,7 @@ table!(
     GuardTable, GUARD, () => Guard
 );
 
-/// The most rules.
+/// The maximum number of rules.
 pub const MAX_GUARD_RULES: usize = 32;
 
 /// The beginnings of paths that a rule reaches only if its own path names them. So no rule about a country or a network

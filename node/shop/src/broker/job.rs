@@ -6,7 +6,7 @@ use crate::ids::JobId;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most errors that a job keeps.
+/// The maximum number of errors that a job keeps.
 pub const MAX_JOB_ERRORS: usize = 100;
 
 table!(

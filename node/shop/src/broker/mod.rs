@@ -1,5 +1,5 @@
 //! The broker: the feed of events, topics, consumer groups and leases. It also keeps the shop's settings,
-//! jobs, and the answers to requests that clients may repeat.
+//! jobs, and the responses to requests that clients may repeat.
 //!
 //! An event is stored once, in the feed. Topics and partitions are ways to read the feed. A consumer's offset
 //! is the last sequence number that it has finished.

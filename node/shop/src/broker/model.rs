@@ -11,29 +11,29 @@ table!(
 );
 
 table!(
-    /// Stored answers to requests without an idempotency key, under the request id.
+    /// Stored responses to requests without an idempotency key, under the request id.
     Replies, REPLIES, [u8; 32] => StoredReply, sought_tail: 32
 );
 
 table!(
-    /// Stored answers to requests with an idempotency key. The key is the epoch of the feed at that time, and
-    /// a hash of principal, method, path and idempotency key.
+    /// Stored responses to requests with an idempotency key. The key is the epoch of the feed at that time,
+    /// and a hash of principal, method, path and idempotency key.
     RepliesByEpoch, REPLIES_BY_EPOCH, (u64, [u8; 32]) => StoredReply, sought_tail: 32
 );
 
-/// The stored answer to a request that a client may repeat.
+/// The stored response to a request that a client may repeat.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredReply {
     pub at: Timestamp,
     /// The index at which the command was executed.
     pub index: u64,
-    /// How long after `at` the answer is kept, in milliseconds of log time.
+    /// How long after `at` the response is kept, in milliseconds of log time.
     pub kept_millis: u64,
     pub fingerprint: [u8; 32],
     pub answer: Kept,
 }
 
-/// The place where an answer is kept.
+/// The place where a response is kept.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Kept {
     Here(Outcome),

@@ -17,7 +17,7 @@ table!(
 /// The shop's settings. Until staff set them, the defaults apply.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
-    /// The shop's name, in mails and receipts.
+    /// The shop's name, in emails and receipts.
     pub store_name: String,
     /// The currency of prices that name none, as in imported files.
     pub currency: Currency,

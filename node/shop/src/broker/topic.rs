@@ -1,4 +1,4 @@
-//! Topics: names for parts of the feed, each cut into partitions by key.
+//! Topics: names for parts of the feed, each split into partitions by key.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -6,9 +6,9 @@ use sha2::{Digest, Sha256};
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most topics of a shop.
+/// The maximum number of topics of a shop.
 pub const MAX_TOPICS: usize = 200;
-/// The most partitions of a topic.
+/// The maximum number of partitions of a topic.
 pub const MAX_PARTITIONS: u16 = 256;
 /// The number of partitions of a topic that names none.
 pub const DEFAULT_PARTITIONS: u16 = 8;

@@ -8,7 +8,7 @@ use crate::money::Currency;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most items of a cart: as many as an order has lines.
+/// The maximum number of items of a cart: as many as an order has lines.
 pub const MAX_ITEMS: usize = crate::order::MAX_LINES;
 
 table!(

@@ -9,7 +9,7 @@ use crate::metadata::Metadata;
 use crate::money::{Currency, Money};
 use crate::pricing::PriceRule;
 
-/// The most price rules of a variant.
+/// The maximum number of price rules of a variant.
 pub const MAX_PRICE_RULES: usize = 100;
 
 /// Additional product details. All of them are public.

@@ -10,15 +10,15 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-/// The most variants of a product.
+/// The maximum number of variants of a product.
 pub const MAX_VARIANTS: usize = 2_048;
-/// The most options of a product.
+/// The maximum number of options of a product.
 pub const MAX_OPTIONS: usize = 5;
-/// The most currencies that a variant has prices in.
+/// The maximum number of currencies that a variant has prices in.
 pub const MAX_PRICES: usize = 20;
-/// The most images of a product.
+/// The maximum number of images of a product.
 pub const MAX_IMAGES: usize = 250;
-/// The most tags of a product.
+/// The maximum number of tags of a product.
 pub const MAX_TAGS: usize = 250;
 /// The longest description, in bytes of UTF-8. It is bounded because records are read and written whole.
 pub const MAX_DESCRIPTION_BYTES: usize = 32 * 1024;

@@ -67,7 +67,7 @@ pub fn add_category(ctx: &mut Ctx<'_, '_>, slug: &Slug, title: &str) -> Result<C
     Ok(category)
 }
 
-/// Checks what orders rely on, whichever program proposed the command. Prices are valid amounts. A SKU names
+/// Checks what orders rely on, whichever release proposed the command. Prices are valid amounts. A SKU names
 /// one variant, with one price for each currency.
 fn check_variants(content: &Content, pointer: &str) -> Result<(), Rejection> {
     let mut skus = BTreeSet::new();

@@ -1,5 +1,5 @@
-//! Keeps large products out of the log during an upgrade. Programs from before [`LARGE_SINCE`] reject them,
-//! also when they are asked to change them. Until all nodes run a newer program, no node proposes one.
+//! Keeps large products out of the log during an upgrade. Releases from before [`LARGE_SINCE`] reject them,
+//! also when they are asked to change them. Until all nodes run a newer release, no node proposes one.
 
 use super::{Command, Content, CreateProduct, UpdateProduct, UpsertProducts};
 
@@ -9,7 +9,7 @@ pub(crate) const LARGE_SINCE: u32 = 8;
 pub(crate) const SMALL_VARIANTS: usize = 100;
 pub(crate) const SMALL_IMAGES: usize = 50;
 
-/// Returns whether the command has a product that older programs reject.
+/// Returns whether the command has a product that older releases reject.
 pub(crate) fn has_large_product(command: &crate::Command) -> bool {
     let is_large =
         |content: &Content| content.variants.len() > SMALL_VARIANTS || content.images.len() > SMALL_IMAGES;

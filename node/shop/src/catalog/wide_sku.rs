@@ -1,6 +1,6 @@
-//! Keeps new kinds of SKUs out of the log during an upgrade. Programs from before [`WIDE_SKUS_SINCE`] cannot
+//! Keeps new kinds of SKUs out of the log during an upgrade. Releases from before [`WIDE_SKUS_SINCE`] cannot
 //! read SKUs with commas, or with letters outside ASCII, and stop at a command that has one. Until all nodes
-//! run a newer program, no node proposes one.
+//! run a newer release, no node proposes one.
 
 use super::{Command as Catalog, Content, CreateProduct, Sku, UpdateProduct, UpsertProducts};
 use crate::Command;
@@ -11,8 +11,8 @@ use crate::order::{Command as Order, LineRequest, PlaceOrder, Wanted};
 /// The active version from which on SKUs may have more than printable ASCII without commas.
 pub(crate) const WIDE_SKUS_SINCE: u32 = 8;
 
-/// Returns whether the command has a SKU that older programs cannot read. It checks all commands with SKUs
-/// that these programs know. Commands that came later are gated as a whole.
+/// Returns whether the command has a SKU that older releases cannot read. It checks all commands with SKUs
+/// that these releases know. Commands that came later are gated as a whole.
 pub(crate) fn has_wide_sku(command: &Command) -> bool {
     let of_product = |content: &Content| content.variants.iter().any(|variant| is_wide(&variant.sku));
     let of_lines = |lines: &[LineRequest]| lines.iter().any(|line| is_wide(&line.sku));

@@ -1,7 +1,8 @@
-//! The certificate for clients that an ACME authority issues (RFC 8555), and what its order needs.
+//! The certificate for clients that an ACME certificate authority (CA) issues (RFC 8555), and what its order
+//! needs.
 //!
-//! Every node reads its certificate here, and answers the authority's challenges from here. So the authority may
-//! ask any node. The slice never speaks to the authority: a worker in the node does. Private keys are sealed.
+//! Every node reads its certificate here, and responds to the CA's challenges from here. So the CA may
+//! contact any node. The slice never contacts the CA: a worker in the node does. Private keys are sealed.
 
 mod commands;
 mod model;

@@ -14,7 +14,7 @@ table!(
 );
 
 table!(
-    /// The challenges of the last order, while it is under way.
+    /// The challenges of the last order, while it is in progress.
     PendingChallenges, ACME_CHALLENGES, () => Challenges
 );
 
@@ -73,7 +73,7 @@ pub struct Challenge {
 /// The orders since the last certificate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderTries {
-    /// How many were begun. The last one may be under way.
+    /// How many were begun. The last one may be in progress.
     pub begun: u32,
     pub last_at: Timestamp,
     /// When the next order may begin, if the last one fails.

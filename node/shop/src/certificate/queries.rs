@@ -27,12 +27,12 @@ pub fn requested(read: &impl Read) -> Result<Option<CertificateRequest>, Fault> 
     read.get::<RequestedCertificate>(&())
 }
 
-/// Returns the answer to an HTTP-01 challenge (RFC 8555, section 8.3).
+/// Returns the response to an HTTP-01 challenge (RFC 8555, section 8.3).
 pub fn answer_to_token(read: &impl Read, token: &str) -> Result<Option<String>, Fault> {
     pending(read, |challenge| challenge.token == token)
 }
 
-/// Returns what the answer to a TLS-ALPN-01 challenge for this name proves (RFC 8737, section 3).
+/// Returns what the response to a TLS-ALPN-01 challenge for this name proves (RFC 8737, section 3).
 pub fn answer_for_name(read: &impl Read, name: &str) -> Result<Option<String>, Fault> {
     pending(read, |challenge| challenge.name.eq_ignore_ascii_case(name))
 }

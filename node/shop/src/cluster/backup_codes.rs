@@ -3,7 +3,7 @@
 
 use super::join_codes::{LocalCode, page};
 
-/// All of these codes, except those that the HTTP API answers with. Append only: the codes are a contract.
+/// All of these codes, except those that the HTTP API returns. Append only: the codes are a contract.
 pub const BACKUP_CODES: &[LocalCode] = &[
     page(
         "backup_not_one",

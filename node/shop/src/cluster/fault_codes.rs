@@ -1,5 +1,5 @@
 //! The codes of faults, which stop a node or one of its tasks. `shopctl explain` has a page for each. A fault
-//! concerns one node's disk, files or program; the other nodes go on.
+//! concerns one node's disk, files or binary; the other nodes go on.
 
 use super::join_codes::{LocalCode, page};
 
@@ -186,7 +186,7 @@ mod tests {
             .collect();
         for (at, page) in all.iter().enumerate() {
             assert!(all[..at].iter().all(|other| other.code != page.code), "{}", page.code);
-            // A full disk has two pages. The HTTP answer says that nothing was accepted; the log says why a
+            // A full disk has two pages. The HTTP response says that nothing was accepted; the log says why a
             // node has ended.
             let is_in_answers = Code::find(page.code).is_some();
             assert_eq!(is_in_answers, page.code == "disk_full", "{}", page.code);

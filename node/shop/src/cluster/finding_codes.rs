@@ -1,4 +1,4 @@
-//! The codes of what `shopctl doctor` finds. `shopctl explain` has a page for each.
+//! The codes of the findings of `shopctl doctor`. `shopctl explain` has a page for each.
 
 use super::join_codes::{LocalCode, page};
 

@@ -1,7 +1,7 @@
 //! The codes of errors of `shopnode join`, besides those of the HTTP API. `shopctl explain` has a page for
 //! each.
 
-/// A code that a program writes to its own log or terminal. No HTTP answer has it.
+/// A code that a binary writes to its own log or terminal. No HTTP response has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LocalCode {
     pub code: &'static str,

@@ -1,4 +1,4 @@
-//! The records of nodes. A record is kept for good, so that no id is given twice.
+//! The records of nodes. A record is retained permanently, so that no id is reused.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span, Txn};
@@ -8,9 +8,9 @@ use crate::rejection::Rejection;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most nodes that are not removed.
+/// The maximum number of nodes that are not removed.
 pub const MAX_NODES: usize = 100;
-/// The most nodes that a cluster can ever have had.
+/// The maximum number of nodes that a cluster can ever have had.
 const MAX_NODES_EVER: u64 = 10_000;
 /// The longest name and zone, in characters.
 pub const MAX_NAME_CHARS: usize = 64;
@@ -47,7 +47,7 @@ pub struct NodeInfo {
     pub cluster: String,
     /// The address of its HTTP API: `HOST:PORT`.
     pub http: String,
-    /// The version of its program.
+    /// The release that the node runs.
     pub version: String,
 }
 
@@ -81,7 +81,7 @@ pub struct NodeRecord {
     /// SHA-256 of the node's SubjectPublicKeyInfo (RFC 5280, section 4.1.2.7).
     pub key_sha256: [u8; 32],
     pub standing: Standing,
-    /// The version of its program, from the node's last report.
+    /// The release that the node runs, from the node's last report.
     pub version: String,
     pub joined_at: Timestamp,
     /// When a field of this record last changed.

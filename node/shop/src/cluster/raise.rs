@@ -1,4 +1,4 @@
-//! The raises of the active version: the program that each needed, and its time. The current version is in
+//! The raises of the active version: the release that each needed, and its time. The current version is in
 //! the log's own record.
 
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ table!(
 /// A raise of the active version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Raise {
-    /// The version of the program that proposed the raise. This version and later ones support the new active
+    /// The release that proposed the raise. This version and later ones support the new active
     /// version.
     pub program: String,
     pub at: Timestamp,

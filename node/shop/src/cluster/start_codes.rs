@@ -1,4 +1,4 @@
-//! The codes of errors that keep `shopnode` from starting, or make it start again, besides faults. `shopctl
+//! The codes of errors that prevent `shopnode` from starting, or make it restart, besides faults. `shopctl
 //! explain` has a page for each.
 
 use super::join_codes::{LocalCode, page};

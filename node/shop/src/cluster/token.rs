@@ -1,4 +1,4 @@
-//! Join tokens. Each lets one machine become a node, within the token's time.
+//! Join tokens. Each lets one machine become a node, until the token expires.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +6,7 @@ use crate::ids::JoinTokenId;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most stored tokens.
+/// The maximum number of stored tokens.
 pub const MAX_JOIN_TOKENS: usize = 200;
 /// The shortest life of a token: a minute.
 pub const MIN_TOKEN_LIFETIME_MS: u64 = 60_000;

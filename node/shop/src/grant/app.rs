@@ -12,7 +12,7 @@ table!(
     Apps, APPS, ClientId => App
 );
 
-/// The most redirect addresses of one kind that an app has.
+/// The maximum number of redirect addresses of one kind that an app has.
 pub const MAX_REDIRECT_URIS: usize = 20;
 
 /// The operator's tool. Every shop has this app, without a record.
@@ -21,7 +21,7 @@ pub const SHOPCTL: ClientId = ClientId(*b"\0\0\0\0\0\0\0\0\0shopctl");
 /// How people sign in for an app.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct App {
-    /// Where answers may go. The address of a request must be one of them.
+    /// The allowed redirect URIs. The address of a request must be one of them.
     pub redirect_uris: Vec<String>,
     /// Where the browser may go after signing out.
     pub post_logout_redirect_uris: Vec<String>,
@@ -55,8 +55,8 @@ impl Audience {
 }
 
 impl App {
-    /// Returns whether answers may go to this address. The port of an address on the same machine is free, because the app gets
-    /// it from its system (RFC 8252, section 7.3).
+    /// Returns whether this is an allowed redirect URI. The port of an address on the same machine is free,
+    /// because the app gets it from its system (RFC 8252, section 7.3).
     pub fn may_redirect_to(&self, uri: &str) -> bool {
         let is_it =
             |known: &String| known == uri || loopback(known).is_some_and(|at| loopback(uri) == Some(at));
@@ -85,7 +85,7 @@ fn loopback(uri: &str) -> Option<(&'static str, &str)> {
 pub struct RegisteredApp {
     pub id: ClientId,
     pub name: String,
-    /// The most that a person can grant it.
+    /// The widest scopes that a person can grant it.
     pub scopes: Scopes,
     /// The hash of its secret. Empty for a public app.
     pub secret_hash: String,

@@ -12,7 +12,7 @@ use crate::user::Scopes;
 
 /// How long a device can wait: 10 minutes.
 pub const DEVICE_MILLIS: u64 = 10 * 60 * 1_000;
-/// The most old requests that a command removes when it adds one.
+/// The maximum number of old requests that a command removes when it adds one.
 const SWEPT_AT_ONCE: usize = 4;
 
 table!(

@@ -7,7 +7,7 @@ use storage::{Fault, Read, Span};
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most keys, retired ones included.
+/// The maximum number of keys, retired ones included.
 pub(super) const MAX_KEYS: usize = 20;
 
 table!(

@@ -1,6 +1,6 @@
-//! Mails to people whose refresh token was copied. Apply has no key to seal a mail with, so a notice holds only ids. The
-//! notification worker reads the address when it sends the mail. [`ReportAccountMails`](crate::user::ReportAccountMails) then
-//! removes the notice.
+//! Emails to people whose refresh token was copied. Apply has no key to seal an email with, so a notice holds
+//! only ids. The notification worker reads the address when it sends the email.
+//! [`ReportAccountMails`](crate::user::ReportAccountMails) then removes the notice.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span};
@@ -12,9 +12,10 @@ use crate::rejection::Halt;
 use crate::table;
 use crate::time::Timestamp;
 
-/// How long the mail is of use: 7 days.
+/// How long the email is of use: 7 days.
 const USEFUL_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// The most old notices that a command removes when it adds one. A shop without a mail server sends none.
+/// The maximum number of old notices that a command removes when it adds one. A shop without a mail server
+/// sends none.
 const SWEPT_AT_ONCE: usize = 4;
 
 table!(
@@ -28,7 +29,7 @@ pub struct MisuseNotice {
     pub person: Person,
     /// The app that the shop has signed out.
     pub client: ClientId,
-    /// From then on the mail would be of no use.
+    /// From then on the email would be of no use.
     pub expires_at: Timestamp,
 }
 

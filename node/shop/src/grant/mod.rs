@@ -7,9 +7,9 @@
 //! of the newest refresh token:
 //!
 //! - The newest one gives its successor ([`RotateGrant`]).
-//! - The one before it gives the same successor for [`REPEAT_MILLIS`]. So a lost answer, two tabs or a retry at another node
+//! - The one before it gives the same successor for [`REPEAT_MILLIS`]. So a lost response, two tabs or a retry at another node
 //!   sign nobody out.
-//! - An older one was copied. It ends the grant, with an event and a mail to the person.
+//! - An older one was copied. It ends the grant, with an event and an email to the person.
 
 mod app;
 pub(crate) mod commands;

@@ -24,12 +24,13 @@ pub const ONCE_MILLIS: u64 = 16 * 60 * 1_000;
 pub const KEPT_MILLIS: u64 = 90 * 24 * 60 * 60 * 1_000;
 /// How long a grant lasts at most: a year.
 pub const MOST_MILLIS: u64 = 365 * 24 * 60 * 60 * 1_000;
-/// The most open grants of one person. One more ends the oldest.
+/// The maximum number of open grants of one person. One more ends the oldest.
 pub const MAX_GRANTS: usize = 50;
 
-/// The most grants of one person that a command reads, and so the most that there are, open or not.
+/// The maximum number of grants of one person that a command reads, and so the maximum that can exist, open
+/// or not.
 const MAX_LOOKED_AT: usize = 2 * MAX_GRANTS;
-/// The most old grants of others that a command removes when it adds one.
+/// The maximum number of old grants of others that a command removes when it adds one.
 const SWEPT_AT_ONCE: usize = 4;
 /// How long a grant that has ended stays, so that its code cannot open another.
 const REMEMBERED_MILLIS: u64 = 15 * 60 * 1_000;

@@ -3,7 +3,7 @@ use serde::{Deserialize, Serialize};
 use super::Grant;
 use crate::ids::GrantId;
 
-/// What commands of this slice answer. Stored by position: append only.
+/// The outcomes of this slice's commands. Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     /// The grant as it is now. Its newest refresh token is the app's.

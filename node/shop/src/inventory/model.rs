@@ -7,9 +7,9 @@ use crate::ids::LocationId;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most locations of a shop. An order may read the stock of each.
+/// The maximum number of locations of a shop. An order may read the stock of each.
 pub const MAX_LOCATIONS: usize = 50;
-/// The most units in one row: sums over all locations stay far inside an `i64`.
+/// The maximum number of units in one row: sums over all locations stay far inside an `i64`.
 pub const MAX_UNITS: i64 = 1_000_000_000;
 /// The available units at or below which a row counts as low, unless staff set another number.
 pub const DEFAULT_LOW_AT: i64 = 5;

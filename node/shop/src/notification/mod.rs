@@ -1,5 +1,5 @@
-//! Notifications: the mails that follow from events, and the result of each. A worker in the node writes and
-//! sends the mail; this slice holds what all replicas must agree on.
+//! Notifications: the emails that follow from events, and the result of each. A worker in the node writes and
+//! sends the email; this slice holds what all replicas must agree on.
 
 mod commands;
 mod event;

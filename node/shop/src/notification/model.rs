@@ -6,7 +6,8 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-/// The findings that operators got a mail about, and that are not over: each code, with the node that it is about.
+/// The findings that operators got an email about, and that are not over: each code, with the node that it is
+/// about.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MailedFindings(pub std::collections::BTreeSet<(String, Option<u64>)>);
 
@@ -88,7 +89,7 @@ impl Kind {
         }
     }
 
-    /// Returns the lowest active version at which such a notification may exist: older programs cannot read
+    /// Returns the lowest active version at which such a notification may exist: older releases cannot read
     /// it.
     pub const fn needs_level(self) -> u32 {
         match self {
@@ -98,8 +99,8 @@ impl Kind {
     }
 }
 
-/// A mail that is to be sent, or that has ended. The worker reads the address from the order when it sends
-/// the mail.
+/// An email that is to be sent, or that has ended. The worker reads the address from the order when it sends
+/// the email.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notification {
     pub kind: Kind,
@@ -121,8 +122,8 @@ pub enum State {
     Sent {
         at: Timestamp,
     },
-    /// The mail was rejected for good, or tried too often. The reason is an SMTP status or a word, never an
-    /// address.
+    /// The email was rejected permanently, or tried too often. The reason is an SMTP status or a word, never
+    /// an address.
     Failed {
         at: Timestamp,
         reason: String,

@@ -139,7 +139,7 @@ fn listed(bench: &Bench) -> (Entries, Entries) {
     (entries.collect(), mails.map(|(seq, mail)| (mail.state.status().key(), seq)).collect())
 }
 
-/// Sends some mails through every step: created, sent, failed, tried again, deleted.
+/// Sends some emails through every step: created, sent, failed, tried again, deleted.
 fn some_traffic(bench: &mut Bench, from: u64) {
     let seqs: Vec<u64> = (from..from + 10).collect();
     bench.ok(enqueue(from + 9, &seqs));

@@ -1,4 +1,4 @@
-//! How an order reaches its customer. Emails, text messages and pages choose their words by it.
+//! How an order reaches its customer. Emails, SMS messages and pages choose their words by it.
 
 use storage::{Fault, Read};
 

@@ -1,5 +1,5 @@
-//! The index of guests' orders by mail address. Customers who sign in later find there what they ordered before. The index is
-//! kept from level 8 on.
+//! The index of guests' orders by email address. Customers who sign in later find there what they ordered
+//! before. The index is kept from level 8 on.
 //!
 //! It lists only orders that belong to nobody. Its keys have a hash of the address, and an erased order is not in it.
 //! [`IndexGuestOrders`](super::IndexGuestOrders) adds orders from before that level, step by step.
@@ -21,7 +21,7 @@ use crate::tables::Present;
 const SINCE: u32 = 8;
 
 table!(
-    /// Guests' orders by the SHA-256 of their mail address, oldest first.
+    /// Guests' orders by the SHA-256 of their email address, oldest first.
     GuestOrders, GUEST_ORDERS, ([u8; 32], OrderId) => Present
 );
 
@@ -35,7 +35,8 @@ pub fn guest_orders_are_indexed(read: &impl Read) -> Result<bool, Fault> {
     Ok(read.get::<GuestOrdersIndexed>(&())? == Some(IndexProgress::Complete))
 }
 
-/// Returns the orders that were placed with a mail address and belong to nobody, newest first. The address is normalised.
+/// Returns the orders that were placed with an email address and belong to nobody, newest first. The address
+/// is normalised.
 pub fn unclaimed(
     read: &impl Read,
     email: &str,

@@ -17,13 +17,13 @@ use crate::tables::Present;
 use crate::time::Timestamp;
 use crate::user::{Address, BuyerDetails, InternalDetails};
 
-/// The most lines of an order.
+/// The maximum number of lines of an order.
 pub const MAX_LINES: usize = 100;
-/// The most units of a line.
+/// The maximum number of units of a line.
 pub const MAX_QUANTITY: u32 = 10_000;
-/// The most fulfilments of an order.
+/// The maximum number of fulfilments of an order.
 pub const MAX_FULFILMENTS: usize = 100;
-/// The most steps that an order's history keeps: the placing, and the latest ones.
+/// The maximum number of steps that an order's history keeps: the placing, and the latest ones.
 pub const MAX_HISTORY: usize = 500;
 
 table!(
@@ -160,7 +160,7 @@ pub struct Order {
     pub history: Vec<u64>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
-    /// All personal data: `None` after an erasure, and in stored answers.
+    /// All personal data: `None` after an erasure, and in stored responses.
     pub personal: Option<Private<Personal>>,
     /// How the totals came about; `None` if they are the sums of base prices.
     pub pricing: Option<Box<Breakdown>>,
@@ -173,7 +173,7 @@ extended!(Order: number status revision owner customer [cart: pricing promotion_
 
 storage::versioned!(Order, 1);
 
-/// The customer's mail address, and the addresses of the order.
+/// The customer's email address, and the addresses of the order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Personal {
     pub email: String,

@@ -83,7 +83,7 @@ enum Action {
     Adjust(usize, i64),
     Transfer(usize, i64),
     Wait(u64),
-    /// Raises the active version by one, up to the highest that this program supports.
+    /// Raises the active version by one, up to the highest that this release supports.
     Upgrade,
     /// Executes one step of filling the indexes of payments by state and of failed refunds.
     Index(u32),

@@ -140,9 +140,9 @@ pub struct Step {
     pub request: RequestId,
     /// The command's events about this order.
     pub events: Vec<Recorded>,
-    /// The mails that these events caused, by the events' sequence numbers, with their current state.
+    /// The emails that these events caused, by the events' sequence numbers, with their current state.
     pub mails: Vec<(u64, Notification)>,
-    /// The text messages that these events caused.
+    /// The SMS messages that these events caused.
     pub texts: Vec<(u64, Message)>,
 }
 

@@ -35,8 +35,8 @@ impl Draft {
         Self::find(ctx, id)?.ok_or_else(|| not_found(id).into())
     }
 
-    /// As [`Draft::load`], for a caller. A caller without a right to the order gets the same answer as if it
-    /// did not exist.
+    /// As [`Draft::load`], for a caller. A caller without a right to the order gets the same response as if
+    /// it did not exist.
     pub(crate) fn load_for(ctx: &Ctx<'_, '_>, id: OrderId, caller: Caller) -> Result<Self, Halt> {
         let draft = Self::load(ctx, id)?;
         if caller.may_touch(draft.order.owner) { Ok(draft) } else { Err(not_found(id).into()) }
@@ -65,7 +65,7 @@ impl Draft {
 
     /// Stores the order, updates its index entries, and adds the command's events to its history. Rejects a
     /// change that breaks a rule about the order's money. Returns the order without personal data, for the
-    /// answer.
+    /// response.
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
         self.order.revision += 1;
         self.order.updated_at = ctx.now;
@@ -100,7 +100,7 @@ impl Draft {
         Ok((self.id, self.order))
     }
 
-    /// Returns the unchanged order without personal data, for the answer to a command that had nothing to
+    /// Returns the unchanged order without personal data, for the response to a command that had nothing to
     /// change.
     pub(crate) fn unchanged(mut self) -> (OrderId, Order) {
         self.order.personal = None;

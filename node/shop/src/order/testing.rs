@@ -91,7 +91,7 @@ impl Desk {
         self.bench.ok(MarkSending { fence: fence(), call: Call { payment, operation, sequence } });
     }
 
-    /// Reports the sandbox's answer about a payment.
+    /// Reports the sandbox's response about a payment.
     pub fn see(&mut self, payment: PaymentId, status: PaymentStatus) -> payment::Outcome {
         self.see_by(payment, status, Source::Answer)
     }

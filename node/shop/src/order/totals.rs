@@ -1,4 +1,4 @@
-//! The sums of an order. Every operation is checked; a sum beyond the bound is rejected.
+//! The sums of an order. Every operation is checked; a sum above the limit is rejected.
 
 use serde::{Deserialize, Serialize};
 

@@ -16,8 +16,8 @@ pub const CHALLENGE_MILLIS: u64 = 10 * 60 * 1_000;
 
 /// How often the time of the last use is written at most.
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
-/// The most marks of expired assertions that a command removes when it adds one. It is more than one, so that their number
-/// shrinks.
+/// The maximum number of marks of expired assertions that a command removes when it adds one. It is more than
+/// one, so that their number shrinks.
 const SWEPT_AT_ONCE: usize = 4;
 
 table!(

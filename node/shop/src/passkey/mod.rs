@@ -1,4 +1,5 @@
-//! Passkeys: with one, a customer or a member of staff signs in without a code or a password (Web Authentication, Level 3).
+//! Passkeys: with one, a customer or a staff member signs in without a code or a password (Web
+//! Authentication, Level 3).
 //!
 //! 1. [`AddPasskey`] stores the public key of a passkey that the node has verified.
 //! 2. The node makes a challenge, and stores nothing.

@@ -12,9 +12,9 @@ use crate::private::Private;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most passkeys of one person.
+/// The maximum number of passkeys of one person.
 pub const MAX_PASSKEYS: usize = 20;
-/// The most characters of a passkey's name.
+/// The maximum number of characters of a passkey's name.
 pub const MAX_NAME_CHARS: usize = 60;
 
 table!(

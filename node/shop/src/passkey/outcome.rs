@@ -2,7 +2,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::PasskeyId;
 
-/// What commands of this slice answer. Stored by position: append only.
+/// The outcomes of this slice's commands. Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     Added {

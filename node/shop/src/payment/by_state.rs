@@ -11,7 +11,7 @@
 //! flood of expired orders. The key is written once, at the end of its range.
 //!
 //! Every change of an order moves its entries. [`IndexStates`](super::IndexStates) adds entries for older
-//! orders: logs of released programs have this command.
+//! orders: logs of earlier releases have this command.
 
 use serde::{Deserialize, Serialize};
 use storage::Fault;

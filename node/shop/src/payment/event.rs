@@ -48,7 +48,7 @@ pub enum Event {
         order_id: OrderId,
         payment_id: PaymentId,
     },
-    /// The provider did not answer.
+    /// The provider did not respond.
     Unknown {
         order_id: OrderId,
         payment_id: PaymentId,

@@ -19,7 +19,7 @@ use crate::rejection::{Halt, Rejection};
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most orders that a card lists.
+/// The maximum number of orders that a card lists.
 const MAX_ORDERS: usize = 100;
 
 table!(
@@ -91,7 +91,7 @@ pub(super) fn store_with_new_code(
         )
         .into());
     }
-    // The code follows from the request, whose answer is kept for some days only.
+    // The code follows from the request, whose response is kept for some days only.
     if ctx.tx.contains::<GiftCardsByCode>(&card.code.hash)? {
         let detail = "this request has already generated a code: use a new Idempotency-Key";
         return Err(Rejection::new(Code::Conflict, detail).into());

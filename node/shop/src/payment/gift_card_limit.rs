@@ -1,4 +1,5 @@
-//! Limits the value of the gift cards whose codes a member of staff gets. Whoever sees a code can spend the card.
+//! Limits the value of the gift cards whose codes a staff member gets. Whoever sees a code can spend the
+//! card.
 
 use serde::{Deserialize, Serialize};
 use storage::Read;

@@ -1,7 +1,8 @@
 //! Payments: attempts to pay an order, refunds, and the reports of payment providers.
 //!
-//! The slice decides which calls go to a provider, under which key, and what the answers mean. It never makes
-//! a call. A worker asks [`next_step`], commits [`MarkSending`], calls the provider, and reports the answer.
+//! The slice decides which calls go to a provider, under which key, and what the responses mean. It never
+//! makes a call. A worker asks [`next_step`], commits [`MarkSending`], calls the provider, and reports the
+//! response.
 
 pub(crate) mod by_state;
 mod call;

@@ -11,9 +11,9 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-/// The most attempts to pay one order.
+/// The maximum number of attempts to pay one order.
 pub const MAX_ATTEMPTS: usize = 20;
-/// The most refunds of one order.
+/// The maximum number of refunds of one order.
 pub const MAX_REFUNDS: usize = 100;
 /// How long an authorization is valid if the provider has not said. Source:
 /// <https://docs.stripe.com/payments/place-a-hold-on-a-payment-method>.
@@ -163,19 +163,19 @@ pub enum Intent {
     Void,
 }
 
-/// The answer to a call, as far as it is known. Append-only.
+/// The response to a call, as far as it is known. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// No answer yet: the call is under way, or its worker has crashed.
+    /// No response yet: the call is in progress, or its worker has crashed.
     Awaited,
-    /// The provider did not answer in time, and may have executed the call.
+    /// The provider did not respond in time, and may have executed the call.
     Missing,
     /// The provider rejected the call. The worker has to look up the object's state.
     Refused,
     /// The provider accepted the call, and reports the result later.
     Pending,
     /// The provider had an internal error, which it keeps under the call's key: a repeated call gets the same
-    /// answer. The worker has to look up whether the call was executed.
+    /// response. The worker has to look up whether the call was executed.
     KeptError,
 }
 

@@ -26,7 +26,7 @@ pub fn refund(order: &Order, id: RefundId) -> Option<&Refund> {
     order.refunds.get(usize::from(id.ordinal()).checked_sub(1)?)
 }
 
-/// The most orders that one page of a list by state reads.
+/// The maximum number of orders that one page of a list by state reads.
 pub const MOST_LOOKED_AT: usize = 1_000;
 
 /// Returns orders with an attempt in this state, newest first. It reads the index of states. For the two

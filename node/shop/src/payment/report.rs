@@ -1,4 +1,4 @@
-//! Reports about a provider's objects. An adapter translates each answer, webhook or look-up into a report.
+//! Reports about a provider's objects. An adapter translates each response, webhook or look-up into a report.
 
 use serde::{Deserialize, Serialize};
 use storage::Since;
@@ -11,7 +11,7 @@ use crate::time::Timestamp;
 /// The source of a report. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Source {
-    /// The answer to a call.
+    /// The response to a call.
     Answer,
     /// A signed webhook, which may be late, repeated or out of order.
     Webhook,

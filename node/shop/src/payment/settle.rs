@@ -60,7 +60,7 @@ pub(crate) fn settle(
 }
 
 /// Cancels an order whose cancellation was requested, as soon as no payment is in flight, and refunds all
-/// captured money exactly once. An authorisation without a capture under way does not delay this: it is
+/// captured money exactly once. An authorisation without a capture in progress does not delay this: it is
 /// voided afterwards. Nor does a refund of another attempt wait for that void.
 pub(crate) fn undo(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt> {
     drop_unsent(ctx, draft);

@@ -17,8 +17,8 @@ pub const RESEND_MILLIS: u64 = 23 * 60 * 60 * 1_000;
 /// repeated any more. Before that, the provider may still be executing it, and a search may miss an existing
 /// object.
 pub const ABSENT_CERTAIN_MILLIS: u64 = 10 * 60 * 1_000;
-/// The most keys under which the shop requests a payment, if the provider fails each time. Then the payment
-/// is declined.
+/// The maximum number of keys under which the shop requests a payment, if the provider fails each time. Then
+/// the payment is declined.
 pub const MAX_KEYS: u16 = 3;
 /// The first pause between two tries, doubled with each.
 pub const BACKOFF_MILLIS: u64 = 1_000;
@@ -93,7 +93,7 @@ impl Step {
 
 /// Returns the next step for an order; `None` if nothing is left to do until the order changes.
 ///
-/// A call without an answer is due again at once, because after a crash it must be repeated under the same
+/// A call without a response is due again at once, because after a crash it must be repeated under the same
 /// key. A worker that is making the call skips the order.
 pub fn next_step(id: OrderId, order: &Order, now: Timestamp) -> Option<Step> {
     first_step(id, order, now, expiry(order))

@@ -1,4 +1,4 @@
-//! How a total came about. An order keeps it unchanged, whatever becomes of the rules.
+//! How a total was calculated. An order stores it unchanged, even if the rules change later.
 
 use serde::{Deserialize, Serialize};
 

@@ -15,7 +15,7 @@ use crate::table;
 use crate::time::Timestamp;
 
 const PERIOD_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
-/// The most earlier prices in one currency.
+/// The maximum number of earlier prices in one currency.
 const MAX_ENDED: usize = 100;
 
 table!(

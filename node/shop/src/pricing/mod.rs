@@ -1,8 +1,8 @@
 //! What a cart costs: prices, promotions, shipping and tax.
 //!
-//! [`price`] is one pure function; quotes, carts, orders and simulations all call it. [`quote`] reads its input from the
-//! state. The slice owns the merchant's rules and the uses of promotions. It never calls a tax provider or VIES: their
-//! answers arrive in the command.
+//! [`price`] is one pure function; quotes, carts, orders and simulations all call it. [`quote`] reads its
+//! input from the state. The slice owns the merchant's rules and the uses of promotions. It never calls a tax
+//! provider or VIES: their responses arrive in the command.
 
 mod area;
 mod arithmetic;

@@ -87,7 +87,7 @@ pub struct Priced {
     pub shipping_options: Vec<ShippingOption>,
     /// Why the cart cannot be ordered as it is. With any of them the total is an estimate.
     pub obstacles: Vec<Rejection>,
-    /// What to ask the outside tax provider, if the shop has one and the checkout lacks its answer.
+    /// What to ask the external tax provider, if the shop has one and the checkout lacks its response.
     pub tax_question: Option<TaxQuestion>,
 }
 

@@ -1,7 +1,7 @@
 //! Prices past orders twice, by today's rules and with a draft, so that the difference is the draft's alone.
 //!
-//! The orders keep their unit prices and codes. Limits on uses are not counted, and the shop's own rates stand in for an
-//! outside provider.
+//! The orders keep their unit prices and codes. Limits on uses are not counted, and the shop's own rates
+//! replace an external provider.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read};

@@ -1,4 +1,5 @@
-//! What the API's tests cannot bring about: money that comes late, and an answer of a provider to another cart.
+//! What the API's tests cannot bring about: money that comes late, and a response of a provider to another
+//! cart.
 
 use serde_json::{from_value, json};
 

@@ -44,7 +44,7 @@ fn ask(bench: &mut Bench, hash: [u8; 32]) -> Reply {
     reply
 }
 
-/// Checks that a repetition gets the first answer, and that another body is rejected.
+/// Checks that a repetition gets the first response, and that another body is rejected.
 fn check_honoured(bench: &mut Bench, hash: [u8; 32], first: &Reply) {
     assert_eq!(bench.reply(seen(), key(hash)), Reply { replayed: true, ..first.clone() });
     let other = bench.reply(seen(), Dedupe::Key { scope: hash, fingerprint: [8; 32] });
@@ -59,7 +59,7 @@ fn by_epoch(bench: &Bench) -> Vec<(u64, [u8; 32])> {
     bench.view().scan::<RepliesByEpoch>(Span::all()).map(|row| row.unwrap().0).collect()
 }
 
-/// Returns the numbers of the batches that hold answers.
+/// Returns the numbers of the batches that hold responses.
 fn answers(bench: &Bench) -> Vec<u64> {
     let view = bench.view();
     let batches = view.scan::<Events>(Span::all()).map(|row| row.unwrap());
@@ -170,7 +170,7 @@ fn a_key_is_used_anew_in_another_epoch() {
     assert_eq!(answers(&bench), [seq(&first), seq(&second)]);
     check_honoured(&mut bench, HASH, &second);
 
-    // The older reply is deleted with its own answer, and no other.
+    // The older reply is deleted with its own response, and no other.
     let trim = TrimRepliesByEpoch { fence: fence(), keys: vec![(0, HASH), (1, HASH)] };
     assert_eq!(bench.ok(trim.clone()), trimmed(1));
     assert_eq!((by_epoch(&bench), answers(&bench)), (vec![(1, HASH)], vec![seq(&second)]));
@@ -180,7 +180,7 @@ fn a_key_is_used_anew_in_another_epoch() {
     assert_eq!((by_epoch(&bench), answers(&bench)), (vec![], vec![]));
 }
 
-/// A repetition may be in one run with the first request, or find its answer in the engine.
+/// A repetition may be in one run with the first request, or find its response in the engine.
 #[test]
 fn a_log_with_keys_gives_the_same_state_on_both_engines_in_any_runs() {
     let mut bench = bench();

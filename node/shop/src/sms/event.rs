@@ -19,7 +19,7 @@ pub enum Event {
         seq: u64,
         reason: String,
     },
-    /// The text message had failed, and is due again.
+    /// The SMS message had failed, and is due again.
     Retried {
         order: OrderId,
         kind: Kind,

@@ -8,7 +8,7 @@ use crate::time::Timestamp;
 pub use crate::notification::Position;
 
 table!(
-    /// One text message per event that calls for one, under the event's sequence number.
+    /// One SMS message per event that calls for one, under the event's sequence number.
     Messages, SMS, u64 => Message
 );
 
@@ -23,11 +23,11 @@ table!(
 );
 
 table!(
-    /// The last event from which text messages were derived.
+    /// The last event from which SMS messages were derived.
     Cursor, SMS_CURSOR, () => Position
 );
 
-/// The subject of a text message. Append-only.
+/// The subject of an SMS message. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
     /// The fulfilment with this ordinal of the order was shipped.
@@ -42,7 +42,7 @@ impl Kind {
     }
 }
 
-/// A text message that is to be sent, or that has ended. The worker reads the phone number from the order
+/// An SMS message that is to be sent, or that has ended. The worker reads the phone number from the order
 /// when it sends the message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
@@ -56,7 +56,7 @@ pub struct Message {
 
 storage::versioned!(Message, 1);
 
-/// The state of a text message: `pending → sending → sent | failed`. It returns from `sending` to `pending`
+/// The state of an SMS message: `pending → sending → sent | failed`. It returns from `sending` to `pending`
 /// if the provider provably did not accept the message, and from `failed` if staff retry it. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {

@@ -1,4 +1,4 @@
-//! Reads text messages, for the worker and the admin API.
+//! Reads SMS messages, for the worker and the admin API.
 
 use storage::{Fault, Read, Span};
 
@@ -7,7 +7,7 @@ use crate::time::Timestamp;
 
 use super::{Cursor, Message, Messages, MessagesByStatus, MessagesDue, Status};
 
-/// Returns the last event from which text messages were derived; `None` before the first.
+/// Returns the last event from which SMS messages were derived; `None` before the first.
 pub fn cursor(read: &impl Read) -> Result<Option<u64>, Fault> {
     Ok(read.get::<Cursor>(&())?.map(|position| position.0))
 }
@@ -59,7 +59,7 @@ pub fn list(
     })
 }
 
-/// Returns text messages that ended before a time, oldest first, after `after`. It reads at most `limit`
+/// Returns SMS messages that ended before a time, oldest first, after `after`. It reads at most `limit`
 /// records. The second value is where to continue; `None` at the end.
 pub fn ended_before(
     read: &impl Read,

@@ -1,4 +1,4 @@
-//! What happens to members of staff and roles (topic `platform`). Ids and names of roles only, nothing personal.
+//! What happens to staff members and roles (topic `platform`). Ids and names of roles only, nothing personal.
 
 use serde::{Deserialize, Serialize};
 

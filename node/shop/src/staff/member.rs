@@ -1,4 +1,4 @@
-//! Members of staff: their data, their role, and the credentials with which they sign in.
+//! Staff members: their data, their role, and the credentials with which they sign in.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span, Txn};
@@ -12,7 +12,7 @@ use crate::table;
 use crate::time::Timestamp;
 use crate::user::Scopes;
 
-/// The most members, disabled ones included.
+/// The maximum number of members, disabled ones included.
 pub const MAX_MEMBERS: usize = 1_000;
 /// How long an invitation is good: 7 days.
 pub const INVITATION_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -25,7 +25,7 @@ table!(
 );
 
 table!(
-    /// Members by normalised mail address.
+    /// Members by normalised email address.
     MembersByEmail, STAFF_BY_EMAIL, String => StaffId
 );
 
@@ -34,7 +34,7 @@ table!(
     Invitations, STAFF_INVITATIONS, [u8; 32] => StaffId
 );
 
-/// A member of staff.
+/// A staff member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
     pub personal: Private<Personal>,

@@ -1,12 +1,12 @@
 //! The shop's staff: members with their roles, how they are invited, and how they sign in.
 //!
-//! 1. [`InviteMember`] stores the hash of an invitation's secret. Its link is good once, for 7 days.
+//! 1. [`InviteMember`] stores the hash of an invitation's secret. Its link is valid once, for 7 days.
 //! 2. [`AcceptInvitation`] stores the hash of a password, the sealed secret of an authenticator app (TOTP, RFC 6238) and the
 //!    tags of ten recovery codes. It opens the first [`Session`].
 //! 3. [`SignIn`] opens further sessions. The node compares the password and the code. The command checks that neither has
 //!    changed since, and that the code is not used again.
 //! 4. [`AcceptWithoutPassword`] and [`SignInWithoutPassword`] do the same for members with a passkey, or with an account at the
-//!    company's OpenID provider. A member may have several ways to sign in, and keeps at least one.
+//!    company's OpenID provider. A member may have several sign-in methods, and keeps at least one.
 //!
 //! A role is a name for scopes. [`session`] reads member and role anew for each request. So a member who is disabled, or has
 //! another role, loses rights on every node with that commit.

@@ -3,7 +3,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{StaffId, StaffSessionId};
 use crate::time::Timestamp;
 
-/// What commands of this slice answer. Stored by position: append only.
+/// The outcomes of this slice's commands. Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     /// The member has a new invitation.

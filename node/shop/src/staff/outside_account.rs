@@ -1,7 +1,8 @@
 //! Accounts at the company's OpenID provider, with which members sign in.
 //!
-//! As for customers, the state keeps issuer and subject as one SHA-256 (OpenID Connect Core 1.0, section 5.7). A member gets an
-//! account by accepting an invitation with it, or by adding it while signed in. A mail address never connects the two.
+//! As for customers, the state keeps issuer and subject as one SHA-256 (OpenID Connect Core 1.0, section
+//! 5.7). A member gets an account by accepting an invitation with it, or by adding it while signed in. An
+//! email address never connects the two.
 
 use storage::{Fault, Read, Span, Txn};
 

@@ -8,7 +8,7 @@ use crate::staff::{Invitations, Member, Members, MembersByEmail, State, scopes_o
 use crate::time::Timestamp;
 use crate::user::Scopes;
 
-/// A member of staff.
+/// A staff member.
 pub fn member(read: &impl Read, id: StaffId) -> Result<Option<Member>, Fault> {
     read.get::<Members>(&id)
 }
@@ -21,7 +21,7 @@ pub fn rights(read: &impl Read, id: StaffId) -> Result<Option<Scopes>, Fault> {
     }
 }
 
-/// The member with this normalised mail address.
+/// The member with this normalised email address.
 pub fn by_email(read: &impl Read, email: &str) -> Result<Option<(StaffId, Member)>, Fault> {
     let Some(id) = read.get::<MembersByEmail>(&email.to_owned())? else { return Ok(None) };
     Ok(member(read, id)?.map(|member| (id, member)))

@@ -7,7 +7,7 @@ use crate::table;
 use crate::time::Timestamp;
 use crate::user::{Scope, Scopes};
 
-/// The most roles of the shop's own.
+/// The maximum number of roles of the shop's own.
 pub const MAX_ROLES: usize = 100;
 /// The role that may do everything. At least one member keeps it.
 pub const OWNER: &str = "owner";

@@ -15,9 +15,10 @@ use crate::user::Scopes;
 
 /// How long a session lasts: 12 hours.
 pub const SESSION_MILLIS: u64 = 12 * 60 * 60 * 1_000;
-/// The most sessions of one member. One more ends the oldest.
+/// The maximum number of sessions of one member. One more ends the oldest.
 pub const MAX_SESSIONS: usize = 20;
-/// The most expired sessions that a sign-in removes. It is more than one, so that their number shrinks.
+/// The maximum number of expired sessions that a sign-in removes. It is more than one, so that their number
+/// shrinks.
 const SWEPT_AT_ONCE: usize = 4;
 
 table!(

@@ -7,7 +7,7 @@ use crate::table;
 use crate::time::Timestamp;
 use crate::user::Scopes;
 
-/// The most API keys that a client has that are not revoked.
+/// The maximum number of API keys that a client has that are not revoked.
 pub const MAX_KEYS_PER_CLIENT: usize = 100;
 
 table!(
@@ -29,7 +29,7 @@ table!(
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Client {
     pub name: String,
-    /// The most that its tokens and keys may allow.
+    /// The widest scopes that its tokens and keys may have.
     pub scopes: Scopes,
     /// PHC string (argon2id) of its secret.
     pub secret_hash: String,

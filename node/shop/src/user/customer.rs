@@ -1,4 +1,4 @@
-//! Customers: who an order is for, when it is more than a mail address.
+//! Customers: who an order is for, when it is more than an email address.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Txn};
@@ -18,8 +18,8 @@ table!(
 );
 
 table!(
-    /// Customers by normalised mail address and owner: an address is unique for each owner, so that no client learns
-    /// of another one's customers.
+    /// Customers by normalised email address and owner: an address is unique for each owner, so that no
+    /// client learns of another one's customers.
     CustomersByEmail, CUSTOMERS_BY_EMAIL, (String, Option<ClientId>) => CustomerId
 );
 
@@ -60,7 +60,7 @@ pub struct Personal {
 
 extended!(Personal: email name [phone: details terms] addresses; internal since 9);
 
-/// The most addresses that a customer has.
+/// The maximum number of addresses that a customer has.
 pub const MAX_ADDRESSES: usize = 20;
 
 /// Updates the index of metadata for a customer whose personal data changes.

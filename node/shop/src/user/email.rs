@@ -1,11 +1,11 @@
-//! Mail addresses, brought into the one form in which they are stored and looked up.
+//! Email addresses, brought into the one form in which they are stored and looked up.
 
 use crate::typed::visible;
 
 /// The longest address, in bytes (RFC 5321, section 4.5.3.1.3, without the angle brackets).
 pub const MAX_EMAIL_BYTES: usize = 254;
 
-/// Why a text is not a mail address.
+/// Why a text is not an email address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("expected an email address like ada@example.com, at most 254 bytes")]
 pub struct ParseEmailError;

@@ -1,8 +1,8 @@
-//! Customers change the mail address with which they sign in.
+//! Customers change the email address with which they sign in.
 //!
 //! 1. The customer requests a code for the new address, like a sign-in code.
 //! 2. [`ChangeEmail`](crate::user::ChangeEmail) compares the code, and stores an [`EmailChange`]. The owner of the old address gets
-//!    a mail with a link.
+//!    an email with a link.
 //! 3. For a week that link undoes the change: [`UndoEmailChange`](crate::user::UndoEmailChange). So nobody can take an account for
 //!    good with a stolen session. The old address stays reserved for that time.
 
@@ -18,11 +18,11 @@ use crate::user::{AccountMails, Customers, CustomersByEmail};
 
 /// How long a change can be undone: 7 days.
 pub const UNDO_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// The most changes of one customer within that time. Each reserves an address.
+/// The maximum number of changes of one customer within that time. Each reserves an address.
 pub(super) const MAX_CHANGES: usize = 10;
 
 table!(
-    /// Changes that can be undone, under the id of the mail to the old address.
+    /// Changes that can be undone, under the id of the email to the old address.
     EmailChanges, EMAIL_CHANGES, AccountMailId => EmailChange
 );
 
@@ -31,7 +31,7 @@ table!(
     EmailChangesByCustomer, EMAIL_CHANGES_BY_CUSTOMER, (CustomerId, AccountMailId) => Present
 );
 
-/// A change of a customer's mail address. Its id contains the time.
+/// A change of a customer's email address. Its id contains the time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EmailChange {
     pub customer: CustomerId,
@@ -41,7 +41,7 @@ pub struct EmailChange {
 
 storage::versioned!(EmailChange, 1);
 
-/// Returns the changes of a customer's mail address that can still be undone, oldest first.
+/// Returns the changes of a customer's email address that can still be undone, oldest first.
 pub fn changes_of(
     read: &impl Read,
     customer: CustomerId,
@@ -65,7 +65,7 @@ pub(super) fn old_changes(
     oldest.take_while(|entry| entry.as_ref().map_or(true, |(id, _)| is_old(id))).collect()
 }
 
-/// Removes a change, and its mail if that is still to be sent. Its old address becomes [`free`].
+/// Removes a change, and its email if that is still to be sent. Its old address becomes [`free`].
 pub(super) fn remove_change(tx: &mut Txn<'_>, id: AccountMailId, change: &EmailChange) -> Result<(), Fault> {
     let EmailChange { customer, from } = change;
     tx.delete::<EmailChanges>(&id)?;

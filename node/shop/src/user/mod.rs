@@ -1,7 +1,7 @@
 //! Who there is: customers, API clients with their keys, and the keys that sign tokens.
 //!
-//! It owns identities and what they may do. It never sees a secret: the node makes them, and this slice keeps hashes and
-//! sealed bytes. Guests are not here: an order knows their mail address.
+//! It owns identities and what they may do. It never sees a secret: the node makes them, and this slice keeps
+//! hashes and sealed bytes. Guests are not here: an order knows their email address.
 
 mod account_mail;
 mod address;

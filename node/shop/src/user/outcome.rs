@@ -2,8 +2,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::{ApiKeyId, ClientId, CustomerId, OrderId, SessionId};
 
-/// What commands of this slice answer: ids, because outcomes are kept and personal data must not be. Stored by
-/// position: append only.
+/// The outcomes of this slice's commands: ids, because outcomes are kept and personal data must not be.
+/// Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     Customer {

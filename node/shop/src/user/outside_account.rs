@@ -1,8 +1,8 @@
 //! Accounts at an outside OpenID provider, with which customers sign in.
 //!
-//! The provider names a person by its issuer and a subject (OpenID Connect Core 1.0, section 5.7). The state keeps both as one
-//! SHA-256. A mail address never connects a customer with an account: the customer signs in with a mailed code once, in the browser
-//! that comes from the provider.
+//! The provider names a person by its issuer and a subject (OpenID Connect Core 1.0, section 5.7). The state
+//! keeps both as one SHA-256. An email address never connects a customer with an account: the customer signs
+//! in with an emailed code once, in the browser that comes from the provider.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span, Txn};
@@ -11,7 +11,7 @@ use crate::ids::CustomerId;
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most accounts of one customer.
+/// The maximum number of accounts of one customer.
 pub const MAX_OUTSIDE_ACCOUNTS: usize = 5;
 
 table!(
@@ -24,7 +24,7 @@ table!(
     OutsideAccountsByCustomer, OUTSIDE_ACCOUNTS_BY_CUSTOMER, (CustomerId, [u8; 32]) => OutsideAccount
 );
 
-/// An account at an outside provider.
+/// An account at an identity provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutsideAccount {
     pub issuer: String,

@@ -1,9 +1,9 @@
-//! Customers sign in with a code that the shop mails to them. A new customer signs up the same way.
+//! Customers sign in with a code that the shop emails to them. A new customer signs up the same way.
 //!
-//! 1. [`RequestSignInCode`](crate::user::RequestSignInCode) stores the tag of a code, and a sealed mail (`account_mail.rs`). It
-//!    does not check whether a customer has the address, so the answer cannot reveal that. A code is valid only on the device
+//! 1. [`RequestSignInCode`](crate::user::RequestSignInCode) stores the tag of a code, and a sealed email (`account_mail.rs`). It
+//!    does not check whether a customer has the address, so the response cannot reveal that. A code is valid only on the device
 //!    that requested it: a browser or an app.
-//! 2. The notification worker sends the mail.
+//! 2. The notification worker sends the email.
 //! 3. [`SignIn`](crate::user::SignIn) compares the tag. It counts a wrong code. For the right code it opens a [`Session`],
 //!    and creates the customer if there is none.
 //! 4. [`EndSessions`](crate::user::EndSessions) signs out. It deletes the session's record, which ends the session on every
@@ -32,24 +32,24 @@ use crate::user::outside_account::unlink_all;
 
 /// How long a code is valid: 10 minutes.
 pub const CODE_MILLIS: u64 = 10 * 60 * 1_000;
-/// The most wrong tries for one code. After them the code is invalid.
+/// The maximum number of wrong tries for one code. After them the code is invalid.
 pub const MAX_WRONG_TRIES: u8 = 5;
-/// The most codes for one address within an hour. Each device that has signed in to the address before has this limit for
-/// itself. All other devices of one network share it.
+/// The maximum number of codes for one address within an hour. Each device that has signed in to the address
+/// before has this limit for itself. All other devices of one network share it.
 pub const MAX_CODES_PER_HOUR: usize = 5;
-/// The most codes for one address within an hour for all devices that have not signed in to it, so that nobody can flood a
-/// mailbox.
+/// The maximum number of codes for one address within an hour for all devices that have not signed in to it,
+/// so that nobody can flood an emailbox.
 pub const MAX_CODES_OF_STRANGERS: usize = 40;
 /// The first bytes of a device's id are a tag of the network from which the device requested its first code.
 pub const NETWORK_BYTES: usize = 8;
 /// How long a session lasts: 90 days.
 pub const SESSION_MILLIS: u64 = 90 * 24 * 60 * 60 * 1_000;
-/// The most sessions of one customer. One more ends the oldest.
+/// The maximum number of sessions of one customer. One more ends the oldest.
 pub const MAX_SESSIONS: usize = 50;
 
 /// How long codes count against the limit of an hour.
 const HOUR_MILLIS: u64 = 60 * 60 * 1_000;
-/// The most codes for one address that a command reads.
+/// The maximum number of codes for one address that a command reads.
 const MAX_LOOKED_AT: usize = 100;
 
 table!(
@@ -58,7 +58,7 @@ table!(
 );
 
 table!(
-    /// The codes by the tag of the mail address, oldest first.
+    /// The codes by the tag of the email address, oldest first.
     SignInCodesByAddress, SIGN_IN_CODES_BY_ADDRESS, ([u8; 32], SignInCodeId) => Present
 );
 
@@ -73,15 +73,15 @@ table!(
 );
 
 table!(
-    /// Customers that a guest created, and that have never signed in. The guest need not own the mail address. From active
-    /// version 8 on.
+    /// Customers that a guest created, and that have never signed in. The guest need not own the email
+    /// address. From active version 8 on.
     UnprovenCustomers, UNPROVEN_CUSTOMERS, CustomerId => Present
 );
 
 /// A code that a device requested. Its id contains the time of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignInCode {
-    /// The tag of the mail address.
+    /// The tag of the email address.
     pub address: [u8; 32],
     /// The device that requested the code.
     pub device: [u8; 16],
@@ -238,8 +238,8 @@ pub(super) fn end_other_sessions(
     Ok(())
 }
 
-/// Ends all sessions of a customer, and removes the passkeys and the outside accounts, because the mail address behind them is no
-/// longer the customer's.
+/// Ends all sessions of a customer, and removes the passkeys and the outside accounts, because the email
+/// address behind them is no longer the customer's.
 pub(super) fn end_all_sessions(tx: &mut Txn<'_>, customer: CustomerId) -> Result<(), Fault> {
     for (id, _) in sessions_of(tx, customer)? {
         end_session(tx, customer, id)?;

@@ -1,4 +1,4 @@
-//! Mails about findings, before and from active version 8 on.
+//! Emails about findings, before and from active version 8 on.
 
 use shop::broker::{Fence, TakeLease};
 use shop::cluster::RaiseActiveVersion;

@@ -64,7 +64,7 @@ fn retention(epoch: u64) -> Fence {
     Fence { queue: "retention".into(), epoch }
 }
 
-/// Makes three mails: pending, sent and failed.
+/// Makes three emails: pending, sent and failed.
 fn send_mails(player: &mut Player, order: OrderId, seq: u64) {
     let fence = || Fence { queue: "notifications".into(), epoch: 1 };
     let kinds = [Kind::Confirmed, Kind::Shipped(1), Kind::Refunded(1)];

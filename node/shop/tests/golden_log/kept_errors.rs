@@ -44,7 +44,7 @@ fn buy(player: &mut Player, capture: CaptureMode) -> (OrderId, PaymentId) {
     (id, PaymentId::of(id, 1))
 }
 
-/// Sends a call that fails for good.
+/// Sends a call that fails permanently.
 fn fail(player: &mut Player, payment: PaymentId, operation: Operation, sequence: u16) -> Call {
     send(player, payment, operation, sequence);
     let call = Call { payment, operation, sequence };

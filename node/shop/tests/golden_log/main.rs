@@ -1,4 +1,4 @@
-//! Applies recorded logs and compares the state and the answers with the recorded results. What apply
+//! Applies recorded logs and compares the state and the responses with the recorded results. What apply
 //! computes is a format, like the log itself. A change of it has to be gated on `active_version`, and fails
 //! here if it is not.
 //!
@@ -91,8 +91,7 @@ const LOGS: [(&str, Script); 28] = [
     ("from7_payments", payments::play),
 ];
 
-/// Logs whose first orders are at levels below 7, at which no released program sells. Only their entries are
-/// pinned.
+/// Logs whose first orders are at levels below 7, at which no release sells. Only their entries are pinned.
 const ENTRIES_ALONE: [&str; 4] = ["log7", "log8", "log8_cancel_units", "log8_failed_refunds"];
 
 /// A shop in memory that applies entries in runs of a given length, as a restarted node does.

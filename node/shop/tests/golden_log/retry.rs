@@ -1,4 +1,4 @@
-//! A failed mail is sent again.
+//! A failed email is sent again.
 
 use shop::broker::{Fence, TakeLease};
 use shop::command::Dedupe;

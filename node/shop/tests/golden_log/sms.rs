@@ -1,4 +1,4 @@
-//! Text messages: sent, rejected, looked up, tried again, deleted.
+//! SMS messages: sent, rejected, looked up, tried again, deleted.
 
 use shop::Outcome;
 use shop::Timestamp;

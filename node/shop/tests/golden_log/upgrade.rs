@@ -1,4 +1,4 @@
-//! A cluster that grows, sends mails, shares its work, deletes old records, and is upgraded on the way.
+//! A cluster that grows, sends emails, shares its work, deletes old records, and is upgraded on the way.
 
 use shop::Outcome;
 use shop::broker::{AcquireLease, Fence, TakeLease, TrimEvents, TrimReplies};
@@ -69,7 +69,7 @@ fn grow(player: &mut Player) {
     for (name, key) in [("b", 2), ("c", 3)] {
         let token = token(player);
         player.ok(redeem(token, name, key));
-        // The answer was lost, so the node asks again.
+        // The response was lost, so the node asks again.
         player.ok(redeem(token, name, key));
         player.refused(redeem(token, name, 7), "token_used");
     }
@@ -137,7 +137,7 @@ fn share_work(player: &mut Player) {
     let take = |holder, after_epoch| TakeLease { queue: "payments-3".into(), holder, after_epoch };
     player.ok(take(2, 0));
     player.refused(take(3, 0), "stale_epoch");
-    // The lease is given back, then taken by another node.
+    // The lease is released, then taken by another node.
     player.ok(take(0, 1));
     player.ok(AcquireLease { queue: "payments-3".into(), holder: 1 });
     player.ok(AcquireLease { queue: "retention".into(), holder: 3 });
@@ -188,7 +188,7 @@ fn forget(player: &mut Player) {
     let fence = || fence("retention", 2);
     player.ok(TrimNotifications { fence: fence(), seqs: vec![30, 31, 33, 61, 70, 99], ended_before });
     player.now_ms += 15 * DAY_MILLIS;
-    // The key of the stored answer to the entry with this index.
+    // The key of the stored response to the entry with this index.
     let key = |index: u8| {
         let mut key = [0; 32];
         key[15] = index;

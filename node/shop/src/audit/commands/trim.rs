@@ -11,9 +11,9 @@ use crate::outcome::Outcome;
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 
-/// The most entries that one command deletes: each has up to 22 keys.
+/// The maximum number of entries that one command deletes: each has up to 22 keys.
 const MAX_TRIMMED: usize = 100;
-/// The most entries whose address one command cuts.
+/// The maximum number of entries whose address one command truncates.
 const MAX_CUT: usize = 500;
 
 /// Deletes the oldest entries whose retention period is over, and cuts the addresses that are older than 90

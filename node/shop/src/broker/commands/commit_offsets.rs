@@ -7,7 +7,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::rejection::{Halt, Rejection};
 
-/// The most positions of one commit.
+/// The maximum number of positions of one commit.
 const MAX_POSITIONS: usize = 500;
 
 /// Stores how far a consumer group has read. A position behind the stored one changes nothing, because

@@ -13,7 +13,7 @@ use crate::{Ctx, Halt, Outcome};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TakeLease {
     pub queue: String,
-    /// The node that gets the lease; 0 for none: the lease is given back.
+    /// The node that gets the lease; 0 for none: the lease is released.
     pub holder: u64,
     /// The epoch of the lease that this one replaces; 0 if there is none.
     pub after_epoch: u64,
@@ -24,8 +24,7 @@ impl Execute for TakeLease {
         check_queue(&self.queue)?;
         let current = ctx.tx.get::<Leases>(&self.queue)?.map_or(0, |lease| lease.epoch);
         if current != self.after_epoch {
-            let detail =
-                format!("queue {} is at epoch {current}, not at {}", self.queue, self.after_epoch);
+            let detail = format!("queue {} is at epoch {current}, not at {}", self.queue, self.after_epoch);
             return Err(Rejection::new(Code::StaleEpoch, detail).into());
         }
         let lease = Lease { holder: self.holder, epoch: current + 1, acquired_at: ctx.now };

@@ -12,15 +12,16 @@ use crate::inventory;
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 
-/// The most keys of one trim. It stays below the bound of 1,000, however many keys the last batch needs.
+/// The maximum number of keys of one trim. It stays below the bound of 1,000, however many keys the last
+/// batch needs.
 const MAX_KEYS: usize = 900;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Removes the oldest batches of the feed, in order.
 ///
-/// A batch goes if all its events are below `below` and older than their topic's retention, and if no
-/// client may still ask for the answer stored with it. The feed has one beginning, so the longest retention
-/// at its front holds up the rest. The last batch always stays, because it has the counters. What the removed
+/// A batch goes if all its events are below `below` and older than their topic's retention, and if no client
+/// may still ask for the response stored with it. The feed has one beginning, so the longest retention at its
+/// front holds up the rest. The last batch always stays, because it has the counters. What the removed
 /// movements did to stock is added to the opening levels of their rows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrimEvents {
@@ -86,12 +87,13 @@ impl Retention {
     }
 
     fn is_over(&self, batch: &Batch, now: Timestamp) -> bool {
-        // The answer's age decides, not its presence: an expired answer may still be here, although its key has been
-        // used again since.
+        // The response's age decides, not its presence: an expired response may still be here, although its
+        // key has been used again since.
         if batch.answer.is_some() && now.since(batch.at) < KEY_KEPT_MILLIS {
             return false;
         }
-        let kept = |event: &Event| *self.longer_millis.get(event.describe().topic()).unwrap_or(&self.usual_millis);
+        let kept =
+            |event: &Event| *self.longer_millis.get(event.describe().topic()).unwrap_or(&self.usual_millis);
         let kept_millis = batch.events.iter().map(kept).max().unwrap_or(self.usual_millis);
         now.since(batch.at) >= kept_millis
     }
@@ -133,7 +135,11 @@ mod tests {
         assert_eq!(trim(&mut bench, &fence, u64::MAX), (0, false), "all is young");
         bench.pass_millis(30 * DAY_MILLIS);
         assert_eq!(trim(&mut bench, &fence, 2), (1, false), "the topic's creation, kept 30 days");
-        assert_eq!(trim(&mut bench, &fence, u64::MAX), (0, false), "the topic's own events are kept 100 days");
+        assert_eq!(
+            trim(&mut bench, &fence, u64::MAX),
+            (0, false),
+            "the topic's own events are kept 100 days"
+        );
         bench.pass_millis(70 * DAY_MILLIS);
         assert_eq!(trim(&mut bench, &fence, u64::MAX), (1, false), "the last batch stays");
         assert_eq!(queries::first_seq(&bench.view()).unwrap(), 3);
@@ -148,7 +154,10 @@ mod tests {
     fn steps_are_bounded_and_stock_stays_the_sum_of_its_movements() {
         let (mut bench, fence) = shop();
         bench.ok(CreateLocation { name: "here".into() });
-        crate::catalog::commands::fixtures::create(&mut bench, crate::catalog::commands::fixtures::tea("tea", "TEA-1"));
+        crate::catalog::commands::fixtures::create(
+            &mut bench,
+            crate::catalog::commands::fixtures::tea("tea", "TEA-1"),
+        );
         for _ in 0..1_000 {
             bench.ok(AdjustStock { sku: "TEA-1".parse().unwrap(), location: None, by: 2, reason: None });
         }
@@ -160,7 +169,9 @@ mod tests {
         let page_of = |bench: &Bench| {
             let events = bench.events();
             let moved = events.iter().filter_map(|event| match event {
-                crate::Event::Inventory(crate::inventory::Event::Moved(movement)) => Some(movement.change.on_hand),
+                crate::Event::Inventory(crate::inventory::Event::Moved(movement)) => {
+                    Some(movement.change.on_hand)
+                }
                 _ => None,
             });
             moved.sum::<i64>()

@@ -8,10 +8,10 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::rejection::{Halt, Rejection};
 
-/// The most replies of one command.
+/// The maximum number of replies of one command.
 pub const MAX_TRIMMED_REPLIES: usize = 900;
 
-/// Deletes expired replies from `Replies`, and the answers that are stored with events. Apply checks each
+/// Deletes expired replies from `Replies`, and the responses that are stored with events. Apply checks each
 /// reply's age again, in log time: a reply stored again since the worker saw it stays.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrimReplies {
@@ -47,7 +47,7 @@ pub(super) fn trim<T: Table<Value = StoredReply>>(
         if ctx.tx.changed_keys() + 2 > MAX_KEYS_PER_COMMAND {
             break;
         }
-        // Deletes only this reply's answer: a newer reply under the same hash has its answer in another
+        // Deletes only this reply's response: a newer reply under the same hash has its response in another
         // batch.
         if let Kept::InBatch(seq) = stored.answer
             && let Some(mut batch) = ctx.tx.get::<Events>(&seq)?
@@ -100,7 +100,7 @@ mod tests {
         };
         assert_eq!(answers(&bench), 1);
 
-        // The settings say 30 days by default; with 1 day the events could go before the answer.
+        // The settings say 30 days by default; with 1 day the events could go before the response.
         let mut settings = settings(&bench.view()).unwrap();
         settings.event_days = 1;
         bench.ok(UpdateSettings { settings, if_revision: None });

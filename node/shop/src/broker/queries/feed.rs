@@ -11,7 +11,7 @@ use crate::ids::RequestId;
 use crate::page::MAX_LIMIT;
 use crate::time::Timestamp;
 
-/// The most events that one page reads to find those of its topic.
+/// The maximum number of events that one page reads to find those of its topic.
 pub const MAX_EXAMINED: usize = 1_000;
 
 /// One event, with the request that caused it.

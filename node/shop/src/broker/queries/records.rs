@@ -10,11 +10,11 @@ use crate::ids::JobId;
 use crate::page::Found;
 use crate::time::Timestamp;
 
-/// The most stored replies that one search for expired ones reads.
+/// The maximum number of stored replies that one search for expired ones reads.
 pub const MAX_REPLIES_EXAMINED: usize = 450;
 const _: () =
     assert!(2 * MAX_REPLIES_EXAMINED <= MAX_TRIMMED_REPLIES, "what is found is trimmed by one command");
-/// The most positions of one group that a query reads.
+/// The maximum number of positions of one group that a query reads.
 const MAX_OFFSETS: usize = 10_000;
 
 /// A group's position in each partition, by topic and partition.

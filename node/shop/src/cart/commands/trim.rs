@@ -9,9 +9,9 @@ use crate::ids::CartId;
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
 
-/// How long a cart is kept after it became an order: 7 days, as long as the answer to the order's request.
+/// How long a cart is kept after it became an order: 7 days, as long as the response to the order's request.
 const PLACED_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// The most carts that one step reads.
+/// The maximum number of carts that one step reads.
 const MAX_LOOKED_AT: usize = 500;
 /// The level from which on carts may have customers.
 const CUSTOMERS_SINCE: u32 = 8;

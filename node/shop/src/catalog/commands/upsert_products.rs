@@ -14,12 +14,12 @@ pub struct UpsertProducts {
     pub products: Vec<Content>,
 }
 
-/// The most products of one command.
+/// The maximum number of products of one command.
 pub const MAX_PRODUCTS: usize = 50;
 /// The keys that new products may write in one command. The bound is far below 1,000, because a product also
 /// changes the keys of SKUs that it loses. Those are not known here.
 const MAX_NEW_KEYS: usize = 400;
-/// The most bytes of one command's products: half of the 256 KiB that a log entry may have.
+/// The maximum number of bytes of one command's products: half of the 256 KiB that a log entry may have.
 const MAX_BYTES: usize = 128 * 1024;
 
 impl UpsertProducts {

@@ -5,7 +5,7 @@ use crate::certificate::{Challenges, PendingChallenges};
 use crate::command::Execute;
 use crate::{Ctx, Halt, Outcome};
 
-/// Lets every node answer these challenges, and no others, until the next order or certificate.
+/// Lets every node respond to these challenges, and no others, until the next order or certificate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenChallenges {
     pub fence: Fence,

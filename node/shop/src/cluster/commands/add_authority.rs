@@ -8,9 +8,10 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::rejection::{Halt, Rejection};
 
-/// The most authorities that are trusted at the same time.
+/// The maximum number of authorities that are trusted at the same time.
 const MAX_TRUSTED: usize = 2;
-/// The most stored authorities, retired ones included. The oldest retired ones are deleted first.
+/// The maximum number of stored authorities, retired ones included. The oldest retired ones are deleted
+/// first.
 const MAX_AUTHORITIES: usize = 16;
 
 /// Adds a certificate authority, which is trusted and signs from now on. The proposing node has checked that

@@ -7,7 +7,7 @@ use crate::ctx::Ctx;
 use crate::rejection::{Halt, Rejection};
 
 /// Raises the active version, by which the cluster computes from the next entry on. It is the end of an
-/// upgrade: programs that do not support the new version stop at this entry, and there is no way back.
+/// upgrade: releases that do not support the new version stop at this entry, and there is no way back.
 ///
 /// The leader checks before it proposes this that every node supports the version: apply cannot ask the
 /// nodes. A raise to the current version changes nothing.
@@ -15,7 +15,7 @@ use crate::rejection::{Halt, Rejection};
 pub struct RaiseActiveVersion {
     /// The new active version: one above the current one.
     pub to: u32,
-    /// The version of the program that proposes the raise. A node that needs a program for the new version
+    /// The release that proposes the raise. A node that needs a release for the new version
     /// finds it here.
     pub program: String,
 }

@@ -9,7 +9,7 @@ use crate::ids::JoinTokenId;
 use crate::rejection::{Halt, Rejection};
 
 /// Makes a machine a node of the cluster. A repetition with the same key gets the same id, as after a lost
-/// answer, even when the token has expired. With another key it is rejected.
+/// response, even when the token has expired. With another key it is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedeemJoinToken {
     pub token: JoinTokenId,

@@ -7,7 +7,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::rejection::{Halt, Rejection};
 
-/// Drains a node, ends that, or removes the node for good. The proposing node ensures that a majority of
+/// Drains a node, ends that, or removes the node permanently. The proposing node ensures that a majority of
 /// voters remains, because apply does not know the log's membership. The last member cannot be removed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetNodeStanding {

@@ -9,8 +9,8 @@ use crate::grant::{DeviceRequests, Grant, Grants, Outcome};
 use crate::ids::{ClientId, GrantId};
 use crate::rejection::{Halt, Rejection};
 
-/// Returns the grant of a device that the person has allowed. A device that lost the answer gets it again, until it uses the first
-/// refresh token.
+/// Returns the grant of a device that the person has allowed. A device that lost the response gets it again,
+/// until it uses the first refresh token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedeemDevice {
     pub id: GrantId,

@@ -7,11 +7,11 @@ use crate::notification::{IndexProgress, Notifications, NotificationsByStatus, S
 use crate::tables::Present;
 use crate::{Ctx, Halt, Outcome};
 
-/// The most notifications of one step: each has one entry.
+/// The maximum number of notifications of one step: each has one entry.
 const MOST_NOTIFICATIONS: usize = 500;
 
 /// Adds notifications to the index of statuses, one step at a time. Each step begins where the last one
-/// ended. New notifications are in the index from the start, but logs of released programs have this command.
+/// ended. New notifications are in the index from the start, but logs of earlier releases have this command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexStatuses {
     pub fence: Fence,
@@ -31,8 +31,7 @@ impl Execute for IndexStatuses {
         let most = (self.notifications as usize).clamp(1, MOST_NOTIFICATIONS);
         let step = ctx.tx.scan(span).take(most).collect::<Result<Vec<_>, _>>()?;
         for (seq, notification) in &step {
-            ctx.tx
-                .put::<NotificationsByStatus>(&(notification.state.status().key(), *seq), &Present)?;
+            ctx.tx.put::<NotificationsByStatus>(&(notification.state.status().key(), *seq), &Present)?;
         }
         let progress = match step.last() {
             Some((last, _)) if step.len() == most => IndexProgress::UpTo(*last),

@@ -3,15 +3,15 @@ use storage::Read;
 
 use crate::broker::Fence;
 use crate::command::Execute;
-use crate::tables::Present;
 use crate::notification::{Event, Notification, Notifications, NotificationsDue, State, Status, record};
+use crate::tables::Present;
 use crate::time::Timestamp;
 use crate::{Ctx, Event as ShopEvent, Halt, Outcome};
 
-/// The most characters that are stored of the reason why a mail failed.
+/// The maximum number of characters that are stored of the reason why an email failed.
 const MAX_REASON_CHARS: usize = 200;
 
-/// Reports the results of some mails.
+/// Reports the results of some emails.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     pub fence: Fence,
@@ -22,9 +22,9 @@ pub struct Report {
 /// The result of one try. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Delivery {
-    /// The mail server accepted the mail.
+    /// The mail server accepted the email.
     Sent,
-    /// The mail cannot be delivered, or was tried too often.
+    /// The email cannot be delivered, or was tried too often.
     Failed { reason: String },
     /// The worker tries again at this time.
     Retry { at: Timestamp },
@@ -35,7 +35,7 @@ impl Execute for Report {
         self.fence.check(ctx.tx)?;
         for (seq, result) in &self.results {
             let Some(mut notification) = ctx.tx.get::<Notifications>(seq)? else { continue };
-            // A second report of the same mail changes nothing.
+            // A second report of the same email changes nothing.
             let State::Pending { next_at } = notification.state else { continue };
             ctx.tx.delete::<NotificationsDue>(&(next_at, *seq))?;
             notification.tries = notification.tries.saturating_add(1);

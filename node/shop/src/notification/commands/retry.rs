@@ -51,7 +51,7 @@ mod tests {
     use crate::notification::{Delivery, Enqueue, Item, Kind, Notifications, QUEUE, Report, State, queries};
     use crate::testing::Bench;
 
-    /// Makes a shop with a pending mail, a sent one and a failed one.
+    /// Makes a shop with a pending email, a sent one and a failed one.
     fn bench() -> Bench {
         let mut bench = Bench::new();
         bench.lease(QUEUE);

@@ -6,7 +6,7 @@ use crate::ctx::Ctx;
 use crate::notification::{MailedFindings, MailedFindingsTable};
 use crate::rejection::Halt;
 
-/// Records which findings the operators know of, so that no other node mails them again.
+/// Records which findings the operators know of, so that no other node emails them again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetMailedFindings {
     pub fence: Fence,

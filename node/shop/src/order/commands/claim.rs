@@ -13,12 +13,12 @@ use crate::rejection::Halt;
 use crate::tables::Present;
 use crate::user::{Customer, Customers};
 
-/// Assigns a guest's order to a customer. It needs the order's token, unless the order has the customer's mail address and no
-/// postal code. Claiming the order again changes nothing.
+/// Assigns a guest's order to a customer. It needs the order's token, unless the order has the customer's
+/// email address and no postal code. Claiming the order again changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClaimOrder {
     pub order: OrderId,
-    /// The customer who claims the order. Signing in has proven the customer's mail address.
+    /// The customer who claims the order. Signing in has proven the customer's email address.
     pub customer: CustomerId,
     /// Whether the request had the order's token.
     pub has_token: bool,
@@ -110,7 +110,8 @@ mod tests {
     fn an_order_of_a_client_is_the_client_s() {
         let mut desk = Desk::new();
         desk.bench.active_version = 8;
-        let owner = Some(crate::user::commands::fixtures::create_client(&mut desk.bench, crate::user::Scopes::EVERY));
+        let owner =
+            Some(crate::user::commands::fixtures::create_client(&mut desk.bench, crate::user::Scopes::EVERY));
         let order = desk.place(PlaceOrder { owner, ..lines(&[("TEA-1", 1)]) });
         let customer = create_customer(&mut desk.bench, None, "eve@example.com");
         let refused = desk.bench.refused(ClaimOrder { order, customer, has_token: true });

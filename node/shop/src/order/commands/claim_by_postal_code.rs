@@ -12,14 +12,15 @@ use crate::outcome::Outcome;
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 
-/// The most orders that one command assigns.
+/// The maximum number of orders that one command assigns.
 pub const MAX_CLAIMED: usize = 100;
 
-/// Assigns to a customer those of these guests' orders that have the customer's mail address and this postal code. Another person
-/// may get a mail address later; the postal code keeps the addresses of the orders from them.
+/// Assigns to a customer those of these guests' orders that have the customer's email address and this postal
+/// code. Another person may get an email address later; the postal code keeps the addresses of the orders
+/// from them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClaimByPostalCode {
-    /// The customer who claims the orders. Signing in has proven the customer's mail address.
+    /// The customer who claims the orders. Signing in has proven the customer's email address.
     pub customer: CustomerId,
     /// At most [`MAX_CLAIMED`].
     pub orders: Vec<OrderId>,

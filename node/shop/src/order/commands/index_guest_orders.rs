@@ -10,7 +10,7 @@ use crate::outcome::Outcome;
 use crate::payment::IndexProgress;
 use crate::rejection::Halt;
 
-/// The most orders of one step.
+/// The maximum number of orders of one step.
 const MOST_ORDERS: usize = 150;
 
 /// Adds older orders to the index of guests' orders, one step at a time. Each step begins where the last one ended. Once all

@@ -8,7 +8,7 @@ use crate::passkey::{Event, Owner, Passkeys, model};
 use crate::rejection::Halt;
 use crate::staff::keep_a_way;
 
-/// Removes a passkey. Removing it again changes nothing. A member of staff keeps a way to sign in.
+/// Removes a passkey. Removing it again changes nothing. A staff member keeps a sign-in method.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemovePasskey {
     pub owner: Owner,

@@ -10,8 +10,9 @@ use crate::payment;
 use crate::rejection::{Halt, Rejection};
 use crate::staff::settings;
 
-/// Gives money back for a member of staff whose sign-in is not recent. Rejected with `recent_sign_in_needed` if the order has
-/// given back more than the limit then. Apply decides, so several small refunds at once do not pass the limit together.
+/// Issues a refund for a staff member whose sign-in is not recent. Rejected with `recent_sign_in_needed` if
+/// the order has refunded more than the limit then. Apply decides, so several small refunds at once do not
+/// pass the limit together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GiveBackWithinLimit {
     pub change: GivesBack,
@@ -94,7 +95,7 @@ mod tests {
         assert_eq!(canceled.code.as_str(), "recent_sign_in_needed");
         assert_eq!(desk.order(order).refunding(), 600);
 
-        // With a recent sign-in there is no limit, and the repetition gets the same answer later.
+        // With a recent sign-in there is no limit, and the repetition gets the same response later.
         let key = || Dedupe::Key { scope: [1; 32], fingerprint: [2; 32] };
         let first = desk.bench.reply(refund(600), key());
         let again = desk.bench.reply(second, key());

@@ -10,7 +10,7 @@ use crate::payment::{FailedRefunds, FailedRefundsIndexed, IndexProgress, has_fai
 use crate::rejection::Halt;
 use crate::tables::Present;
 
-/// The most orders of one step.
+/// The maximum number of orders of one step.
 const MOST_ORDERS: usize = 150;
 
 /// Adds older orders to the index of failed refunds, one step at a time. Each step begins where the last one

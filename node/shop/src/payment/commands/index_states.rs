@@ -10,12 +10,12 @@ use crate::payment::by_state::{IndexProgress, PaymentsByState, States, StatesInd
 use crate::rejection::Halt;
 use crate::tables::Present;
 
-/// The most orders of one step. Each has at most five entries, so a step stays below the number of keys that
-/// a command may change.
+/// The maximum number of orders of one step. Each has at most five entries, so a step stays below the number
+/// of keys that a command may change.
 const MOST_ORDERS: usize = 150;
 
 /// Adds orders to the index of payments by state, one step at a time. Each step begins where the last one
-/// ended. New orders are in the index from the start, but logs of released programs have this command.
+/// ended. New orders are in the index from the start, but logs of earlier releases have this command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexStates {
     pub fence: Fence,

@@ -75,7 +75,7 @@ fn send_attempt(attempt: &mut Attempt, call: Call, amount: i64, now: Timestamp) 
     attempt.sequence = call.sequence;
     attempt.updated_at = now;
     attempt.state = match call.operation {
-        // A repeated call stays unknown until the provider answers.
+        // A repeated call stays unknown until the provider responds.
         Operation::Authorize if attempt.state == State::Unknown => State::Unknown,
         Operation::Authorize => State::Sending,
         Operation::Capture => State::Capturing,

@@ -19,7 +19,7 @@ use crate::payment::{
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 
-/// Reports the state of a provider's object, from an answer, a webhook or a look-up. The report is merged
+/// Reports the state of a provider's object, from a response, a webhook or a look-up. The report is merged
 /// into the stored state, which only moves forward. So repeated, late and misordered reports change nothing
 /// wrongly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,9 +78,7 @@ impl Observe {
         if next.is_none() && gained == 0 {
             return self.nothing_new(ctx, draft, position, report);
         }
-        let act_until = ctx
-            .now
-            .plus_millis(u64::from(settings(&*ctx.tx)?.payment_deadline_minutes) * 60_000);
+        let act_until = ctx.now.plus_millis(u64::from(settings(&*ctx.tx)?.payment_deadline_minutes) * 60_000);
         let attempt = &mut draft.order.attempts[position];
         change(attempt, next, gained, report, ctx.now, act_until);
         emit_change(ctx, payment, currency, attempt, gained);
@@ -89,7 +87,7 @@ impl Observe {
         Ok(Outcome::Payment(payment::Outcome::Changed(payment.order())))
     }
 
-    /// Handles a report without news. After an answer or a look-up the shop stores the try, so that the next
+    /// Handles a report without news. After a response or a look-up the shop stores the try, so that the next
     /// look-up waits longer. A repeated webhook writes nothing.
     fn nothing_new(
         &self,
@@ -249,15 +247,21 @@ fn change(
         // The decision to capture stays: the provider had an internal error, and gets the call again.
         State::Authorized if before == State::Capturing && failed => {}
         State::Authorized if before == State::Capturing => {
-            // The provider rejected the capture for good. An automatic capture is given up; for a manual one,
-            // staff decide again.
+            // The provider rejected the capture permanently. An automatic capture is given up; for a manual
+            // one, staff decide again.
             attempt.intent = (attempt.capture == CaptureMode::Automatic).then_some(Intent::Void);
         }
         _ => attempt.next_action = None,
     }
 }
 
-fn emit_change(ctx: &mut Ctx<'_, '_>, payment_id: PaymentId, currency: Currency, attempt: &Attempt, gained: i64) {
+fn emit_change(
+    ctx: &mut Ctx<'_, '_>,
+    payment_id: PaymentId,
+    currency: Currency,
+    attempt: &Attempt,
+    gained: i64,
+) {
     let order_id = payment_id.order();
     let event = match attempt.state {
         State::RequiresAction => payment::Event::ActionRequired { order_id, payment_id },
@@ -294,9 +298,7 @@ fn emit_refund_change(
 ) {
     let (order_id, amount) = (refund_id.order(), report.amount);
     let event = match state {
-        RefundState::Succeeded => {
-            payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount }
-        }
+        RefundState::Succeeded => payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount },
         RefundState::Failed => {
             let code = report.failure.clone().unwrap_or_default();
             payment::Event::RefundFailed { order_id, payment_id, refund_id, amount, code }

@@ -8,9 +8,9 @@ use crate::outcome::Outcome;
 use crate::payment::{Answer, Call};
 use crate::rejection::Halt;
 
-/// Reports that a provider answered a call with an internal error, and keeps that answer under the call's
-/// key. The provider may have executed the call, and repeating it does not show that. So the worker looks the
-/// object up. Once it is certain that nothing was done, the call is made again under another key.
+/// Reports that a provider responded to a call with an internal error, and keeps that response under the
+/// call's key. The provider may have executed the call, and repeating it does not show that. So the worker
+/// looks the object up. Once it is certain that nothing was done, the call is made again under another key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportKeptError {
     pub fence: Fence,

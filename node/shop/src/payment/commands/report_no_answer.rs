@@ -11,9 +11,9 @@ use crate::payment::{self, Answer, Call, RefundState, Sent, State};
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 
-/// Reports that a provider did not answer a call in time, or answered without a result (429, 5xx). The
+/// Reports that a provider did not respond to a call in time, or responded without a result (429, 5xx). The
 /// provider may have executed the call. The hold stays pinned, and the worker repeats the call under its key.
-/// The worker also reports look-ups without an answer, so that the next one waits longer.
+/// The worker also reports look-ups without a response, so that the next one waits longer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportNoAnswer {
     pub fence: Fence,
@@ -27,7 +27,7 @@ impl Execute for ReportNoAnswer {
 }
 
 /// Records that the result of a call is unknown. `answer` is what came instead of a result. It is stored only
-/// if the call itself had no answer, and not for a look-up.
+/// if the call itself had no response, and not for a look-up.
 pub(super) fn leave_open(
     ctx: &mut Ctx<'_, '_>,
     fence: &Fence,
@@ -65,8 +65,8 @@ pub(super) fn leave_open(
     Ok(Outcome::Payment(payment::Outcome::Changed(id)))
 }
 
-/// Records the try. Returns whether the call itself had no answer. If only a look-up had none, the provider's
-/// earlier answer still holds.
+/// Records the try. Returns whether the call itself had no response. If only a look-up had none, the
+/// provider's earlier response still holds.
 fn miss(sent: &mut Option<Sent>, now: Timestamp, answer: Answer) -> bool {
     let awaited = sent.is_some_and(|sent| sent.answer == Answer::Awaited);
     touch(sent, now, |sent| {

@@ -12,8 +12,8 @@ use crate::payment::settle::settle;
 use crate::payment::{self, Answer, Call, Operation, RefundState, State};
 use crate::rejection::Halt;
 
-/// Reports that a provider rejected a call for good (4xx other than 409 and 429). A rejected authorisation is
-/// declined, and a rejected refund has failed. After any other rejection the worker looks the object up,
+/// Reports that a provider rejected a call permanently (4xx other than 409 and 429). A rejected authorisation
+/// is declined, and a rejected refund has failed. After any other rejection the worker looks the object up,
 /// because its state is not the expected one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportRefused {

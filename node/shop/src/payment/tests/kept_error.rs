@@ -19,7 +19,7 @@ fn desk() -> Desk {
     desk
 }
 
-/// Sends a call that the provider answers with a stored error.
+/// Sends a call that the provider responds to with a stored error.
 fn fail(desk: &mut Desk, payment: PaymentId, operation: Operation, sequence: u16) -> Call {
     let call = Call { payment, operation, sequence };
     desk.bench.ok(MarkSending { fence: fence(), call });

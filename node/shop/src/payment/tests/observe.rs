@@ -1,4 +1,5 @@
-//! Tests webhooks that arrive before the answer, twice or out of order, and objects that belong to no order.
+//! Tests webhooks that arrive before the response, twice or out of order, and objects that belong to no
+//! order.
 
 use proptest::prelude::{Just, Strategy, prop_oneof, proptest};
 

@@ -2,8 +2,8 @@
 //! calls.
 //!
 //! The provider here remembers keys as Stripe does (<https://docs.stripe.com/api/idempotent_requests>). It
-//! repeats its first answer under a key for ever, even an error, which may have come before, during or after
-//! the execution. A failed call may still be executed later
+//! repeats its first response under a key for ever, even an error, which may have come before, during or
+//! after the execution. A failed call may still be executed later
 //! (<https://docs.stripe.com/error-low-level#server-errors>). A payment is first created, then confirmed,
 //! which charges it once. The worker confirms a payment that a look-up finds unconfirmed.
 
@@ -41,7 +41,7 @@ enum Fault {
     ErrorMeanwhile(u64),
     /// The connection breaks before the provider executes anything.
     Lost,
-    /// The provider executes the call, and the answer is lost.
+    /// The provider executes the call, and the response is lost.
     AnswerLost,
     /// The card is declined.
     Declined,
@@ -87,7 +87,7 @@ impl Object {
 #[derive(Default)]
 struct Provider {
     faults: VecDeque<Fault>,
-    /// The keys with stored answers, and whether the answer is an error.
+    /// The keys with stored responses, and whether the response is an error.
     kept: BTreeMap<String, bool>,
     /// Steps that the provider executes at a later time.
     late: Vec<(Timestamp, Step)>,
@@ -95,7 +95,7 @@ struct Provider {
     refunds: Vec<RefundId>,
 }
 
-/// The provider's answer to a call.
+/// The provider's response to a call.
 enum Said {
     Done,
     /// An error, and whether it was stored by an earlier call.

@@ -1,4 +1,4 @@
-//! Tests a provider that does not answer, and a worker that crashes after the provider has charged.
+//! Tests a provider that does not respond, and a worker that crashes after the provider has charged.
 
 use super::{next, ordered, state};
 use crate::codes::Code;

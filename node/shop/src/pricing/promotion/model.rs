@@ -13,9 +13,9 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-/// The most codes of a cart.
+/// The maximum number of codes of a cart.
 pub const MAX_CODES: usize = 5;
-/// The most automatic promotions that are not paused. Every cart is compared with all of them.
+/// The maximum number of automatic promotions that are not paused. Every cart is compared with all of them.
 pub const MAX_AUTOMATIC: usize = 200;
 
 table!(

@@ -15,7 +15,7 @@ use crate::user::CustomersByEmail;
 /// How many of a shopper's latest orders are searched for one that was confirmed.
 const LATEST_ORDERS: usize = 20;
 
-/// A promotion, and the hash of a customer's id or mail address. Without a hash it counts for all shoppers.
+/// A promotion, and the hash of a customer's id or email address. Without a hash it counts for all shoppers.
 pub type Counter = (Slug, Option<[u8; 32]>);
 
 table!(

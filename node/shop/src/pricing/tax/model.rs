@@ -67,7 +67,7 @@ pub struct VatTerritory {
     pub members: Vec<Area>,
     /// Parts of member states that are outside the territory.
     pub except: Vec<Area>,
-    /// Areas that are part of the territory for goods only.
+    /// Areas that are part of the territory permanentlys only.
     pub for_goods: Vec<Area>,
 }
 

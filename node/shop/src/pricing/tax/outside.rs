@@ -1,5 +1,5 @@
-//! Tax from an outside provider. The node asks before it proposes the order, and the command carries the answer. It counts
-//! only if the cart still asks the same question and its sums agree.
+//! Tax from an external provider. The node asks before it proposes the order, and the command carries the
+//! response. It counts only if the cart still asks the same question and its sums agree.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -35,7 +35,7 @@ pub struct Taxable {
     pub category: Option<Slug>,
 }
 
-/// A provider's answer, in minor units.
+/// A provider's response, in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutsideTax {
     /// The provider's id of the calculation. Empty for a free cart, which needs none.

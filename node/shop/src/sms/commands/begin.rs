@@ -7,12 +7,12 @@ use crate::command::Execute;
 use crate::sms::{self, Messages, State};
 use crate::{Ctx, Halt, Outcome};
 
-/// The most text messages that one command begins to send.
+/// The maximum number of SMS messages that one command begins to send.
 pub const MAX_BEGUN: usize = 50;
 /// The time from the begin of a try to its first look-up. A running worker reports earlier.
 const FIRST_LOOK_UP_MILLIS: u64 = 5_000;
 
-/// Marks text messages as being sent, before any request to the provider. The worker may send only the
+/// Marks SMS messages as being sent, before any request to the provider. The worker may send only the
 /// messages in the outcome. So a worker that does not see its own earlier command yet does not send those
 /// messages again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,18 +7,18 @@ use crate::ids::OrderId;
 use crate::sms::{Cursor, Kind, Message, Position, State};
 use crate::{Ctx, Halt, Outcome};
 
-/// Adds text messages for events, and moves the cursor past these events in the same command. So each event
-/// is handled exactly once.
+/// Adds SMS messages for events, and moves the cursor past these events in the same command. So each event is
+/// handled exactly once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EnqueueMessages {
     pub fence: Fence,
-    /// The last event that the worker has read, with or without a text message.
+    /// The last event that the worker has read, with or without an SMS message.
     pub up_to: u64,
     /// At most 100.
     pub items: Vec<Item>,
 }
 
-/// A text message that follows from an event.
+/// An SMS message that follows from an event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
     pub seq: u64,

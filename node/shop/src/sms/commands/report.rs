@@ -8,14 +8,14 @@ use crate::sms::{Event, Message, Messages, State};
 use crate::time::Timestamp;
 use crate::{Ctx, Event as ShopEvent, Halt, Outcome};
 
-/// The most characters that are stored of the reason why a text message failed.
+/// The maximum number of characters that are stored of the reason why an SMS message failed.
 const MAX_REASON_CHARS: usize = 200;
 /// The pause after the first look-up without a result, and the longest pause. Each is twice the one before.
 const LOOK_UP_PAUSE_MILLIS: (u64, u64) = (10_000, 320_000);
 /// How long after the try a provider must still not know the message, before that proves that the provider
 /// never accepted it.
 const NOT_FOUND_AFTER_MILLIS: u64 = 10 * 60 * 1_000;
-/// How long the worker looks a message up at a provider that does not answer.
+/// How long the worker looks a message up at a provider that does not respond.
 const SILENT_AFTER_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Reports the results of some tries.
@@ -42,13 +42,13 @@ pub struct Ended {
 pub enum Finding {
     /// The provider accepted the message.
     Sent,
-    /// The provider rejected the message for good, or it was tried too often.
+    /// The provider rejected the message permanently, or it was tried too often.
     Refused { reason: String },
     /// The provider did not accept the message. The worker tries again at this time.
     NotAccepted { at: Timestamp },
     /// The look-up found no such message.
     NotFound,
-    /// The provider did not answer the look-up.
+    /// The provider did not respond to the look-up.
     NoAnswer,
 }
 
@@ -80,7 +80,12 @@ fn next_state(now: Timestamp, finding: &Finding, attempt: u64, since: Timestamp,
     let look_up_again = || {
         let (first, longest) = LOOK_UP_PAUSE_MILLIS;
         let pause = first.saturating_mul(1 << look_ups.min(20)).min(longest);
-        State::Sending { attempt, since, look_up_at: now.plus_millis(pause), look_ups: look_ups.saturating_add(1) }
+        State::Sending {
+            attempt,
+            since,
+            look_up_at: now.plus_millis(pause),
+            look_ups: look_ups.saturating_add(1),
+        }
     };
     match finding {
         Finding::Sent => State::Sent { at: now },

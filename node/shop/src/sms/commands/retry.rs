@@ -8,8 +8,8 @@ use crate::rejection::Rejection;
 use crate::sms::{Event, Messages, State};
 use crate::{Ctx, Event as ShopEvent, Halt, Outcome};
 
-/// Makes a failed text message due again, with its earlier tries counted. If it is unknown whether the
-/// message was sent, it may then arrive twice. So only staff send this command.
+/// Makes a failed SMS message due again, with its earlier tries counted. If it is unknown whether the message
+/// was sent, it may then arrive twice. So only staff send this command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RetryMessage {
     /// The sequence number of the event that it follows from.

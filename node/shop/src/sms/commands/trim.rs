@@ -7,7 +7,7 @@ use crate::sms::Messages;
 use crate::time::Timestamp;
 use crate::{Ctx, Halt, Outcome};
 
-/// Deletes text messages that ended before a time. Named messages that have not ended, or ended later, stay.
+/// Deletes SMS messages that ended before a time. Named messages that have not ended, or ended later, stay.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrimMessages {
     pub fence: Fence,

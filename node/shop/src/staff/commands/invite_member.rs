@@ -23,7 +23,7 @@ pub struct InviteMember {
     pub role: String,
     /// SHA-256 of the invitation's secret.
     pub secret_sha256: [u8; 32],
-    /// The mail with the invitation, sealed, if the shop can send one.
+    /// The email with the invitation, sealed, if the shop can send one.
     pub mail: Option<Vec<u8>>,
 }
 
@@ -71,7 +71,7 @@ pub(super) fn check_grant(read: &impl Read, by: Scopes, role: &str) -> Result<()
     Err(Rejection::at(Code::Forbidden, "/role", "you cannot grant scopes that you do not have").into())
 }
 
-/// Leaves a sealed mail to the worker that sends mails about accounts.
+/// Leaves a sealed email to the worker that sends emails about accounts.
 pub(super) fn send(ctx: &mut Ctx<'_, '_>, mail: Option<&[u8]>) -> Result<(), Halt> {
     if let Some(sealed) = mail {
         let expires_at = ctx.now.plus_millis(INVITATION_MILLIS);

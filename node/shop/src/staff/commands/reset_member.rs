@@ -24,7 +24,7 @@ pub struct ResetMember {
     pub id: StaffId,
     /// SHA-256 of the invitation's secret.
     pub secret_sha256: [u8; 32],
-    /// The mail with the invitation, sealed, if the shop can send one.
+    /// The email with the invitation, sealed, if the shop can send one.
     pub mail: Option<Vec<u8>>,
 }
 

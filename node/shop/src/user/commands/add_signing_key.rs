@@ -9,7 +9,7 @@ use crate::user::{SigningKey, SigningKeys};
 
 /// How long a retired key is kept, in log time: 30 days, far longer than any token lives.
 const RETIRED_KEPT_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
-/// The most signing keys, retired ones included.
+/// The maximum number of signing keys, retired ones included.
 const MAX_SIGNING_KEYS: usize = 100;
 
 /// Adds a key pair that signs access tokens, and removes those that were retired long ago.

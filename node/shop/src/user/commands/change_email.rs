@@ -19,8 +19,8 @@ use crate::user::{
     EmailChangesByCustomer, EraseCustomer, Event, Outcome, UnprovenCustomers,
 };
 
-/// Changes a customer's mail address if the code that was mailed to the new address is right. It ends the customer's other
-/// sessions.
+/// Changes a customer's email address if the code that was emailed to the new address is right. It ends the
+/// customer's other sessions.
 ///
 /// A wrong code is counted, and the outcome is [`WrongCode`](Outcome::WrongCode).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,9 +28,9 @@ pub struct ChangeEmail {
     pub customer: CustomerId,
     /// The session that stays open.
     pub session: SessionId,
-    /// The mail address that the customer has now.
+    /// The email address that the customer has now.
     pub from: Private<String>,
-    /// The new mail address, normalised.
+    /// The new email address, normalised.
     pub to: Private<String>,
     /// The tag of the new address.
     pub address: [u8; 32],
@@ -38,7 +38,7 @@ pub struct ChangeEmail {
     pub device: [u8; 16],
     /// The tag of the code that was typed, the new address and the device.
     pub tag: [u8; 32],
-    /// The mail to the old address, sealed. The worker adds the link that undoes the change.
+    /// The email to the old address, sealed. The worker adds the link that undoes the change.
     pub notice: Vec<u8>,
 }
 
@@ -94,7 +94,8 @@ fn erase_if_unproven(ctx: &mut Ctx<'_, '_>, id: CustomerId) -> Result<bool, Halt
 }
 
 impl ChangeEmail {
-    /// Stores the change, and the mail to the old address. The old address stays in the index, which reserves it.
+    /// Stores the change, and the email to the old address. The old address stays in the index, which
+    /// reserves it.
     fn keep_the_way_back(&self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
         let id = AccountMailId::fresh(&mut ctx.ids);
         let change = EmailChange { customer: self.customer, from: self.from.clone() };

@@ -54,7 +54,7 @@ impl Execute for CreateCustomer {
     }
 }
 
-/// Adds a customer. The caller has checked that no other customer of this owner has the mail address.
+/// Adds a customer. The caller has checked that no other customer of this owner has the email address.
 pub(super) fn create(
     ctx: &mut Ctx<'_, '_>,
     owner: Option<ClientId>,

@@ -12,8 +12,8 @@ use crate::user::{
     outside_accounts,
 };
 
-/// Lets a customer sign in with an account at an outside provider. The customer has just proven both. An account that was another
-/// customer's is this one's from now on.
+/// Lets a customer sign in with an account at an identity provider. The customer has just proven both. An
+/// account that was another customer's is this one's from now on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkAccount {
     pub customer: CustomerId,

@@ -8,7 +8,7 @@ use crate::ids::AccountMailId;
 use crate::rejection::Halt;
 use crate::user::AccountMails;
 
-/// Removes mails about accounts that were sent, or given up.
+/// Removes emails about accounts that were sent, or given up.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportAccountMails {
     pub fence: Fence,

@@ -10,11 +10,11 @@ use crate::user::sign_in::{
 };
 use crate::user::{AccountMail, AccountMails, SignInCode, SignInCodes, SignInCodesByAddress};
 
-/// Stores a new code and the mail that contains it. Only the newest code of a device is valid. Above the limit the command
-/// stores nothing, and the newest code stays valid.
+/// Stores a new code and the email that contains it. Only the newest code of a device is valid. Above the
+/// limit the command stores nothing, and the newest code stays valid.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestSignInCode {
-    /// The tag of the mail address.
+    /// The tag of the email address.
     pub address: [u8; 32],
     /// The device that requests the code.
     pub device: [u8; 16],
@@ -29,7 +29,8 @@ pub struct RequestSignInCode {
 impl Execute for RequestSignInCode {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let recent = recent_codes(&*ctx.tx, self.address, ctx.now)?;
-        let count = |counts: &dyn Fn(&SignInCode) -> bool| recent.iter().filter(|(_, code)| counts(code)).count();
+        let count =
+            |counts: &dyn Fn(&SignInCode) -> bool| recent.iter().filter(|(_, code)| counts(code)).count();
         let is_over_limit = if self.is_known {
             count(&|code| code.device == self.device) >= MAX_CODES_PER_HOUR
         } else {

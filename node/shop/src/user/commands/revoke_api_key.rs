@@ -8,7 +8,7 @@ use crate::ids::ApiKeyId;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{ApiKeys, Clients, Event};
 
-/// Ends an API key for good.
+/// Revokes an API key permanently.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeApiKey {
     pub id: ApiKeyId,
@@ -46,7 +46,10 @@ mod tests {
     fn it_makes_room_for_another() {
         let mut bench = Bench::new();
         let owner = create_client(&mut bench, Scopes::EVERY);
-        let (first, second) = (create_key(&mut bench, Some(owner), Scopes::EVERY), create_key(&mut bench, Some(owner), Scopes::EVERY));
+        let (first, second) = (
+            create_key(&mut bench, Some(owner), Scopes::EVERY),
+            create_key(&mut bench, Some(owner), Scopes::EVERY),
+        );
         bench.ok(RevokeApiKey { id: first });
         assert_eq!(client(&bench.view(), owner).unwrap().unwrap().keys, [second]);
         assert!(api_key(&bench.view(), first).unwrap().unwrap().revoked_at.is_some());

@@ -8,7 +8,7 @@ use crate::ids::ClientId;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{ApiKeys, Clients, Event};
 
-/// Ends a client for good, with all its keys. Its record stays, for those who ask whose an order was.
+/// Revokes a client permanently, with all its keys. Its record stays, for those who ask whose an order was.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeClient {
     pub id: ClientId,

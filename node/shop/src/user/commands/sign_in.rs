@@ -18,13 +18,13 @@ use crate::user::{Customers, CustomersByEmail, Event, Outcome, Personal, Unprove
 /// code is used, has expired, or has no tries left.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignIn {
-    /// The tag of the mail address.
+    /// The tag of the email address.
     pub address: [u8; 32],
     /// The device that requested the code.
     pub device: [u8; 16],
     /// The tag of the code that was typed, the address and the device.
     pub tag: [u8; 32],
-    /// The mail address, normalised.
+    /// The email address, normalised.
     pub email: Private<String>,
     pub user_agent: Private<String>,
 }
@@ -68,7 +68,7 @@ impl SignIn {
     }
 }
 
-/// Returns whether the customer has this mail address, and did not have it only in the past.
+/// Returns whether the customer has this email address, and did not have it only in the past.
 fn has_address(read: &impl Read, id: CustomerId, sought: &Private<Personal>) -> Result<bool, Halt> {
     let personal = read.get::<Customers>(&id)?.and_then(|customer| customer.personal);
     Ok(personal.is_some_and(|personal| personal.reveal().email == sought.reveal().email))

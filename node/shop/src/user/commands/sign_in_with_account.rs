@@ -8,7 +8,8 @@ use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{Outcome, OutsideAccounts, open_session};
 
-/// Opens a session for the customer of an account at an outside provider. The node has verified that the person has the account.
+/// Opens a session for the customer of an account at an identity provider. The node has verified that the
+/// person has the account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignInWithAccount {
     /// The SHA-256 of issuer and subject.

@@ -9,10 +9,10 @@ use crate::time::Timestamp;
 use crate::user::email_change::{old_changes, remove_change};
 use crate::user::sign_in::{end_session, expired_sessions, old_codes, remove_code};
 
-/// The most records of each kind that one command removes.
+/// The maximum number of records of each kind that one command removes.
 const TRIMMED_AT_ONCE: usize = 100;
 
-/// Removes sign-in codes, sessions and changes of mail addresses whose time is over.
+/// Removes sign-in codes, sessions and changes of email addresses whose time is over.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrimAccounts {
     pub fence: Fence,

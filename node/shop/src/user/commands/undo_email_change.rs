@@ -11,11 +11,11 @@ use crate::user::email_change::{UNDO_MILLIS, changes_of, free, remove_change};
 use crate::user::sign_in::end_all_sessions;
 use crate::user::{Customers, EmailChanges, Event, Outcome};
 
-/// Restores the mail address from before a change, for the owner of that address. Later changes are undone with it, and all
-/// sessions end.
+/// Restores the email address from before a change, for the owner of that address. Later changes are undone
+/// with it, and all sessions end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UndoEmailChange {
-    /// The id of the mail that told the owner of the change.
+    /// The id of the email that told the owner of the change.
     pub change: AccountMailId,
 }
 

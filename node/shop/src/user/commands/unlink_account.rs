@@ -6,7 +6,7 @@ use crate::ids::CustomerId;
 use crate::rejection::Halt;
 use crate::user::outside_account::unlink;
 
-/// Removes an account at an outside provider from a customer. Removing it again changes nothing.
+/// Removes an account at an identity provider from a customer. Removing it again changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnlinkAccount {
     pub customer: CustomerId,

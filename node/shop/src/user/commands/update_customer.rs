@@ -54,7 +54,7 @@ impl Execute for UpdateCustomer {
         customer.revision += 1;
         ctx.tx.put::<Customers>(&self.id, &customer)?;
         if old != new {
-            // The address that staff set is final: no link in an earlier mail undoes it.
+            // The address that staff set is final: no link in an earlier email undoes it.
             for (id, change) in changes_of(&*ctx.tx, self.id)? {
                 remove_change(ctx.tx, id, &change)?;
             }
