@@ -207,7 +207,7 @@ id!(/// A fulfilment (shipment) of an order.
     FulfilmentId, "ful_");
 id!(/// A product.
     ProductId, "prd_");
-id!(/// A variant of a product: the thing with a SKU.
+id!(/// A product variant, which has a SKU.
     VariantId, "var_");
 id!(/// A cart.
     CartId, "car_");
@@ -225,29 +225,29 @@ id!(/// A long-running job.
     JobId, "job_");
 id!(/// A request to the API; also the dedupe key of commands without an idempotency key.
     RequestId, "req_");
-id!(/// A provider's event or object that no order claims.
+id!(/// A provider's event or object that does not match any order.
     UnmatchedId, "unm_");
-id!(/// A notification (mail).
+id!(/// An email notification.
     NotificationId, "ntf_");
 id!(/// A token that lets a machine join the cluster.
     JoinTokenId, "tok_");
-id!(/// A sign-in code that the shop mails.
+id!(/// A sign-in code that the shop sends by email.
     SignInCodeId, "sic_");
-id!(/// A mail about an account, such as one with a sign-in code.
+id!(/// An email about an account, such as one with a sign-in code.
     AccountMailId, "aml_");
 id!(/// A customer's session.
     SessionId, "ses_");
-id!(/// A member of the shop's staff.
+id!(/// A staff member.
     StaffId, "stf_");
-id!(/// A session of a member of staff.
+id!(/// A staff member's session.
     StaffSessionId, "sts_");
-id!(/// What a person has granted to an app: the family of its refresh tokens.
+id!(/// A user's grant to an app, which is also the family of its refresh tokens.
     GrantId, "grt_");
 id!(/// A passkey.
     PasskeyId, "pky_");
 id!(/// A gift card.
     GiftCardId, "gft_");
-id!(/// An event, as the outside knows it.
+id!(/// An event, as identified in the API.
     EventId, "evt_");
 
 impl EventId {
