@@ -23,7 +23,7 @@ pub struct Acme {
     pub enabled: bool,
     #[serde(with = "unset")]
     pub directory_url: Option<Url>,
-    /// The mail address at which the authority reaches the operator.
+    /// The email address at which the CA reaches the operator.
     #[serde(with = "unset")]
     pub contact: Option<String>,
     /// The names of the certificate. Empty: the host of `http.public_url`.
@@ -107,42 +107,52 @@ impl Acme {
         let section = "http.tls.acme";
         for name in self.names.iter().filter(|name| dns_name(name).is_none()) {
             let text =
-                "is no name like shop.example; certificates for wildcards and addresses come from files";
-            problems.value(&format!("{section}.names"), format_args!("has {name:?}, which {text}"));
+                "is not a host name like shop.example; for wildcards and IP addresses, use certificate files";
+            problems.value(&format!("{section}.names"), format_args!("contains {name:?}, which {text}"));
         }
         if self.names.len() > MOST_NAMES {
             let count = self.names.len();
-            problems
-                .value(&format!("{section}.names"), format_args!("has {count} names, at most {MOST_NAMES}"));
+            problems.value(
+                &format!("{section}.names"),
+                format_args!("has {count} names, but the maximum is {MOST_NAMES}"),
+            );
         }
         if let Some(contact) = &self.contact
             && !is_mail_address(contact)
         {
-            problems
-                .value(&format!("{section}.contact"), format_args!("must be a mail address, is {contact:?}"));
+            problems.value(
+                &format!("{section}.contact"),
+                format_args!("must be an email address, got {contact:?}"),
+            );
         }
         // RFC 8555, section 6.1.
         if self.directory_url.as_ref().is_some_and(|url| url.scheme() != "https" || !url.has_host()) {
-            problems.value(&format!("{section}.directory_url"), "must begin with https://");
+            problems.value(&format!("{section}.directory_url"), "must start with https://");
         }
         if !self.enabled {
             return;
         }
         let enabled = format!("{section}.enabled");
         if self.directory_url.is_none() {
-            problems.value(&enabled, format_args!("needs {section}.directory_url: the authority's address"));
+            problems.value(
+                &enabled,
+                format_args!("requires {section}.directory_url: the URL of the CA's ACME directory"),
+            );
         }
         match public_url.filter(|url| url.scheme() == "https").map(Url::domain) {
-            None => problems.value(&enabled, "needs http.public_url with https://: clients use that address"),
+            None => problems
+                .value(&enabled, "requires an https URL in http.public_url: clients connect to that URL"),
             Some(None) if self.names.is_empty() => {
                 problems.value(
                     &enabled,
-                    "needs a name in http.public_url: it has an address, and authorities certify names",
+                    "requires a host name in http.public_url, not an IP address: CAs issue certificates \
+                     for host names",
                 );
             }
             Some(Some(host)) if !self.ordered_names(public_url).iter().any(|name| name == host) => {
                 let text = format!(
-                    "lacks {host}, the host of http.public_url: clients would refuse the certificate"
+                    "must include {host}, the host of http.public_url: clients would reject the \
+                     certificate otherwise"
                 );
                 problems.value(&format!("{section}.names"), text);
             }

@@ -75,14 +75,14 @@ impl Backup {
         self.s3.check(problems);
         let place = match (&self.directory, &self.s3.url) {
             (Some(_), Some(_)) => {
-                problems.value("backup.s3.url", "and backup.directory exclude each other: set one of them");
+                problems.value("backup.s3.url", "and backup.directory are mutually exclusive: set only one");
                 return;
             }
             (_, Some(_)) => "backup.s3.url",
             (_, None) => "backup.directory",
         };
         if (self.directory.is_some() || self.s3.url.is_some()) != self.passphrase_file.is_some() {
-            problems.value(place, "and backup.passphrase_file go together: set both or neither");
+            problems.value(place, "and backup.passphrase_file must be set together: set both or neither");
         }
     }
 }
@@ -92,10 +92,10 @@ impl S3 {
         check_url("backup.s3.endpoint", self.endpoint.as_ref(), problems);
         let word = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
         if !(1..=64).contains(&self.region.len()) || !self.region.bytes().all(word) {
-            problems.value("backup.s3.region", "is no region, such as eu-central-1");
+            problems.value("backup.s3.region", "must be a region name, such as eu-central-1");
         }
         if self.url.is_some() && self.credentials_file.is_none() {
-            problems.value("backup.s3.credentials_file", "must be set when backup.s3.url is");
+            problems.value("backup.s3.credentials_file", "is required when backup.s3.url is set");
         }
     }
 }

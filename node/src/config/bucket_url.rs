@@ -23,10 +23,13 @@ pub enum NotABucketUrl {
     #[error("expected s3://BUCKET or s3://BUCKET/PREFIX")]
     Scheme,
     #[error(
-        "a bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens, and begins and ends with a letter or digit"
+        "a bucket name must have 3 to 63 lower-case letters, digits, dots and hyphens, and start and end \
+         with a letter or digit"
     )]
     Bucket,
-    #[error("a prefix has at most {MAX_KEY_BYTES} letters, digits, and _ - . between slashes")]
+    #[error(
+        "a prefix must have at most {MAX_KEY_BYTES} characters: letters, digits, and _ - . between slashes"
+    )]
     Key,
 }
 

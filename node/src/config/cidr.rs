@@ -29,7 +29,7 @@ impl FromStr for Cidr {
         range
             .and_then(|(address, bits)| IpNet::new(address, bits).ok())
             .map(Cidr)
-            .ok_or_else(|| format!("`{text}` is not an address or a range such as 10.0.0.0/8"))
+            .ok_or_else(|| format!("`{text}` is not an IP address or a CIDR range such as 10.0.0.0/8"))
     }
 }
 

@@ -69,11 +69,12 @@ impl Payments {
         check_url("payments.sandbox.base_url", self.sandbox.base_url.as_ref(), problems);
         if self.stripe.key_file.is_some() {
             if self.stripe.base_url.is_none() {
-                problems.value("payments.stripe.base_url", "must be set when payments.stripe.key_file is");
+                problems
+                    .value("payments.stripe.base_url", "is required when payments.stripe.key_file is set");
             }
             if self.stripe.webhook_secret_file.is_none() {
-                let problem =
-                    "must be set when payments.stripe.key_file is: unsigned calls would be believed";
+                let problem = "is required when payments.stripe.key_file is set: webhook signatures cannot be \
+                     verified without it";
                 problems.value("payments.stripe.webhook_secret_file", problem);
             }
         }
@@ -83,7 +84,7 @@ impl Payments {
         };
         if !self.stripe.publishable_key.as_ref().is_none_or(is_public) {
             // The value is not shown, because it may be the secret key.
-            problems.value("payments.stripe.publishable_key", "must be a key that begins with `pk_`");
+            problems.value("payments.stripe.publishable_key", "must be a key that starts with `pk_`");
         }
         if self.sandbox.enabled {
             let sandbox = &self.sandbox;
@@ -172,12 +173,15 @@ impl Mail {
         if let Some(url) = &self.smtp_url
             && (url.scheme() != "smtp" || url.host_str().is_none_or(str::is_empty))
         {
-            problems.value("mail.smtp_url", format_args!("must be smtp://HOST:PORT, is {url}"));
+            problems.value("mail.smtp_url", format_args!("must be smtp://HOST:PORT, got {url}"));
         }
         if self.oauth != MailOAuth::default() {
             self.check_oauth(problems);
         } else if self.smtp_user.is_some() != self.smtp_password_file.is_some() {
-            problems.value("mail.smtp_user", "and mail.smtp_password_file are set together or not at all");
+            problems.value(
+                "mail.smtp_user",
+                "and mail.smtp_password_file must be set together: set both or neither",
+            );
         }
         if self.smtp_user.is_some() && self.smtp_tls == SmtpTls::None {
             problems
@@ -187,13 +191,14 @@ impl Mail {
         if parts.is_none_or(|(local, domain)| local.is_empty() || domain.is_empty()) {
             problems.value(
                 "mail.from",
-                format_args!("must be an address such as shop@example.com, is `{}`", self.from),
+                format_args!("must be an email address such as shop@example.com, got `{}`", self.from),
             );
         }
         if let Some(name) = &self.hello_name
             && name.contains(|c: char| c.is_control() || c.is_whitespace() || "/@_".contains(c))
         {
-            let problem = "must be a host's full name, or an address in brackets such as [192.0.2.1]";
+            let problem =
+                "must be a fully qualified host name, or an IP address in brackets such as [192.0.2.1]";
             problems.value("mail.hello_name", problem);
         }
     }
@@ -203,8 +208,10 @@ impl Mail {
         check_url("mail.oauth.token_url", url, problems);
         let is_remote = |url: &Url| !is_loopback(&format!("{}:0", url.host_str().unwrap_or_default()));
         if url.is_some_and(|url| url.scheme() == "http" && is_remote(url)) {
-            problems
-                .value("mail.oauth.token_url", "must begin with https://, because it gets the client secret");
+            problems.value(
+                "mail.oauth.token_url",
+                "must start with https://, because the client secret is sent to it",
+            );
         }
         let needed = [
             ("mail.smtp_user", self.smtp_user.is_some()),
@@ -259,17 +266,18 @@ impl Sms {
         problems.range("sms.timeout_ms", self.timeout_ms, 100..=30_000);
         check_url("sms.base_url", self.base_url.as_ref(), problems);
         if self.account.is_some() != self.token_file.is_some() {
-            problems.value("sms.account", "and sms.token_file are set together or not at all");
+            problems.value("sms.account", "and sms.token_file must be set together: set both or neither");
         }
         let Some(account) = &self.account else { return };
         if account.len() > 64 || !account.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-            problems.value("sms.account", "must be an account's id, such as AC and 32 hexadecimal digits");
+            problems
+                .value("sms.account", "must be an account id, such as AC followed by 32 hexadecimal digits");
         }
         if self.from.is_some() == self.messaging_service.is_some() {
-            problems.value("sms.from", "or sms.messaging_service must be set, and not both");
+            problems.value("sms.from", "or sms.messaging_service must be set, but not both");
         }
         if self.base_url.is_none() {
-            problems.value("sms.base_url", "must be set when sms.account is");
+            problems.value("sms.base_url", "is required when sms.account is set");
         }
     }
 }

@@ -31,9 +31,9 @@ pub(super) fn overlay(
             None => match nearest_key(&key, known) {
                 Some(meant) => {
                     let meant = variable(meant);
-                    problems.at(&origin, format_args!("no key `{key}`, did you mean {meant}?"));
+                    problems.at(&origin, format_args!("unknown key `{key}`, did you mean {meant}?"));
                 }
-                None => problems.at(&origin, format_args!("no key `{key}`")),
+                None => problems.at(&origin, format_args!("unknown key `{key}`")),
             },
         }
     }
@@ -47,7 +47,7 @@ fn variable(key: &str) -> String {
 /// Parses a variable's text as the type of the key's default. Commas separate the items of a list.
 fn parse_like(default: &Value, text: &str) -> Result<Value, &'static str> {
     match default {
-        Value::Integer(_) => text.parse().map(Value::Integer).map_err(|_| "a whole number"),
+        Value::Integer(_) => text.parse().map(Value::Integer).map_err(|_| "an integer"),
         Value::Float(_) => text.parse().map(Value::Float).map_err(|_| "a number"),
         Value::Boolean(_) => text.parse().map(Value::Boolean).map_err(|_| "`true` or `false`"),
         Value::Array(_) => Ok(Value::Array(

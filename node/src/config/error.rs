@@ -7,10 +7,10 @@ use std::path::PathBuf;
 pub enum ConfigError {
     #[error("cannot read the configuration {}: {source}", file.display())]
     Unreadable { file: PathBuf, source: std::io::Error },
-    #[error("the configuration {} is not TOML: {message}", file.display())]
+    #[error("the configuration {} is not valid TOML: {message}", file.display())]
     Syntax { file: PathBuf, message: String },
     /// One line for each problem.
-    #[error("the configuration is refused:\n  {}", problems.join("\n  "))]
+    #[error("the configuration is invalid:\n  {}", problems.join("\n  "))]
     Refused { problems: Vec<String> },
     /// The defaults could not be written as TOML. This would be a bug, which a test excludes.
     #[error("the built-in defaults cannot be written as TOML: {0}")]

@@ -47,7 +47,7 @@ impl<'a> Problems<'a> {
     pub(super) fn range<N: PartialOrd + Display>(&mut self, key: &str, value: N, allowed: RangeInclusive<N>) {
         if !allowed.contains(&value) {
             let (low, high) = (allowed.start(), allowed.end());
-            self.value(key, format_args!("is {value}, allowed is {low} to {high}"));
+            self.value(key, format_args!("is {value}, but must be from {low} to {high}"));
         }
     }
 

@@ -23,13 +23,13 @@ pub struct SecretFile(String);
 /// The reason why a secret cannot be read. The text never contains the content of the file.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretFileError {
-    #[error("{named} needs $CREDENTIALS_DIRECTORY: start the service with LoadCredential= in its unit")]
+    #[error("{named} requires $CREDENTIALS_DIRECTORY: start the service with LoadCredential= in its unit")]
     NoCredentials { named: String },
     #[error("cannot read the secret {named}: {source}")]
     Unreadable { named: String, source: std::io::Error },
-    #[error("the secret {named} is open to everybody (mode {mode:04o}): chmod 600 it")]
+    #[error("the secret {named} is accessible to all users (mode {mode:04o}): run chmod 600 on the file")]
     WorldReadable { named: String, mode: u32 },
-    #[error("the secret {named} is {found}, which no secret is")]
+    #[error("the secret {named} is invalid: it is {found}")]
     Shape { named: String, found: &'static str },
 }
 

@@ -114,13 +114,14 @@ impl Http {
         problems.range("http.ready_max_silence_ms", self.ready_max_silence_ms, 500..=60_000);
         problems.range("http.ready_max_lag_entries", self.ready_max_lag_entries, 100..=10_000_000);
         if self.proxy_protocol && self.trusted_proxies.is_empty() {
-            problems.value("http.proxy_protocol", "needs the proxies in http.trusted_proxies");
+            problems
+                .value("http.proxy_protocol", "requires the proxies to be listed in http.trusted_proxies");
         }
         check_url("http.public_url", self.public_url.as_ref(), problems);
         let has_files = self.tls.files().is_some();
         if let Some(url) = self.public_url.as_ref().filter(|url| url.scheme() == "http" && has_files) {
-            let text = "must begin with https://, because http.tls.certificate_file is set";
-            problems.value("http.public_url", format_args!("{text}; it is {url}"));
+            let text = "must start with https://, because http.tls.certificate_file is set";
+            problems.value("http.public_url", format_args!("{text}; got {url}"));
         }
         self.tls.check(self.public_url.as_ref(), problems);
     }
@@ -179,13 +180,13 @@ impl Cluster {
             let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port);
             let is_port = port.is_some_and(|port| port.parse::<u16>().is_ok_and(|port| port > 0));
             if !is_port || address.len() > 255 || address.chars().any(|c| c.is_control() || c == ' ') {
-                problems.value(key, format_args!("must be HOST:PORT, is {address:?}"));
+                problems.value(key, format_args!("must be HOST:PORT, got {address:?}"));
             }
         }
         if self.seeds.len() > MOST_SEEDS {
             problems.value(
                 "cluster.seeds",
-                format_args!("has {} addresses, at most {MOST_SEEDS}", self.seeds.len()),
+                format_args!("has {} addresses, but the maximum is {MOST_SEEDS}", self.seeds.len()),
             );
         }
     }
@@ -219,10 +220,10 @@ pub fn is_loopback(address: &str) -> bool {
 pub(super) fn check_url(key: &str, url: Option<&Url>, problems: &mut Problems<'_>) {
     let Some(url) = url else { return };
     if !matches!(url.scheme(), "http" | "https") || url.cannot_be_a_base() {
-        problems.value(key, format_args!("must begin with http:// or https://, is {url}"));
+        problems.value(key, format_args!("must start with http:// or https://, got {url}"));
     }
     if !url.username().is_empty() || url.password().is_some() {
-        problems.value(key, "must not hold a user or a password: secrets belong in a file");
+        problems.value(key, "must not contain a user name or password: secrets belong in a file");
     }
 }
 

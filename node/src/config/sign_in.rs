@@ -55,7 +55,7 @@ impl SignIn {
             ("client_secret_file", self.client_secret_file.is_some()),
         ];
         for (key, _) in needed.into_iter().filter(|(_, set)| self.issuer.is_some() && !set) {
-            problems.value(&format!("{section}.{key}"), format_args!("must be set when {issuer} is"));
+            problems.value(&format!("{section}.{key}"), format_args!("is required when {issuer} is set"));
         }
     }
 }
@@ -70,7 +70,7 @@ impl StaffSignIn {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
         self.provider().check_as("staff_sign_in", problems);
         if self.only && self.issuer.is_none() {
-            problems.value("staff_sign_in.only", "needs staff_sign_in.issuer");
+            problems.value("staff_sign_in.only", "requires staff_sign_in.issuer");
         }
     }
 }

@@ -88,7 +88,7 @@ impl Telemetry {
         for address in self.notify.iter().filter(|address| address.parse::<lettre::Address>().is_err()) {
             problems.value(
                 "telemetry.notify",
-                format_args!("has {address:?}, which is no address like ops@example.com"),
+                format_args!("contains {address:?}, which is not an email address like ops@example.com"),
             );
         }
         if let Err(error) = EnvFilter::builder().parse(&self.log_filter) {

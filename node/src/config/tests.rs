@@ -93,7 +93,7 @@ fn a_wrong_type_is_told_with_key_and_line() {
     refused("http = 1\n", &[], &["shop.toml:1: `http`"]);
     refused("[raft]\nprofile = \"lann\"\n", &[], &["`raft.profile`", "`lan`"]);
     refused("[http]\ntrusted_proxies = [\"10.0.0.0/99\"]\n", &[], &["shop.toml:2", "10.0.0.0/99"]);
-    refused("[http\n", &[], &["not TOML"]);
+    refused("[http\n", &[], &["not valid TOML"]);
 }
 
 #[test]
@@ -102,11 +102,11 @@ fn a_value_out_of_range_is_told_with_what_is_allowed() {
         "[http]\nbody_limit_bytes = 1\nheader_limit_count = 5000\n",
         &[],
         &[
-            "shop.toml:2: `http.body_limit_bytes` is 1, allowed is 1024 to 16777216",
+            "shop.toml:2: `http.body_limit_bytes` is 1, but must be from 1024 to 16777216",
             "shop.toml:3: `http.header_limit_count` is 5000",
         ],
     );
-    refused("[telemetry]\nsample_ratio = 1.5\n", &[], &["allowed is 0 to 1"]);
+    refused("[telemetry]\nsample_ratio = 1.5\n", &[], &["must be from 0 to 1"]);
     refused("[telemetry]\nlog_filter = \"shopnode=loud\"\n", &[], &["`telemetry.log_filter`"]);
     refused("[payments.sandbox]\nenabled = true\n", &[], &["payments.sandbox.base_url", "key_file"]);
     refused("[payments.stripe]\nkey_file = \"k\"\n", &[], &["payments.stripe.webhook_secret_file"]);
@@ -133,12 +133,12 @@ fn a_value_out_of_range_is_told_with_what_is_allowed() {
     refused(
         "[sms]\naccount = \"AC/1\"\ntoken_file = \"t\"\nfrom = \"x\"\nbase_url = \"\"\n",
         &[],
-        &["an account's id", "`sms.base_url`"],
+        &["an account id", "`sms.base_url`"],
     );
     let both = "[sms]\naccount = \"A\"\ntoken_file = \"t\"\nfrom = \"x\"\nmessaging_service = \"y\"\n";
-    refused(both, &[], &["and not both"]);
+    refused(both, &[], &["but not both"]);
     refused("[sms]\ntimeout_ms = 60000\nfrm = \"x\"\n", &[], &["`sms.from`"]);
-    refused("[sms]\ntimeout_ms = 60000\n", &[], &["allowed is 100 to 30000"]);
+    refused("[sms]\ntimeout_ms = 60000\n", &[], &["must be from 100 to 30000"]);
 }
 
 #[test]
@@ -176,11 +176,13 @@ fn a_variable_that_sets_nothing_is_refused() {
         &[("SHOPNODE_HTPP__LISTEN", "127.0.0.1:1")],
         &["environment variable SHOPNODE_HTPP__LISTEN", "SHOPNODE_HTTP__LISTEN"],
     );
-    refused("", &[("SHOPNODE_HTTP__CONNECTIONS", "many")], &["must be a whole number"]);
+    refused("", &[("SHOPNODE_HTTP__CONNECTIONS", "many")], &["must be an integer"]);
     refused(
         "",
         &[("SHOPNODE_HTTP__CONNECTIONS", "0")],
-        &["environment variable SHOPNODE_HTTP__CONNECTIONS: `http.connections` is 0, allowed is 1 to 65536"],
+        &[
+            "environment variable SHOPNODE_HTTP__CONNECTIONS: `http.connections` is 0, but must be from 1 to 65536",
+        ],
     );
 }
 
@@ -205,10 +207,10 @@ fn a_provider_is_named_whole_and_alone_only_when_there_is_one() {
     let named = "name = \"Example\"\nclient_id = \"shop\"\nclient_secret_file = \"s\"\n";
     let config = load(&format!("{staff}{named}"), &[]).unwrap();
     assert!(config.staff_sign_in.only && config.sign_in.issuer.is_none());
-    refused(staff, &[], &["`staff_sign_in.client_id` must be set when staff_sign_in.issuer is"]);
+    refused(staff, &[], &["`staff_sign_in.client_id` is required when staff_sign_in.issuer is set"]);
     let customers = staff.replace("staff_", "").replace("only = true\n", "");
-    refused(&customers, &[], &["`sign_in.name` must be set when sign_in.issuer is"]);
-    refused("[staff_sign_in]\nonly = true\n", &[], &["`staff_sign_in.only` needs staff_sign_in.issuer"]);
+    refused(&customers, &[], &["`sign_in.name` is required when sign_in.issuer is set"]);
+    refused("[staff_sign_in]\nonly = true\n", &[], &["`staff_sign_in.only` requires staff_sign_in.issuer"]);
 }
 
 #[test]
@@ -221,13 +223,13 @@ fn tls_needs_both_files_and_an_https_address() {
     );
     assert!(load(&whole, &[]).unwrap().http.is_tls());
     let plain = whole.replace("https:", "http:");
-    refused(&plain, &[], &["shop.toml:2: `http.public_url` must begin with https://, because http.tls"]);
+    refused(&plain, &[], &["shop.toml:2: `http.public_url` must start with https://, because http.tls"]);
     let nowhere = whole.replace("public_url", "#");
-    refused(&nowhere, &[], &["shop.toml:6: `http.tls.redirect_listen` needs http.public_url"]);
-    refused("[http.tls]\ncertificate_file = \"c\"\n", &[], &["shop.toml:2", "needs http.tls.key_file"]);
-    refused("[http.tls]\nkey_file = \"k\"\n", &[], &["shop.toml:2", "needs http.tls.certificate_file"]);
-    refused("[http.tls]\nredirect_listen = \"[::]:80\"\n", &[], &["needs http.tls.certificate_file"]);
-    refused("[http.tls]\nhsts_max_age_s = 99000000\n", &[], &["allowed is 0 to 63072000"]);
+    refused(&nowhere, &[], &["shop.toml:6: `http.tls.redirect_listen` requires http.public_url"]);
+    refused("[http.tls]\ncertificate_file = \"c\"\n", &[], &["shop.toml:2", "requires http.tls.key_file"]);
+    refused("[http.tls]\nkey_file = \"k\"\n", &[], &["shop.toml:2", "requires http.tls.certificate_file"]);
+    refused("[http.tls]\nredirect_listen = \"[::]:80\"\n", &[], &["requires http.tls.certificate_file"]);
+    refused("[http.tls]\nhsts_max_age_s = 99000000\n", &[], &["must be from 0 to 63072000"]);
 }
 
 #[test]
@@ -245,20 +247,24 @@ fn a_certificate_comes_from_files_or_from_an_authority() {
     refused(
         &acme.replace("https:", "http:"),
         &[],
-        &["`http.tls.acme.enabled` needs http.public_url with https://"],
+        &["`http.tls.acme.enabled` requires an https URL in http.public_url"],
     );
-    refused(&acme.replace("public_url", "#"), &[], &["needs http.public_url with https://"]);
-    refused(&acme.replace("shop.example", "192.0.2.1"), &[], &["authorities certify names"]);
+    refused(&acme.replace("public_url", "#"), &[], &["requires an https URL in http.public_url"]);
+    refused(&acme.replace("shop.example", "192.0.2.1"), &[], &["CAs issue certificates for host names"]);
     let with = |line: &str| format!("{acme}{line}\n");
     refused(
         &with("names = [\"www.shop.example\"]"),
         &[],
-        &["lacks shop.example, the host of http.public_url"],
+        &["must include shop.example, the host of http.public_url"],
     );
-    refused(&with("names = [\"shop.example\", \"*.shop.example\"]"), &[], &["wildcards", "come from files"]);
-    refused(&with("directory_url = \"http://127.0.0.1:14000/dir\""), &[], &["must begin with https://"]);
-    refused(&with("directory_url = \"\""), &[], &["needs http.tls.acme.directory_url"]);
-    refused(&with("contact = \"Ada\""), &[], &["must be a mail address"]);
+    refused(
+        &with("names = [\"shop.example\", \"*.shop.example\"]"),
+        &[],
+        &["wildcards", "use certificate files"],
+    );
+    refused(&with("directory_url = \"http://127.0.0.1:14000/dir\""), &[], &["must start with https://"]);
+    refused(&with("directory_url = \"\""), &[], &["requires http.tls.acme.directory_url"]);
+    refused(&with("contact = \"Ada\""), &[], &["must be an email address"]);
     refused(&with("challenge = \"dns-01\""), &[], &["shop.toml:5", "expected http-01 or tls-alpn-01"]);
     let whole = with(
         "challenge = \"tls-alpn-01\"\ncontact = \"ada@shop.example\"\n[http.tls]\nredirect_listen = \"[::]:80\"",

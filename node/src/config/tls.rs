@@ -54,22 +54,28 @@ impl Tls {
     pub(super) fn check(&self, public_url: Option<&Url>, problems: &mut Problems<'_>) {
         let (certificate, key) = ("http.tls.certificate_file", "http.tls.key_file");
         match (&self.certificate_file, &self.key_file) {
-            (Some(_), None) => problems.value(certificate, format_args!("needs {key}: set both or neither")),
-            (None, Some(_)) => problems.value(key, format_args!("needs {certificate}: set both or neither")),
+            (Some(_), None) => {
+                problems.value(certificate, format_args!("requires {key}: set both or neither"))
+            }
+            (None, Some(_)) => {
+                problems.value(key, format_args!("requires {certificate}: set both or neither"))
+            }
             _ => {}
         }
         if self.acme.enabled && (self.certificate_file.is_some() || self.key_file.is_some()) {
-            let text = "orders a certificate, and http.tls.certificate_file or key_file names one: set only one of the two";
+            let text = "requests a certificate, but http.tls.certificate_file or key_file already specifies one: \
+                 set only one of the two";
             problems.value("http.tls.acme.enabled", text);
         }
         if self.redirect_listen.is_some() {
             let redirect = "http.tls.redirect_listen";
             if self.certificate_file.is_none() && !self.acme.enabled {
-                let text = format!("needs {certificate} or http.tls.acme.enabled: there is no https without");
+                let text =
+                    format!("requires {certificate} or http.tls.acme.enabled: HTTPS needs a certificate");
                 problems.value(redirect, text);
             }
             if public_url.is_none() {
-                problems.value(redirect, "needs http.public_url: the redirect leads there");
+                problems.value(redirect, "requires http.public_url, the target of the redirect");
             }
         }
         problems.range("http.tls.hsts_max_age_s", self.hsts_max_age_s, 0..=63_072_000);

@@ -52,12 +52,13 @@ impl Upstream {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
         for address in &self.addresses {
             if let Err(error) = edge::authority(address) {
-                problems.value("edge.upstream.addresses", format_args!("has a wrong address: {error}"));
+                problems
+                    .value("edge.upstream.addresses", format_args!("contains an invalid address: {error}"));
             }
         }
         let path = &self.health_path;
         if !path.is_empty() && (!path.starts_with('/') || path.parse::<http::uri::PathAndQuery>().is_err()) {
-            problems.value("edge.upstream.health_path", "is no path, such as /health");
+            problems.value("edge.upstream.health_path", "must be a path, such as /health");
         }
         problems.range("edge.upstream.health_interval_ms", self.health_interval_ms, 100..=600_000);
         problems.range("edge.upstream.timeout_ms", self.timeout_ms, 10..=60_000);
