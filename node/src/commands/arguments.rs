@@ -11,65 +11,65 @@ use crate::config::{S3, SecretFile};
 
 #[derive(Debug, Args)]
 pub struct DevArguments {
-    /// How many nodes, 1 to 9; three go on when one dies
+    /// Number of nodes, 1 to 9; three nodes tolerate the failure of one
     #[arg(long, value_name = "N", default_value = "1", value_parser = clap::value_parser!(u8).range(1..=9))]
     pub nodes: u8,
-    /// Where the HTTP API of the first node listens; the others take the ports after it
+    /// HTTP listen address of the first node; the other nodes use the following ports
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8080")]
     pub http: SocketAddr,
-    /// Where to keep the shop; without it, it is gone at the end
+    /// Directory for the shop's data (default: a temporary directory, deleted on exit)
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
-    /// Open with empty shelves: no catalogue, no customers
+    /// Start without the demo catalogue and customers
     #[arg(long)]
     pub no_demo: bool,
-    /// Show all that the nodes log; without it a terminal shows warnings only
+    /// Show all node logs (default: only warnings on a terminal)
     #[arg(long, short)]
     pub verbose: bool,
 }
 
 #[derive(Debug, Args)]
 pub struct InitArguments {
-    /// The directory to make
+    /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// Where the HTTP API will listen
+    /// Listen address of the HTTP API
     #[arg(long, value_name = "ADDR")]
     pub http: Option<SocketAddr>,
-    /// Where the node will listen for other nodes
+    /// Listen address for cluster traffic
     #[arg(long, value_name = "ADDR")]
     pub cluster: Option<SocketAddr>,
-    /// The zone of this node: nodes of one zone are expected to fail together
+    /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
     /// The name of the cluster
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
-    /// Invite the shop's owner, who then signs in to the console; the link is printed
+    /// Invite the shop's owner to the console, and print the invitation link
     #[arg(long, value_name = "EMAIL", value_parser = normalize_email)]
     pub owner: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub struct RestoreArguments {
-    /// The backup that `shopctl backup create` made: a file, or s3://BUCKET/KEY
+    /// A backup from `shopctl backup create`: a file, or s3://BUCKET/KEY
     #[arg(long, value_name = "FILE|URL")]
     pub from: String,
     #[command(flatten)]
     pub bucket: BucketArguments,
-    /// The directory to make
+    /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
     /// A file with the passphrase of the backup
     #[arg(long, value_name = "FILE")]
     pub passphrase_file: PathBuf,
-    /// Where the HTTP API will listen
+    /// Listen address of the HTTP API
     #[arg(long, value_name = "ADDR")]
     pub http: Option<SocketAddr>,
-    /// Where the node will listen for other nodes
+    /// Listen address for cluster traffic
     #[arg(long, value_name = "ADDR")]
     pub cluster: Option<SocketAddr>,
-    /// The zone of this node: nodes of one zone are expected to fail together
+    /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
     /// The name of the new cluster
@@ -81,7 +81,7 @@ pub struct RestoreArguments {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "With s3://")]
 pub struct BucketArguments {
-    /// The server, unless it is AWS
+    /// The S3 endpoint (default: AWS)
     #[arg(long = "s3-endpoint", value_name = "URL")]
     pub endpoint: Option<Url>,
     /// The region of the bucket
@@ -90,10 +90,10 @@ pub struct BucketArguments {
     /// A file with aws_access_key_id = … and aws_secret_access_key = …
     #[arg(long = "s3-credentials-file", value_name = "FILE")]
     pub credentials_file: Option<PathBuf>,
-    /// Certificates (PEM) that are trusted beside the system's
+    /// CA certificates (PEM) to trust in addition to the system's
     #[arg(long = "s3-ca-file", value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
-    /// Name the bucket in the host and not in the path
+    /// Use virtual-hosted-style URLs instead of path-style URLs
     #[arg(long = "s3-virtual-hosts")]
     pub virtual_hosts: bool,
 }
@@ -143,20 +143,20 @@ pub struct RejoinArguments {
     /// The node's data directory; the node must be stopped
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// Another node, as ID=HOST:PORT; needed only when this node no longer knows where the others are
+    /// Another node, as ID=HOST:PORT; required only if this node has lost its peers' addresses
     #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = parse_peer)]
     pub peers: Vec<(u64, String)>,
 }
 
 #[derive(Debug, Args)]
 pub struct RecoverArguments {
-    /// The data directory of the node that is left; the node must be stopped
+    /// The data directory of the surviving node; the node must be stopped
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// The configuration, when it is not config.toml in the data directory
+    /// The configuration file (default: config.toml in the data directory)
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Do it; without this it only says what the node has and what may be missing
+    /// Perform the recovery (default: only report what the node has and what may be lost)
     #[arg(long)]
     pub yes: bool,
 }
@@ -179,29 +179,29 @@ pub struct JoinArguments {
     /// A join token, from `shopnode init` or `shopctl token create`
     #[arg(long, value_name = "TOKEN")]
     pub token: String,
-    /// The directory to make
+    /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// Where the HTTP API will listen
+    /// Listen address of the HTTP API
     #[arg(long, value_name = "ADDR")]
     pub http: Option<SocketAddr>,
-    /// Where the node will listen for other nodes, and they reach it
+    /// Listen address for cluster traffic; other nodes must be able to reach it
     #[arg(long, value_name = "ADDR")]
     pub cluster: Option<SocketAddr>,
-    /// The zone of this node: nodes of one zone are expected to fail together
+    /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub struct RunArguments {
-    /// The node's data directory; the configuration may name it instead
+    /// The node's data directory; can be set in the configuration file instead
     #[arg(long, value_name = "DIR", required_unless_present = "config")]
     pub data: Option<PathBuf>,
-    /// The configuration, when it is not config.toml in the data directory
+    /// The configuration file (default: config.toml in the data directory)
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Where another node is now, as ID=HOST:PORT; needed once, when so many have moved that no majority finds each other
+    /// Another node's new address, as ID=HOST:PORT; required once if address changes prevent a quorum
     #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = parse_peer)]
     pub peers: Vec<(u64, String)>,
 }

@@ -32,7 +32,7 @@ pub fn compact(arguments: &CompactArguments) -> Result<()> {
     drop(store);
     storage::finish_removal(&state)?;
     eprintln!(
-        "{} records of {} bytes: files had {} bytes and have {}",
+        "compacted {} records ({} bytes): file size went from {} to {} bytes",
         rebuilt.records, rebuilt.bytes, rebuilt.size_before, rebuilt.size_after
     );
     Ok(())

@@ -97,7 +97,7 @@ fn announce(arguments: &DevArguments, home: &Home, stand_ins: &StandIns, cluster
     Ok(())
 }
 
-/// The stand-ins for a shop's outside services. They run in the parent, so they outlive a killed node.
+/// The fakes of a shop's external services. They run in the parent, so they outlive a killed node.
 struct StandIns {
     sandbox: sandbox::Handle,
     mail: mail_catcher::Handle,
@@ -112,9 +112,9 @@ impl StandIns {
             api_key: SecretString::from(secrets.card_processor.to_string()),
         };
         let sandbox =
-            sandbox::serve(internal().await?, options).context("cannot start the card processor")?;
+            sandbox::serve(internal().await?, options).context("cannot start the fake payment processor")?;
         let mail = mail_catcher::serve(internal().await?, internal().await?)
-            .context("cannot start the mail catcher")?;
+            .context("cannot start the email catcher")?;
         let token = SecretString::from(secrets.sms.to_string());
         let sms = sms_catcher::serve(internal().await?, settings::SMS_ACCOUNT.to_owned(), token)
             .context("cannot start the SMS catcher")?;

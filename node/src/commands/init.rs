@@ -33,7 +33,7 @@ pub struct Founding {
     pub manual_payments: bool,
     /// The demo's catalogue, stock and customers.
     pub demo: bool,
-    /// The mail address of the first owner, who is invited.
+    /// The email address of the first owner, who is invited.
     pub owner: Option<String>,
 }
 
@@ -64,12 +64,12 @@ pub fn init(arguments: &InitArguments) -> Result<String> {
     let founding = Founding { store_name, manual_payments: false, demo: false, owner };
     let founded = runtime.block_on(found(root, &text, &founding))?;
     let Founded { admin_key, join_token, address, invitation, staff_sign_in } = founded;
-    eprintln!("made {}; the admin's API key is shown this once, on standard output", root.display());
-    eprintln!("serve it with: shopnode run --data {}", root.display());
+    eprintln!("created {}; the admin API key is shown only once, on standard output", root.display());
+    eprintln!("start the node with: shopnode run --data {}", root.display());
     let machine =
-        if is_loopback(&address) { "for another node on this machine" } else { "on one more machine" };
-    eprintln!("then, within the hour, {machine}: shopnode join {address} --data DIR --token {join_token}");
-    eprintln!("(a token makes one node; `shopctl token create` makes more)");
+        if is_loopback(&address) { "for another node on this machine" } else { "on another machine" };
+    eprintln!("then, within an hour, {machine}: shopnode join {address} --data DIR --token {join_token}");
+    eprintln!("(each token is valid for one node; create more with `shopctl token create`)");
     if is_loopback(&address) {
         let file = root.join("config.toml");
         eprintln!(
@@ -78,11 +78,12 @@ pub fn init(arguments: &InitArguments) -> Result<String> {
         );
     }
     if let Some(link) = invitation {
-        eprintln!("the owner joins with this link, once and within 7 days: {link}");
+        eprintln!("invitation link for the owner (single use, valid for 7 days): {link}");
         if !staff_sign_in {
             let file = root.join("config.toml");
             eprintln!(
-                "(first set http.public_url in {} to the shop's address, which begins with https://, and begin the link with it)",
+                "(first set http.public_url in {} to the shop's https:// URL, and use that URL as the base \
+                 of the link)",
                 file.display()
             );
         }
@@ -105,7 +106,7 @@ pub fn configuration(arguments: &InitArguments) -> Result<String> {
     add("cluster.name", arguments.name.clone());
     if file.exists() {
         if let Some((key, _)) = settings.first() {
-            bail!("{} is there already: set {key} in it, or remove it", file.display());
+            bail!("{} already exists: set {key} in that file, or remove the file", file.display());
         }
         return read_text(&file).with_context(|| format!("cannot read {}", file.display()));
     }

@@ -39,13 +39,13 @@ pub enum Failed {
         #[from]
         source: JoinError,
     },
-    #[error("the cluster refuses: {detail} [{code}]")]
+    #[error("the cluster rejected the join request: {detail} [{code}]")]
     Refused { code: String, detail: String },
-    #[error("the cluster cannot take this machine now: {detail}; repeat this command [join_unavailable]")]
+    #[error("the cluster cannot add this machine right now: {detail}; retry this command [join_unavailable]")]
     Unavailable { detail: String },
     #[error("the join request cannot be encoded: {0}")]
     Request(String),
-    #[error("the cluster's answer cannot be decoded: {0} [join_bad_answer]")]
+    #[error("the cluster's response cannot be decoded: {0} [join_bad_answer]")]
     BadAnswer(String),
 }
 
@@ -57,7 +57,7 @@ pub fn join(arguments: &JoinArguments) -> Result<()> {
     let joined = enrol_here(arguments)?;
     let data = arguments.data.display();
     eprintln!("this machine is node {} of {}; its data is in {data}", joined.node, joined.cluster_name);
-    eprintln!("serve it with: shopnode run --data {data}");
+    eprintln!("start the node with: shopnode run --data {data}");
     Ok(())
 }
 
@@ -87,7 +87,7 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
         let file = root.join("config.toml");
         let how = match file.exists() {
             true => format!("set cluster.listen, or cluster.advertise, in {}", file.display()),
-            false => "give --cluster".to_owned(),
+            false => "pass --cluster".to_owned(),
         };
         bail!("the other nodes cannot reach {advertised}: {how} with this machine's own address and a port");
     }
@@ -153,7 +153,7 @@ async fn enrol(peer: &str, token: &JoinTokenText, request: Request) -> Result<En
         if Instant::now() + RETRY_EVERY > deadline {
             return Err(failed);
         }
-        eprintln!("shopnode: {failed}; trying again");
+        eprintln!("shopnode: {failed}; retrying");
         tokio::time::sleep(RETRY_EVERY).await;
     }
 }
@@ -170,7 +170,8 @@ fn settle(
     let config = parse(text, directory.root())?;
     if config.cluster.name != enrolled.cluster_name {
         bail!(
-            "config.toml sets cluster.name to {:?}, the cluster's is {:?}: correct it and repeat this command",
+            "config.toml sets cluster.name to {:?}, but the cluster is named {:?}: correct the setting and \
+             retry this command",
             config.cluster.name,
             enrolled.cluster_name
         );
@@ -192,11 +193,15 @@ fn settle(
 fn identity(cluster: ClusterId, key: &NodeKey, enrolled: &Enrolled) -> Result<net::Identity> {
     let certificate = enrolled.certificate.clone();
     if net::key_sha256(&certificate)? != key.sha256() {
-        bail!("the cluster has certified another machine's key");
+        bail!("the cluster issued a certificate for another machine's key");
     }
     let identity = net::Identity::from_der(cluster, enrolled.authorities.clone(), certificate, key.der())?;
     if identity.node() != enrolled.node {
-        bail!("the certificate is for node {}, and the answer names node {}", identity.node(), enrolled.node);
+        bail!(
+            "the certificate is for node {}, but the response specifies node {}",
+            identity.node(),
+            enrolled.node
+        );
     }
     Ok(identity)
 }
@@ -210,7 +215,8 @@ fn keep_seal_key(config: &Config, directory: &DataDir, key: Zeroizing<[u8; 32]>)
     let present = SealKey::load(Some(file), &directory.secrets())?;
     if *present.bytes() != *key {
         bail!(
-            "{file} is not the seal key of this cluster: leave node.seal_key_file unset, and the join stores the right key"
+            "{file} is not the seal key of this cluster: unset node.seal_key_file so that the join stores \
+             the correct key"
         );
     }
     Ok(())

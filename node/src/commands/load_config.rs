@@ -21,14 +21,14 @@ pub fn load_config(data: Option<&Path>, file: Option<&Path>) -> Result<(PathBuf,
             }
             data.join("config.toml")
         }
-        (None, None) => anyhow::bail!("neither --data nor --config is given"),
+        (None, None) => anyhow::bail!("either --data or --config is required"),
     };
     let config = Config::load(&file, std::env::vars())?;
     let data = match (data, &config.node.data) {
         (Some(data), _) => data.to_path_buf(),
         (None, Some(data)) => PathBuf::from(data),
         (None, None) => {
-            anyhow::bail!("no data directory: give --data, or set node.data in {}", file.display())
+            anyhow::bail!("no data directory: pass --data, or set node.data in {}", file.display())
         }
     };
     Ok((data, config))

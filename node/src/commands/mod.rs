@@ -24,11 +24,12 @@ use self::arguments::{
 use self::errors::in_full;
 use crate::documents;
 
-/// A whole shop backend in one binary.
+/// A complete shop backend in one binary.
 #[derive(Debug, Parser)]
 #[command(name = "shopnode", version, propagate_version = true, disable_help_subcommand = true)]
 #[command(
-    after_help = "Exit codes: 0 done, 1 refused or failed, 2 wrong usage, 3 not reachable.\nData on standard output, talk on standard error."
+    after_help = "Exit codes: 0 success, 1 rejected or failed, 2 usage error, 3 unreachable.\nData goes to standard \
+         output, messages to standard error."
 )]
 struct Cli {
     #[command(subcommand)]
@@ -37,21 +38,21 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Open a shop on this machine, for trying and developing; Ctrl-C ends it
+    /// Run a local shop for evaluation and development; stop it with Ctrl-C
     Dev(DevArguments),
-    /// Make the data directory of a new cluster's first node
+    /// Create the data directory of a new cluster's first node
     Init(InitArguments),
-    /// Make a new cluster's first node with the shop of a backup
+    /// Create a new cluster's first node from a backup
     Restore(RestoreArguments),
-    /// Give a stopped node's state new, small files
+    /// Compact a stopped node's state to reclaim disk space
     Compact(CompactArguments),
-    /// Put a damaged state aside, so that the next `run` takes a copy from the other nodes
+    /// Move a damaged state aside, so that the next `run` fetches a copy from the other nodes
     Rejoin(RejoinArguments),
-    /// Make the node that is left of a lost cluster the first one of a new cluster
+    /// Create a new cluster from the surviving node of a lost cluster
     Recover(RecoverArguments),
-    /// Make this machine a node of a cluster that is there
+    /// Add this machine to an existing cluster
     Join(JoinArguments),
-    /// Serve a node's data directory; ends cleanly on SIGTERM and SIGINT
+    /// Run a node from its data directory; shuts down gracefully on SIGTERM and SIGINT
     Run(RunArguments),
     /// Print the version
     Version,

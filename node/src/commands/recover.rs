@@ -79,14 +79,15 @@ impl Recovery {
         std::fs::remove_file(&self.mark)
             .context("the recovery is complete, but its marker file cannot be removed")?;
         eprintln!(
-            "node 1 of a new cluster has the shop; serve it with: shopnode run --data {}",
+            "recovered the shop as node 1 of a new cluster; start the node with: shopnode run --data {}",
             self.root.display()
         );
         eprintln!(
-            "then `shopctl token create` prints how other machines join; their data directories must be empty"
+            "then run `shopctl token create` to get the join command for other machines; their data \
+             directories must be empty"
         );
         eprintln!(
-            "{} has the old node's files: remove it once the shop works",
+            "{} contains the old node's files: remove it once the shop works",
             self.root.join(OLD).display()
         );
         Ok(())
@@ -116,11 +117,12 @@ impl Recovery {
         let raft::Survivor { applied, applied_at_ms, last, voters } = left.await??;
         let node = Identity::load(&self.root)?.node;
         if voters == [node] {
-            bail!("node {node} was the only voter: there is nothing to recover from, start it");
+            bail!("node {node} was the only voter, so it needs no recovery: start the node normally");
         }
         if fresh_copy::is_requested(&self.root) {
             bail!(
-                "node {node} waits for a copy of the others' state, since its own is damaged: restore a backup"
+                "the state of node {node} is damaged, and the node is waiting for a copy from the other \
+                 nodes: restore a backup"
             );
         }
         if self.root.join(OLD).exists() {
@@ -135,18 +137,21 @@ impl Recovery {
             Timestamp::from_millis(applied_at_ms)
         );
         eprintln!(
-            "its log has {} more, which may have been committed: the new cluster keeps them. Later changes that only the other nodes ({}) \
-             have are lost: customers may have paid for orders among them",
+            "its log has {} more, which may have been committed: the new cluster keeps them. Later changes \
+             that only the other nodes ({}) have will be lost, and may include orders that customers have \
+             paid for",
             last - applied,
             others.join(", ")
         );
         eprintln!(
-            "if a majority of those machines, or of their disks, can still be started, do that instead: then nothing is lost. After a recovery, \
-             the other machines must never serve again: both shops would charge cards and send mail"
+            "if a majority of those machines, or of their disks, can still be started, do that instead: no \
+             data is lost that way. After a recovery, the other machines must never serve again: both \
+             shops would charge cards and send email"
         );
         if !is_confirmed {
             bail!(
-                "nothing was changed: repeat it with --yes to make node {node} the first node of a new cluster"
+                "nothing was changed: run the command again with --yes to make node {node} the first node \
+                 of a new cluster"
             );
         }
         Ok(())
@@ -174,7 +179,7 @@ impl Recovery {
             let mut applied = replica.host.applied();
             timeout(READY_WITHIN, applied.wait_for(|index| *index >= last))
                 .await
-                .context("the log was not applied in time")??;
+                .context("timed out applying the log")??;
             let (store, new) = (replica.store.clone(), self.new.clone());
             tokio::task::spawn_blocking(move || copy(&store, &new, cache_bytes, info)).await?
         };

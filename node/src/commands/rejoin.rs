@@ -26,14 +26,15 @@ pub fn rejoin(arguments: &RejoinArguments) -> Result<()> {
     }
     if PeersFile::within(root).read().is_empty() {
         bail!(
-            "this node knows no other node that could give it a copy: name them with --peer ID=HOST:PORT, or restore a \
-             backup (`shopnode restore`) if it was alone"
+            "this node knows no other node to copy the state from: specify peers with --peer ID=HOST:PORT, \
+             or restore a backup (`shopnode restore`) if this was the only node"
         );
     }
-    request(root, "asked for by `shopnode rejoin`")?;
+    request(root, "requested by `shopnode rejoin`")?;
     put_aside(&directory.state(), &root.join(DAMAGED))?;
     eprintln!(
-        "the state of node {node} is put aside; `shopnode run --data {}` takes a copy from the others",
+        "the state of node {node} was moved aside; `shopnode run --data {}` will fetch a copy from the \
+         other nodes",
         root.display()
     );
     Ok(())

@@ -57,11 +57,14 @@ pub fn restore(arguments: &RestoreArguments) -> Result<()> {
     })?;
     let Manifest { cluster, index, records, created_at, .. } = &manifest;
     eprintln!(
-        "restored {records} records of {cluster} as they were at index {index} ({created_at}) to {}",
+        "restored {records} records of {cluster} as of index {index} ({created_at}) to {}",
         arguments.data.display()
     );
-    eprintln!("the nodes of the old cluster must never serve again: both would charge cards and send mail");
-    eprintln!("serve it with: shopnode run --data {}", arguments.data.display());
+    eprintln!(
+        "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
+         email"
+    );
+    eprintln!("start the node with: shopnode run --data {}", arguments.data.display());
     Ok(())
 }
 
@@ -164,7 +167,7 @@ fn receive(
     let promised: Vec<(String, String)> =
         manifest.tables.clone().into_iter().filter(|(name, _)| shop_s(name)).collect();
     if records != manifest.records || kept != promised {
-        let detail = "its records are not those that its manifest names";
+        let detail = "its records do not match its manifest";
         return Err(BackupError::damaged(&from.to_string(), detail));
     }
     Ok((received, manifest))
@@ -178,7 +181,8 @@ fn seal_key(config: &Config, directory: &DataDir, key: Zeroizing<[u8; 32]>) -> R
     let present = SealKey::load(Some(file), &directory.secrets())?;
     if present.bytes() != &*key {
         bail!(
-            "{file} is not the seal key of this backup: leave node.seal_key_file unset, and it is restored"
+            "{file} is not the seal key of this backup: unset node.seal_key_file so that the key is \
+             restored from the backup"
         );
     }
     Ok(present)

@@ -91,8 +91,8 @@ fn warn_of_public_path(config: &Config) {
     if url.path() != "/" || url.query().is_some() || url.fragment().is_some() {
         tracing::warn!(
             %url,
-            "http.public_url has a path, but pages link to the root of its host: give the shop a host of its own, such as \
-             https://shop.example"
+            "http.public_url has a path, but pages link to the root of its host: use a dedicated host for \
+             the shop, such as https://shop.example"
         );
     }
 }
@@ -108,12 +108,13 @@ enum Ending {
 /// counts the restarts.
 fn start_again() -> Result<()> {
     if std::env::var_os("NOTIFY_SOCKET").is_some() {
-        let text = "this node's state is not that of the majority: it takes a copy when it is started again";
+        let text =
+            "this node's state differs from the majority's: the node will fetch a copy when it is restarted";
         return Err(ExitError { code: "state_outvoted", text: text.to_owned() }.into());
     }
-    let program = std::env::current_exe().context("cannot find this program to start it again")?;
+    let program = std::env::current_exe().context("cannot find the running binary to restart it")?;
     let error = Command::new(program).args(std::env::args_os().skip(1)).exec();
-    Err(error).context("cannot start again to take a copy of the state: start this node again")
+    Err(error).context("cannot restart to fetch a copy of the state: restart this node manually")
 }
 
 async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result<Ending> {
@@ -149,7 +150,7 @@ async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result
         let _ = task.await;
     }
     if tokio::time::timeout(CLOSE_LIMIT, node.replica.close()).await.is_err() {
-        tracing::error!("the state was not closed in time: the next start replays the log");
+        tracing::error!("timed out closing the state: the next start replays the log");
         // Dropping the state waits for its files. The end of the process does not.
         std::mem::forget(node);
     }
@@ -180,12 +181,12 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
     let customers_sign_in = node.config.customers_sign_in();
     if !customers_sign_in {
         tracing::info!(
-            "customers cannot sign in: this needs http.public_url, which begins with https://, and mail.smtp_url"
+            "customers cannot sign in: sign-in requires an https URL in http.public_url, and mail.smtp_url"
         );
     }
     let staff_sign_in = node.config.staff_sign_in();
     if !staff_sign_in {
-        tracing::info!("staff cannot sign in: this needs http.public_url, which begins with https://");
+        tracing::info!("staff cannot sign in: sign-in requires an https URL in http.public_url");
     }
     Ok(App::new(gateway::Resources {
         core: node.clone(),
@@ -387,7 +388,8 @@ fn keys(node: &Node) -> Result<Keys> {
 fn needs_copy(node: &Node, reason: &Reason) -> Result<Ending> {
     if node.replica.took_copy {
         let text = format!(
-            "{reason}, again after it has taken a copy: look at this machine's disk and memory, and replace it"
+            "{reason}, even after this node fetched a fresh copy: check this machine's disk and memory, \
+             and replace the machine"
         );
         return Err(ExitError { code: "state_outvoted", text }.into());
     }
@@ -400,17 +402,21 @@ fn state_fault(node: &Node, ended: Result<Result<(), Fault>, JoinError>) -> anyh
         Ok(Err(fault)) => {
             let error = ReplicaError::from(fault);
             let advice = fresh_copy::advice(&error, node.identity.node, node.directory.root());
-            anyhow::Error::from(error).context(advice).context("this node's state is damaged and it stops")
+            anyhow::Error::from(error)
+                .context(advice)
+                .context("this node is stopping because its state is damaged")
         }
-        Ok(Ok(())) => anyhow!("the task that maintains the state's files ended unexpectedly"),
-        Err(error) => anyhow!("the task that maintains the state's files ended: {error}"),
+        Ok(Ok(())) => anyhow!("the storage maintenance task exited unexpectedly"),
+        Err(error) => anyhow!("the storage maintenance task exited: {error}"),
     }
 }
 
 async fn storage_fault(node: &Node) -> anyhow::Error {
     let mut faulted = node.replica.host.faulted();
     match faulted.wait_for(Option::is_some).await {
-        Ok(fault) => anyhow!("storage failed and this node stops: {}", fault.as_deref().unwrap_or_default()),
-        Err(_) => anyhow!("the replicated log ended unexpectedly"),
+        Ok(fault) => {
+            anyhow!("storage failed and this node is stopping: {}", fault.as_deref().unwrap_or_default())
+        }
+        Err(_) => anyhow!("the replicated log stopped unexpectedly"),
     }
 }

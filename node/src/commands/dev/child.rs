@@ -27,7 +27,7 @@ impl Child {
     ///
     /// Must be called on the main thread, because the kernel notifies a child when the thread that started it dies.
     pub fn run(data: &Path, quiet: bool) -> Result<Child> {
-        let program = std::env::current_exe().context("cannot find this program's file")?;
+        let program = std::env::current_exe().context("cannot find the path of the running binary")?;
         let mut command = Command::new(program);
         command.arg("run").arg("--data").arg(data).stdin(Stdio::null()).stdout(Stdio::null());
         if quiet && std::env::var_os(LOG_FILTER).is_none() {
@@ -38,7 +38,7 @@ impl Child {
         command.process_group(0);
         end_with_this_process(&mut command);
         let process = command.spawn().context("cannot start a node")?;
-        let pid = process.id().context("the node ended at once")?;
+        let pid = process.id().context("the node exited immediately")?;
         Ok(Child { process, pid, data: data.to_path_buf() })
     }
 
@@ -62,7 +62,7 @@ impl Child {
         }
         terminate(self.pid);
         if timeout(STOP_WITHIN, self.process.wait()).await.is_err() {
-            eprintln!("shopnode dev: {self} does not end and is killed");
+            eprintln!("shopnode dev: {self} did not exit in time; killing it");
             let _ = self.process.kill().await;
         }
     }
@@ -77,8 +77,8 @@ impl fmt::Display for Child {
 
 fn describe(status: io::Result<ExitStatus>) -> String {
     match status {
-        Ok(status) => format!("ended ({status})"),
-        Err(error) => format!("is lost ({error})"),
+        Ok(status) => format!("exited ({status})"),
+        Err(error) => format!("has an unknown exit status ({error})"),
     }
 }
 
@@ -92,7 +92,7 @@ fn end_with_this_process(command: &mut Command) {
             return Err(io::Error::last_os_error());
         }
         // The parent may have died before the kernel knew the request.
-        if now as u32 == parent { Ok(()) } else { Err(io::Error::other("the parent is gone")) }
+        if now as u32 == parent { Ok(()) } else { Err(io::Error::other("the parent process has exited")) }
     };
     // SAFETY: the closure allocates nothing and takes no lock in the forked child.
     unsafe { command.pre_exec(before_exec) };

@@ -99,7 +99,7 @@ impl Cluster {
     async fn join(&self, home: &Home, data: &Path, text: &str) -> Result<()> {
         let made =
             self.ask(home, reqwest::Method::POST, "/admin/v1/cluster/tokens", Some(&json!({}))).await?;
-        let token = made["token"].as_str().context("the first node gives no join token")?;
+        let token = made["token"].as_str().context("the first node returned no join token")?;
         let first = self.nodes.first().context("there is no first node")?;
         make_directory(data)?;
         // `join` keeps a configuration that is already in place.
@@ -166,14 +166,14 @@ impl Cluster {
         while !is_so(&self.http).await {
             for node in &mut self.nodes {
                 if let Some(how) = node.child.has_ended() {
-                    bail!("{} {how} before the shop was ready; its log above says why", node.child);
+                    bail!("{} {how} before the shop was ready; see its log above", node.child);
                 }
             }
             ensure!(!shutdown.has_begun(), "stopped before the shop was ready");
             let limit = READY_WITHIN.as_secs();
             ensure!(
                 Instant::now() < deadline,
-                "waited {limit} s in vain until {what}; the log above says why"
+                "timed out after {limit} s waiting until {what}; see the log above"
             );
             tokio::time::sleep(CHECK_EVERY).await;
         }
@@ -193,10 +193,10 @@ impl Cluster {
         if let Some(body) = body {
             request = request.json(body);
         }
-        let answer = request.send().await.with_context(|| format!("{path} does not answer"))?;
+        let answer = request.send().await.with_context(|| format!("{path} does not respond"))?;
         let status = answer.status();
         let told: Value = answer.json().await.unwrap_or_default();
-        ensure!(matches!(status, StatusCode::OK | StatusCode::CREATED), "{path} answers {status}: {told}");
+        ensure!(matches!(status, StatusCode::OK | StatusCode::CREATED), "{path} returned {status}: {told}");
         Ok(told)
     }
 
@@ -226,7 +226,7 @@ impl Cluster {
                 if let Some(how) = node.child.has_ended() {
                     let data = node.child.data().display();
                     eprintln!(
-                        "shopnode dev: {} {how}; bring it back with: shopnode run --data {data}",
+                        "shopnode dev: {} {how}; restart it with: shopnode run --data {data}",
                         node.child
                     );
                     node.is_told = true;

@@ -10,11 +10,11 @@ use anyhow::{Context, Result};
 pub fn one_after_the_other(first: SocketAddr, count: u8) -> Result<Vec<SocketAddr>> {
     let address = |number: u8| {
         let port = first.port().checked_add(u16::from(number));
-        let port = port.with_context(|| format!("{count} nodes do not fit above {first}"))?;
+        let port = port.with_context(|| format!("not enough ports for {count} nodes starting at {first}"))?;
         let http = SocketAddr::new(first.ip(), port);
         TcpListener::bind(http)
             .map(|_| http)
-            .with_context(|| format!("cannot listen on {http}: choose another with --http"))
+            .with_context(|| format!("cannot listen on {http}: choose another address with --http"))
     };
     (0..count).map(address).collect()
 }

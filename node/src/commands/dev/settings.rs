@@ -54,7 +54,7 @@ impl Settings<'_> {
         }
         let text = text_with(&text, &settings)
             .map_err(anyhow::Error::msg)
-            .with_context(|| format!("cannot set the ports of this start in {}", file.display()))?;
+            .with_context(|| format!("cannot update the ports in {}", file.display()))?;
         Ok(write_private(&file, text.as_bytes())?)
     }
 

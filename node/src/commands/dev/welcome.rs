@@ -21,27 +21,27 @@ pub fn text(file: &DevFile, path: &Path, has_demo: bool, is_temporary: bool) -> 
     }
     let _ = writeln!(text, "  API description  {http}/openapi.json");
     let _ = writeln!(text, "  metrics          {http}/metrics");
-    let _ = writeln!(text, "  mail             {}", file.mail);
-    let _ = writeln!(text, "  text messages    {}", file.sms);
+    let _ = writeln!(text, "  email            {}", file.mail);
+    let _ = writeln!(text, "  SMS              {}", file.sms);
     let _ = writeln!(text, "  card processor   {}/sandbox/ledger", file.sandbox);
-    let kept = if is_temporary { "removed at the end; --data DIR keeps it" } else { "kept" };
+    let kept = if is_temporary { "deleted on exit; use --data DIR to keep it" } else { "kept" };
     for node in &file.nodes {
         let _ = writeln!(text, "  data             {} ({kept}; pid {})", node.data.display(), node.pid);
     }
     let _ = writeln!(text, "  admin            Authorization: Bearer {token}");
     let _ = writeln!(text, "  shopctl          export SHOPNODE_DEV_JSON={}\n", path.display());
     if !has_demo {
-        let _ = writeln!(text, "Something to sell:\n\n{}", stock_up(http, token));
+        let _ = writeln!(text, "Create a product to sell:\n\n{}", stock_up(http, token));
     }
-    let _ = writeln!(text, "An order, paid by card:\n\n{}\n", order(http));
+    let _ = writeln!(text, "Place an order, paid by card:\n\n{}\n", order(http));
     if let [first, second, _, ..] = file.nodes.as_slice() {
         let _ = writeln!(
             text,
-            "Then kill a node (kill -9 {}) and order at another ({}).\n",
+            "Then kill a node (kill -9 {}) and place an order on another ({}).\n",
             first.pid, second.http
         );
     }
-    let _ = writeln!(text, "Ctrl-C ends it.");
+    let _ = writeln!(text, "Press Ctrl-C to stop.");
     text
 }
 

@@ -37,9 +37,9 @@ pub(super) async fn submit(proposer: &Proposer, seal: &SealKey, founding: &Found
     run_all(proposer, topics()).await?;
     run(proposer, signing_key(seal)?).await?;
     if founding.demo {
-        seed(proposer).await.context("the demo cannot be seeded")?;
+        seed(proposer).await.context("cannot load the demo data")?;
     }
-    create_admin_key(proposer).await.context("the admin's API key cannot be made")
+    create_admin_key(proposer).await.context("cannot create the admin API key")
 }
 
 fn settings(founding: &Founding) -> UpdateSettings {
@@ -81,7 +81,7 @@ async fn create_admin_key(proposer: &Proposer) -> Result<String> {
     };
     match run(proposer, command).await? {
         Outcome::User(user::Outcome::ApiKey { id }) => Ok(secret.text(id)),
-        other => bail!("an unexpected outcome: {other:?}"),
+        other => bail!("unexpected outcome: {other:?}"),
     }
 }
 
@@ -95,7 +95,7 @@ pub(super) async fn invite_owner(proposer: &Proposer, email: &str) -> Result<Sec
         secret_sha256: secret.sha256(),
         mail: None,
     };
-    run(proposer, command).await.context("the owner cannot be invited")?;
+    run(proposer, command).await.context("cannot invite the owner")?;
     Ok(secret)
 }
 
@@ -125,5 +125,5 @@ async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome
     let reply = proposer.run(Actor::System, command).await?;
     reply
         .result
-        .map_err(|rejection| anyhow::anyhow!("{name} is refused: {}: {}", rejection.code, rejection.detail))
+        .map_err(|rejection| anyhow::anyhow!("{name} was rejected: {}: {}", rejection.code, rejection.detail))
 }
