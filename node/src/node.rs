@@ -127,7 +127,7 @@ impl Node {
         }
         let images = directory.blobs();
         let images = tokio::task::spawn_blocking(move || BlobStore::open(&images)).await?;
-        let images = images.context("the images of this node cannot be used")?;
+        let images = images.context("cannot open this node's image store")?;
         let blobs = Blobs::new(Arc::new(images), replica.host.clone(), replica.peers.clone());
         let membership = Membership::new(replica.clone(), identity.node);
         endpoint.set_registrar(Arc::new(JoinServer {
@@ -228,13 +228,15 @@ impl Node {
         }
         if self.membership.is_draining() {
             reasons.push(format!(
-                "this node is draining: `shopctl node undrain {}` ends that",
+                "this node is draining: run `shopctl node undrain {}` to return it to service",
                 self.identity.node
             ));
         }
         if self.is_removed.load(Ordering::Relaxed) || self.endpoint.removed_by().is_some() {
             reasons.push(
-                "this node was removed from the cluster: its machine can join as a new one, with an empty directory".to_owned(),
+                "this node was removed from the cluster: its machine can join as a new node, with an empty \
+                 data directory"
+                    .to_owned(),
             );
         }
         reasons
@@ -276,7 +278,7 @@ fn proof(
     }
     match enrolment::certify(directory, node, seal, clock)? {
         Some(proof) => {
-            tracing::warn!(%lost, "this node has signed another certificate for itself");
+            tracing::warn!(%lost, "this node issued itself a new certificate");
             Ok(proof)
         }
         None => Err(lost).context(fresh_copy::without_credentials(node, directory.root())),
@@ -293,7 +295,7 @@ async fn found_cluster(
     seal: &SealKey,
     clock: SystemClock,
 ) -> Result<ClusterId> {
-    tracing::info!("this directory has no cluster id yet: making one, with its certificate authority");
+    tracing::info!("this directory has no cluster id yet: creating an id and a certificate authority");
     let replica = Replica::open(config, identity, directory, Arc::new(Isolated), clock, &Metrics::new()?)
         .await
         .map_err(|error| advised(error, identity.node, directory.root()))?;
@@ -314,7 +316,7 @@ async fn found_cluster(
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     tokio::task::spawn_blocking(move || drop(store)).await?;
-    let cluster = found.context("cannot make a cluster of this node")?.cluster;
+    let cluster = found.context("cannot create a cluster from this node")?.cluster;
     identity.cluster = Some(cluster);
     identity.store(directory.root())?;
     Ok(cluster)

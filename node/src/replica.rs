@@ -52,7 +52,7 @@ pub enum ReplicaError {
     },
     #[error("{0} [active_version_unsupported]")]
     Level(#[from] level::Unsupported),
-    #[error("this node cannot come back: {0}")]
+    #[error("this node cannot rejoin the cluster: {0}")]
     Rejoin(String),
     #[error(transparent)]
     Directory(#[from] DataDirError),
@@ -230,13 +230,15 @@ impl Replica {
             reasons.push(reason.to_string());
         }
         if !status.initialized {
-            reasons.push("this node is in no cluster yet".to_owned());
+            reasons.push("this node has not joined a cluster yet".to_owned());
         } else if status.leader.is_none() {
             reasons.push(format!("no leader is known: {}", needed(&status)));
         } else if self.host.silence().is_none() {
             // The files name this node as leader. It is not yet known whether the other nodes still follow it.
-            reasons
-                .push(format!("the leader has not been heard since this node started: {}", needed(&status)));
+            reasons.push(format!(
+                "this node has not heard from the leader since it started: {}",
+                needed(&status)
+            ));
         } else if !status.members.iter().any(|member| member.id == status.node) {
             // The log has not arrived yet, or this node was removed.
             reasons.push("this node is not a member of the cluster".to_owned());
@@ -244,7 +246,7 @@ impl Replica {
         if status.leader.is_some() && self.host.silence().is_some() {
             let missing = self.catch_up.missing(status.commit_index, status.applied_index);
             if missing > 0 {
-                reasons.push(format!("{missing} entries of the log are still to be applied"));
+                reasons.push(format!("{missing} log entries are still to be applied"));
             }
         }
         reasons
@@ -321,8 +323,8 @@ fn needed(status: &Status) -> String {
         status.members.iter().filter(|member| member.voter).map(|member| member.id.to_string()).collect();
     let most = voters.len() / 2 + 1;
     format!(
-        "of the voters (nodes {}) {most} have to run and reach each other; until then this node accepts nothing, and shows what it has to \
-         requests with `Consistency: local`",
+        "of the voters (nodes {}), {most} must be running and able to reach each other; until then this \
+         node accepts no writes, and serves its local data only to requests with `Consistency: local`",
         voters.join(", ")
     )
 }
@@ -352,8 +354,7 @@ fn too_old(silence: Duration, behind: u64, limits: &Http) -> Option<String> {
     if silence_ms > limits.ready_max_silence_ms {
         return Some(format!("this node has not heard from the cluster for {silence_ms} ms"));
     }
-    (behind > limits.ready_max_lag_entries)
-        .then(|| format!("this node is {behind} entries of the log behind"))
+    (behind > limits.ready_max_lag_entries).then(|| format!("this node is {behind} log entries behind"))
 }
 
 #[cfg(test)]

@@ -139,11 +139,11 @@ impl<R: Read> Opener<R> {
             }
             None if is_last && self.chunks.next > 0 => {
                 // A last chunk that is cut in two looks the same as one that was changed.
-                let detail = "its end is cut off or changed";
+                let detail = "its end is truncated or modified";
                 return Err(BackupError::damaged(&self.what, detail));
             }
             None => {
-                let detail = format!("chunk {} is not what was written", self.chunks.next);
+                let detail = format!("chunk {} fails its integrity check", self.chunks.next);
                 return Err(BackupError::damaged(&self.what, detail));
             }
         };

@@ -26,7 +26,7 @@ impl Directory {
     /// Opens the directory. Creates it if it is missing, readable by its owner only.
     pub(super) fn open(directory: &Path) -> Result<Directory, BackupError> {
         let made = make_directory(directory).map_err(|error| io::Error::other(error.to_string()));
-        made.map_err(BackupError::io("make the directory", directory.display()))?;
+        made.map_err(BackupError::io("create the directory", directory.display()))?;
         Ok(Directory { directory: directory.to_path_buf() })
     }
 

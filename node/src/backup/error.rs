@@ -10,21 +10,24 @@ use crate::config::SecretFileError;
 /// What went wrong, with which file, and what to try.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    #[error("{0} is not a backup of a shop")]
+    #[error("{0} is not a shopnode backup")]
     NotABackup(String),
     #[error(
-        "{what} is in version {found}, and this program knows {known}: use the program that wrote it, or a newer one"
+        "{what} has format version {found}, but this binary supports {known}: use the release that wrote \
+         it, or a newer one"
     )]
     Version { what: String, found: u32, known: u32 },
-    #[error("the passphrase does not open {0}: it was made with another one")]
+    #[error("wrong passphrase for {0}: the backup was created with a different passphrase")]
     Passphrase(String),
     #[error("{what} is damaged: {detail}; use another backup")]
     Damaged { what: String, detail: String },
     #[error(
-        "{0} is cut off: it was not written or not copied completely; use another backup, or copy it again"
+        "{0} is truncated: it was not completely written or copied; use another backup, or copy it again"
     )]
     Truncated(String),
-    #[error("the passphrase has {found} bytes and needs at least {least}: shorter ones can be guessed")]
+    #[error(
+        "the passphrase has {found} bytes, but needs at least {least}: shorter passphrases can be guessed"
+    )]
     Weak { found: usize, least: usize },
     #[error(transparent)]
     Secret(#[from] SecretFileError),
@@ -33,14 +36,15 @@ pub enum BackupError {
     #[error(transparent)]
     Credentials(SecretFileError),
     #[error(
-        "the credentials in {file} cannot be used: {detail}; it needs aws_access_key_id = … and aws_secret_access_key = …"
+        "the credentials in {file} cannot be used: {detail}; expected aws_access_key_id = … and \
+         aws_secret_access_key = …"
     )]
     CredentialsShape { file: String, detail: &'static str },
     #[error(transparent)]
     Bucket(#[from] BucketError),
-    #[error("this node makes no backups: {0} is set in its configuration")]
+    #[error("backups are not configured on this node: {0} is set")]
     NotConfigured(&'static str),
-    #[error("there is no backup {0} here")]
+    #[error("backup {0} was not found on this node")]
     Unknown(String),
     #[error("this node's own state cannot be read: {0}")]
     Storage(#[from] storage::Fault),

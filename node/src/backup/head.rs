@@ -79,12 +79,12 @@ impl Head {
         let (rest, stored_hash) = seen.split_at(seen.len() - HASH_BYTES);
         let hash = hash(rest);
         if hash != stored_hash {
-            return Err(BackupError::damaged(what, "its head fails its checksum"));
+            return Err(BackupError::damaged(what, "its header fails its checksum"));
         }
         let manifest = serde_json::from_slice(&rest[start..start + length])
             .map_err(|error| BackupError::damaged(what, format!("its manifest cannot be read: {error}")))?;
         let head = Head::parse(manifest, &rest[start + length..])
-            .ok_or_else(|| BackupError::damaged(what, "its head cannot be read"))?;
+            .ok_or_else(|| BackupError::damaged(what, "its header cannot be read"))?;
         Ok((head, hash))
     }
 

@@ -39,7 +39,7 @@ pub(super) fn write(
                 Ok(None) => {}
                 // The other nodes have the image. This node fetches it again, in time for the next backup.
                 Err(fault) => {
-                    tracing::error!(code = fault.code(), %fault, "an image is missing in this backup")
+                    tracing::error!(code = fault.code(), %fault, "an image is missing from this backup")
                 }
             }
             if !go_on() {

@@ -31,7 +31,7 @@ pub struct Manifest {
     pub tables: BTreeMap<String, String>,
     /// When the backup started, by the node's clock (RFC 3339).
     pub created_at: String,
-    /// The version of the program that wrote the backup.
+    /// The version of the binary that wrote the backup.
     pub shopnode: String,
 }
 

@@ -12,7 +12,7 @@ pub struct Name(String);
 
 /// The error for a text that is not a valid name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a backup's name has 1 to {MAX_NAME_BYTES} lower-case letters, digits and hyphens")]
+#[error("a backup name must have 1 to {MAX_NAME_BYTES} lower-case letters, digits and hyphens")]
 pub struct NotAName;
 
 impl FromStr for Name {

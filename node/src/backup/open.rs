@@ -77,13 +77,13 @@ impl OpenBackup {
                 self.has_images = false;
                 return Ok(None);
             }
-            _ => return Err(damaged("there is no image where one should be")),
+            _ => return Err(damaged("an expected image is missing")),
         }
         let head = images::parse(&self.take(images::HEAD_BYTES)?);
         let (hash, length) = head.ok_or_else(|| damaged("an image is too large"))?;
         let bytes = self.take(length)?;
         if BlobHash::of(&bytes) != hash {
-            return Err(damaged("an image is not what its hash says"));
+            return Err(damaged("an image does not match its hash"));
         }
         Ok(Some(bytes))
     }

@@ -35,10 +35,7 @@ pub fn verify(
     let found = check.finish().map_err(frame_error(source))?;
     let manifest = backup.manifest;
     if found.records != manifest.records || tables(&found.digests) != manifest.tables {
-        return Err(BackupError::damaged(
-            &source.to_string(),
-            "its records are not those that its manifest names",
-        ));
+        return Err(BackupError::damaged(&source.to_string(), "its records do not match its manifest"));
     }
     Ok(manifest)
 }

@@ -12,7 +12,7 @@ use shop::ids::RequestId;
 
 /// The operating system gave no randomness. Operations that need an unguessable value must fail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the operating system gives no random bytes")]
+#[error("cannot get random bytes from the operating system")]
 pub struct NoRandomness;
 
 /// A clock in milliseconds since the Unix epoch: the wall time at start plus what the monotonic clock has measured

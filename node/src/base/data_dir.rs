@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 const FORMAT: u32 = 1;
 const FORMAT_FILE: &str = "FORMAT";
 const LOCK_FILE: &str = "LOCK";
-/// Exists while a `join` is under way. Its files are then not those of a lost node.
+/// Exists while a `join` is in progress. Its files are then not those of a lost node.
 const JOINING_FILE: &str = "JOINING";
 /// Records that the log was started (raft's `log_mark`).
 const LOG_MARK: &str = "LOG";
@@ -29,21 +29,27 @@ const OWNER_FILE: u32 = 0o600;
 /// The reason why a data directory cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum DataDirError {
-    #[error("{} is not a data directory (it has no {FORMAT_FILE} file): if its disk is not mounted, mount it; a new shop's is made with `shopnode init --data {}`", .0.display(), .0.display())]
+    #[error("{} is not a data directory (it has no {FORMAT_FILE} file): if its disk is not mounted, mount it; \
+         to create a new shop, run `shopnode init --data {}`", .0.display(), .0.display())]
     NotInitialised(PathBuf),
-    #[error("{} has a node's files but no {FORMAT_FILE} file: if that node has served before, say so with `echo {FORMAT} > {}` and start it; if `init` was cut off there, move the directory away and begin again", .0.display(), .0.join(FORMAT_FILE).display())]
+    #[error("{} contains a node's files but no {FORMAT_FILE} file: if that node has run before, recreate the \
+         file with `echo {FORMAT} > {}` and start the node; if `init` was interrupted, move the directory \
+         away and start over", .0.display(), .0.join(FORMAT_FILE).display())]
     LostFormat(PathBuf),
-    #[error("{} holds a node already: to serve it, `shopnode run --data {}`", .0.display(), .0.display())]
+    #[error("{} already contains a node: start it with `shopnode run --data {}`", .0.display(), .0.display())]
     AlreadyInitialised(PathBuf),
-    #[error("{} is not empty, and what is in it is not a node's: choose another directory", .0.display())]
+    #[error("{} is not empty and is not a data directory: choose another directory", .0.display())]
     NotEmpty(PathBuf),
-    #[error("{} has files in {part}/ but no {FORMAT_FILE} file: an `init` was cut off there; move the directory away and begin again", directory.display())]
+    #[error("{} has files in {part}/ but no {FORMAT_FILE} file: an earlier `init` was interrupted; move the \
+         directory away and start over", directory.display())]
     HalfMade { directory: PathBuf, part: &'static str },
-    #[error("another process uses {}: one directory serves one process", .0.display())]
+    #[error("another process uses {}: only one process can use a data directory at a time", .0.display())]
     InUse(PathBuf),
-    #[error("{} has layout {found}, this binary knows up to {FORMAT}: install the version that wrote it", directory.display())]
+    #[error("{} has layout version {found}, but this binary supports up to {FORMAT}: install the release that \
+         wrote it", directory.display())]
     NewerFormat { directory: PathBuf, found: u32 },
-    #[error("{} says `{found}`, which is no layout's number: if a node of this version was there, `echo {FORMAT} > {}` mends it", file.display(), file.display())]
+    #[error("{} contains `{found}`, which is not a layout version: if a node of this release used the \
+         directory, fix the file with `echo {FORMAT} > {}`", file.display(), file.display())]
     BadFormat { file: PathBuf, found: String },
     #[error("cannot {action} {}: {source}{}", path.display(), way_back(source))]
     Io { action: &'static str, path: PathBuf, source: io::Error },
@@ -285,7 +291,7 @@ pub fn make_directory(path: &Path) -> Result<(), DataDirError> {
         // An existing directory, made by hand or unpacked from an archive, gets the same mode.
         std::fs::set_permissions(path, Permissions::from_mode(OWNER_DIRECTORY))
     };
-    make().map_err(|source| failed("make the directory", path, source))
+    make().map_err(|source| failed("create the directory", path, source))
 }
 
 /// Locks a directory for this process. The lock ends when the returned file is dropped, or with the process.

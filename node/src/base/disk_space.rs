@@ -68,7 +68,7 @@ impl FileSystem {
     }
 }
 
-/// How much room a node's disks have. Peers send it by position: append only.
+/// How much free space a node's disks have. Peers send it by position: append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Room {

@@ -31,8 +31,9 @@ struct Content {
 /// The reason why the identity cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    #[error("cannot read {}: {source}; its certificate in secrets/ does not say either which node it is: if it was alone, restore a backup (`shopnode restore`), \
-             else remove it (`shopctl member remove`) and join as a new node", file.display())]
+    #[error("cannot read {}: {source}; the certificate in secrets/ does not identify the node either: if this \
+         was the only node, restore a backup (`shopnode restore`), otherwise remove the node (`shopctl \
+         member remove`) and join as a new node", file.display())]
     Unreadable { file: PathBuf, source: std::io::Error },
     #[error("{} is damaged: {message}", file.display())]
     Damaged { file: PathBuf, message: String },
@@ -71,7 +72,8 @@ impl Identity {
     /// When the file cannot be made durable.
     pub fn store(&self, directory: &Path) -> Result<(), IdentityError> {
         let mut text = format!(
-            "# Which node of which cluster this directory is. Never change or copy it.\nnode = {}\n",
+            "# The node and cluster that this directory belongs to. Never change or copy this file.\nnode \
+             = {}\n",
             self.node
         );
         if let Some(cluster) = self.cluster {

@@ -22,7 +22,7 @@ use crate::base::terms::STORE;
 /// This program does not support the cluster's active version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the cluster's active version is {active}, and this program ({}) supports {} to {}: {}",
+    "the cluster's active version is {active}, but this binary ({}) supports {} to {}: {}",
     env!("CARGO_PKG_VERSION"), .supports.least, .supports.most, self.advice()
 )]
 pub struct Unsupported {
@@ -36,11 +36,11 @@ impl Unsupported {
     fn advice(&self) -> String {
         match &self.raised_by {
             _ if self.active < self.supports.least => format!(
-                "it would skip a version; install an earlier one that supports {}, upgrade all nodes to it, and end that \
-                 upgrade with `shopctl upgrade finalize` first",
+                "this upgrade would skip a version; install an earlier release that supports {}, upgrade \
+                 all nodes to it, and complete that upgrade with `shopctl upgrade finalize` first",
                 self.active
             ),
-            Some(program) => format!("install version {program} or a later one"),
+            Some(program) => format!("install version {program} or later"),
             None => "install the version that the other nodes run".to_owned(),
         }
     }
@@ -94,8 +94,12 @@ mod tests {
             let text = Unsupported { active, supports, raised_by: raised_by.map(str::to_owned) }.to_string();
             assert!(text.contains("supports 2 to 3") && text.contains(expect), "{text}");
         };
-        check(4, Some("0.9.0"), "install version 0.9.0 or a later one");
+        check(4, Some("0.9.0"), "install version 0.9.0 or later");
         check(4, None, "the version that the other nodes run");
-        check(1, Some("0.9.0"), "it would skip a version; install an earlier one that supports 1");
+        check(
+            1,
+            Some("0.9.0"),
+            "this upgrade would skip a version; install an earlier release that supports 1",
+        );
     }
 }

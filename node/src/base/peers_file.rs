@@ -39,7 +39,7 @@ impl PeersFile {
         let fits = std::fs::metadata(&self.0).is_ok_and(|metadata| metadata.len() <= MAX_FILE_BYTES);
         let text = fits.then(|| read_text(&self.0).ok()).flatten().unwrap_or_default();
         let content = toml::from_str(&text).unwrap_or_else(|error| {
-            tracing::warn!(file = %self.0.display(), error = %error, "the peers' addresses cannot be read; the node learns them again");
+            tracing::warn!(file = %self.0.display(), error = %error, "cannot read the peer addresses; the node will rediscover them");
             Content { peers: BTreeMap::new() }
         });
         let numbered = |(id, address): (String, String)| Some((id.parse().ok()?, address));
@@ -49,7 +49,8 @@ impl PeersFile {
     /// # Errors
     /// When the file cannot be made durable.
     pub fn write(&self, peers: &BTreeMap<u64, String>) -> Result<(), DataDirError> {
-        let mut text = "# Where this node's peers were last. Written by the node.\n[peers]\n".to_owned();
+        let mut text =
+            "# The last known addresses of this node's peers. Written by the node.\n[peers]\n".to_owned();
         for (id, address) in peers {
             text.push_str(&format!("{id} = {}\n", toml::Value::from(address.as_str())));
         }

@@ -33,13 +33,14 @@ impl std::fmt::Display for Reason {
         let tables = named(self.tables());
         match self {
             Reason::Outvoted { index, .. } => {
-                write!(f, "{REASON_PREFIX}a majority has another state at index {index} (tables {tables})")
-            }
-            Reason::Damaged { .. } => {
                 write!(
                     f,
-                    "{REASON_PREFIX}records of this node are not what its digests say (tables {tables})"
+                    "{REASON_PREFIX}this node's state differs from the majority's at index {index} (tables \
+                     {tables})"
                 )
+            }
+            Reason::Damaged { .. } => {
+                write!(f, "{REASON_PREFIX}this node's records do not match its digests (tables {tables})")
             }
         }
     }

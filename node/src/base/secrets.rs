@@ -26,7 +26,8 @@ pub enum SealKeyError {
     #[error(transparent)]
     File(#[from] SecretFileError),
     #[error(
-        "{file} has {found} bytes, a seal key has {KEY_BYTES}: copy the right file from another node of the cluster, or restore a backup"
+        "{file} has {found} bytes, but a seal key has {KEY_BYTES}: copy the correct file from another node \
+         of the cluster, or restore a backup"
     )]
     Length { file: String, found: usize },
     #[error(transparent)]

@@ -12,24 +12,24 @@ pub enum Unavailable {
     NotReady,
     #[error("the storage of this node failed, and it is stopping")]
     Fault,
-    #[error("this node does not lead the cluster")]
+    #[error("this node is not the leader")]
     NotLeader { leader: Option<NodeId> },
-    #[error("no majority of the cluster answers; nothing was changed")]
+    #[error("a majority of the cluster is unreachable; nothing was changed")]
     NoQuorum,
-    #[error("the command may or may not have been carried out: {0}")]
+    #[error("the command may or may not have been executed: {0}")]
     OutcomeUnknown(String),
-    #[error("the node is at its limit of running requests")]
+    #[error("the node has reached its limit of concurrent requests")]
     Overloaded,
-    #[error("the disks of the nodes are nearly full, and the request adds data")]
+    #[error("the nodes' disks are nearly full, and the request adds data")]
     DiskFull,
-    #[error("a command of {bytes} bytes is over the limit of {limit}")]
+    #[error("a command of {bytes} bytes exceeds the limit of {limit}")]
     TooLarge { bytes: u64, limit: u64 },
     #[error("the leader's clock is not trusted: {0}")]
     ClockAhead(String),
     /// The leader runs an older version. This happens during an upgrade.
-    #[error("the leader does not understand the command: {0}")]
+    #[error("the leader does not support the command: {0}")]
     NotUnderstood(String),
-    #[error("this node has not applied the index that the request names")]
+    #[error("this node has not yet applied the index specified in the request")]
     IndexNotReached,
 }
 

@@ -29,7 +29,7 @@ pub struct NodeView {
     pub id: u64,
     pub name: String,
     pub role: NodeRole,
-    /// The standing that operators have set.
+    /// The administrative status, set by operators.
     pub standing: Standing,
     /// The state as this node sees it.
     pub state: NodeState,
@@ -39,14 +39,14 @@ pub struct NodeView {
     /// The address at which its peers reach it.
     pub cluster: String,
     pub version: String,
-    /// The active versions that its program supports; null when it does not answer.
+    /// The active versions that its binary supports; null if the node does not respond.
     pub levels: Option<Levels>,
-    /// When its program started, by its own clock; null when the node does not report it.
+    /// When its process started, by its own clock; null when the node does not report it.
     pub started_at: Option<Timestamp>,
     pub applied_index: u64,
     /// Committed entries that it has not applied, as far as this node knows.
     pub lag: u64,
-    /// Requests in flight in its gateway, in thousandths of its limit; null when the node does not answer.
+    /// Requests in flight in its gateway, in thousandths of its limit; null when the node does not respond.
     pub load_per_mille: Option<u32>,
     /// The reasons why it cannot serve, as it reports them; empty when it can.
     pub unready: Vec<String>,
@@ -64,7 +64,7 @@ pub enum NodeRole {
     Voter,
     /// Receives the log and does not vote.
     Learner,
-    /// Enrolled, and not yet in the log's group.
+    /// Enrolled, but not yet a member of the Raft group.
     Joining,
 }
 
@@ -72,7 +72,7 @@ pub enum NodeRole {
 #[serde(rename_all = "lowercase")]
 pub enum NodeState {
     Alive,
-    /// It does not answer this node, but other nodes have heard from it recently.
+    /// The node does not respond to this node, but other nodes have heard from it recently.
     Suspect,
     Down,
     Draining,
@@ -93,7 +93,7 @@ pub struct DigestView {
 /// All clocks of the cluster at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClocksView {
-    /// The time of the last command. The shop's time never goes back behind it.
+    /// The time of the last command. The shop's time is never earlier than this.
     pub shop_time: Timestamp,
     /// The node id of the leader, whose clock sets the shop's time; null while there is none.
     pub leader: Option<u64>,
@@ -105,7 +105,7 @@ pub struct ClocksView {
 pub struct ClockView {
     pub node: u64,
     pub votes: bool,
-    /// The time that the clock shows; null when the node does not answer.
+    /// The time that the clock shows; null when the node does not respond.
     pub time: Option<Timestamp>,
     /// How far the clock is ahead of `shop_time`, in milliseconds.
     pub ahead_ms: Option<i64>,
@@ -113,23 +113,23 @@ pub struct ClockView {
     pub agreed: Option<bool>,
 }
 
-/// One thing that needs an operator's attention.
+/// A problem that needs an operator's attention.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FindingView {
-    /// It never changes. `shopctl explain` has a page for it.
+    /// A stable code, documented by `shopctl explain`.
     #[schema(example = "node_unreachable")]
     pub code: String,
-    /// The node that it is about; null if it is about the whole cluster.
+    /// The affected node; null if the finding concerns the whole cluster.
     pub node: Option<u64>,
-    /// What it is about, where a code and a node may have several findings: a consumer group, or a certificate.
+    /// The affected consumer group or certificate, if a code and a node can have several findings.
     #[serde(default)]
     pub subject: Option<String>,
-    /// What is wrong, in words.
+    /// A human-readable description of the problem.
     pub cause: String,
-    /// Since when; null if unknown.
+    /// When the problem started; null if unknown.
     pub since: Option<Timestamp>,
-    /// The command that mends it, or that shows why if no command can. Commands other than `shopctl` run on the node's
-    /// machine.
+    /// The command that fixes the problem or, if none can, shows its cause. Commands other than `shopctl` run on the
+    /// node's machine.
     #[schema(example = "systemctl start shopnode")]
     pub command: String,
 }

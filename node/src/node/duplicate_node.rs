@@ -120,8 +120,9 @@ fn reachable(address: SocketAddr) -> SocketAddr {
 fn runs_elsewhere(node: u64, place: &str) -> ExitError {
     let machine = if place.parse().is_ok_and(|address| is_here(&address)) { "this" } else { "another" };
     let text = format!(
-        "node {node} runs on {machine} machine already, at {place}: this directory is a copy of its own. To run another node here, \
-         move the directory away and join (`shopctl token create`, then `shopnode join`); to go on here as node {node}, stop the other one first"
+        "node {node} is already running on {machine} machine, at {place}: this directory is a copy of that \
+         node's data directory. To run another node here, move the directory away and join (`shopctl token \
+         create`, then `shopnode join`); to run node {node} here, stop the other process first"
     );
     ExitError { code: "node_runs_elsewhere", text }
 }

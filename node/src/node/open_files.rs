@@ -16,7 +16,8 @@ pub fn fit(config: &mut Config) {
         tracing::warn!(
             limit,
             connections,
-            "the limit of open files allows fewer connections than http.connections: raise it (`ulimit -n`, LimitNOFILE=)"
+            "the open file limit allows fewer connections than http.connections: raise the limit (`ulimit \
+             -n`, LimitNOFILE=)"
         );
         config.http.connections = connections as u32;
     }

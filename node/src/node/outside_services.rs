@@ -262,11 +262,11 @@ fn roots(file: &SecretFile) -> Result<Vec<u8>> {
         .and_then(|opened| opened.take(ROOTS_LIMIT_BYTES + 1).read_to_end(&mut text))
         .map_err(|error| unusable(format!("cannot read {file}: {error}")))?;
     if text.len() as u64 > ROOTS_LIMIT_BYTES {
-        return Err(unusable(format!("{file} has more than {} MiB", ROOTS_LIMIT_BYTES >> 20)).into());
+        return Err(unusable(format!("{file} is larger than {} MiB", ROOTS_LIMIT_BYTES >> 20)).into());
     }
     let text = pem::tidy(&text).to_vec();
     if !text.windows(PEM_CERTIFICATE.len()).any(|part| part == PEM_CERTIFICATE) {
-        return Err(unusable(format!("{file} has no certificate in PEM")).into());
+        return Err(unusable(format!("{file} contains no PEM certificate")).into());
     }
     Ok(text)
 }
@@ -301,7 +301,7 @@ mod tests {
         assert_eq!(roots(&file).unwrap(), root.as_bytes());
         std::fs::write(&path, format!("{root}{}", " ".repeat(ROOTS_LIMIT_BYTES as usize))).unwrap();
         let refused = roots(&file).unwrap_err().to_string();
-        assert!(refused.contains("more than 4 MiB"), "{refused}");
+        assert!(refused.contains("larger than 4 MiB"), "{refused}");
     }
 
     #[test]

@@ -178,7 +178,7 @@ impl RecordReconciler {
         match reply.map(|reply| reply.result) {
             Ok(Ok(_)) => {}
             Ok(Err(rejection)) => {
-                tracing::warn!(code = %rejection.code, "the cluster rejects this node's record")
+                tracing::warn!(code = %rejection.code, "the cluster rejected this node's record")
             }
             Err(error) => tracing::debug!(%error, "cannot publish this node's address yet"),
         }

@@ -58,7 +58,7 @@ impl ServiceManager {
 
     /// Reports that the service is stopping.
     pub fn stopping(&self) {
-        self.notify("STOPPING=1\nSTATUS=finishing what is under way");
+        self.notify("STOPPING=1\nSTATUS=finishing in-flight requests");
     }
 
     /// Sends a watchdog message twice per timeout while the node is `healthy`. Returns only if the manager expects

@@ -66,7 +66,7 @@ impl Shutdown {
                     }
                     Some(at) if at.elapsed() < ONE_SIGNAL => {}
                     Some(_) => {
-                        tracing::warn!(signal = name, "another signal, ending at once");
+                        tracing::warn!(signal = name, "received another signal, exiting immediately");
                         exit_at_once();
                     }
                 }

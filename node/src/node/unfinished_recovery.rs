@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::base::exit_error::ExitError;
 
-/// The file that exists while a recovery is under way.
+/// The file that exists while a recovery is in progress.
 pub const RECOVERY_FILE: &str = "recovering";
 
 /// Returns an error if the recovery of the directory is not finished.
@@ -16,7 +16,7 @@ pub fn check(root: &Path) -> Result<(), ExitError> {
         return Ok(());
     }
     let text = format!(
-        "the recovery of {0} was cut off: go on with `shopnode recover --data {0} --yes`",
+        "the recovery of {0} was interrupted: resume it with `shopnode recover --data {0} --yes`",
         root.display()
     );
     Err(ExitError { code: "recovery_unfinished", text })

@@ -38,11 +38,10 @@ impl Peers {
 /// Returns the answer to the request `body`.
 pub(super) fn answer(source: Option<&OwnAuthority>, body: &[u8]) -> Result<Bytes, String> {
     if body.first() != Some(&VERSION) {
-        return Err("unknown version of an authority request".to_owned());
+        return Err("unknown version of a CA request".to_owned());
     }
-    let authority = source
-        .and_then(|source| source())
-        .ok_or_else(|| "the authority of this node is unknown".to_owned())?;
+    let authority =
+        source.and_then(|source| source()).ok_or_else(|| "this node's CA is unknown".to_owned())?;
     Ok(encode(&authority))
 }
 

@@ -92,16 +92,14 @@ impl Peers {
             in_time(sender.finish()).await?;
             let kept = timeout(SYNC_LIMIT, receiver.receive())
                 .await
-                .map_err(|_| "the transfer takes too long".to_owned())?;
+                .map_err(|_| "the transfer timed out".to_owned())?;
             match kept {
                 Ok(Some(kept)) if kept[..] == [VERSION] => Ok(()),
                 Ok(_) => Err("the peer has not stored the blob".to_owned()),
                 Err(error) => Err(error.to_string()),
             }
         };
-        timeout(TRANSFER_LIMIT, giving)
-            .await
-            .unwrap_or_else(|_| Err("the transfer takes too long".to_owned()))
+        timeout(TRANSFER_LIMIT, giving).await.unwrap_or_else(|_| Err("the transfer timed out".to_owned()))
     }
 
     /// Fetches a blob from `node`. The caller must check that the bytes match the hash.
@@ -114,12 +112,10 @@ impl Peers {
             in_time(sender.send(hashes_after(&[hash]))).await?;
             in_time(sender.finish()).await?;
             let head = in_time(receiver.receive()).await?.ok_or("the peer does not have the blob")?;
-            let length = taken_length(&head).ok_or("unknown format of an answer about blobs")?;
+            let length = taken_length(&head).ok_or("unknown format of a blob response")?;
             receive(&mut *receiver, length).await
         };
-        timeout(TRANSFER_LIMIT, taking)
-            .await
-            .unwrap_or_else(|_| Err("the transfer takes too long".to_owned()))
+        timeout(TRANSFER_LIMIT, taking).await.unwrap_or_else(|_| Err("the transfer timed out".to_owned()))
     }
 
     async fn open_blobs(&self, peer: NodeId, kind: Kind) -> Result<Channel, String> {
@@ -131,14 +127,14 @@ impl Peers {
 impl BlobServer {
     /// Answers which of the requested blobs this node has.
     pub(super) fn has(&self, question: &[u8]) -> Result<Bytes, String> {
-        let hashes = hashes_in(question).ok_or("unknown format of a request about blobs")?;
+        let hashes = hashes_in(question).ok_or("unknown format of a blob request")?;
         let has = hashes.into_iter().map(|hash| u8::from(self.store.contains(hash)));
         Ok(std::iter::once(VERSION).chain(has).collect())
     }
 
     /// Answers with a page of this node's blobs.
     pub(super) fn list(&self, question: &[u8]) -> Result<Bytes, String> {
-        let after = hashes_in(question).ok_or("unknown format of a request about blobs")?;
+        let after = hashes_in(question).ok_or("unknown format of a blob request")?;
         Ok(hashes_after(&self.store.list(after.first().copied(), MOST_HASHES)))
     }
 
@@ -147,11 +143,11 @@ impl BlobServer {
         let Channel { mut sender, mut receiver } = channel;
         let _place = timeout(STALL, self.places.acquire())
             .await
-            .map_err(|_| "too many blobs arrive at once".to_owned())?;
+            .map_err(|_| "too many concurrent blob transfers".to_owned())?;
         let head = in_time(receiver.receive()).await?.ok_or("the peer sent nothing")?;
         let (hash, length) = given(&head).ok_or("unknown format of a blob")?;
         let receiving = timeout(TRANSFER_LIMIT, receive(&mut *receiver, length));
-        let bytes = receiving.await.unwrap_or_else(|_| Err("the transfer takes too long".to_owned()))?;
+        let bytes = receiving.await.unwrap_or_else(|_| Err("the transfer timed out".to_owned()))?;
         put(&self.store, hash, bytes).await?;
         in_time(sender.send(Bytes::from_static(&[VERSION]))).await?;
         in_time(sender.finish()).await

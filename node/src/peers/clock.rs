@@ -25,7 +25,7 @@ impl Peers {
     pub async fn clock(&self, node: NodeId, deadline: Instant) -> Result<u64, NetError> {
         let question = Bytes::from_static(&[VERSION]);
         let answer = self.call(node, kind::CLOCK, question, deadline).await?;
-        decode(answer).ok_or_else(|| NetError::BadFrame("unknown format of a clock's time".to_owned()))
+        decode(answer).ok_or_else(|| NetError::BadFrame("unknown format of a clock response".to_owned()))
     }
 
     /// Confirms to `node` that its clock is right, however far it is ahead of the log.
@@ -40,7 +40,7 @@ impl Peers {
 /// Confirms this node's clock, and returns the answer to that request.
 pub(super) fn confirm(question: &[u8], host: &Host) -> Result<Bytes, String> {
     if question.first() != Some(&VERSION) {
-        return Err(format!("a clock confirmation that is not of version {VERSION}"));
+        return Err(format!("unsupported clock confirmation: expected version {VERSION}"));
     }
     host.confirm_clock();
     tracing::warn!("an operator confirmed this node's clock");
@@ -50,7 +50,7 @@ pub(super) fn confirm(question: &[u8], host: &Host) -> Result<Bytes, String> {
 /// Returns the answer of a node whose clock shows `now_ms`.
 pub(super) fn answer(question: &[u8], now_ms: u64) -> Result<Bytes, String> {
     if question.first() != Some(&VERSION) {
-        return Err(format!("a clock request that is not of version {VERSION}"));
+        return Err(format!("unsupported clock request: expected version {VERSION}"));
     }
     let mut out = BytesMut::with_capacity(9);
     out.put_u8(VERSION);

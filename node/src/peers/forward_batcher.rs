@@ -73,7 +73,7 @@ impl ForwardBatchers {
         let lost = match timeout_at(deadline, delivered).await {
             Ok(Ok(delivery)) => return delivery,
             Ok(Err(_)) => "this node is stopping".to_owned(),
-            Err(_) => format!("node {leader} did not answer in time"),
+            Err(_) => format!("node {leader} did not respond in time"),
         };
         Err(Unavailable::OutcomeUnknown(lost))
     }
@@ -89,7 +89,7 @@ impl ForwardBatchers {
             Some(queue) => match queue.try_send(forward) {
                 Ok(()) => return Ok(()),
                 Err(mpsc::error::TrySendError::Full(_)) => {
-                    return Err(not_sent(leader, "too many commands wait for it"));
+                    return Err(not_sent(leader, "too many commands are queued for the leader"));
                 }
                 Err(mpsc::error::TrySendError::Closed(forward)) => forward,
             },
@@ -127,7 +127,7 @@ impl ForwardBatcher {
         let ended = match timeout(OPEN_LIMIT, self.open(&transport)).await {
             Ok(Ok((sender, receiver))) => self.exchange(sender, receiver).await,
             Ok(Err(error)) => error.to_string(),
-            Err(_) => format!("node {} does not answer", self.leader),
+            Err(_) => format!("node {} does not respond", self.leader),
         };
         tracing::debug!(leader = self.leader, why = ended, "no more commands are sent on this channel");
         self.reject_waiting(&ended);
@@ -221,7 +221,7 @@ async fn read_answers(mut receiver: Box<dyn FrameReceiver>, sent: &Sent) -> Stri
             Err(error) => return error.to_string(),
         };
         let Some(answers) = forwards(frame) else {
-            return "the leader answered in an unknown format".to_owned();
+            return "the leader responded in an unknown format".to_owned();
         };
         let mut waiting = lock(&sent.0);
         for (number, answer) in answers {

@@ -32,12 +32,12 @@ impl Peers {
         member: &str,
         deadline: Instant,
     ) -> Result<bool, NetError> {
-        let unfit = || NetError::BadFrame("a name of more than 255 bytes".to_owned());
+        let unfit = || NetError::BadFrame("a name is longer than 255 bytes".to_owned());
         let question = question(group, member).ok_or_else(unfit)?;
         let answer = self.call(leader, kind::HEARTBEAT, question, deadline).await?;
         match answer.as_ref() {
             [VERSION, heard, ..] => Ok(*heard == 0),
-            _ => Err(NetError::BadFrame("unknown format of an answer to a heartbeat".to_owned())),
+            _ => Err(NetError::BadFrame("unknown format of a heartbeat response".to_owned())),
         }
     }
 }

@@ -54,7 +54,7 @@ impl ChangeRefused {
     }
 
     pub(crate) fn not_leader(leader: Option<NodeId>) -> ChangeRefused {
-        ChangeRefused { leader, ..ChangeRefused::new(Code::NotLeader, "this node does not lead") }
+        ChangeRefused { leader, ..ChangeRefused::new(Code::NotLeader, "this node is not the leader") }
     }
 }
 
@@ -143,7 +143,7 @@ impl MembershipChange {
 /// Executes a change that another node has forwarded.
 pub(crate) async fn serve(host: &Host, body: Bytes) -> Result<Bytes, String> {
     let (order, remaining) = MembershipChange::decode(body)
-        .ok_or_else(|| "this node does not know this membership change".to_owned())?;
+        .ok_or_else(|| "this node does not support this membership change".to_owned())?;
     let done = order.execute(host, Instant::now() + remaining.min(ORDER_LIMIT)).await;
     Ok(encode_answer(&done))
 }
@@ -169,7 +169,7 @@ fn encode_answer(done: &Result<(), ChangeRefused>) -> Bytes {
 }
 
 fn decode_answer(body: Bytes) -> Result<(), ChangeRefused> {
-    let strange = || ChangeRefused::new(Code::OutcomeUnknown, "unknown format of the leader's answer");
+    let strange = || ChangeRefused::new(Code::OutcomeUnknown, "unknown format of the leader's response");
     read_answer(body).unwrap_or_else(|| Err(strange()))
 }
 

@@ -58,10 +58,10 @@ pub struct ReadAnswer {
 /// The reason why another node has not answered a read. The sender can then answer it without harm.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotRead {
-    #[error("no answer in time")]
+    #[error("no response in time")]
     Late,
     /// The node is alive and refuses: it has an older version, or too many requests.
-    #[error("refused: {0}")]
+    #[error("rejected: {0}")]
     Refused(String),
     #[error("{0}")]
     Failed(String),
@@ -106,7 +106,7 @@ impl Peers {
             error => NotRead::Failed(error.to_string()),
         })?;
         let answer = ReadAnswer::decode(answer)
-            .ok_or_else(|| NotRead::Refused("unknown format of an answer to a read".to_owned()))?;
+            .ok_or_else(|| NotRead::Refused("unknown format of a read response".to_owned()))?;
         self.0.loads.note_load(node, u32::from(answer.load_per_mille));
         Ok(answer)
     }
@@ -139,9 +139,13 @@ impl ReadQuestion {
     pub(super) fn decode(body: Bytes) -> Result<ReadQuestion, String> {
         match body.first() {
             Some(&VERSION) => {}
-            version => return Err(format!("a read of version {version:?}: this node knows {VERSION}")),
+            version => {
+                return Err(format!(
+                    "unsupported read request version {version:?}: this node supports {VERSION}"
+                ));
+            }
         }
-        Self::decode_first(body).ok_or_else(|| "a read of the wrong length".to_owned())
+        Self::decode_first(body).ok_or_else(|| "a read request has the wrong length".to_owned())
     }
 
     fn decode_first(mut body: Bytes) -> Option<ReadQuestion> {

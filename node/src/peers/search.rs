@@ -38,17 +38,21 @@ impl Peers {
         tokio::select! {
             biased;
             answer = self.call(node, kind::SEARCH, encode(query), deadline) => {
-                let answer = answer.map_err(|error| format!("does not answer: {error}"))?;
-                serde_json::from_slice(&answer).map_err(|error| format!("answers in an unknown form: {error}"))?
+                let answer = answer.map_err(|error| format!("does not respond: {error}"))?;
+                serde_json::from_slice(&answer).map_err(|error| format!("responded in an unknown format: {error}"))?
             }
-            true = is_gone => Err("does not answer".to_owned()),
+            true = is_gone => Err("does not respond".to_owned()),
         }
     }
 }
 
 impl Shared {
     async fn search(&self, query: Query) -> Searched {
-        self.telemetry.get().ok_or("keeps nothing: its telemetry.keep_mb is 0")?.search(query).await
+        self.telemetry
+            .get()
+            .ok_or("stores no logs or traces: its telemetry.keep_mb is 0")?
+            .search(query)
+            .await
     }
 }
 
@@ -58,7 +62,7 @@ fn encode(query: &Query) -> Bytes {
 
 /// Returns the answer to the request `body`.
 pub(super) async fn answer(shared: &Shared, body: &[u8]) -> Result<Bytes, String> {
-    let query = body.strip_prefix(&[VERSION]).ok_or("unknown version of a search")?;
+    let query = body.strip_prefix(&[VERSION]).ok_or("unknown version of a search request")?;
     let query = serde_json::from_slice(query).map_err(|error| error.to_string())?;
     serde_json::to_vec(&shared.search(query).await).map(Bytes::from).map_err(|error| error.to_string())
 }

@@ -188,8 +188,8 @@ impl Service for NodeService {
                 kind::ORDER => membership::serve(&shared.host, body).await,
                 kind::READ => {
                     let question = ReadQuestion::decode(body)?;
-                    let answer = shared.answer_reads.get().ok_or("this node does not serve yet")?;
-                    answer(question).await?.encode().ok_or_else(|| "the answer is too long".to_owned())
+                    let answer = shared.answer_reads.get().ok_or("this node is not serving yet")?;
+                    answer(question).await?.encode().ok_or_else(|| "the response is too long".to_owned())
                 }
                 kind::CLOCK => clock::answer(&body, shared.clock.now_ms()),
                 kind::CONFIRM_CLOCK => clock::confirm(&body, &shared.host),
@@ -205,7 +205,7 @@ impl Service for NodeService {
                 kind::HAS_BLOBS => shared.blob_server.get().ok_or(STARTING)?.has(&body),
                 kind::LIST_BLOBS => shared.blob_server.get().ok_or(STARTING)?.list(&body),
                 kind::SEARCH => search::answer(&shared, &body).await,
-                Kind(other) => Err(format!("this node knows no request of kind {other}")),
+                Kind(other) => Err(format!("this node does not support requests of kind {other}")),
             }
         })
     }

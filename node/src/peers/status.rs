@@ -73,7 +73,7 @@ pub struct Condition {
 /// When a node's certificates expire; null for one that it lacks or does not report. Peers send it by position.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CertificateExpiry {
-    /// The certificate by which the other nodes know this one.
+    /// The certificate that identifies this node to the other nodes.
     pub cluster: Option<Timestamp>,
     /// The certificate that clients see.
     pub https: Option<Timestamp>,
@@ -310,7 +310,7 @@ impl StatusRequest {
                 Ok(StatusRequest { with_digests: flags & DIGESTS_FLAG != 0, newest })
             }
             _ => Err(format!(
-                "a status request of version {}: this node knows {VERSION}",
+                "unsupported status request version {}: this node supports {VERSION}",
                 body.first().unwrap_or(&0)
             )),
         }

@@ -62,7 +62,7 @@ impl Peers {
     ) -> Result<Applied, Unavailable> {
         let answer = self.0.forward_batchers.send(&self.0.transport, leader, envelope, deadline).await?;
         let Some(Answer(answer)) = Answer::decode(answer) else {
-            let why = format!("node {leader} answered in an unknown format");
+            let why = format!("node {leader} responded in an unknown format");
             return Err(Unavailable::OutcomeUnknown(why));
         };
         answer
@@ -87,7 +87,7 @@ impl Request {
     /// Decodes a request. `Err` says what is wrong with the bytes.
     pub(super) fn decode(mut body: Bytes) -> Result<Request, String> {
         if body.len() < 5 {
-            return Err("a forwarded command ends early".to_owned());
+            return Err("a forwarded command is truncated".to_owned());
         }
         let version = body.get_u8();
         if version != VERSION {

@@ -61,7 +61,7 @@ pub fn pending(root: &Path) -> Result<Option<Refetch>> {
             "this node needs a copy of the state ({why}) and knows no other node; restore a backup instead"
         );
     }
-    tracing::warn!(%why, peers = peers.len(), "this node takes a copy of the leader's state before it serves");
+    tracing::warn!(%why, peers = peers.len(), "fetching a copy of the leader's state before serving");
     Ok(Some(Refetch { peers: peers.into_iter().collect(), limit: LIMIT }))
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn remove(
 pub fn advice(error: &ReplicaError, node: u64, root: &Path) -> String {
     if error.is_log_lost() {
         return format!(
-            "the log in {} is gone. {}; if it was alone, restore a backup (`shopnode restore`)",
+            "the log in {} is missing. {}; if this was the only node, restore a backup (`shopnode restore`)",
             root.display(),
             without_log(node, root)
         );
@@ -98,8 +98,8 @@ pub fn advice(error: &ReplicaError, node: u64, root: &Path) -> String {
     let root = root.display();
     if error.is_damage() {
         format!(
-            "cannot open the state in {root}: take a fresh copy from the other nodes with `shopnode rejoin --data {root}`, or \
-             restore a backup if this node is alone"
+            "cannot open the state in {root}: fetch a fresh copy from the other nodes with `shopnode \
+             rejoin --data {root}`, or restore a backup if this is the only node"
         )
     } else {
         format!("cannot open the state in {root}")
@@ -109,7 +109,7 @@ pub fn advice(error: &ReplicaError, node: u64, root: &Path) -> String {
 /// Explains why a node without its log is lost, and how its machine can join as another node.
 pub(crate) fn without_log(node: u64, root: &Path) -> String {
     format!(
-        "The log has this node's vote, so that without it node {node} cannot come back as itself: {}",
+        "The log holds this node's vote, so node {node} cannot rejoin under the same id without it: {}",
         as_another(node, root)
     )
 }
@@ -118,8 +118,8 @@ pub(crate) fn without_log(node: u64, root: &Path) -> String {
 /// other node accepts its connection, so it cannot fetch what it lacks.
 pub fn without_certificate(expired_at: Timestamp, node: u64, root: &Path) -> ExitError {
     let text = format!(
-        "the certificate of node {node} expired on {} and its state has no authority to sign another with, so that no other node lets it \
-         in: {}",
+        "the certificate of node {node} expired on {} and its state has no CA to issue a new one, so the \
+         other nodes reject its connections: {}",
         expired_at,
         as_another(node, root)
     );
@@ -128,7 +128,7 @@ pub fn without_certificate(expired_at: Timestamp, node: u64, root: &Path) -> Exi
 
 /// What to do about a node that has lost its certificate or key, and has no state to sign another with.
 pub fn without_credentials(node: u64, root: &Path) -> ExitError {
-    let text = format!("node {node} cannot prove who it is: {}", as_another(node, root));
+    let text = format!("node {node} cannot prove its identity: {}", as_another(node, root));
     ExitError { code: "credentials_lost", text }
 }
 
@@ -136,24 +136,26 @@ pub fn without_credentials(node: u64, root: &Path) -> ExitError {
 /// the other.
 pub fn of_two_nodes(identity: u64, certificate: u64) -> ExitError {
     let text = format!(
-        "identity.toml says that this is node {identity}, and the certificate in secrets/ is node {certificate}'s: if this machine is node \
-         {certificate}, move identity.toml away and start it, and the file is written again; else put node {identity}'s own secrets/ back"
+        "identity.toml says that this is node {identity}, but the certificate in secrets/ belongs to node \
+         {certificate}: if this machine is node {certificate}, move identity.toml away and start the node, \
+         which regenerates the file; otherwise restore the secrets/ directory of node {identity}"
     );
     ExitError { code: "identity_mixed", text }
 }
 
 /// Advises where to find the seal key when it is lost or does not open the state.
 pub fn without_seal_key() -> ExitError {
-    let text = "the seal key in secrets/seal.key is lost or a wrong one: copy that file from another node of this cluster, all have \
-                the same; or restore a backup into another directory (`shopnode restore`) and copy it from there; then start this node again";
+    let text = "the seal key in secrets/seal.key is missing or wrong: copy that file from another node of this \
+         cluster (all nodes have the same key), or restore a backup into another directory (`shopnode \
+         restore`) and copy it from there; then restart this node";
     ExitError { code: "seal_key_lost", text: text.to_owned() }
 }
 
 /// Explains how the machine of a lost node can join as another node.
 fn as_another(node: u64, root: &Path) -> String {
     format!(
-        "remove it (`shopctl member remove {node}` at another node), move {} away, and join under a new id \
-         (`shopctl token create`, then `shopnode join`)",
+        "remove the node (`shopctl member remove {node}` on another node), move {} away, and join under a \
+         new id (`shopctl token create`, then `shopnode join`)",
         root.display()
     )
 }

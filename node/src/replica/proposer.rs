@@ -57,7 +57,7 @@ impl Proposer {
     /// See [`Unavailable`].
     pub async fn run(&self, actor: Actor, command: Command) -> Result<Reply, Unavailable> {
         let request = fresh_request_id(&self.clock).map_err(|error| {
-            tracing::error!(%error, "a command of this node cannot get an id");
+            tracing::error!(%error, "cannot generate an id for a command");
             Unavailable::NotReady
         })?;
         let envelope = self.envelope(request, actor, Dedupe::Request, command);
@@ -86,7 +86,7 @@ impl Proposer {
         self.metrics.commands.ended(command, outcome, started.elapsed());
         span.end(result.as_ref().ok().map(|reply| reply.index));
         if let Err(error) = &result {
-            tracing::warn!(command, code = %error.code(), %error, "command not answered");
+            tracing::warn!(command, code = %error.code(), %error, "command got no response");
         }
         result
     }

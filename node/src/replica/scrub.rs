@@ -114,7 +114,8 @@ async fn damaged(
         }
         if !std::mem::replace(&mut is_told, true) {
             tracing::error!(
-                "no majority of the other nodes answers: this node serves until it can fetch a copy"
+                "a majority of the other nodes is unreachable: this node keeps serving until it can fetch \
+                 a copy"
             );
         }
         tokio::select! {

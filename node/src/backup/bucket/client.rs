@@ -71,7 +71,7 @@ pub(super) fn make(
     retry_policy: RetryPolicy,
 ) -> Result<AmazonS3, BackupError> {
     let file = settings.credentials_file.as_ref();
-    let file = file.ok_or(BackupError::NotConfigured("no file with credentials for the bucket"))?;
+    let file = file.ok_or(BackupError::NotConfigured("no credentials file for the bucket"))?;
     let credentials = Credentials::read(file)?;
     let mut options = ClientOptions::new()
         .with_timeout(retry_policy.exchange())
@@ -125,7 +125,7 @@ fn certificates(settings: &S3) -> Result<Vec<Certificate>, BackupError> {
     let found =
         Certificate::from_pem_bundle(&pem::tidy(&text)).map_err(|error| unusable(error.to_string()))?;
     if found.is_empty() {
-        return Err(unusable("it holds none in PEM".to_owned()));
+        return Err(unusable("the file contains no PEM certificate".to_owned()));
     }
     Ok(found)
 }

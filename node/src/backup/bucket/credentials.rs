@@ -20,7 +20,8 @@ impl Credentials {
     pub(super) fn read(file: &SecretFile) -> Result<Credentials, BackupError> {
         let bytes = file.read().map_err(BackupError::Credentials)?;
         let shape = |detail| BackupError::CredentialsShape { file: file.to_string(), detail };
-        let text = Zeroizing::new(saved_text(&bytes).map_err(|_| shape("it is not text"))?.into_owned());
+        let text =
+            Zeroizing::new(saved_text(&bytes).map_err(|_| shape("the file is not text"))?.into_owned());
         Credentials::parse(&text).map_err(shape)
     }
 
@@ -41,15 +42,15 @@ impl Credentials {
                 "aws_access_key_id" => &mut key_id,
                 "aws_secret_access_key" => &mut secret,
                 "aws_session_token" => &mut session_token,
-                _ => return Err("it sets something else than credentials"),
+                _ => return Err("the file contains settings other than credentials"),
             };
             let sendable = !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic());
             if !sendable || slot.replace(Zeroizing::new(value.to_owned())).is_some() {
-                return Err("a value is empty, set twice, or holds what no credential does");
+                return Err("a value is empty, is set twice or contains invalid characters");
             }
         }
         if profiles > 1 {
-            return Err("it has several profiles: leave one");
+            return Err("the file has several profiles: keep only one");
         }
         let key_id = key_id.ok_or("aws_access_key_id is missing")?;
         let secret = secret.ok_or("aws_secret_access_key is missing")?;

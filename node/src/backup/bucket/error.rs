@@ -27,33 +27,35 @@ pub(super) enum Reason {
         "access denied: these credentials need s3:ListBucket, s3:GetObject, s3:PutObject, s3:AbortMultipartUpload and, unless backup.keep is 0, s3:DeleteObject"
     )]
     Denied,
-    #[error("the server does not know these credentials ({0}): see the file with the credentials")]
+    #[error("the server does not recognise these credentials ({0}): check the credentials file")]
     Credentials(String),
     #[error(
-        "the clock of this machine and the server's differ too much: set it, for example with systemd-timesyncd"
+        "this machine's clock differs too much from the server's: synchronise the clock, for example with \
+         systemd-timesyncd"
     )]
     Clock,
-    #[error("there is no such bucket: make it, or correct the URL or the endpoint")]
+    #[error("the bucket does not exist: create it, or correct the URL or the endpoint")]
     NoSuchBucket,
-    #[error("it is not there")]
+    #[error("the object does not exist")]
     Missing,
     #[error("the bucket is in another region ({0}): set the region")]
     Region(String),
     #[error(
-        "the server's certificate is not trusted ({0}): name its authority's certificate with ca_file, or correct the endpoint"
+        "the server's certificate is not trusted ({0}): specify its CA certificate with ca_file, or \
+         correct the endpoint"
     )]
     Tls(String),
-    #[error("the server cannot be reached ({0}): see the endpoint, its name and the network")]
+    #[error("the server cannot be reached ({0}): check the endpoint, DNS and the network")]
     Unreachable(String),
-    #[error("the server is busy or failing ({0}), also when asked again: try later")]
+    #[error("the server is busy or failing ({0}), even after retries: try again later")]
     Busy(String),
-    #[error("there was no answer within {} s", .0.as_secs())]
+    #[error("no response within {} s", .0.as_secs())]
     Deadline(Duration),
-    #[error("it was changed while it was read")]
+    #[error("the object changed while it was being read")]
     Changed,
-    #[error("a backup larger than {0} bytes does not fit into one object: use a directory")]
+    #[error("a backup larger than {0} bytes does not fit in one object: use a directory")]
     TooLarge(usize),
-    #[error("there are more than {0} objects: give the backups a prefix of their own")]
+    #[error("there are more than {0} objects: use a dedicated prefix for the backups")]
     TooManyObjects(usize),
     #[error("{0}")]
     Other(String),
@@ -104,7 +106,7 @@ impl Reason {
         }
         let innermost = causes.innermost();
         if causes.say("redirect without LOCATION") {
-            return Reason::Region("the server names another".to_owned());
+            return Reason::Region("the server reports a different region".to_owned());
         }
         if causes.say("certificate") || causes.say("tls handshake") || causes.say("corrupt message") {
             return Reason::Tls(innermost);
@@ -113,7 +115,7 @@ impl Reason {
             Some(HttpErrorKind::Connect | HttpErrorKind::Request | HttpErrorKind::Interrupted) => {
                 Reason::Unreachable(innermost)
             }
-            Some(HttpErrorKind::Timeout) => Reason::Unreachable("it does not answer in time".to_owned()),
+            Some(HttpErrorKind::Timeout) => Reason::Unreachable("the request timed out".to_owned()),
             _ if causes.say("non-2xx status code: 5") => Reason::Busy(innermost),
             _ => Reason::Other(innermost),
         }
@@ -224,12 +226,16 @@ mod tests {
         check(&answer(403, "AccessDenied"), "backup_bucket_denied", "s3:PutObject");
         check(&answer(403, "SignatureDoesNotMatch"), "backup_bucket_credentials", "credentials");
         check(&answer(403, "RequestTimeTooSkewed"), "backup_bucket_clock", "clock");
-        check(&answer(404, "NoSuchBucket"), "backup_bucket_unknown", "make it");
+        check(&answer(404, "NoSuchBucket"), "backup_bucket_unknown", "create it");
         check(&answer(301, "PermanentRedirect"), "backup_bucket_region", "why it is");
         check(&answer(503, "SlowDown"), "backup_bucket_busy", "SlowDown");
         check(&answer(400, "EntityTooSmall"), "backup_bucket_failed", "EntityTooSmall: why it is");
         check("status code: 502: <html>", "backup_bucket_failed", "502");
-        check("Server returned non-2xx status code: 502 Bad Gateway: ", "backup_bucket_busy", "try later");
+        check(
+            "Server returned non-2xx status code: 502 Bad Gateway: ",
+            "backup_bucket_busy",
+            "try again later",
+        );
         check("invalid peer certificate: UnknownIssuer", "backup_bucket_tls", "ca_file");
         check(&"x".repeat(10_000), "backup_bucket_failed", &"x".repeat(MAX_DETAIL_CHARS));
     }

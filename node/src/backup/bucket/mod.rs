@@ -121,7 +121,7 @@ impl Bucket {
     /// Returns an existing backup.
     pub(crate) fn find(&self, name: &Name) -> Result<Object, BackupError> {
         let object = self.object_of(name);
-        match self.wait("look for", &object.url, self.store.head(&object.path)) {
+        match self.wait("look up", &object.url, self.store.head(&object.path)) {
             Ok(_) => Ok(object),
             Err(error) if error.is_missing() => Err(BackupError::Unknown(name.to_string())),
             Err(error) => Err(error.into()),

@@ -43,7 +43,7 @@ impl Upload {
         let Err(error) = bucket.wait("complete", &url, self.upload.complete()) else { return Ok(()) };
         // After a lost answer, the repeated call finds no such upload, because the object is complete. The
         // object's size proves it.
-        match bucket.wait("look for", &url, bucket.store.head(&self.object.path)) {
+        match bucket.wait("look up", &url, bucket.store.head(&self.object.path)) {
             Ok(found) if found.size == self.sent_bytes => Ok(()),
             _ => Err(error),
         }
@@ -53,13 +53,13 @@ impl Upload {
     pub(super) fn abort(&mut self) {
         self.under_way.abort_all();
         let (bucket, url) = (self.object.bucket.clone(), self.object.url.clone());
-        let ended = bucket.wait("give up", &url, async {
+        let ended = bucket.wait("abort the upload of", &url, async {
             // A part that arrives after the abort would stay.
             while self.under_way.join_next().await.is_some() {}
             self.upload.abort().await
         });
         if let Err(error) = ended {
-            tracing::warn!(%error, "parts of a backup that failed stay in the bucket");
+            tracing::warn!(%error, "parts of a failed backup remain in the bucket");
         }
     }
 

@@ -24,7 +24,7 @@ pub enum Purpose {
     SignInCode,
     /// Tokens of customers' sessions.
     Session,
-    /// Tokens that undo a change of a mail address.
+    /// Tokens that undo a change of an email address.
     UndoEmailChange,
     /// Tokens of the sessions of staff.
     StaffSession,

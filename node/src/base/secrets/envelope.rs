@@ -15,14 +15,15 @@ const HEADER_BYTES: usize = 1 + 4 + NONCE_LEN;
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SealError {
     #[error(
-        "sealed with key {sealed_with}, this node has {present}: its seal.key is another cluster's or an old one"
+        "sealed with key {sealed_with}, but this node has key {present}: its seal.key is outdated or \
+         belongs to another cluster"
     )]
     OtherKey { sealed_with: KeyId, present: KeyId },
-    #[error("sealed in format {0}, which this program does not know: a newer version wrote it")]
+    #[error("sealed in format {0}, which this binary does not support: a newer release wrote it")]
     NewerForm(u8),
-    #[error("the sealed bytes are damaged, or are those of another object")]
+    #[error("the sealed data is damaged or belongs to another object")]
     Damaged,
-    #[error("the cryptographic library refused the key or the length")]
+    #[error("the cryptographic library rejected the key or the length")]
     Refused,
     #[error(transparent)]
     Random(#[from] NoRandomness),

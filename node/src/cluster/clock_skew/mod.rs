@@ -99,7 +99,8 @@ impl ClockSkewWatch {
         if is_off && !self.logged_step {
             tracing::warn!(
                 stepped_ms,
-                "this machine's clock was set, or the machine slept, since the node started: restart the node, so that it uses the new time"
+                "this machine's clock was changed, or the machine was suspended, after the node started: \
+                 restart the node so that it uses the new time"
             );
         }
         self.logged_step = is_off;
@@ -113,7 +114,8 @@ impl ClockSkewWatch {
             self.replica.host.confirm_clock_by_majority();
             self.metrics.clock.refused(false);
             self.logged = None;
-            tracing::info!(ahead_s, voters = ?clocks.agreed, "the last entry of the log is old, and the voters' clocks agree: the cluster was off, and the clock is right");
+            tracing::info!(ahead_s, voters = ?clocks.agreed, "the last log entry is old, but the voters' clocks agree: assuming that the cluster was \
+                 shut down and the clock is correct");
             return;
         }
         let status = self.replica.host.status();
@@ -121,14 +123,15 @@ impl ClockSkewWatch {
             self.log_once("no majority", || {
                 tracing::error!(
                     ahead_s,
-                    "this node's clock is far ahead of the log, and no majority of the voters' clocks agrees: \
-                     this node accepts no commands. See `shopctl clock list`, and confirm a clock that is right"
+                    "this node's clock is far ahead of the log, and no majority of the voters' clocks \
+                     agrees with it: this node accepts no commands. Run `shopctl clock list`, and confirm \
+                     a clock that is correct"
                 );
             });
             return;
         }
         self.log_once("ahead", || {
-            tracing::warn!(ahead_s, right = ?clocks.agreed, "this node's clock is ahead of most voters' clocks: set it, and restart the node");
+            tracing::warn!(ahead_s, right = ?clocks.agreed, "this node's clock is ahead of most voters' clocks: correct the clock and restart the node");
         });
         if status.role == Role::Leader {
             self.hand_over(able(&status, &clocks.agreed)).await;
@@ -140,7 +143,10 @@ impl ClockSkewWatch {
         let status = self.replica.host.status();
         if status.role != Role::Leader {
             self.log_once("a wrong clock", || {
-                tracing::warn!(ahead_ms, "this node's clock differs from the other nodes' clocks: set it")
+                tracing::warn!(
+                    ahead_ms,
+                    "this node's clock differs from the other nodes' clocks: correct the clock"
+                )
             });
             return;
         }
@@ -149,8 +155,8 @@ impl ClockSkewWatch {
             self.log_once("nobody", || {
                 tracing::error!(
                     ahead_ms,
-                    "this node leads, its clock differs from the other nodes' clocks, and no voter with a right clock \
-                     answers: set this node's clock, and restart the node"
+                    "this node is the leader, its clock differs from the other nodes' clocks, and no voter \
+                     with a correct clock responds: correct this node's clock and restart the node"
                 );
             });
             return;
@@ -169,10 +175,10 @@ impl ClockSkewWatch {
         for to in successors {
             match self.replica.host.transfer_leader(to, Instant::now() + HAND_OVER_LIMIT).await {
                 Ok(()) => {
-                    tracing::info!(to, "leadership transferred to a voter with a right clock");
+                    tracing::info!(to, "leadership transferred to a voter with a correct clock");
                     return true;
                 }
-                Err(error) => tracing::warn!(to, %error, code = error.code(), "the lead was not handed over"),
+                Err(error) => tracing::warn!(to, %error, code = error.code(), "leadership transfer failed"),
             }
         }
         false

@@ -83,9 +83,10 @@ impl DiskReserveWatch {
             match refuses {
                 true => tracing::error!(
                     free_mib = free_bytes >> 20,
-                    "the disks of the nodes are nearly full: the shop refuses orders and other new data until there is room"
+                    "the nodes' disks are nearly full: the shop rejects orders and other new data until \
+                     space is freed"
                 ),
-                false => tracing::info!("the disks have room again: the shop accepts new data"),
+                false => tracing::info!("the disks have enough free space again: the shop accepts new data"),
             }
         }
     }
@@ -115,9 +116,9 @@ impl DiskReserveWatch {
         if room != self.room {
             let free_mib = free_bytes >> 20;
             match room {
-                Room::Enough => tracing::info!(free_mib, "this node's disk has room again"),
-                Room::Low => tracing::warn!(free_mib, "this node's disk is filling up: make room"),
-                Room::Short => tracing::warn!(free_mib, "this node's disk is nearly full: make room"),
+                Room::Enough => tracing::info!(free_mib, "this node's disk has enough free space again"),
+                Room::Low => tracing::warn!(free_mib, "this node's disk is filling up: free some space"),
+                Room::Short => tracing::warn!(free_mib, "this node's disk is nearly full: free some space"),
             }
             self.room = room;
         }
@@ -164,11 +165,11 @@ impl DiskReserveWatch {
         for to in successors {
             match self.replica.host.transfer_leader(to, Instant::now() + HAND_OVER_LIMIT).await {
                 Ok(()) => {
-                    tracing::info!(to, "leadership transferred to a voter whose disk has room");
+                    tracing::info!(to, "leadership transferred to a voter with enough disk space");
                     self.failed = None;
                     return true;
                 }
-                Err(error) => tracing::warn!(to, %error, code = error.code(), "the lead was not handed over"),
+                Err(error) => tracing::warn!(to, %error, code = error.code(), "leadership transfer failed"),
             }
         }
         self.failed = Some(Instant::now());

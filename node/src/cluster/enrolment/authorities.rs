@@ -40,8 +40,9 @@ pub fn new_authority(
 /// When its key was encrypted with another seal key, or is damaged.
 pub fn signing_authority(read: &impl Read, seal: &SealKey) -> Result<Option<(ClusterId, Authority)>> {
     let Some((fingerprint, record)) = cluster::trusted_authorities(read)?.pop() else { return Ok(None) };
-    let cluster = cluster_of_authority(&record.certificate_der).context("an authority names no cluster")?;
-    let key = seal.open(&place(&fingerprint), &record.sealed_key).context("an authority's key")?;
+    let cluster = cluster_of_authority(&record.certificate_der)
+        .context("a CA certificate does not specify a cluster")?;
+    let key = seal.open(&place(&fingerprint), &record.sealed_key).context("cannot load a CA key")?;
     Ok(Some((cluster, Authority::from_der(cluster, record.certificate_der, &key)?)))
 }
 

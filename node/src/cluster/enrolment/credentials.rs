@@ -106,11 +106,12 @@ impl Credentials {
         let key = pem::read_private_key(&read(&key_file)?).map_err(|error| damaged(&key_file, error))?;
         let authorities = certificates(&self.directory.join(AUTHORITIES))?;
         let certificate = certificates(&file)?.into_iter().next();
-        let certificate = certificate.ok_or_else(|| damaged(&file, "it has no certificate"))?;
+        let certificate = certificate.ok_or_else(|| damaged(&file, "it contains no certificate"))?;
         let identity = Identity::from_der(cluster, authorities, certificate, key.to_vec())
             .map_err(|error| damaged(&file, error))?;
         if identity.node() != node {
-            let why = format!("it is node {}'s, this directory is node {node}'s", identity.node());
+            let why =
+                format!("it belongs to node {}, but this directory belongs to node {node}", identity.node());
             return Err(damaged(&file, why));
         }
         Ok(identity)
@@ -124,7 +125,7 @@ fn certificates(file: &Path) -> Result<Vec<Vec<u8>>, CredentialsError> {
 fn read(file: &Path) -> Result<Zeroizing<Vec<u8>>, CredentialsError> {
     let unreadable = |source| CredentialsError::Unreadable { file: file.to_path_buf(), source };
     if std::fs::metadata(file).map_err(unreadable)?.len() > MAX_FILE_BYTES {
-        return Err(damaged(file, "the file is too long"));
+        return Err(damaged(file, "the file is too large"));
     }
     std::fs::read(file).map(Zeroizing::new).map_err(unreadable)
 }
@@ -155,7 +156,7 @@ mod tests {
         credentials.keep(&authority.issue_for_key(7, &key, validity).unwrap()).unwrap();
         let read = credentials.load(cluster, 7).unwrap();
         assert_eq!((read.node(), read.authorities()), (7, &[authority.certificate().clone()][..]));
-        assert!(credentials.load(cluster, 8).unwrap_err().to_string().contains("node 7's"));
+        assert!(credentials.load(cluster, 8).unwrap_err().to_string().contains("belongs to node 7"));
         assert!(credentials.load(ClusterId([2; 16]), 7).is_err());
         for file in home.path().read_dir().unwrap() {
             assert_eq!(file.unwrap().metadata().unwrap().permissions().mode() & 0o777, 0o600);

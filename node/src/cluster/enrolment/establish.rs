@@ -52,7 +52,7 @@ pub async fn establish(
         RegisterNode { info: own_record(config, &config.cluster.advertised(None)), key_sha256: key.sha256() };
     match run(&replica.proposer, register).await? {
         Outcome::Cluster(cluster::Outcome::Node { id }) if id == node => {}
-        other => bail!("node {node} is registered as another: {other:?}"),
+        other => bail!("node {node} was registered as a different node: {other:?}"),
     }
     credentials.keep(&authority.issue_for_key(node, &key, node_validity(clock))?)?;
     let pin = Pin { authority_sha256: authority.key_sha256(), cluster };
@@ -70,7 +70,7 @@ pub async fn first_token(proposer: &Proposer, established: &Established) -> Resu
         Outcome::Cluster(cluster::Outcome::Token { id, .. }) => {
             Ok(JoinTokenText { id, secret, pin: established.pin })
         }
-        other => bail!("an unexpected outcome: {other:?}"),
+        other => bail!("unexpected outcome: {other:?}"),
     }
 }
 
@@ -80,5 +80,5 @@ async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome
     let reply = proposer.run(Actor::System, command).await.with_context(|| format!("{name} failed"))?;
     reply
         .result
-        .map_err(|rejection| anyhow::anyhow!("{name} is refused: {}: {}", rejection.code, rejection.detail))
+        .map_err(|rejection| anyhow::anyhow!("{name} was rejected: {}: {}", rejection.code, rejection.detail))
 }

@@ -40,11 +40,11 @@ impl Registrar for JoinServer {
         Box::pin(async move {
             let answer = self.answer(&request).await.unwrap_or_else(|error| {
                 tracing::error!(%from, error = format!("{error:#}"), "a machine could not be enrolled");
-                Answer::Unavailable { detail: "this node failed; its log has the reason".into() }
+                Answer::Unavailable { detail: "internal error on this node; see its log".into() }
             });
             match &answer {
                 Answer::Enrolled(enrolled) => tracing::info!(%from, node = enrolled.node, "node enrolled"),
-                Answer::Refused { code, detail } => tracing::warn!(%from, code, detail, "join refused"),
+                Answer::Refused { code, detail } => tracing::warn!(%from, code, detail, "join rejected"),
                 Answer::Unavailable { detail } => tracing::info!(%from, detail, "join postponed"),
             }
             // Only an answer that is too large cannot be encoded. The machine rejects an empty answer.
@@ -60,15 +60,16 @@ impl JoinServer {
             Err(error) => return Ok(refused(BAD_REQUEST, error.to_string())),
         };
         if request.cluster() != self.cluster {
-            let detail = format!("this is cluster {}, the token is of {}", self.cluster, request.cluster());
+            let detail =
+                format!("this is cluster {}, but the token is for {}", self.cluster, request.cluster());
             return Ok(refused("join_wrong_cluster", detail));
         }
         let active = raft::active_version(&self.store.view())?;
         if !request.levels.has(active) {
             let Levels { least, most } = request.levels;
             let detail = format!(
-                "the cluster's active version is {active}, and shopnode {} supports {least} to {most}: install the version \
-                 that the cluster's nodes run ({})",
+                "the cluster's active version is {active}, but shopnode {} supports {least} to {most}: \
+                 install the version that the cluster's nodes run ({})",
                 request.info.version,
                 env!("CARGO_PKG_VERSION")
             );
@@ -91,8 +92,8 @@ impl JoinServer {
         };
         if let Some((id, node)) = self.holder(&redeem).await? {
             let detail = format!(
-                "node {id} ({}) is at {}; if this machine takes its place, remove that node first (shopctl member remove \
-                 {id}) and repeat this command: the token is still good",
+                "node {id} ({}) is at {}; if this machine replaces it, remove that node first (shopctl \
+                 member remove {id}) and retry this command: the token is still valid",
                 node.name, node.cluster
             );
             return Ok(refused(Code::AddressTaken.as_str(), detail));
@@ -103,7 +104,7 @@ impl JoinServer {
         };
         match reply.result {
             Ok(Outcome::Cluster(cluster::Outcome::Node { id })) => self.enrol(id, &key).map(Answer::Enrolled),
-            Ok(other) => anyhow::bail!("an unexpected outcome: {other:?}"),
+            Ok(other) => anyhow::bail!("unexpected outcome: {other:?}"),
             Err(Rejection { code, detail, .. }) => Ok(refused(code.as_str(), detail)),
         }
     }
@@ -135,7 +136,8 @@ impl JoinServer {
     /// Issues a certificate to a registered node.
     fn enrol(&self, node: u64, key: &CertificateRequest) -> Result<Enrolled> {
         let view = self.store.view().in_scope(STORE);
-        let (_, authority) = signing_authority(&view, &self.seal)?.context("there is no authority")?;
+        let (_, authority) =
+            signing_authority(&view, &self.seal)?.context("the cluster has no certificate authority")?;
         let certificate = authority.certify(node, key, node_validity(&self.clock))?;
         let authorities = cluster::trusted_authorities(&view)?;
         let nodes = cluster::nodes(&view)?.into_iter().filter(|(id, other)| *id != node && other.is_member());

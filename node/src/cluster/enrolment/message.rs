@@ -83,7 +83,8 @@ impl Drop for Enrolled {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     #[error(
-        "the message is of version {0}, this program knows up to {WITH_LEVELS}: install the same version on both sides"
+        "the message has version {0}, but this binary supports up to {WITH_LEVELS}: install the same \
+         version on both sides"
     )]
     OtherVersion(u8),
     #[error("the message is damaged")]

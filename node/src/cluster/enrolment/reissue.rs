@@ -35,7 +35,7 @@ pub fn identity_of(directory: &DataDir) -> Result<Identity, IdentityError> {
     }
     let identity = Identity { node, cluster: Some(cluster) };
     identity.store(directory.root())?;
-    tracing::warn!(%lost, node, "identity.toml was written again from this node's certificate");
+    tracing::warn!(%lost, node, "identity.toml was regenerated from this node's certificate");
     Ok(identity)
 }
 

@@ -78,10 +78,14 @@ impl JoinTokenText {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseTokenError {
     #[error(
-        "this is no join token, or not all of one: copy it whole, from `shopnode-join_` to its end [token_malformed]"
+        "the join token is invalid or truncated: copy the whole token, starting with `shopnode-join_` \
+         [token_malformed]"
     )]
     Malformed,
-    #[error("this token is of a newer version of shopnode: install that here first [token_newer]")]
+    #[error(
+        "the join token was created by a newer version of shopnode: install that version on this machine \
+         first [token_newer]"
+    )]
     Newer,
 }
 

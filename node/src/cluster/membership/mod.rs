@@ -138,7 +138,7 @@ impl Membership {
         match status.members.iter().find(|member| member.id == node) {
             None => return Err(ChangeRefused::new(Code::MemberUnknown, format!("there is no node {node}"))),
             Some(member) if !member.voter => {
-                let detail = format!("node {node} does not vote, so it cannot lead");
+                let detail = format!("node {node} is not a voter, so it cannot become the leader");
                 return Err(ChangeRefused::new(Code::MemberNotVoter, detail));
             }
             Some(_) => {}
@@ -178,7 +178,7 @@ impl Membership {
                 Ok(Ok(record)) => {
                     let draining = record.is_some_and(|record| record.standing == Standing::Draining);
                     if self.draining.swap(draining, Ordering::Relaxed) != draining {
-                        tracing::info!(draining, "this node's standing changed");
+                        tracing::info!(draining, "this node's drain status changed");
                     }
                 }
                 Ok(Err(fault)) => tracing::error!(%fault, "this node's record cannot be read"),

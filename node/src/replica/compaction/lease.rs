@@ -69,9 +69,9 @@ async fn set_holder(resources: &Resources, holder: u64, after_epoch: u64) -> Res
     let reply = resources.replica.proposer.run(Actor::Worker, take.into()).await;
     match reply.map_err(|error| error.to_string())?.result {
         Ok(Outcome::Broker(broker::Outcome::Lease(epoch))) => Ok(epoch),
-        Ok(other) => Err(format!("a lease was answered with {other:?}")),
+        Ok(other) => Err(format!("unexpected outcome of a lease request: {other:?}")),
         Err(rejection) if rejection.code == Code::StaleEpoch => {
-            Err("another node took the compaction lease first".to_owned())
+            Err("another node acquired the compaction lease first".to_owned())
         }
         Err(rejection) => Err(rejection.detail),
     }

@@ -169,7 +169,7 @@ impl Compactor {
             return Ok(CompactionAttempt::Postponed(why));
         }
         let began = Instant::now();
-        info!("the state gets new files");
+        info!("compaction started");
         resources.metrics.storage.compacting(true);
         let rebuilt = rebuild(resources.replica.store.clone(), stop.clone()).await;
         resources.metrics.storage.compacting(false);
@@ -187,7 +187,7 @@ impl Compactor {
                     bytes_after = rebuilt.size_after,
                     took_ms = took.as_millis() as u64,
                     commits_waited_us = rebuilt.paused.as_micros() as u64,
-                    "the state has new files"
+                    "compaction finished"
                 );
                 Ok(CompactionAttempt::Done)
             }
@@ -252,7 +252,7 @@ async fn measured(
                 live => live?,
             };
             resources.metrics.storage.live(live);
-            debug!(files_bytes = files, live_bytes = live, "counted the content of the state's files");
+            debug!(files_bytes = files, live_bytes = live, "measured the live data in the state's files");
             let counted = Counted::now(live, records, files, before);
             memory.counted = Some(counted);
             counted
@@ -279,7 +279,7 @@ fn postponement(resources: &Resources, memory: &mut Memory, is_asked: bool) -> O
     }
     memory.postponed_as_leader += 1;
     (!is_asked && memory.postponed_as_leader <= LEADER_ATTEMPTS)
-        .then(|| "this node leads, and the followers compact first".to_owned())
+        .then(|| "this node is the leader, and followers compact first".to_owned())
 }
 
 fn is_out_of_service(resources: &Resources) -> bool {
@@ -301,10 +301,10 @@ async fn hand_over_lead(resources: &Resources) -> Result<(), String> {
     let deadline = Instant::now() + HAND_OVER;
     match resources.replica.host.hand_over(deadline.into()).await {
         Ok(leader) => {
-            info!(leader, "handed over the lead before the state gets new files");
+            info!(leader, "transferred leadership before compaction");
             Ok(())
         }
-        Err(error) => Err(format!("this node leads, and the lead was not handed over: {error}")),
+        Err(error) => Err(format!("this node is the leader, and the leadership transfer failed: {error}")),
     }
 }
 

@@ -102,7 +102,9 @@ async fn a_follower_compacts_when_asked_and_the_leader_hands_over_first() {
     // The count says that the content is tiny, so the files are far too large.
     last.memory.counted = Some(super::Counted::now(1, 1, 1 << 30, None));
     for _ in 0..LEADER_ATTEMPTS {
-        assert!(matches!(last.attempt().await, CompactionAttempt::Postponed(why) if why.contains("leads")));
+        assert!(
+            matches!(last.attempt().await, CompactionAttempt::Postponed(why) if why.contains("is the leader"))
+        );
     }
     until("the turn stays taken", || holder(&last.resources) == 0).await;
     assert_eq!(last.attempt().await, CompactionAttempt::Done);
@@ -196,7 +198,7 @@ async fn one_that_is_told_to_stop_changes_nothing_and_is_asked_still() {
     one.memory.counted = Some(super::Counted::now(1, 1, 1 << 20, None));
     stop.cancel();
     let attempt = one.compactor.attempt(&one.resources, &mut one.memory, &stop).await.unwrap();
-    assert!(matches!(attempt, CompactionAttempt::Postponed(why) if why.contains("broken off")));
+    assert!(matches!(attempt, CompactionAttempt::Postponed(why) if why.contains("was cancelled")));
     assert_eq!(one.compactions(), 0);
     assert_eq!(one.attempt().await, CompactionAttempt::Done);
     assert_eq!(one.compactions(), 1);

@@ -19,15 +19,15 @@ const QUALITY: u8 = 80;
 /// The reason why shoppers get an image as it was uploaded.
 #[derive(Debug, thiserror::Error)]
 pub enum Unscaled {
-    #[error("images of this kind are not scaled")]
+    #[error("images of this type are not scaled")]
     Kind,
-    #[error("scaling it needs too much memory")]
+    #[error("scaling the image needs too much memory")]
     Memory,
-    #[error("the uploaded file is no larger")]
+    #[error("the scaled image is not smaller than the original")]
     Small,
-    #[error("it cannot be decoded: {0}")]
+    #[error("the image cannot be decoded: {0}")]
     Damaged(#[from] ImageError),
-    #[error("it cannot be resized: {0}")]
+    #[error("the image cannot be resized: {0}")]
     Resize(#[from] fast_image_resize::ResizeError),
 }
 

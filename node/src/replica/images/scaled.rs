@@ -177,7 +177,7 @@ impl Shared {
         let bytes = match scale(&uploaded, key.1).and_then(smaller) {
             Ok(bytes) => bytes,
             Err(why) => {
-                tracing::debug!(%why, image = %key.0, width = key.1, "an image is sent as it was uploaded");
+                tracing::debug!(%why, image = %key.0, width = key.1, "serving the original image instead of a scaled one");
                 self.insert(key, None, 0);
                 return Rendition::Uploaded;
             }

@@ -43,7 +43,7 @@ pub fn accept(file: Bytes) -> Result<Bytes, String> {
     let Some(header) = Header::of(&file) else { return Ok(file) };
     if header.pixels() > MOST_PIXELS {
         return Err(format!(
-            "the image has {} × {} pixels; the most are {} million",
+            "the image has {} × {} pixels; the maximum is {} million",
             header.width,
             header.height,
             MOST_PIXELS / 1_000_000

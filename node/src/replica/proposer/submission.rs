@@ -51,7 +51,7 @@ impl Submission<'_> {
                 Ok((by, applied)) => return self.reply(by, &applied, doubt).await,
                 Err(Failed { by, error }) => {
                     if let Unavailable::OutcomeUnknown(why) = &error {
-                        tracing::debug!(by, why, "outcome unknown; the command is tried again");
+                        tracing::debug!(by, why, "outcome unknown; retrying the command");
                         doubt = Some((by, why.clone()));
                     }
                     error
@@ -96,7 +96,7 @@ impl Submission<'_> {
             biased;
             answer = self.peers.submit(leader, self.payload.clone(), self.deadline) => answer,
             () = self.host.leader_other_than(leader) => {
-                Err(Unavailable::OutcomeUnknown(format!("node {leader} lost the lead before it answered")))
+                Err(Unavailable::OutcomeUnknown(format!("node {leader} lost leadership before it responded")))
             }
         };
         match answer {

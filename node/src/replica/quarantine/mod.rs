@@ -73,7 +73,7 @@ impl Quarantine {
                     index,
                     tables = named(&tables),
                     ?majority,
-                    "this node's state is wrong: it serves no more"
+                    "this node's state is inconsistent: the node stops serving"
                 );
                 let majority: Vec<u64> = majority.into_iter().collect();
                 let reason = Reason::Outvoted { index, tables };
@@ -148,7 +148,7 @@ async fn hand_over(replica: &Replica, to: &[u64]) {
             return;
         }
         if let Err(error) = replica.host.transfer_leader(*id, until.into()).await {
-            tracing::warn!(to = id, %error, "the lead was not handed over");
+            tracing::warn!(to = id, %error, "leadership transfer failed");
         }
     }
 }

@@ -124,6 +124,6 @@ async fn a_node_without_a_cluster_says_so() {
     .await
     .unwrap();
     let error = replica.ready(Duration::from_millis(50)).await.unwrap_err();
-    assert!(error.to_string().contains("in no cluster yet"), "{error}");
+    assert!(error.to_string().contains("not joined a cluster yet"), "{error}");
     replica.close().await;
 }

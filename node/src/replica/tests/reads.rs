@@ -38,5 +38,5 @@ fn a_node_that_lags_is_not_ready_from_its_limits_on() {
     let told = |silence_ms, behind| too_old(Duration::from_millis(silence_ms), behind, &limits);
     assert_eq!(told(2_000, 100), None);
     assert!(told(2_001, 0).is_some_and(|why| why.contains("2001 ms")));
-    assert!(told(0, 101).is_some_and(|why| why.contains("101 entries")));
+    assert!(told(0, 101).is_some_and(|why| why.contains("101 log entries")));
 }
