@@ -13,13 +13,13 @@ pub enum NetError {
     #[error("node {peer} is not reachable: {why}")]
     Unreachable { peer: NodeId, why: String },
     /// The deadline passed. The peer may still have processed the request.
-    #[error("node {peer} did not answer within {waited:?}")]
+    #[error("node {peer} did not respond within {waited:?}")]
     Timeout { peer: NodeId, waited: Duration },
     /// The peer answered that it refuses the request.
-    #[error("node {peer} refused: {why}")]
+    #[error("node {peer} rejected the request: {why}")]
     Refused { peer: NodeId, why: String },
     /// The peer says that this node was removed from the cluster. That is permanent.
-    #[error("node {peer} says that this node was removed from the cluster")]
+    #[error("node {peer} reports that this node was removed from the cluster")]
     Removed { peer: NodeId },
     /// The channel or connection ended before the exchange was complete.
     #[error("the connection to node {peer} was lost: {why}")]
@@ -28,7 +28,7 @@ pub enum NetError {
     #[error("malformed frame: {0}")]
     BadFrame(String),
     /// A frame above [`crate::frame::MAX_FRAME_BYTES`].
-    #[error("a frame of {bytes} bytes is above the limit of {limit}")]
+    #[error("a frame of {bytes} bytes exceeds the limit of {limit}")]
     TooLarge { bytes: usize, limit: usize },
     /// The endpoint could not start: the address is in use, or the certificate is unusable.
     #[error("the endpoint cannot start: {0}")]
@@ -55,12 +55,13 @@ impl NetError {
 pub fn explain_bind_error(error: &io::Error) -> String {
     let advice = match error.kind() {
         ErrorKind::AddrInUse => {
-            "another program uses that port: find it with `ss -lntup` and stop it, or choose another port"
+            "another process uses that port: find it with `ss -lntup` and stop it, or choose another port"
         }
         ErrorKind::AddrNotAvailable => {
-            "this machine has no such address, `ip address` shows those that it has: correct it, or wait for the network"
+            "this machine has no such address (`ip address` lists its addresses): correct the address, or \
+             wait for the network to come up"
         }
-        ErrorKind::PermissionDenied => "a port below 1024 needs a privilege: choose a higher one",
+        ErrorKind::PermissionDenied => "a port below 1024 requires privileges: choose a higher port",
         _ => return error.to_string(),
     };
     format!("{error}; {advice}")

@@ -61,7 +61,7 @@ impl Opening {
     pub fn decode(bytes: [u8; OPENING_BYTES]) -> Result<Opening, NetError> {
         let [version, mode, g0, g1, g2, g3, kind] = bytes;
         if version != VERSION {
-            return Err(NetError::BadFrame(format!("version {version}, this node speaks {VERSION}")));
+            return Err(NetError::BadFrame(format!("version {version}, but this node supports {VERSION}")));
         }
         let mode = match mode {
             0 => Mode::Call,

@@ -29,7 +29,10 @@ const VERSION: u8 = 1;
 /// Bytes that cannot be decoded, because they are malformed or a newer program wrote them.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
-    #[error("version {found} of a {what} is newer than this program, which knows up to {known}: upgrade it")]
+    #[error(
+        "version {found} of a {what} is newer than this binary, which supports up to {known}: upgrade this \
+         node"
+    )]
     Newer { what: &'static str, found: u8, known: u8 },
     #[error("malformed {what}: {why}")]
     Bytes { what: &'static str, why: &'static str },
@@ -96,7 +99,7 @@ impl Reader {
 
     /// Fails if any bytes are left.
     pub(crate) fn end(self) -> Result<(), Malformed> {
-        if self.rest.is_empty() { Ok(()) } else { Err(self.bad("bytes left over")) }
+        if self.rest.is_empty() { Ok(()) } else { Err(self.bad("trailing bytes")) }
     }
 }
 

@@ -17,13 +17,13 @@ pub enum Fault {
     #[error("the write-ahead log failed while {doing}: {source}. {}", storage::io_advice(source))]
     Log { doing: &'static str, source: io::Error },
     /// The directory holds a log of another format, or files that are no log.
-    #[error("{path} holds a write-ahead log that this program cannot read ({why}); {advice}")]
+    #[error("{path} contains a write-ahead log that this binary cannot read ({why}); {advice}")]
     LogFormat { path: String, why: String, advice: &'static str },
     /// This node had a log, and it is missing. It holds the node's vote and the acknowledged entries, which
     /// other nodes count on.
     #[error(
-        "{path} has no write-ahead log, and this node had one: if its disk is not mounted, mount it; a new log would let \
-         this node vote twice and forget what it has acknowledged"
+        "{path} has no write-ahead log, but this node had one: if its disk is not mounted, mount it; a new \
+         log would let this node vote twice and lose entries that it has acknowledged"
     )]
     LogLost { path: String },
     /// A stored record of this crate cannot be decoded.
@@ -33,29 +33,28 @@ pub enum Fault {
     #[error("the consensus core stopped: {0}")]
     Consensus(String),
     /// The settings contradict each other.
-    #[error("the raft settings are not usable: {0}")]
+    #[error("the raft settings are invalid: {0}")]
     Settings(String),
     /// The cluster endpoint cannot be set up.
     #[error(transparent)]
     Endpoint(#[from] NetError),
     /// Files of the state are missing, because the state ends before the log begins.
-    #[error(
-        "the state ends at index {applied} and the log begins behind {purged}: files of the state are lost"
-    )]
+    #[error("the state ends at index {applied}, but the log starts after {purged}: state files are missing")]
     StateLost { applied: u64, purged: u64 },
     /// This node needs a copy of the state, and no leader has sent one.
     #[error(
-        "no leader gave this node a copy of the state ({why}); start it again when a majority of the others is up"
+        "no leader sent this node a copy of the state ({why}); restart the node when a majority of the \
+         other nodes is up"
     )]
     NoCopy { why: String },
     /// This program does not support the cluster's active version.
     #[error(
-        "the cluster's active version is {active}, and this program supports {least} to {most}: {}",
+        "the cluster's active version is {active}, but this binary supports {least} to {most}: {}",
         advise_version(*.active, *.most)
     )]
     ActiveVersion { active: u32, least: u32, most: u32 },
     /// A thread could not be started, or has panicked.
-    #[error("the {0} thread ended")]
+    #[error("the {0} thread exited")]
     Thread(&'static str),
 }
 
@@ -96,24 +95,25 @@ impl Fault {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
     /// Nothing was proposed. Ask `leader`, if it is known.
-    #[error("this node does not lead; the leader is {}", name_leader(.leader))]
+    #[error("this node is not the leader; the leader is {}", name_leader(.leader))]
     NotLeader { leader: Option<NodeId> },
     /// Nothing was proposed: no majority answers.
-    #[error("no majority of the cluster answers; nothing was changed, try again")]
+    #[error("a majority of the cluster is unreachable; nothing was changed, try again")]
     NoQuorum,
     /// The command was proposed and may or may not take effect. Retrying with the same idempotency key is safe.
-    #[error("the outcome is not known: {why}; retry with the same key")]
+    #[error("the outcome is unknown: {why}; retry with the same key")]
     OutcomeUnknown { why: &'static str },
     /// Too many commands wait for their outcome already. Nothing was proposed.
-    #[error("this node has as many commands waiting as it can hold; nothing was changed, try again")]
+    #[error("this node's command queue is full; nothing was changed, try again")]
     Overloaded,
     /// Above the limit of a command.
-    #[error("a command of {bytes} bytes is above the limit of {limit}")]
+    #[error("a command of {bytes} bytes exceeds the limit of {limit}")]
     TooLarge { bytes: usize, limit: usize },
     /// The clock of this node cannot be believed. Nothing was proposed.
     #[error(
-        "this node's clock is {} s ahead of the last entry of the log, and no majority of the voters' clocks says the \
-         same time; `shopctl clock list` shows them: set those that are wrong, or confirm one that is right",
+        "this node's clock is {} s ahead of the last log entry, and no majority of the voters' clocks \
+         agrees with it; run `shopctl clock list`, then correct the clocks that are wrong or confirm one \
+         that is correct",
         .ahead.as_secs()
     )]
     ClockAhead { ahead: Duration },
@@ -144,10 +144,10 @@ pub enum ReadError {
     #[error("the read needs the leader, which is {}", name_leader(.leader))]
     NotLeader { leader: Option<NodeId> },
     /// The leader could not confirm with a majority that it still leads.
-    #[error("no majority of the cluster answers; try again, or read with consistency local")]
+    #[error("a majority of the cluster is unreachable; try again, or read with consistency local")]
     NoQuorum,
     /// The deadline passed before this node had applied `wanted`.
-    #[error("this node has applied index {applied} and index {wanted} was not reached in time")]
+    #[error("this node has applied index {applied} and did not reach index {wanted} in time")]
     IndexNotReached { wanted: u64, applied: u64 },
     /// The node is shutting down or has failed.
     #[error("this node has stopped")]
@@ -168,17 +168,17 @@ impl ReadError {
 
 fn advise_version(active: u32, most: u32) -> &'static str {
     if active > most {
-        "it is too old; install the version that the other nodes run"
+        "the binary is too old; install the version that the other nodes run"
     } else {
-        "it would skip a version; install an earlier one that supports the active version, upgrade all nodes to it, \
-         and finalize that upgrade first"
+        "this upgrade would skip a version; install an earlier release that supports the active version, \
+         upgrade all nodes to it, and finalize that upgrade first"
     }
 }
 
 fn name_leader(leader: &Option<NodeId>) -> String {
     match leader {
         Some(id) => format!("node {id}"),
-        None => "not known".into(),
+        None => "unknown".into(),
     }
 }
 

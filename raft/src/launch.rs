@@ -277,7 +277,7 @@ impl Launched {
             task.abort();
         }
         if self.inner.raft.shutdown().await.is_err() {
-            tracing::warn!("consensus core ended by panic");
+            tracing::warn!("consensus core panicked");
         }
     }
 }
@@ -358,7 +358,7 @@ async fn watch_consensus(inner: Arc<Inner>) {
         }
         if metrics.changed().await.is_err() {
             // A host that stops ends this task first, so the core has ended by itself.
-            inner.fault_line.report(&Fault::Consensus("it ended without a reason".into()));
+            inner.fault_line.report(&Fault::Consensus("it exited without an error".into()));
             return;
         }
     }

@@ -97,7 +97,8 @@ impl Peer {
                         peer = self.id,
                         lacks = at.index,
                         acknowledged = before,
-                        "a node lacks changes that it had acknowledged, as after its disk was restored from an older copy; it receives them again"
+                        "a node is missing entries that it had acknowledged, for example because its disk \
+                         was restored from an older copy; resending them"
                     );
                 }
             }
@@ -318,7 +319,7 @@ where
                         .map_err(|malformed| RPCError::Network(NetworkError::new(&malformed)));
                 }
                 Event::Answer(Ok(None)) => {
-                    let lost = NetError::Lost { peer: self.peer.id, why: "the channel ended early".into() };
+                    let lost = NetError::Lost { peer: self.peer.id, why: "the channel closed early".into() };
                     return Err(self.rpc_error(lost));
                 }
                 Event::Answer(Err(error)) => return Err(self.rpc_error(error)),

@@ -74,7 +74,7 @@ impl CopyServer {
     pub(crate) async fn serve(&self, from: NodeId, channel: Channel) -> Result<(), TransferError> {
         let Channel { mut sender, mut receiver } = channel;
         let question = receive(&mut receiver, from).await?;
-        Reader::new("question for a copy", question).version()?;
+        Reader::new("copy request", question).version()?;
         if !self.raft.is_leader() {
             return Ok(());
         }
@@ -183,7 +183,7 @@ impl<L: RaftLogStorage<TypeConfig>> StateFetcher<'_, L> {
             // because committed entries are never truncated.
             self.log.purge(at).await.map_err(failed)?;
         }
-        tracing::info!(index = at.index, "replaced this node's state by a copy of the leader's");
+        tracing::info!(index = at.index, "replaced this node's state with a copy of the leader's");
         Ok(())
     }
 }
@@ -210,7 +210,7 @@ fn as_network_error<T>(peer: NodeId, result: Result<T, storage::Fault>) -> Resul
 async fn receive(receiver: &mut Box<dyn FrameReceiver>, peer: NodeId) -> Result<Bytes, NetError> {
     match within(peer, receiver.receive()).await? {
         Some(frame) => Ok(frame),
-        None => Err(NetError::Lost { peer, why: "the channel ended early".into() }),
+        None => Err(NetError::Lost { peer, why: "the channel closed early".into() }),
     }
 }
 

@@ -107,7 +107,7 @@ impl Message for AppendEntriesRequest<TypeConfig> {
 }
 
 impl Message for AppendEntriesResponse<TypeConfig> {
-    const WHAT: &'static str = "append answer";
+    const WHAT: &'static str = "append response";
 
     fn put(&self, out: &mut BytesMut) {
         match self {
@@ -136,7 +136,7 @@ impl Message for AppendEntriesResponse<TypeConfig> {
 }
 
 impl Message for StreamAppendResult<TypeConfig> {
-    const WHAT: &'static str = "append stream answer";
+    const WHAT: &'static str = "append stream response";
 
     fn put(&self, out: &mut BytesMut) {
         match self {
@@ -182,7 +182,7 @@ impl Message for VoteRequest<TypeConfig> {
 }
 
 impl Message for VoteResponse<TypeConfig> {
-    const WHAT: &'static str = "vote answer";
+    const WHAT: &'static str = "vote response";
 
     fn put(&self, out: &mut BytesMut) {
         put_vote(out, &self.vote);
@@ -212,7 +212,7 @@ impl Message for TransferLeaderRequest<TypeConfig> {
 }
 
 impl Message for TransferLeaderResponse<TypeConfig> {
-    const WHAT: &'static str = "leader transfer answer";
+    const WHAT: &'static str = "leader transfer response";
 
     fn put(&self, out: &mut BytesMut) {
         match self {
@@ -269,7 +269,7 @@ impl Message for Proof {
 pub(crate) type ReadIndexAnswer = Result<u64, ReadError>;
 
 impl Message for ReadIndexAnswer {
-    const WHAT: &'static str = "read index answer";
+    const WHAT: &'static str = "read index response";
 
     fn put(&self, out: &mut BytesMut) {
         match self {

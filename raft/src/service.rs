@@ -84,13 +84,13 @@ impl Group {
                 let proof = decode::<Proof>(body)?;
                 Ok(self.read_index.get(proof).await.encode())
             }
-            Kind(other) => Err(format!("this node does not know calls of kind {other}")),
+            Kind(other) => Err(format!("this node does not support calls of kind {other}")),
         }
     }
 
     fn decode_vote(&self, body: Bytes) -> Result<VoteRequest<TypeConfig>, String> {
         if Instant::now() < self.abstains_until {
-            return Err("this node started a moment ago and does not vote yet".into());
+            return Err("this node has just started and does not vote yet".into());
         }
         let request: VoteRequest<TypeConfig> = decode(body)?;
         // A leader needs every committed entry. This node's own log may not show them: after its disk was

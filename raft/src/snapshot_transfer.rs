@@ -91,7 +91,7 @@ impl Message for Resume {
 }
 
 impl Message for SnapshotResponse<TypeConfig> {
-    const WHAT: &'static str = "snapshot answer";
+    const WHAT: &'static str = "snapshot response";
 
     fn put(&self, out: &mut BytesMut) {
         put_vote(out, &self.vote);
@@ -316,7 +316,7 @@ async fn receive(
 ) -> Result<Bytes, NetError> {
     match within(limit, peer, receiver.receive()).await? {
         Some(frame) => Ok(frame),
-        None => Err(NetError::Lost { peer, why: "the channel ended early".into() }),
+        None => Err(NetError::Lost { peer, why: "the channel closed early".into() }),
     }
 }
 

@@ -79,8 +79,8 @@ impl Inner {
             Ok(Ok(Err(ClientWriteError::ForwardToLeader(forward)))) => {
                 Err(SubmitError::NotLeader { leader: forward.leader_id })
             }
-            Ok(Ok(Err(ClientWriteError::LogEntryDiscarded(_)))) => unknown("another node took over the lead"),
-            Ok(Ok(Err(_))) => unknown("the consensus core refused an ordinary entry"),
+            Ok(Ok(Err(ClientWriteError::LogEntryDiscarded(_)))) => unknown("another node became the leader"),
+            Ok(Ok(Err(_))) => unknown("the consensus core rejected a normal entry"),
             Ok(Err(Stopped)) => unknown("this node stopped"),
             Err(_) => unknown("no majority confirmed it in time"),
         }

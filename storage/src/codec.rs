@@ -79,7 +79,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Fault> {
     // Only the first pass finds where the appendix begins, so a value that has one is read twice.
     let appendix = match read::<Appendix>(rest) {
         Ok((appendix, [])) if !appendix.is_empty() => appendix,
-        _ => return Err(Fault::corrupt(what, format!("{} bytes are left over", rest.len()))),
+        _ => return Err(Fault::corrupt(what, format!("{} trailing bytes", rest.len()))),
     };
     let (read, unknown) = since::walk(appendix, || read(bytes));
     let (value, _) = read?;

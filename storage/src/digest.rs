@@ -91,8 +91,8 @@ impl Digests {
         }
         let mut tables: Vec<(u8, TableDigest)> = Vec::with_capacity(rest.len() / TABLE_BYTES);
         while let Some((&prefix, after)) = rest.split_first() {
-            let (count, after) = after.split_first_chunk().ok_or_else(|| damaged("it ends too early"))?;
-            let (sum, after) = after.split_first_chunk().ok_or_else(|| damaged("it ends too early"))?;
+            let (count, after) = after.split_first_chunk().ok_or_else(|| damaged("it is truncated"))?;
+            let (sum, after) = after.split_first_chunk().ok_or_else(|| damaged("it is truncated"))?;
             if tables.last().is_some_and(|(last, _)| *last >= prefix) {
                 return Err(damaged("its tables are not in order"));
             }

@@ -144,12 +144,12 @@ impl Directory {
         if !path.is_dir() {
             return Err(Fault::corrupt(
                 "the state",
-                format!("CURRENT names {}, which is missing", path.display()),
+                format!("CURRENT refers to {}, which is missing", path.display()),
             ));
         }
         for other in generations(&self.path)?.into_iter().filter(|other| *other != name) {
             let obsolete = self.generation_path(other);
-            tracing::info!(directory = %obsolete.display(), "half-received or obsolete state removed");
+            tracing::info!(directory = %obsolete.display(), "removed partially received or obsolete state");
             removal::remove(&obsolete);
         }
         let inner = self.open_engine(name)?;
@@ -276,7 +276,7 @@ impl Drop for Directory {
         let current = self.current.get_mut().unwrap_or_else(PoisonError::into_inner);
         let is_gone = current.as_ref().is_some_and(|(_, engine)| engine.strong_count() == 0);
         if is_gone && let Err(fault) = self.close() {
-            tracing::warn!(%fault, "the store is closed but not marked as closed: an older version will refuse it");
+            tracing::warn!(%fault, "the store is closed but not marked as closed: an older version will refuse to open it");
         }
     }
 }
@@ -324,7 +324,7 @@ fn read_current(directory: &Path) -> Result<Option<GenerationName>, Fault> {
         Ok(text) => match text.strip_suffix('\n').and_then(GenerationName::parse) {
             Some(name) => Ok(Some(name)),
             None => {
-                Err(Fault::corrupt("the state", format!("{} does not name a generation", path.display())))
+                Err(Fault::corrupt("the state", format!("{} does not specify a generation", path.display())))
             }
         },
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),

@@ -40,7 +40,8 @@ pub enum Fault {
     },
     /// A stored value was written by a newer version of this program.
     #[error(
-        "{what} is stored in version {found}, and this program reads versions up to {known}. Start the newer program again, or upgrade"
+        "{what} is stored in version {found}, but this binary reads versions up to {known}. Run the newer \
+         release again, or upgrade"
     )]
     NewerVersion {
         /// The type of the value.
@@ -52,7 +53,8 @@ pub enum Fault {
     },
     /// Intact bytes of a kind that this program does not know. Only a newer program can have written them.
     #[error(
-        "{what} is of a kind that this program does not know ({detail}). A newer program wrote it: install the version that the other nodes run"
+        "{what} has a type that this binary does not support ({detail}). A newer release wrote it: install \
+         the version that the other nodes run"
     )]
     NewerKind {
         /// What was read: an entry of the log.
@@ -61,7 +63,8 @@ pub enum Fault {
         detail: String,
     },
     /// The files of the store have a layout that this program does not know.
-    #[error("{} says {found:?}, and this program knows only {known:?}. Start the program that wrote it, or upgrade", path.display())]
+    #[error("{} contains {found:?}, but this binary supports only {known:?}. Run the release that wrote it, or \
+         upgrade", path.display())]
     UnknownFormat {
         /// The format file.
         path: PathBuf,
@@ -71,7 +74,7 @@ pub enum Fault {
         known: &'static str,
     },
     /// Another process has the store open.
-    #[error("{} is in use by another process. Stop that one first: two would destroy the data", path.display())]
+    #[error("{} is in use by another process. Stop that process first: two processes would corrupt the data", path.display())]
     InUse {
         /// The directory of the store.
         path: PathBuf,
@@ -87,7 +90,7 @@ pub enum Fault {
         limit: usize,
     },
     /// A value that cannot be encoded.
-    #[error("{what} could not be encoded: {detail}. This is a defect of the program")]
+    #[error("{what} could not be encoded: {detail}. This is a bug in shopnode")]
     Encode {
         /// The type of the value.
         what: &'static str,
@@ -95,16 +98,15 @@ pub enum Fault {
         detail: String,
     },
     /// `insert` was called for a key that already exists.
-    #[error(
-        "a record was inserted into table {table:#04x} under a key that exists. This is a defect of the program"
-    )]
+    #[error("a record was inserted into table {table:#04x} under an existing key. This is a bug in shopnode")]
     KeyExists {
         /// The prefix of the table.
         table: u8,
     },
     /// A transaction was committed after another one that had begun from the same state.
     #[error(
-        "a transaction began after commit {began}, but the latest commit is {found}: there are two writers. This is a defect of the program"
+        "a transaction started after commit {began}, but the latest commit is {found}: there are two \
+         writers. This is a bug in shopnode"
     )]
     SecondWriter {
         /// The number of the commit after which the transaction began.
@@ -114,7 +116,8 @@ pub enum Fault {
     },
     /// The digest of the records differs from the digest that was stored or announced.
     #[error(
-        "{what}: the digest of the records is {found}, expected {expected}. Take a fresh copy from a peer or a backup"
+        "{what}: the digest of the records is {found}, expected {expected}. Fetch a fresh copy from a peer \
+         or a backup"
     )]
     DigestMismatch {
         /// Where it was found: the scrub, an export, a received copy.
@@ -125,7 +128,7 @@ pub enum Fault {
         expected: String,
     },
     /// An export that cannot continue: its pre-images exceeded their limit or could not be written.
-    #[error("the export cannot continue: {detail}. Start a new one")]
+    #[error("the export cannot continue: {detail}. Start a new export")]
     ExportLost {
         /// The reason.
         detail: String,
@@ -138,13 +141,13 @@ pub enum Fault {
         detail: String,
     },
     /// More exports are open than the limit allows.
-    #[error("{limit} exports are already open. Wait until one ends")]
+    #[error("{limit} exports are already open. Wait until one of them finishes")]
     TooManyExports {
         /// The limit.
         limit: usize,
     },
     /// A stream of frames ended before its trailer.
-    #[error("the copy ended early, after {records} records. Request it again")]
+    #[error("the copy was truncated after {records} records. Request it again")]
     Incomplete {
         /// How many records arrived.
         records: u64,
@@ -153,13 +156,13 @@ pub enum Fault {
     #[error("the state was replaced during its rebuild. Start again if its files are still too large")]
     Superseded,
     /// The new files of a rebuild could not be written. This is not fatal: the old files are still in use.
-    #[error("the new files could not be written: {detail}. Nothing has changed; make room on the disk")]
+    #[error("the new files could not be written: {detail}. Nothing was changed; free some disk space")]
     NotRebuilt {
         /// The reason.
         detail: String,
     },
     /// The caller cancelled the operation.
-    #[error("the operation was broken off; nothing has changed. Start it again later")]
+    #[error("the operation was cancelled; nothing was changed. Retry later")]
     BrokenOff,
     /// The store was opened without a directory for new generations.
     #[error(
@@ -180,19 +183,22 @@ pub fn is_disk_full(error: &io::Error) -> bool {
 pub fn io_advice(error: &io::Error) -> &'static str {
     match error.kind() {
         _ if is_disk_full(error) => {
-            "The disk is full: free some space and start it again; it has lost nothing"
+            "The disk is full: free some space and restart the node; no data was lost"
         }
         ErrorKind::PermissionDenied => {
-            "Everything in the data directory has to belong to the user that the node runs as: see `ls -l`, and give it back with `chown -R`"
+            "Everything in the data directory must be owned by the user that the node runs as: check with \
+             `ls -l`, and fix the ownership with `chown -R`"
         }
         ErrorKind::ReadOnlyFilesystem => {
-            "The disk can only be read: the kernel's log says why; mount it for writing and start it again"
+            "The disk is read-only: check the kernel log for the cause, remount the disk read-write and \
+             restart the node"
         }
         // ENFILE and EMFILE, which have no `ErrorKind`.
         _ if matches!(error.raw_os_error(), Some(23 | 24)) => {
-            "Too many files are open: raise the limit (`ulimit -n`, LimitNOFILE=) and start it again; the disk is not at fault"
+            "Too many open files: raise the limit (`ulimit -n`, LimitNOFILE=) and restart the node; the \
+             disk is not at fault"
         }
-        _ => "Look at the disk and at the kernel's log, then start it again",
+        _ => "Check the disk and the kernel log, then restart the node",
     }
 }
 
@@ -274,10 +280,10 @@ mod tests {
                 assert!(text.starts_with("could not write state/redo.new: "), "{text}");
             }
         };
-        check(ErrorKind::StorageFull, DISK_FULL, "free some space and start it again");
-        check(ErrorKind::QuotaExceeded, DISK_FULL, "free some space and start it again");
+        check(ErrorKind::StorageFull, DISK_FULL, "free some space and restart the node");
+        check(ErrorKind::QuotaExceeded, DISK_FULL, "free some space and restart the node");
         check(ErrorKind::PermissionDenied, "storage_io", "chown -R");
-        check(ErrorKind::ReadOnlyFilesystem, "storage_io", "mount it for writing");
-        check(ErrorKind::Other, "storage_io", "the kernel's log");
+        check(ErrorKind::ReadOnlyFilesystem, "storage_io", "remount the disk read-write");
+        check(ErrorKind::Other, "storage_io", "the kernel log");
     }
 }

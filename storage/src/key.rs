@@ -194,7 +194,7 @@ pub(crate) fn successor(mut prefix: Vec<u8>) -> Option<Vec<u8>> {
 
 fn take<const N: usize>(input: &mut &[u8]) -> Result<[u8; N], Fault> {
     let (taken, rest) =
-        input.split_first_chunk::<N>().ok_or_else(|| Fault::corrupt("a key", "it ends too early"))?;
+        input.split_first_chunk::<N>().ok_or_else(|| Fault::corrupt("a key", "it is truncated"))?;
     *input = rest;
     Ok(*taken)
 }
@@ -217,7 +217,7 @@ fn unescape(input: &mut &[u8]) -> Result<Vec<u8>, Fault> {
                 [0] => return Ok(bytes),
                 [0xff] => bytes.push(0),
                 [other] => {
-                    return Err(Fault::corrupt("a key", format!("escape 0x00 {other:#04x} in a text")));
+                    return Err(Fault::corrupt("a key", format!("escape 0x00 {other:#04x} in a string")));
                 }
             },
             [byte] => bytes.push(byte),

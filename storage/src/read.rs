@@ -101,5 +101,5 @@ fn decode_key<T: Table>(bytes: &[u8]) -> Result<T::Key, Fault> {
     // The span fixes prefix and scope, so they need no check.
     let mut rest = bytes.get(5..).ok_or_else(|| Fault::corrupt(T::NAME, "a key without its scope"))?;
     let key = T::Key::decode(&mut rest)?;
-    if rest.is_empty() { Ok(key) } else { Err(Fault::corrupt(T::NAME, "a key has left-over bytes")) }
+    if rest.is_empty() { Ok(key) } else { Err(Fault::corrupt(T::NAME, "a key has trailing bytes")) }
 }

@@ -27,7 +27,7 @@ pub(crate) fn remove(directory: &Path) {
     match fs::rename(directory, &removed) {
         Ok(()) => remove_in_background(vec![removed]),
         Err(error) => {
-            tracing::warn!(directory = %directory.display(), %error, "could not remove obsolete state step by step, removing it at once");
+            tracing::warn!(directory = %directory.display(), %error, "could not remove obsolete state incrementally, removing it all at once");
             remove_now(directory);
         }
     }
@@ -69,13 +69,13 @@ fn remove_in_background(directories: Vec<PathBuf>) {
             if let Err(error) = shrink(&log(&directory))
                 && error.kind() != ErrorKind::NotFound
             {
-                tracing::warn!(directory = %directory.display(), %error, "could not remove obsolete state step by step, removing it at once");
+                tracing::warn!(directory = %directory.display(), %error, "could not remove obsolete state incrementally, removing it all at once");
             }
             remove_now(&directory);
         }
     });
     if let Err(error) = started {
-        tracing::warn!(%error, "could not remove obsolete state, the next start tries again");
+        tracing::warn!(%error, "could not remove obsolete state, will retry at the next start");
     }
 }
 
@@ -93,7 +93,7 @@ fn shrink(path: &Path) -> io::Result<()> {
 fn remove_now(directory: &Path) {
     match fs::remove_dir_all(directory) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
-            tracing::warn!(directory = %directory.display(), %error, "could not remove obsolete state, the next start tries again");
+            tracing::warn!(directory = %directory.display(), %error, "could not remove obsolete state, will retry at the next start");
         }
         _ => {}
     }

@@ -194,7 +194,7 @@ fn remove_half_written_snapshots(directory: &Path) -> Result<(), Fault> {
     for entry in entries {
         let path = entry.map_err(|error| Fault::io("list", directory, error))?.path();
         if path.extension().is_some_and(|extension| extension == "generating") {
-            tracing::info!(file = %path.display(), "half-written sled snapshot removed");
+            tracing::info!(file = %path.display(), "removed a partially written sled snapshot");
             fs::remove_file(&path).map_err(|error| Fault::io("remove", &path, error))?;
         }
     }

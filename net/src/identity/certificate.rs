@@ -55,7 +55,8 @@ pub fn key_sha256(certificate: &[u8]) -> Result<[u8; 32], IdentityError> {
 pub fn validity_of(certificate: &[u8]) -> Result<Validity, IdentityError> {
     let parsed = parse(certificate)?;
     let ms = |seconds: i64| {
-        let seconds = u64::try_from(seconds).map_err(|_| IdentityError("it is of before 1970".into()))?;
+        let seconds = u64::try_from(seconds)
+            .map_err(|_| IdentityError("the certificate is dated before 1970".into()))?;
         Ok::<u64, IdentityError>(seconds.saturating_mul(1_000))
     };
     let validity = parsed.validity();

@@ -42,7 +42,7 @@ impl FromStr for ClusterId {
 
     /// Parses 32 lower-case hexadecimal digits.
     fn from_str(text: &str) -> Result<ClusterId, IdentityError> {
-        let wrong = || IdentityError("a cluster id has 32 lower-case hexadecimal digits".into());
+        let wrong = || IdentityError("a cluster id must have 32 lower-case hexadecimal digits".into());
         if text.len() != 32 || !text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
             return Err(wrong());
         }

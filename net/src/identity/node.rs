@@ -39,10 +39,11 @@ impl Identity {
         certificate: Vec<u8>,
         key: Vec<u8>,
     ) -> Result<Identity, IdentityError> {
-        let node = node_in(cluster, &certificate)
-            .ok_or_else(|| IdentityError(format!("the certificate names no node of cluster {cluster}")))?;
+        let node = node_in(cluster, &certificate).ok_or_else(|| {
+            IdentityError(format!("the certificate does not identify a node of cluster {cluster}"))
+        })?;
         if !(1..=MAX_AUTHORITIES).contains(&authorities.len()) {
-            return Err(IdentityError(format!("{} authorities are to be trusted", authorities.len())));
+            return Err(IdentityError(format!("unsupported number of trusted CAs: {}", authorities.len())));
         }
         let authorities = authorities.into_iter().map(CertificateDer::from).collect();
         Ok(Identity { node, cluster, authorities, certificate: certificate.into(), key })

@@ -35,10 +35,10 @@ pub enum JoinError {
     )]
     PinMismatch { address: String },
     /// Nothing was sent.
-    #[error("{address} says that it belongs to cluster {found}, but the token is for cluster {expected}")]
+    #[error("{address} reports that it belongs to cluster {found}, but the token is for cluster {expected}")]
     WrongCluster { address: String, found: ClusterId, expected: ClusterId },
     /// The request was not processed.
-    #[error("{address} has been asked too often; try again in a moment")]
+    #[error("{address} has received too many join requests; try again in a moment")]
     Busy { address: String },
     #[error("the connection to {address} was lost: {why}")]
     Lost { address: String, why: String },
@@ -78,7 +78,8 @@ pub async fn request_join(
     let work = async {
         let socket =
             tokio::net::lookup_host(address).await.map_err(|error| unreachable(error.to_string()))?.next();
-        let socket = socket.ok_or_else(|| unreachable("the name has no address".into()))?;
+        let socket =
+            socket.ok_or_else(|| unreachable("the host name does not resolve to an address".into()))?;
         let any = match socket {
             SocketAddr::V4(_) => SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),
             SocketAddr::V6(_) => SocketAddr::from((Ipv6Addr::UNSPECIFIED, 0)),
@@ -90,7 +91,7 @@ pub async fn request_join(
         let _ = timeout(Duration::from_millis(500), endpoint.wait_idle()).await;
         answer
     };
-    timeout(limit, work).await.unwrap_or_else(|_| Err(unreachable(format!("no answer within {limit:?}"))))
+    timeout(limit, work).await.unwrap_or_else(|_| Err(unreachable(format!("no response within {limit:?}"))))
 }
 
 async fn exchange(

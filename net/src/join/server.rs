@@ -74,21 +74,21 @@ async fn answer(connection: &Connection, registrar: &dyn Registrar) -> Result<()
     let request = async {
         let (tx, mut rx) = connection.accept_bi().await.map_err(|_| "no request arrived")?;
         let request =
-            rx.read_to_end(MAX_REQUEST_BYTES).await.map_err(|_| "the request was cut off or too long")?;
+            rx.read_to_end(MAX_REQUEST_BYTES).await.map_err(|_| "the request was truncated or too long")?;
         Ok::<_, &'static str>((tx, request))
     };
     let (mut tx, request) =
         timeout(REQUEST_LIMIT, request).await.map_err(|_| "no request arrived in time")??;
     let answer = registrar.register(connection.remote_address(), request.into());
-    let answer = timeout(ANSWER_LIMIT, answer).await.map_err(|_| "the registrar did not answer in time")?;
+    let answer = timeout(ANSWER_LIMIT, answer).await.map_err(|_| "the registrar did not respond in time")?;
     let send = async {
-        tx.write_chunk(answer).await.map_err(|_| "the answer could not be sent")?;
+        tx.write_chunk(answer).await.map_err(|_| "the response could not be sent")?;
         let _ = tx.finish();
         // The client closes the connection once it has the answer.
         connection.closed().await;
         Ok(())
     };
-    timeout(SEND_LIMIT, send).await.map_err(|_| "the client did not take the answer in time")?
+    timeout(SEND_LIMIT, send).await.map_err(|_| "the client did not read the response in time")?
 }
 
 /// A token bucket that limits the rate of exchanges.

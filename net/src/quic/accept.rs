@@ -91,7 +91,7 @@ async fn handle(incoming: Incoming, context: ServerContext, handshake: OwnedSema
     match identified {
         Ok(Ok(Some(Accepted::Node { connection, peer, protocol }))) => {
             if let Err(error) = context.connections.add(peer, &connection, protocol) {
-                return tracing::warn!(peer, %from, error = %error, "peer refused");
+                return tracing::warn!(peer, %from, error = %error, "peer rejected");
             }
             tracing::info!(peer, %from, protocol, "peer connected");
             connection.set_receive_window(NODE_WINDOW);
@@ -99,7 +99,7 @@ async fn handle(incoming: Incoming, context: ServerContext, handshake: OwnedSema
             serve(connection, peer, context.services).await;
         }
         Ok(Ok(Some(Accepted::Uncertified(connection)))) => context.join_server.serve(connection).await,
-        Ok(Ok(None)) => tracing::warn!(%from, "peer refused"),
+        Ok(Ok(None)) => tracing::warn!(%from, "peer rejected"),
         Ok(Err(error)) => tracing::debug!(%from, error = %error, "connection failed"),
         Err(_) => tracing::debug!(%from, "no hello arrived in time"),
     }

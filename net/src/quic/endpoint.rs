@@ -127,7 +127,8 @@ pub(super) fn bind(
     address: SocketAddr,
 ) -> Result<Endpoint, NetError> {
     let failed = |why: String| NetError::Endpoint(format!("{address} cannot be bound: {why}"));
-    let config = with_resets(identity).map_err(|_| failed("the system has no randomness".into()))?;
+    let config = with_resets(identity)
+        .map_err(|_| failed("cannot get random bytes from the operating system".into()))?;
     UdpSocket::bind(address)
         .and_then(|socket| Endpoint::new(config, Some(server), socket, Arc::new(TokioRuntime)))
         .map_err(|error| failed(explain_bind_error(&error)))

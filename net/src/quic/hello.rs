@@ -158,7 +158,7 @@ impl Answer {
             (VERSION, 2) => HelloStatus::OtherNode,
             (VERSION, 3) => HelloStatus::OtherProtocol,
             (VERSION, 4) => HelloStatus::Removed,
-            _ => return Err(NetError::BadFrame(format!("hello answer {bytes:?}"))),
+            _ => return Err(NetError::BadFrame(format!("hello response {bytes:?}"))),
         };
         Ok(Answer { status, protocol: u16::from_be_bytes([p0, p1]) })
     }
@@ -194,10 +194,10 @@ pub(super) async fn send_hello(
         NextStep::GiveUp => {}
     }
     let why = match answer.status {
-        HelloStatus::OtherCluster => "it belongs to another cluster".into(),
-        HelloStatus::OtherNode => "this node's certificate names another node".into(),
+        HelloStatus::OtherCluster => "the peer belongs to another cluster".into(),
+        HelloStatus::OtherNode => "this node's certificate identifies another node".into(),
         HelloStatus::Welcome | HelloStatus::OtherProtocol => format!(
-            "it speaks protocol {}, this node speaks {} to {}: upgrade the older of the two",
+            "the peer uses protocol {}, but this node supports {} to {}: upgrade the older of the two",
             answer.protocol,
             protocols.start(),
             protocols.end()

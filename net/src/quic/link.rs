@@ -68,7 +68,7 @@ pub(super) struct Dialer {
 impl Dialer {
     /// Dials `peer`, and returns a connection whose hello was accepted.
     pub(super) async fn dial(&self, peer: NodeId, address: &str) -> Result<Connection, NetError> {
-        let late = || NetError::Unreachable { peer, why: format!("{address} does not answer") };
+        let late = || NetError::Unreachable { peer, why: format!("{address} does not respond") };
         timeout(DIAL_LIMIT, self.negotiate(peer, address)).await.unwrap_or_else(|_| Err(late()))
     }
 
@@ -99,7 +99,10 @@ impl Dialer {
         let resolved: Vec<SocketAddr> = resolved.collect();
         let mixed = self.attempts.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 33;
         let chosen = mixed.checked_rem(resolved.len() as u64).unwrap_or_default() as usize;
-        resolved.get(chosen).copied().ok_or_else(|| unreachable("the name has no address".into()))
+        resolved
+            .get(chosen)
+            .copied()
+            .ok_or_else(|| unreachable("the host name does not resolve to an address".into()))
     }
 
     async fn connect(

@@ -383,7 +383,7 @@ impl Transport for QuicTransport {
         };
         drop(link);
         if self.connections.refuse(node) {
-            tracing::info!(peer = node, "refusing a node that was removed from the cluster");
+            tracing::info!(peer = node, "rejecting a node that was removed from the cluster");
         }
     }
 
@@ -415,7 +415,7 @@ async fn call_on(connection: &Connection, route: Route, body: Bytes) -> Result<B
     let mut receiver = StreamReceiver::new(peer, rx);
     let [refused] = receiver.prefix().await?;
     let answer = receiver.next().await?;
-    let answer = answer.ok_or_else(|| NetError::BadFrame("an answer without a body".into()))?;
+    let answer = answer.ok_or_else(|| NetError::BadFrame("a response without a body".into()))?;
     match refused {
         0 => Ok(answer),
         _ => Err(NetError::Refused { peer, why: String::from_utf8_lossy(&answer).into_owned() }),

@@ -96,7 +96,7 @@ impl foca::Invalidates for Key {
 
 /// Bytes that are not a known announcement.
 #[derive(Debug, thiserror::Error)]
-#[error("no announcement of a version known here")]
+#[error("the announcement has an unsupported version")]
 pub(super) struct Unreadable;
 
 impl foca::BroadcastHandler<Identity> for Announcements {

@@ -197,7 +197,11 @@ impl Driver {
                 log("handle a datagram", handled);
             }
             Ok(header) => {
-                tracing::warn!(from, claims = header.src.node, "dropped a datagram that names another sender")
+                tracing::warn!(
+                    from,
+                    claims = header.src.node,
+                    "dropped a datagram that claims another sender"
+                )
             }
             Err(error) => tracing::debug!(from, error = %error, "dropped a datagram that is not gossip"),
         }

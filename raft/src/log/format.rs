@@ -58,7 +58,7 @@ pub(super) fn prepare(dir: &Path) -> Result<(), Fault> {
         Ok(content) if !is_blank(&content) => {
             return Err(Fault::LogFormat {
                 path: dir.display().to_string(),
-                why: format!("{FILE} says {:?}, expected {:?}", content.trim_end(), CONTENT.trim_end()),
+                why: format!("{FILE} contains {:?}, expected {:?}", content.trim_end(), CONTENT.trim_end()),
                 advice: "run the version of shopnode that wrote it",
             });
         }

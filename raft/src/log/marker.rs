@@ -45,7 +45,11 @@ impl LogMarker<'_> {
             Ok(content) if content == CONTENT || format::is_blank(&content) => Ok(true),
             Ok(content) => Err(Fault::LogFormat {
                 path: self.0.display().to_string(),
-                why: format!("it says {:?}, expected {:?}", content.trim_end(), CONTENT.trim_end()),
+                why: format!(
+                    "the marker contains {:?}, expected {:?}",
+                    content.trim_end(),
+                    CONTENT.trim_end()
+                ),
                 advice: "run the version of shopnode that wrote it",
             }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),

@@ -178,7 +178,7 @@ impl Inner {
     /// another change comes between them. The checks of a change also hold only until the next one.
     async fn wait_for_turn(&self, deadline: Instant) -> Result<MutexGuard<'_, ()>, MembershipError> {
         let turn = timeout_at(deadline, self.changing.lock()).await;
-        turn.map_err(|_| MembershipError::Refused("another change is under way".to_owned()))
+        turn.map_err(|_| MembershipError::Refused("another change is in progress".to_owned()))
     }
 
     fn votes(&self, id: NodeId) -> bool {
@@ -266,7 +266,7 @@ fn finish<T>(change: Changed<T>) -> Result<(), MembershipError> {
             SubmitError::NotLeader { leader: forward.leader_id }
         }
         Ok(Err(RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)))) => {
-            SubmitError::OutcomeUnknown { why: "another node took over the lead" }
+            SubmitError::OutcomeUnknown { why: "another node became the leader" }
         }
         Ok(Err(RaftError::APIError(refused))) => return Err(MembershipError::Refused(refused.to_string())),
         Ok(Err(RaftError::Fatal(_))) => SubmitError::OutcomeUnknown { why: "this node stopped" },

@@ -13,31 +13,31 @@ pub enum MembershipError {
     #[error(transparent)]
     Submit(#[from] SubmitError),
     /// No member has this id.
-    #[error("node {node} is no member of the group")]
+    #[error("node {node} is not a member of the group")]
     UnknownMember { node: NodeId },
     /// The node must be a voter for this.
-    #[error("node {node} does not vote; promote it first")]
+    #[error("node {node} is not a voter; promote it first")]
     NotVoter { node: NodeId },
     /// The new set of voters has no majority that answers.
     #[error(
-        "the change would leave {voters} voters, of which {reachable} answer and {needed} must; silent: {}. \
-         Start the silent nodes, or first remove those that are lost for good",
+        "the change would leave {voters} voters, with {reachable} reachable and {needed} required; \
+         unreachable: {}. Start the unreachable nodes, or first remove those that are permanently lost",
         list(.silent)
     )]
     LosesQuorum { voters: usize, reachable: usize, needed: usize, silent: BTreeSet<NodeId> },
     /// A group needs at least one voter.
-    #[error("node {node} is the only voter; promote another one first")]
+    #[error("node {node} is the only voter; promote another node first")]
     LastVoter { node: NodeId },
     /// The learner lacks too many entries, and would delay the others as a voter.
     #[error(
-        "node {node} lacks {lag} entries of the log, and the limit is {allowed}; wait until it has caught up"
+        "node {node} is {lag} log entries behind, and the limit is {allowed}; wait until it has caught up"
     )]
     Behind { node: NodeId, lag: u64, allowed: u64 },
     /// The member has not answered recently.
-    #[error("node {node} does not answer")]
+    #[error("node {node} does not respond")]
     Silent { node: NodeId },
     /// Another member serves at this address already.
-    #[error("node {other} is at {address} already")]
+    #[error("node {other} already uses {address}")]
     AddressTaken { address: String, other: NodeId },
     /// Leadership did not move to the node that was named.
     #[error("node {to} did not become the leader: {why}")]

@@ -45,7 +45,7 @@ pub(crate) async fn transfer_when_disk_is_slow(inner: Arc<Inner>, limit: Duratio
             flushed,
             elsewhere,
             stalls,
-            "the disk under the log is slow; looking for another leader"
+            "the log's disk is slow; looking for another leader"
         );
         match inner.hand_over(Instant::now() + TRANSFER_LIMIT).await {
             Ok(leader) => tracing::warn!(leader, "transferred the leadership because the disk is slow"),

@@ -74,7 +74,7 @@ impl Inner {
                 Err(MembershipError::NotTransferred { to, why })
             }
             None => {
-                let why = "no node became leader in time; another election is under way".to_owned();
+                let why = "no node became leader in time; another election is in progress".to_owned();
                 Err(MembershipError::NotTransferred { to, why })
             }
         }
@@ -85,7 +85,7 @@ impl Inner {
         let group = self.group_health()?;
         let no_successor = || match group.voters.len() {
             0 | 1 => MembershipError::LastVoter { node },
-            _ => MembershipError::Refused("no other voter answers and has caught up".into()),
+            _ => MembershipError::Refused("no other voter is reachable and caught up".into()),
         };
         let to = group.successor(node, MAX_LAG).ok_or_else(no_successor)?;
         tracing::info!(to, "transferring the leadership");
@@ -103,7 +103,7 @@ impl Inner {
             // A sole voter has no successor.
             Err(MembershipError::LastVoter { .. }) => {}
             Err(error) => {
-                tracing::warn!(error = %error, code = error.code(), "stopping without a transfer of the leadership")
+                tracing::warn!(error = %error, code = error.code(), "stopping without a leadership transfer")
             }
         }
     }

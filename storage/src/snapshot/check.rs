@@ -101,7 +101,7 @@ impl CopyCheck {
         let found = self.builder.finish();
         if records != self.records || found != expected {
             return Err(damaged(format!(
-                "{} records with digest {found} arrived, {records} with {expected} were sent",
+                "received {} records with digest {found}, but {records} with {expected} were sent",
                 self.records
             )));
         }

@@ -114,7 +114,7 @@ impl Decoder {
             HEADER => parse_header(payload)?,
             RECORDS => parse_records(payload)?,
             TRAILER => parse_trailer(payload)?,
-            other => return Err(damaged(format!("a frame is of kind {other}"))),
+            other => return Err(damaged(format!("a frame has unknown kind {other}"))),
         };
         self.taken += HEAD_BYTES + length;
         Ok(Some(frame))
@@ -138,13 +138,13 @@ fn parse_header(payload: &[u8]) -> Result<Frame, Fault> {
         return Err(damaged("the header is too short"));
     };
     if magic != MAGIC {
-        return Err(damaged("the header is not one of an export"));
+        return Err(damaged("the header is not an export header"));
     }
     match u16::from_be_bytes(version) {
         EXPORT_VERSION if note.len() <= MAX_NOTE_BYTES => Ok(Frame::Header { note: note.to_vec() }),
         EXPORT_VERSION => Err(damaged("the note is too long")),
         other => Err(damaged(format!(
-            "it is in version {other}, and this program knows {EXPORT_VERSION}: upgrade this node"
+            "it has version {other}, but this binary supports {EXPORT_VERSION}: upgrade this node"
         ))),
     }
 }
@@ -171,7 +171,7 @@ fn parse_trailer(payload: &[u8]) -> Result<Frame, Fault> {
 
 fn take_length(payload: &mut &[u8], limit: usize) -> Result<usize, Fault> {
     let Some((&length, rest)) = payload.split_first_chunk() else {
-        return Err(damaged("a record ends too early"));
+        return Err(damaged("a record is truncated"));
     };
     *payload = rest;
     let length = u32::from_be_bytes(length) as usize;
@@ -180,7 +180,7 @@ fn take_length(payload: &mut &[u8], limit: usize) -> Result<usize, Fault> {
 
 fn take(payload: &mut &[u8], length: usize) -> Result<Raw, Fault> {
     let Some((taken, rest)) = payload.split_at_checked(length) else {
-        return Err(damaged("a record ends too early"));
+        return Err(damaged("a record is truncated"));
     };
     *payload = rest;
     Ok(Raw::from(taken))
@@ -262,10 +262,10 @@ mod tests {
             assert_eq!(fault.code(), "storage_bad_copy");
             assert!(fault.to_string().contains(expect), "{fault}");
         };
-        check(frame(9, |_| {}), "of kind 9");
+        check(frame(9, |_| {}), "unknown kind 9");
         check(frame(1, |out| out.extend_from_slice(b"statecpy\0\x02")), "version 2");
-        check(frame(1, |out| out.extend_from_slice(b"something else")), "not one of an export");
-        check(frame(2, |out| out.extend_from_slice(&[0, 0, 0, 9, 0, 0, 0, 9, 1])), "ends too early");
+        check(frame(1, |out| out.extend_from_slice(b"something else")), "not an export header");
+        check(frame(2, |out| out.extend_from_slice(&[0, 0, 0, 9, 0, 0, 0, 9, 1])), "is truncated");
         check(frame(2, |out| out.extend_from_slice(&[0xff; 8])), "claims");
         check(frame(3, |out| out.extend_from_slice(&[0; 8])), "a digest");
         check(vec![2, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0], "claims");

@@ -65,7 +65,7 @@ impl WriteBehind {
     fn open_with(engine: Arc<dyn Engine>, directory: &Path, limits: Limits) -> Result<WriteBehind, Fault> {
         let redo = Redo::in_directory(directory);
         if let Some(changes) = redo.read()? {
-            tracing::info!(changes = changes.len(), "applying the redo file that a crash left");
+            tracing::info!(changes = changes.len(), "applying the redo file left by a crash");
             let changes: Vec<_> = changes.iter().map(|(key, value)| (key, value.as_ref())).collect();
             engine.write_sorted(&changes)?;
             engine.flush()?;
@@ -127,7 +127,7 @@ impl Engine for WriteBehind {
         // A pending change would hide the loaded record, and only one thread at a time may write to the inner
         // engine.
         if self.shared.pending().is_used() {
-            return Err(Fault::Engine { doing: "load", detail: "something was committed before".to_owned() });
+            return Err(Fault::Engine { doing: "load", detail: "the store already has commits".to_owned() });
         }
         self.loaded.store(true, Ordering::Release);
         let mut changes: Vec<_> = piece.writes().iter().map(|(key, value)| (key, value.as_ref())).collect();

@@ -316,7 +316,7 @@ impl Drop for ExitGuard<'_> {
 }
 
 fn closed(doing: &'static str) -> Fault {
-    Fault::Engine { doing, detail: "it is closed".to_owned() }
+    Fault::Engine { doing, detail: "the store is closed".to_owned() }
 }
 
 fn check_not_failed(state: &WriterState) -> Result<(), Fault> {

@@ -174,7 +174,7 @@ fn record_bytes(bytes: &[u8]) -> Option<usize> {
 /// Reads the record at the beginning of `bytes`. Also returns its size.
 pub(super) fn read_record(bytes: &Bytes) -> Result<(Record, usize), Malformed> {
     let bad = |why| Malformed::Bytes { what: "record of the log", why };
-    let length = record_bytes(bytes).ok_or_else(|| bad("it is not whole"))?;
+    let length = record_bytes(bytes).ok_or_else(|| bad("it is incomplete"))?;
     let record = read_body(bytes.slice(FRAME_BYTES..length))?;
     let indices = match &record {
         Record::Entry(id, _) | Record::Committed(id) | Record::Purged(id) => [Some(id.index), None, None],
@@ -186,7 +186,7 @@ pub(super) fn read_record(bytes: &Bytes) -> Result<(Record, usize), Malformed> {
     };
     match indices.into_iter().flatten().all(|index| index <= LAST_INDEX) {
         true => Ok((record, length)),
-        false => Err(bad("an index that no log reaches")),
+        false => Err(bad("an index is out of range")),
     }
 }
 
@@ -203,7 +203,7 @@ fn read_body(body: Bytes) -> Result<Record, Malformed> {
         TRUNCATED => Record::Truncated(reader.u64()?),
         PURGED => Record::Purged(codec::read_log_id(&mut reader)?),
         BOUNDS => Record::Bounds(read_bounds(&mut reader)?),
-        _ => return Err(bad("a kind that this program does not know")),
+        _ => return Err(bad("a record kind that this binary does not support")),
     };
     reader.end()?;
     Ok(record)
@@ -247,7 +247,7 @@ pub(super) fn read_segment(
             Batch::Whole(records) => records,
             Batch::Broken => return (at, classify_end(bytes, start, at)),
             Batch::Unknown => {
-                return (at, End::Damaged("a record is whole, and this program cannot read it"));
+                return (at, End::Damaged("a record is intact, but this binary cannot read it"));
             }
         };
         let mut record_at = at + HEAD_BYTES;
@@ -315,7 +315,7 @@ fn classify_end(bytes: &[u8], start: u64, at: usize) -> End {
     };
     match empty_sectors(rest, at, length) > empty {
         true => End::Torn,
-        false => End::Damaged("the last batch is damaged, and not torn"),
+        false => End::Damaged("the last batch is damaged, and not by a torn write"),
     }
 }
 

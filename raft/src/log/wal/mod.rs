@@ -76,7 +76,7 @@ impl WalLog {
     ) -> io::Result<WalLog> {
         let lock = File::create(dir.join(LOCK))?;
         lock.try_lock().map_err(|error| match error {
-            TryLockError::WouldBlock => io::Error::new(io::ErrorKind::WouldBlock, "it is in use"),
+            TryLockError::WouldBlock => io::Error::new(io::ErrorKind::WouldBlock, "the log is in use"),
             TryLockError::Error(error) => error,
         })?;
         let mut state = State::default();
@@ -109,7 +109,7 @@ impl WalLog {
             state.wait(Waiter::Reply(reply));
             Ok(())
         })?;
-        done.await.unwrap_or_else(|_| Err(io::Error::other("the writer ended")))
+        done.await.unwrap_or_else(|_| Err(io::Error::other("the log writer exited")))
     }
 }
 
@@ -131,7 +131,11 @@ fn read_all(dir: &Path, state: &mut State) -> io::Result<(Vec<TrackedSegment>, u
         match ends {
             End::Damaged(why) => return Err(damaged(&segment, bytes, why)),
             End::Clean | End::Torn if bytes == 0 && segment.start != end => {
-                return Err(damaged(&segment, 0, "nothing is in it, and what was before it is missing"));
+                return Err(damaged(
+                    &segment,
+                    0,
+                    "the segment is empty, and the segments before it are missing",
+                ));
             }
             End::Torn if segments.peek().is_some() => {
                 return Err(damaged(&segment, bytes, "a batch is torn, and a segment follows"));

@@ -51,7 +51,7 @@ impl Segment {
                 continue;
             }
             let start = path.file_stem().and_then(|stem| stem.to_str()).and_then(|stem| stem.parse().ok());
-            let why = || invalid(format!("{} is no segment of a log", path.display()));
+            let why = || invalid(format!("{} is not a log segment", path.display()));
             let start = start.filter(|start| *start <= LAST_START).ok_or_else(why)?;
             let file = OpenOptions::new().read(true).write(true).open(&path)?;
             segments.push(Segment { start, file, path });

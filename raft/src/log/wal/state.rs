@@ -113,7 +113,10 @@ impl State {
         let id = entry.log_id();
         self.follows(&id)?;
         if self.pending.len() > PENDING_BYTES {
-            return Err(io::Error::new(io::ErrorKind::TimedOut, "the disk has taken nothing for too long"));
+            return Err(io::Error::new(
+                io::ErrorKind::TimedOut,
+                "writes to the disk have been stalled for too long",
+            ));
         }
         let at = self.pending().len();
         put_entry(&mut self.pending, &id, &entry.payload);
@@ -284,7 +287,7 @@ impl State {
         anew: bool,
     ) -> Result<(), &'static str> {
         if anew {
-            let Record::Bounds(bounds) = record else { return Err("a segment begins without bounds") };
+            let Record::Bounds(bounds) = record else { return Err("a segment starts without bounds") };
             let next = bounds.last.map_or(0, |id| id.index + 1);
             *self = State { bounds, begin: next, next, ..State::default() };
             return Ok(());
@@ -306,7 +309,7 @@ impl State {
                 if (Bounds { last: None, ..bounds }, next)
                     != (Bounds { last: None, ..self.bounds }, self.next)
                 {
-                    return Err("the bounds of a segment are not those of what is before it");
+                    return Err("the bounds of a segment do not match the segments before it");
                 }
             }
         }

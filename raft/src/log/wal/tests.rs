@@ -301,7 +301,7 @@ fn a_record_of_a_newer_program_is_refused() {
     format::seal(&mut batch, end as u64, end);
     rewrite(path, |file| file[end..end + batch.len()].copy_from_slice(&batch));
     let error = open(dir.path()).map(drop).unwrap_err();
-    assert!(error.to_string().contains("this program cannot read it"), "{error}");
+    assert!(error.to_string().contains("this binary cannot read it"), "{error}");
 }
 
 #[test]
@@ -380,7 +380,7 @@ fn a_missing_or_torn_segment_is_always_detected() {
     all[..all.len() - 1].iter().for_each(|path| fs::remove_file(path).unwrap());
     rewrite(&all[all.len() - 1], |file| file[600..].fill(0));
     let error = open(dir.path()).map(drop).unwrap_err();
-    assert!(error.to_string().contains("what was before it is missing"), "{error}");
+    assert!(error.to_string().contains("the segments before it are missing"), "{error}");
 }
 
 #[test]

@@ -118,7 +118,7 @@ impl Writer {
                 self.shared.notify(waiter, Ok(()));
             }
             if let Err(source) = self.remove_purged(batch.purged) {
-                self.shared.fail(Vec::new(), &Fault::Log { doing: "removing what is purged", source });
+                self.shared.fail(Vec::new(), &Fault::Log { doing: "removing purged entries", source });
                 break;
             }
         }
