@@ -1,4 +1,4 @@
-//! Writes and reads the images in a backup. They stand before the records that name them.
+//! Writes and reads the images in a backup. They precede the records that reference them.
 
 use std::io::Write;
 use std::time::Instant;

@@ -18,7 +18,7 @@
 //!
 //! The SHA-256 of the head is every chunk's associated data, which binds the manifest to its records. Every
 //! file has its own salt, and therefore its own key. A shop without images is written in version 1, which every
-//! program reads.
+//! binary reads.
 //!
 //! A running backup holds at most one frame or image, one chunk, and the parts that a bucket upload has in
 //! flight in memory. It never delays a commit: it reads from an open export.

@@ -1,4 +1,4 @@
-//! The error of a command that ends without a more specific error.
+//! The error of a command that fails without a more specific error.
 
 /// An error with a stable code and advice, where no more specific error has both.
 #[derive(Debug, thiserror::Error)]

@@ -1,12 +1,12 @@
-//! Compares the cluster's active version with the versions that this program supports. It decides whether the program
+//! Compares the cluster's active version with the versions that this binary supports. It decides whether the binary
 //! can serve a state, and which commands it may propose. [`shop::level`] defines the levels.
 //!
-//! | when | what is compared with the levels of a program | else |
+//! | when | what is compared with the versions of a binary | else |
 //! | --- | --- | --- |
-//! | a node starts, or takes a copy of the state | the state's active version | the node ends, and names the program that raised it |
-//! | a machine joins | the active version | refused, before its token is used up |
+//! | a node starts, or takes a copy of the state | the state's active version | the node exits, and names the release that raised it |
+//! | a machine joins | the active version | rejected, before its token is used up |
 //! | a command is proposed | the active version with `needs_level` | `level_too_low` |
-//! | a backup is restored | the version in its manifest | refused, before anything is written |
+//! | a backup is restored | the version in its manifest | rejected, before anything is written |
 //! | the active version is raised | what every node says that it supports | `upgrade_incomplete`, with the nodes |
 
 use raft::{Consistency, Host};

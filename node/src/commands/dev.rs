@@ -1,7 +1,7 @@
 //! `shopnode dev`: runs a shop on this machine, for trying and developing.
 //!
 //! The parent process creates the nodes' directories and starts a real `shopnode run` for each. It also runs the
-//! outside services of a shop: a card processor that charges nothing, a mail catcher and an SMS catcher. The nodes run
+//! external services of a shop: a fake payment processor, an email catcher and an SMS catcher. The nodes run
 //! as they do in production.
 
 mod child;

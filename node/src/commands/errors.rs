@@ -1,4 +1,4 @@
-//! The error text that `shopnode` ends with: one line with all causes, and a code that `shopctl explain` has a page
+//! The error text that `shopnode` exits with: one line with all causes, and a code that `shopctl explain` has a page
 //! for.
 
 use std::error::Error;

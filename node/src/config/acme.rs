@@ -1,4 +1,4 @@
-//! `[http.tls.acme]`: an authority that issues the certificate for clients by ACME (RFC 8555).
+//! `[http.tls.acme]`: a CA that issues the certificate for clients by ACME (RFC 8555).
 
 use std::fmt::{self, Display};
 use std::str::FromStr;

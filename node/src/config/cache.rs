@@ -1,4 +1,4 @@
-//! `[cache]`: answers that this node keeps, and what it tells the caches of others.
+//! `[cache]`: the responses that this node caches, and its headers for shared caches.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! `[payments]`, `[mail]` and `[sms]`: the outside services that a shop calls.
+//! `[payments]`, `[mail]` and `[sms]`: the external services that a shop calls.
 
 use reqwest::Url;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `[sign_in]` and `[staff_sign_in]`: the outside providers with whose accounts customers and staff sign in.
+//! `[sign_in]` and `[staff_sign_in]`: the identity providers that customers and staff sign in with.
 
 use reqwest::Url;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `[tax]`: the outside services that are asked before an order is taxed.
+//! `[tax]`: the external services that are asked before an order is taxed.
 
 use reqwest::Url;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `[edge.upstream]`: the merchant's own storefront, which the node answers with under the shop's address.
+//! `[edge.upstream]`: the merchant's own storefront, which the node proxies under the shop's URL.
 
 use serde::{Deserialize, Serialize};
 

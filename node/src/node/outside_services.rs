@@ -1,4 +1,4 @@
-//! Creates the clients of the configured outside services: payment providers, the mail server, the SMS provider and the
+//! Creates the clients of the configured external services: payment providers, the mail server, the SMS provider and the
 //! certificate authority.
 
 use std::fs::File;

@@ -1,5 +1,5 @@
 //! Keeps the transport in step with the replicated records. The node rejects removed nodes as soon as it applies their
-//! removal. It follows changes of addresses and authorities, publishes its own address, and renews its certificate.
+//! removal. It follows changes of addresses and CAs, publishes its own address, and renews its certificate.
 //! Commits and a timer wake it, and a pass can be repeated at any time.
 
 use std::collections::BTreeMap;

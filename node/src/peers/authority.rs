@@ -1,4 +1,4 @@
-//! Asks another node which authority signed its certificate.
+//! Asks another node which CA signed its certificate.
 //!
 //! ```text
 //! question  version u8 = 1

@@ -1,6 +1,6 @@
 //! Transfers blobs between nodes: find their holders, give one away, fetch one.
 //!
-//! Nodes of different versions rely on these bytes; the tests below pin them. A node that does not know them refuses
+//! Nodes of different versions rely on these bytes; the tests below pin them. A node that does not know them rejects
 //! the request or drops the channel. It then counts as a node without blobs.
 //!
 //! ```text

@@ -6,7 +6,7 @@
 //! confirm   version u8 = 1, answered with nothing
 //! ```
 //!
-//! A node that does not know the request refuses it. Its clock is then ignored.
+//! A node that does not know the request rejects it. Its clock is then ignored.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use net::{NetError, NodeId};

@@ -1,5 +1,5 @@
 //! Forwards commands to the leader, many in one frame. Commands that arrive while a frame is being sent go into the
-//! next one. Answers come back in the same way. A stream for each command would cost both nodes more than the command
+//! next one. Responses come back in the same way. A stream for each command would cost both nodes more than the command
 //! itself.
 //!
 //! Each leader has one channel, which is opened when there is a command to send. The leader sends a greeting first.

@@ -1,7 +1,7 @@
-//! Passes a read on to another node. It makes at most one hop.
+//! Forwards a read to another node. It makes at most one hop.
 //!
-//! Nodes of different versions rely on these bytes; the tests below pin them. A node that does not know them refuses
-//! the request, and the sender answers the read itself.
+//! Nodes of different versions rely on these bytes; the tests below pin them. A node that does not know them rejects
+//! the request, and the sender serves the read itself.
 //!
 //! ```text
 //! question  version u8 = 1 | remaining ms u32 BE | least index u64 BE | request id 16 bytes

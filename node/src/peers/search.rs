@@ -1,6 +1,6 @@
 //! Searches the logs, spans and samples that a node keeps.
 //!
-//! The request is a version byte and a [`Query`] as JSON. The answer is a [`Searched`] as JSON.
+//! The request is a version byte and a [`Query`] as JSON. The response is a [`Searched`] as JSON.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Answers the requests of this node's peers.
+//! Handles the requests of this node's peers.
 
 use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;

@@ -9,7 +9,7 @@
 //!           version u8 = 5 | as version 4 | when its certificates expire
 //! ```
 //!
-//! A node answers in the newest version that the sender understands, and ignores unknown flags. So nodes of different
+//! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
 //! versions can ask each other. The tests below pin the bytes.
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Forwards a command to the leader, and returns the answer.
+//! Forwards a command to the leader, and returns the response.
 //!
 //! Nodes of different versions exchange these bytes; the tests below pin them. The envelope holds the trace, the
 //! request id, and the data that recognises a repeated command. The message holds the remaining time instead of a
@@ -17,7 +17,7 @@
 //! Tag 4 may be followed by a byte 1: the disks are nearly full. Earlier programs ignore the byte and see an
 //! overloaded node.
 //!
-//! Every answer except 0 and 3 means that nothing was proposed.
+//! Every response except 0 and 3 means that nothing was proposed.
 
 use std::time::Duration;
 

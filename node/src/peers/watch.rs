@@ -1,4 +1,4 @@
-//! Watches which members are alive. Each is asked regularly, and counts as gone once it has not answered for a while.
+//! Watches which members are alive. Each is asked regularly, and counts as gone once it has not responded for a while.
 //!
 //! This decides only how work and reads are shared, where a wrong guess costs little time. Raft alone decides which
 //! nodes lead or vote.

@@ -1,8 +1,8 @@
-//! Remembers at which index of the log each part of the catalogue last changed. So an answer that was made earlier is
+//! Remembers at which index of the log each part of the catalogue last changed. So a response built earlier is
 //! compared with the state without reading the state.
 //!
 //! The state machine writes here while it applies an entry: before the change is visible, and before anybody is told of
-//! it. An answer from the state before is then no longer good.
+//! it. A response built from the earlier state is then stale.
 
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -4,7 +4,7 @@
 //! has lost or changed since shows only when it is read, and some records are not read for months. This module
 //! decides when to scrub; storage does the work.
 //!
-//! A node with damaged records fetches a copy, like a node that was outvoted, if a majority of the voters answers
+//! A node with damaged records fetches a copy, like a node that was outvoted, if a majority of the voters responds
 //! without it. A node without other voters stops.
 
 use std::path::PathBuf;

@@ -3,7 +3,7 @@
 //!
 //! The autopilot runs on every node and acts only on the leader. A pass takes a snapshot, decides and acts. It takes no
 //! input and can be repeated at any time. The autopilot never brings back a removed node. It never leaves the group
-//! without a majority that answers; raft checks each change again.
+//! without a majority that responds; raft checks each change again.
 
 mod decide;
 mod health_history;

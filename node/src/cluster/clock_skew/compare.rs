@@ -2,7 +2,7 @@
 //! can try any clocks.
 //!
 //! A clock that is read over a network is known with an error of half the round trip (Cristian, "Probabilistic clock
-//! synchronization", 1989): the other node read it at some moment between request and answer. The median is right as
+//! synchronization", 1989): the other node read it at some moment between request and response. The median is right as
 //! long as most clocks are, however wrong the others are.
 
 use std::collections::BTreeSet;

@@ -3,14 +3,14 @@
 //! All nodes store the same data, so their disks fill at about the same time. Each node measures the disks of its log
 //! and its state, and reports them to its peers.
 //!
-//! | which voters have room | what the leader does |
+//! | which voters have free space | what the leader does |
 //! | --- | --- |
 //! | the leader and a majority | accepts everything |
 //! | a majority, but not the leader | hands over to the voter with the most free space that is ready |
-//! | no majority, or the leader cannot hand over | refuses commands that add data (`disk_full`) |
+//! | no majority, or leadership cannot be transferred | rejects commands that add data (`disk_full`) |
 //!
 //! [`Command::adds_data`](shop::Command::adds_data) lists those commands. The state machine never checks this, because
-//! disks differ. A repeated request still gets its stored answer.
+//! disks differ. A repeated request still gets its stored response.
 
 mod decide;
 

@@ -1,4 +1,4 @@
-//! `DIR/secrets/{node.key, node.crt, ca.crt}`: the node's key, its certificate, and the authorities that it trusts. All
+//! `DIR/secrets/{node.key, node.crt, ca.crt}`: the node's key, its certificate, and the CAs that it trusts. All
 //! are PEM files with mode 0600. The node creates its key itself and never sends it.
 
 use std::io;

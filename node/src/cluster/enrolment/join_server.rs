@@ -1,4 +1,4 @@
-//! The server side of the join exchange. Any node can answer: its command that redeems the token reaches the leader,
+//! The server side of the join exchange. Any node can respond: its command that redeems the token reaches the leader,
 //! and every node can sign certificates.
 
 use std::net::SocketAddr;

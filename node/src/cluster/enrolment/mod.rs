@@ -1,7 +1,7 @@
 //! Lets machines join the cluster, and manages their certificates.
 //!
 //! This module owns the text of join tokens, the messages of the join exchange, and the certificates and keys on disk.
-//! It never decides which nodes vote. It trusts only what an authority in the replicated records has signed.
+//! It never decides which nodes vote. It trusts only what a CA in the replicated records has signed.
 
 pub(crate) mod authorities;
 pub(crate) mod credentials;

@@ -1,4 +1,4 @@
-//! Restores lost identity files from what the node still has. Its certificate contains the node's id, and the authority
+//! Restores lost identity files from what the node still has. Its certificate contains the node's id, and the CA
 //! in its state can sign another certificate. This gives no new rights: a process with the state and the seal key can
 //! do it anyway.
 

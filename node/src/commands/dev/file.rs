@@ -1,4 +1,4 @@
-//! `DIR/dev.json`: tells scripts where the shop is. Its members never change.
+//! `DIR/dev.json`: tells scripts where the shop is. Its fields never change.
 
 use std::path::PathBuf;
 

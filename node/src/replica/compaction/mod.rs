@@ -2,7 +2,7 @@
 //! records could be stored in blocks.
 //!
 //! This module decides when a node compacts, and in which order. One node of the cluster compacts at a time, under a
-//! lease in the state. The leader is last, and hands over the lead before. Storage does the work
+//! lease in the state. The leader is last, and transfers leadership first. Storage does the work
 //! ([`Store::rebuild`](storage::Store::rebuild)): commits and reads go on, and after a crash the old files are still
 //! in use.
 //!

@@ -1,4 +1,4 @@
-//! The segments of a JPEG file (ITU-T T.81, annex B): those that decoders need, and those that only tell about the photo.
+//! The segments of a JPEG file (ITU-T T.81, annex B): those that decoders need, and those that only describe the photo.
 
 use image::metadata::Orientation;
 

@@ -1,8 +1,8 @@
 //! Compares this node's digests with those of the others, and takes the node out of service if its state is wrong.
 //! That is so if a majority of the voters has another digest. It is also so if a scrub finds damaged records; then a
-//! majority of the voters must answer without this node.
+//! majority of the voters must respond without this node.
 //!
-//! A node in quarantine serves no requests and hands over the lead. It records that it needs a fresh copy, and
+//! A node in quarantine serves no requests and transfers leadership. It records that it needs a fresh copy, and
 //! restarts to fetch it (`fresh_copy.rs`). Without a majority it only raises an alarm: a repair could copy the wrong
 //! state.
 

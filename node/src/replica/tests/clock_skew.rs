@@ -1,4 +1,4 @@
-//! A leader whose clock differs from the others' hands over the lead.
+//! A leader whose clock differs from the others' transfers leadership.
 
 use std::time::Duration;
 
