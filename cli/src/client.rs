@@ -1,5 +1,5 @@
-//! Talks to the shop over HTTP. Reads are repeated when an answer is lost. Changes carry an idempotency key
-//! and are repeated with the same one. They end as done, rejected or *unknown*, never as a guess.
+//! The HTTP client. Reads are retried when a response is lost. Changes carry an idempotency key and are
+//! retried with the same one. Their result is success, rejected or *unknown*, never a guess.
 
 mod wire;
 
@@ -20,9 +20,9 @@ pub use wire::{Answer, Payload};
 use wire::{Request, Seen, pairs};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// The most attempts of one read.
+/// The maximum number of attempts for a read.
 const READ_ATTEMPTS: u32 = 4;
-/// The most attempts of one change, whatever the deadline.
+/// The maximum number of attempts for a change, regardless of the deadline.
 const CHANGE_ATTEMPTS: u32 = 100;
 
 /// A client of one shop, which may have several servers.
@@ -32,7 +32,7 @@ pub struct Client {
     servers: Vec<Url>,
     /// The sign-in whose access token requests carry, if they have no other credential.
     login: Option<Login>,
-    /// The server that answered last. The client tries the others when it cannot be reached.
+    /// The server that responded last. The client tries the others when it is unreachable.
     current: std::cell::Cell<usize>,
     deadline: Duration,
     key: Option<String>,
@@ -43,7 +43,7 @@ pub struct Client {
 /// The settings of a client's requests.
 #[derive(Debug)]
 pub struct Settings {
-    /// The time for one change, repetitions included.
+    /// The time limit for one change, including retries.
     pub deadline: Duration,
     /// The `Idempotency-Key` of the change, if the user repeats an earlier one.
     pub key: Option<String>,
@@ -70,7 +70,7 @@ impl Client {
             && !loopback
             && target.servers.iter().any(|server| server.scheme() == "http")
         {
-            output.say("warning: the token is sent over http, where others on the way can read it");
+            output.say("warning: the token is sent over unencrypted http and can be intercepted");
         }
         let http = http_client(&target.servers, |builder| {
             let builder = builder.default_headers(headers.clone()).connect_timeout(CONNECT_TIMEOUT);
@@ -89,7 +89,7 @@ impl Client {
         })
     }
 
-    /// Reads from the shop. A lost answer is requested again a few times, because a read changes nothing.
+    /// Reads from the shop. A lost response is retried a few times, because a read changes nothing.
     pub async fn get(&self, path: &[&str], query: &impl Serialize) -> Result<Answer, Failure> {
         let query = pairs(query)?;
         let request = Request {
@@ -100,7 +100,7 @@ impl Client {
             headers: HeaderMap::new(),
         };
         let end = Instant::now() + self.deadline;
-        let mut last = Failure::Unreachable("no answer came in time".into());
+        let mut last = Failure::Unreachable("timed out waiting for a response".into());
         for attempt in 0..READ_ATTEMPTS {
             let retry_after = match self.attempt(&request, end).await? {
                 Seen::Answer(answer) => return Ok(answer),
@@ -123,8 +123,8 @@ impl Client {
         Err(last)
     }
 
-    /// As [`Client::get`], for following something. While servers are away or not ready, it waits for them
-    /// until the deadline.
+    /// Like [`Client::get`], for polling. While servers are unreachable or not ready, it retries until the
+    /// deadline.
     pub async fn watch(&self, path: &[&str], query: &impl Serialize) -> Result<Answer, Failure> {
         let end = Instant::now() + self.deadline;
         for attempt in 0.. {
@@ -139,7 +139,7 @@ impl Client {
                 return Err(failure);
             }
         }
-        Err(Failure::Unreachable("no answer came in time".into()))
+        Err(Failure::Unreachable("timed out waiting for a response".into()))
     }
 
     /// Changes something by POST, with an idempotency key.
@@ -152,7 +152,7 @@ impl Client {
         let query = pairs(query)?;
         let key = self.key.clone().unwrap_or_else(fresh_key);
         let value = HeaderValue::from_str(&key)
-            .map_err(|_| Failure::Usage("--idempotency-key takes visible ASCII characters".into()))?;
+            .map_err(|_| Failure::Usage("--idempotency-key accepts only visible ASCII characters".into()))?;
         let headers = HeaderMap::from_iter([(HeaderName::from_static("idempotency-key"), value)]);
         self.change(Request { method: Method::POST, path, query, payload, headers }, Some(key)).await
     }
@@ -235,14 +235,14 @@ impl Client {
         }
         match (doubt, refused) {
             (None, Some(refusal)) => Err(Failure::Refused(Box::new(refusal))),
-            (doubt, _) => Err(unknown(doubt.unwrap_or_else(|| "the deadline passed".into()))),
+            (doubt, _) => Err(unknown(doubt.unwrap_or_else(|| "deadline exceeded".into()))),
         }
     }
 
     fn say_once(&self, doubt: &Option<String>, reason: &str, key: Option<&str>) {
         if doubt.is_none() {
             let with = key.map_or(String::new(), |key| format!(" with the same Idempotency-Key ({key})"));
-            self.output.say(&format!("no answer yet ({reason}): asking again{with}"));
+            self.output.say(&format!("no response yet ({reason}): retrying{with}"));
         }
     }
 
@@ -269,7 +269,8 @@ impl Client {
             match wire::send(&self.http, server, request, authorization.as_ref(), end).await? {
                 Seen::NotSent(reason) => refused.push(reason),
                 seen => {
-                    // After a lost answer the next attempt goes to another server: every node knows the key.
+                    // After a lost response, the next attempt goes to another server: every node knows the
+                    // key.
                     let next = if matches!(seen, Seen::Lost(_)) { index + 1 } else { index };
                     self.current.set(next % self.servers.len());
                     return Ok(seen);

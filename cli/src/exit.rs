@@ -11,7 +11,7 @@ pub enum Exit {
     Failed = 1,
     /// The command line, the profile or a file named in it is wrong, and nothing was sent.
     Usage = 2,
-    /// No server answered, and the request changed nothing.
+    /// No server responded, and the request changed nothing.
     Unreachable = 3,
     /// The request was sent, and its outcome is unknown: repeat it with the same key.
     Unknown = 4,

@@ -13,13 +13,13 @@ pub enum Failure {
     /// The command line, the profile or a file named in it cannot be used.
     #[error("{0}")]
     Usage(String),
-    /// The server answered with an error.
+    /// The server responded with an error.
     #[error("{0}")]
     Refused(Box<Refusal>),
     /// The shop accepted the work, which then failed or had another result than success.
     #[error("{0}")]
     Failed(String),
-    /// This shopctl cannot read the answer.
+    /// This shopctl cannot parse the response.
     #[error("{0}")]
     Unreadable(String),
     /// No server could be reached, and no change was sent.
@@ -33,7 +33,7 @@ pub enum Failure {
         /// The last error before the deadline.
         reason: String,
     },
-    /// So many things need attention.
+    /// The number of findings.
     #[error("findings: {0}")]
     Findings(usize),
     /// stdout cannot be written.
@@ -69,23 +69,23 @@ impl Failure {
             Self::Stdout(error) if error.kind() == io::ErrorKind::BrokenPipe => String::new(),
             Self::Refused(refusal) => refusal.render(format),
             Self::Unknown { key, reason } => {
-                let mut text = format!("error: the outcome is not known: {}\n", clean(reason));
+                let mut text = format!("error: the outcome is unknown: {}\n", clean(reason));
                 match key {
                     Some(key) => {
                         let _ = writeln!(
                             text,
-                            "  It may or may not have been carried out. To find out, repeat this command with"
+                            "  The request may or may not have been executed. To find out, retry this command with"
                         );
                         let _ = writeln!(text, "    --idempotency-key {key}");
                         let _ = writeln!(
                             text,
-                            "  It is carried out at most once, and answered as it was the first time."
+                            "  The request is executed at most once, and a retry returns the original response."
                         );
                     }
                     None => {
                         let _ = writeln!(
                             text,
-                            "  It may or may not have been carried out. Repeating this command does no harm."
+                            "  The request may or may not have been executed. It is safe to retry this command."
                         );
                     }
                 }

@@ -5,12 +5,12 @@ use std::rc::Rc;
 
 use crate::failure::Failure;
 
-/// The effect of Ctrl-C, which depends on what is under way.
+/// The effect of Ctrl-C, which depends on what is in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Meaning {
     /// Nothing is lost: shopctl stops.
     Stop,
-    /// A change was sent (with this key), and its answer has not come yet.
+    /// A change was sent (with this key), and its response has not arrived yet.
     InDoubt(Option<String>),
     /// Ctrl-C is the normal end of this verb.
     End,
@@ -40,7 +40,7 @@ impl Interrupt {
             Meaning::Stop => Err(Failure::Failed("interrupted".into())),
             Meaning::GoesOn(what) => Err(Failure::Failed(format!("interrupted; {what}"))),
             Meaning::InDoubt(key) => {
-                Err(Failure::Unknown { key, reason: "it was interrupted before the answer came".into() })
+                Err(Failure::Unknown { key, reason: "interrupted before the response arrived".into() })
             }
         }
     }

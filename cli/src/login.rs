@@ -1,7 +1,8 @@
-//! The sign-in of a member of staff: a refresh token in a file beside the profiles, which only its owner can read.
+//! The session of a staff member: a refresh token in a file next to the profiles, which only its owner can
+//! read.
 //!
-//! The access token in the file is good for a quarter of an hour. shopctl then gets new ones by itself. Two programs may do that at
-//! once: the shop gives both the same tokens.
+//! The access token in the file is valid for 15 minutes. shopctl then refreshes it automatically. Two
+//! processes may refresh concurrently: the shop gives both the same tokens.
 
 use std::cell::RefCell;
 use std::fs::{self, File};
@@ -19,11 +20,11 @@ use shop::grant::SHOPCTL;
 use crate::failure::Failure;
 use crate::profile::write_private;
 
-/// How long an access token is used: a little less than it is good for.
+/// How long an access token is used: slightly less than its lifetime.
 const USED_FOR: Duration = Duration::from_secs(13 * 60);
 /// How long one request for tokens may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The largest file, and the largest answer, that is read.
+/// The maximum size of the file, and of a response.
 const MAX_BYTES: u64 = 64 * 1024;
 
 /// The tokens of one sign-in.
@@ -64,7 +65,10 @@ impl Login {
     /// Reads the sign-in of a profile; `None` if there is none.
     pub fn load(path: PathBuf) -> Result<Option<Self>, Failure> {
         let wrong = |what: String| {
-            Failure::Usage(format!("cannot use {}: {what}; `shopctl login` makes it anew", path.display()))
+            Failure::Usage(format!(
+                "cannot use {}: {what}; run `shopctl login` to recreate it",
+                path.display()
+            ))
         };
         let file = match File::open(&path) {
             Ok(file) => file,
@@ -73,12 +77,12 @@ impl Login {
         };
         let about = file.metadata().map_err(|error| wrong(error.to_string()))?;
         if about.permissions().mode() & 0o077 != 0 {
-            return Err(wrong("others can read it".into()));
+            return Err(wrong("the file is readable by other users".into()));
         }
         let mut text = String::new();
         file.take(MAX_BYTES).read_to_string(&mut text).map_err(|error| wrong(error.to_string()))?;
         // The parser's own message would quote the tokens.
-        let tokens: Tokens = toml::from_str(&text).map_err(|_| wrong("it is damaged".into()))?;
+        let tokens: Tokens = toml::from_str(&text).map_err(|_| wrong("the file is corrupt".into()))?;
         // The file was written when the token came.
         let age = about.modified().ok().and_then(|written| written.elapsed().ok());
         let issued = age.and_then(|age| Instant::now().checked_sub(age));
@@ -119,10 +123,7 @@ impl Login {
         let ended: Result<serde_json::Value, Refused> =
             ask(http, servers, "oauth/revoke", &[("token", &token)]).await?;
         if let Err(refused) = ended {
-            return Err(Failure::Failed(format!(
-                "the shop did not sign you out: {}",
-                refused.error_description
-            )));
+            return Err(Failure::Failed(format!("sign-out failed: {}", refused.error_description)));
         }
         fs::remove_file(&self.path)
             .map_err(|error| Failure::Failed(format!("cannot remove {}: {error}", self.path.display())))
@@ -156,7 +157,7 @@ pub fn plain_client(servers: &[Url]) -> Result<reqwest::Client, Failure> {
     crate::client::http_client(servers, |builder| builder.timeout(TIMEOUT))
 }
 
-/// Sends a form as the app `shopctl`, to the first server that answers. A repetition gets the same tokens.
+/// Sends a form as the app `shopctl`, to the first server that responds. A retry gets the same tokens.
 pub async fn ask<T: DeserializeOwned>(
     http: &reqwest::Client,
     servers: &[Url],
@@ -166,22 +167,23 @@ pub async fn ask<T: DeserializeOwned>(
     let client = SHOPCTL.to_string();
     let mut form = form.to_vec();
     form.push(("client_id", &client));
-    let mut last = "no server is named".to_owned();
+    let mut last = "no server specified".to_owned();
     for server in servers {
         let url = server.join(path).map_err(|error| Failure::Usage(error.to_string()))?;
         let response = match http.post(url).timeout(TIMEOUT).form(&form).send().await {
             Ok(response) => response,
             Err(error) => {
-                last = format!("{} gives no answer: {error}", server.origin().ascii_serialization());
+                last = format!("{} did not respond: {error}", server.origin().ascii_serialization());
                 continue;
             }
         };
         let status = response.status();
         if status.is_server_error() {
-            last = format!("{} answered {status}", server.origin().ascii_serialization());
+            last = format!("{} responded with {status}", server.origin().ascii_serialization());
             continue;
         }
-        let unreadable = |_| Failure::Unreadable(format!("the server answered {status}, and no tokens"));
+        let unreadable =
+            |_| Failure::Unreadable(format!("the server responded with {status} but sent no tokens"));
         return if status.is_success() {
             Ok(Ok(response.json().await.map_err(unreadable)?))
         } else {

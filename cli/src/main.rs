@@ -34,7 +34,7 @@ use crate::interrupt::Interrupt;
 use crate::output::{Format, Output};
 use crate::target::{Environment, TargetArgs};
 
-/// Operates a shop that runs on shopnode
+/// Manage a shop that runs on shopnode
 #[derive(Debug, Parser)]
 #[command(
     name = "shopctl",
@@ -44,9 +44,9 @@ use crate::target::{Environment, TargetArgs};
     subcommand_value_name = "NOUN",
     subcommand_help_heading = "Nouns",
     disable_help_subcommand = true,
-    after_help = "Data goes to stdout, talk to stderr.\n\
-                  Exit codes: 0 done, 1 refused or failed, 2 wrong usage, 3 not reachable, 4 outcome unknown \
-                  (repeat it with the printed --idempotency-key), 5 `doctor` has findings."
+    after_help = "Data goes to stdout, messages to stderr.\n\
+                  Exit codes: 0 success, 1 rejected or failed, 2 usage error, 3 unreachable, 4 outcome unknown \
+                  (retry with the printed --idempotency-key), 5 `doctor` has findings."
 )]
 struct Arguments {
     #[command(subcommand)]
@@ -55,7 +55,7 @@ struct Arguments {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// What stdout carries: tables for people, or the API's JSON untouched
+    /// Output format: table, or json for the API's unmodified response
     #[arg(
         short,
         long,
@@ -67,11 +67,11 @@ struct Arguments {
     )]
     output: Format,
 
-    /// How long a request may take, its repetitions included, in seconds
+    /// Time limit for a request, including retries, in seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=600))]
     deadline: u64,
 
-    /// Idempotency-Key to send, to repeat a change whose outcome is unknown; a fresh one unless given
+    /// Idempotency-Key to send, to retry a change whose outcome is unknown (default: a new key)
     #[arg(long, global = true, value_name = "KEY", value_parser = parse_key)]
     idempotency_key: Option<String>,
 }

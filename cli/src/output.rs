@@ -15,7 +15,7 @@ use crate::table::Table;
 pub enum Format {
     /// Tables for people.
     Table,
-    /// The JSON that the API answered, untouched.
+    /// The API's JSON response, unmodified.
     Json,
 }
 
@@ -50,7 +50,7 @@ impl Output {
         self.format == Format::Json
     }
 
-    /// Writes one answer of the API to stdout: unchanged for scripts, otherwise as the tables that `tables`
+    /// Writes one response of the API to stdout: unchanged for scripts, otherwise as the tables that `tables`
     /// makes.
     pub fn answer<T: DeserializeOwned>(
         &self,
@@ -92,16 +92,16 @@ impl Output {
     }
 }
 
-/// Reads an answer of the API as the type that the server and shopctl share.
+/// Reads a response of the API as the type that the server and shopctl share.
 pub fn read<T: DeserializeOwned>(body: &str) -> Result<T, Failure> {
     read_borrowed(body)
 }
 
-/// As [`read`], for a type that keeps parts of the answer unchanged.
+/// As [`read`], for a type that keeps parts of the response unchanged.
 pub fn read_borrowed<'a, T: Deserialize<'a>>(body: &'a str) -> Result<T, Failure> {
     serde_json::from_str(body).map_err(|error| {
         Failure::Unreadable(format!(
-            "the answer is not what this shopctl ({}) reads: {error}; with `-o json` it is printed as it came",
+            "this shopctl ({}) cannot parse the response: {error}; use `-o json` to print it unmodified",
             env!("CARGO_PKG_VERSION")
         ))
     })

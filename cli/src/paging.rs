@@ -1,4 +1,4 @@
-//! Prints lists: one page, or all pages by their cursors, within a bound.
+//! Prints lists: one page, or all pages by following cursors, up to a limit.
 
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -9,23 +9,23 @@ use crate::failure::Failure;
 use crate::output;
 use crate::table::Table;
 
-/// The most rows of one page: the API's own bound.
+/// The maximum number of rows per page, which is the API's limit.
 const PAGE_ROWS: u16 = 100;
-/// The most pages that `--all` follows.
+/// The maximum number of pages that `--all` fetches.
 const MAX_PAGES: u32 = 1_000;
 
 /// The part of a list that the user wants.
 #[derive(Debug, clap::Args)]
 pub struct Paging {
-    /// The most rows of one answer, up to 100
+    /// Maximum number of rows per page, up to 100
     #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = clap::value_parser!(u16).range(1..=100), conflicts_with = "all")]
     limit: u16,
 
-    /// Follow the list to its end (at most 100,000 rows); with `-o json` one answer a line
+    /// Fetch all pages (at most 100,000 rows). With `-o json`, prints one response per line
     #[arg(long)]
     all: bool,
 
-    /// Go on where an earlier answer ended: its `next_cursor`
+    /// Continue from the `next_cursor` of an earlier response
     #[arg(long, value_name = "CURSOR")]
     cursor: Option<String>,
 }
@@ -66,7 +66,7 @@ pub async fn list<T: DeserializeOwned, Q: Serialize>(
     }
     if let Some(cursor) = cursor {
         let all = if paging.all { "" } else { ", or --all" };
-        context.output.say(&format!("there is more: --cursor {}{all}", cursor.as_str()));
+        context.output.say(&format!("more results: use --cursor {}{all}", cursor.as_str()));
     }
     Ok(())
 }

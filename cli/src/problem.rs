@@ -1,4 +1,4 @@
-//! The server's error answers, as shopctl shows them: code, detail, places, advice, request id.
+//! The server's error responses, as shopctl shows them: code, detail, field errors, advice, request id.
 
 use std::fmt::{self, Write};
 
@@ -7,18 +7,18 @@ use shop::http::Problem;
 
 use crate::output::{Format, clean};
 
-/// The most places of one problem that are printed; the others are counted.
+/// The maximum number of field errors printed for one problem. The rest are counted.
 const PLACES_TOLD: usize = 20;
-/// The most characters that are quoted from an answer without a problem document.
+/// The maximum number of characters quoted from a response without a problem document.
 const QUOTED_CHARS: usize = 200;
 
-/// An answer of status 400 or above.
+/// A response with status 400 or above.
 #[derive(Debug, Clone)]
 pub struct Refusal {
     /// `METHOD /path` of the request.
     pub request: String,
     pub status: u16,
-    /// The server's problem document. An answer from a proxy may have none.
+    /// The server's problem document. A response from a proxy may have none.
     pub problem: Option<Problem>,
     /// The id of the request in the server's log.
     pub request_id: Option<String>,
@@ -29,7 +29,7 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    /// Reads an error answer. The problem is `None` if the body is not `problem+json`.
+    /// Reads an error response. The problem is `None` if the body is not `problem+json`.
     pub fn read(
         request: String,
         status: u16,
@@ -59,9 +59,9 @@ impl Refusal {
         if let Some(code) = self.code() {
             let advice = match code {
                 Code::Unauthenticated => {
-                    "Sign in: `shopctl login`. A machine names a file with an API key (--token-file), or keeps the key in a profile: `shopctl profile set`."
+                    "Sign in: `shopctl login`. In scripts, pass an API key with --token-file, or store it in a profile: `shopctl profile set`."
                 }
-                Code::RecentSignInNeeded => "Sign in again: `shopctl login`. Then repeat the command.",
+                Code::RecentSignInNeeded => "Sign in again: `shopctl login`. Then retry the command.",
                 code => code.advice(),
             };
             let _ = writeln!(text, "  what to do: {advice}");
@@ -89,7 +89,7 @@ fn places(text: &mut String, problem: &Problem) {
         text.push('\n');
     }
     if problem.errors.len() > PLACES_TOLD {
-        let _ = writeln!(text, "  and {} more places", problem.errors.len() - PLACES_TOLD);
+        let _ = writeln!(text, "  and {} more errors", problem.errors.len() - PLACES_TOLD);
     }
 }
 
@@ -98,7 +98,7 @@ impl fmt::Display for Refusal {
         match &self.problem {
             Some(problem) => write!(f, "{}: {}", problem.code, problem.detail),
             None => {
-                write!(f, "the server answered {}", self.status)?;
+                write!(f, "the server responded with {}", self.status)?;
                 let quoted: String = self.body.trim().chars().take(QUOTED_CHARS).collect();
                 if quoted.is_empty() { Ok(()) } else { write!(f, ": {quoted}") }
             }
@@ -133,7 +133,7 @@ mod tests {
     fn an_answer_that_is_no_problem_is_quoted_in_part_and_made_harmless() {
         let told = refusal(502, "<h1>\x1b[31mBad gateway</h1>").render(Format::Json);
         assert!(
-            told.starts_with("error: the server answered 502: <h1>\u{fffd}[31mBad gateway</h1>\n"),
+            told.starts_with("error: the server responded with 502: <h1>\u{fffd}[31mBad gateway</h1>\n"),
             "{told}"
         );
         assert!(told.contains("(req_header)"), "{told}");

@@ -13,7 +13,7 @@ use crate::failure::Failure;
 
 /// The largest profile file that shopctl reads.
 const MAX_BYTES: u64 = 64 * 1024;
-/// The most characters of a profile's name.
+/// The maximum length of a profile name.
 const MAX_NAME: usize = 64;
 
 /// The content of the profile file.
@@ -58,14 +58,14 @@ impl Profiles {
         let mode = file.metadata().map_err(|error| wrong(error.to_string()))?.permissions().mode();
         if mode & 0o077 != 0 {
             return Err(wrong(format!(
-                "its mode is {:03o}, others can read it; run `chmod 600 {shown}`",
+                "the file has mode {:03o} and is accessible to other users; run `chmod 600 {shown}`",
                 mode & 0o777
             )));
         }
         let mut bytes = Vec::new();
         file.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(|error| wrong(error.to_string()))?;
         if bytes.len() as u64 > MAX_BYTES {
-            return Err(wrong(format!("it is larger than {MAX_BYTES} bytes")));
+            return Err(wrong(format!("the file is larger than {MAX_BYTES} bytes")));
         }
         let text = saved_text(&bytes).map_err(|error| wrong(error.to_string()))?;
         // The parser's own message would quote the line, which may have a token.
@@ -76,7 +76,7 @@ impl Profiles {
         })
     }
 
-    /// Replaces the file at once. A reader sees the old file or the new one, and only its owner can read
+    /// Replaces the file atomically. A reader sees the old file or the new one, and only its owner can read
     /// either.
     pub fn save(&self, path: &Path) -> Result<(), Failure> {
         let wrong = |error: String| Failure::Failed(format!("cannot write {}: {error}", path.display()));

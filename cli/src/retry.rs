@@ -1,4 +1,4 @@
-//! Decides when a request is repeated, and when its outcome is known.
+//! Decides when a request is retried, and when its outcome is known.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub fn pause(attempt: u32, random: f64, retry_after: Option<u64>) -> Duration {
     jittered.max(Duration::from_secs(retry_after.unwrap_or(0)))
 }
 
-/// The meaning of an error answer to a change.
+/// The meaning of an error response to a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     /// The change was not executed, and repeating it now would not help: report the error.
@@ -27,15 +27,15 @@ pub enum Verdict {
     Later,
     /// The change may have been executed: repeat it with the same key.
     InDoubt,
-    /// An earlier attempt may have been executed, and this answer does not show it: stop, and report that.
+    /// An earlier attempt may have been executed, and this response does not show it: stop, and report that.
     StillUnknown,
 }
 
-/// Judges an error answer to a change. `in_doubt` says that an earlier attempt with this key may have been
+/// Classifies an error response to a change. `in_doubt` says that an earlier attempt with this key may have been
 /// executed.
 pub fn judge(refusal: &Refusal, in_doubt: bool) -> Verdict {
     match (refusal.code(), refusal.status) {
-        // A request with the same key is under way: this client's lost attempt, or another client's.
+        // A request with the same key is in flight: this client's lost attempt, or another client's.
         (Some(Code::OutcomeUnknown | Code::GatewayTimeout | Code::IdempotencyInProgress), _) => {
             Verdict::InDoubt
         }

@@ -16,32 +16,32 @@ use crate::token::Token;
 pub const DEV_PROFILE: &str = "dev";
 /// The largest `dev.json` that shopctl reads.
 const MAX_DEV_JSON_BYTES: u64 = 64 * 1024;
-/// The most servers that one target has.
+/// The maximum number of servers of one target.
 const MAX_SERVERS: usize = 16;
 
 /// What the command line says about it.
 #[derive(Debug, Default, clap::Args)]
 pub struct TargetArgs {
-    /// Base URL of a node, like https://shop.example:8443; repeat it to name more nodes of the same shop
-    /// [env: SHOPCTL_SERVER]
-    #[arg(long, global = true, value_name = "URL", help_heading = "Which shop")]
+    /// Base URL of a node, e.g. https://shop.example:8443. Repeat it for more nodes of the same shop [env:
+    /// SHOPCTL_SERVER]
+    #[arg(long, global = true, value_name = "URL", help_heading = "Connection")]
     pub server: Vec<String>,
 
     /// Profile to use: see `shopctl profile` [env: SHOPCTL_PROFILE]
-    #[arg(long, short, global = true, value_name = "NAME", help_heading = "Which shop")]
+    #[arg(long, short, global = true, value_name = "NAME", help_heading = "Connection")]
     pub profile: Option<String>,
 
-    /// Shop of a running `shopnode dev`: its directory, or the dev.json in it [env: SHOPNODE_DEV_JSON]
-    #[arg(long, global = true, value_name = "PATH", help_heading = "Which shop")]
+    /// Connect to a running `shopnode dev`: its directory, or the dev.json in it [env: SHOPNODE_DEV_JSON]
+    #[arg(long, global = true, value_name = "PATH", help_heading = "Connection")]
     pub dev: Option<PathBuf>,
 
-    /// Access token or API key. Other users of this machine can read it here: better keep it in a profile, a
-    /// file, or the environment [env: SHOPCTL_TOKEN]
-    #[arg(long, global = true, value_name = "TOKEN", help_heading = "Which shop")]
+    /// Access token or API key. Other users of this machine can see command lines, so prefer a profile, a
+    /// file or the environment [env: SHOPCTL_TOKEN]
+    #[arg(long, global = true, value_name = "TOKEN", help_heading = "Connection")]
     pub token: Option<String>,
 
-    /// File that holds the access token or API key; `-` reads it from stdin
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Which shop")]
+    /// File that contains the access token or API key (`-` for stdin)
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Connection")]
     pub token_file: Option<PathBuf>,
 }
 
@@ -107,11 +107,11 @@ pub fn resolve(args: &TargetArgs, environment: &Environment) -> Result<Target, F
     let named = [!args.server.is_empty(), args.profile.is_some(), args.dev.is_some()];
     if named.iter().filter(|named| **named).count() > 1 {
         return Err(Failure::Usage(
-            "--server, --profile and --dev name different shops: give one of them".into(),
+            "--server, --profile and --dev are mutually exclusive: use only one".into(),
         ));
     }
     if args.token.is_some() && args.token_file.is_some() {
-        return Err(Failure::Usage("--token and --token-file are two credentials: give one of them".into()));
+        return Err(Failure::Usage("--token and --token-file are mutually exclusive: use only one".into()));
     }
     let given = match (&args.token, &args.token_file) {
         (Some(token), _) => Some(Token::parse(token, "--token")?),
@@ -178,11 +178,11 @@ fn of_dev_json(path: &Path) -> Result<Target, Failure> {
     };
     let size = std::fs::metadata(&file).map_err(|error| wrong(error.to_string()))?.len();
     if size > MAX_DEV_JSON_BYTES {
-        return Err(wrong("it is not a dev.json: too large".into()));
+        return Err(wrong("the file is too large to be a dev.json".into()));
     }
     let text = std::fs::read_to_string(&file).map_err(|error| wrong(error.to_string()))?;
     let dev: DevJson = serde_json::from_str(&text).map_err(|error| {
-        wrong(format!("it is not a dev.json (line {}, column {})", error.line(), error.column()))
+        wrong(format!("the file is not a valid dev.json (line {}, column {})", error.line(), error.column()))
     })?;
     let servers: Vec<String> = dev.nodes.into_iter().map(|node| node.http).collect();
     let token = Token::parse(&dev.admin_token, &file.display().to_string())?;
@@ -197,7 +197,7 @@ fn of_profile(name: Option<&str>, environment: &Environment) -> Result<Target, F
     };
     let Some(name) = name.or(profiles.default.as_deref()) else {
         return Err(Failure::Usage(
-            "no shop is named: give --server URL or --profile NAME, set SHOPCTL_SERVER, or make a profile with \
+            "no shop specified: use --server URL or --profile NAME, set SHOPCTL_SERVER, or create a profile with \
              `shopctl profile set NAME --server URL`"
                 .into(),
         ));
@@ -214,9 +214,9 @@ fn of_profile(name: Option<&str>, environment: &Environment) -> Result<Target, F
         (None, _) => {
             let names: Vec<&str> = profiles.profiles.keys().map(String::as_str).collect();
             let known = if names.is_empty() {
-                "there are none".into()
+                "no profiles exist".into()
             } else {
-                format!("there are: {}", names.join(", "))
+                format!("available profiles: {}", names.join(", "))
             };
             Err(Failure::Usage(format!("there is no profile `{name}`; {known}")))
         }
@@ -234,17 +234,17 @@ pub fn parse_servers(texts: &[String]) -> Result<Vec<Url>, Failure> {
 fn parse_server(text: &str) -> Result<Url, Failure> {
     let wrong = |what: &str| Failure::Usage(format!("`{text}` is not the base URL of a server: {what}"));
     let mut url =
-        Url::parse(text).map_err(|error| wrong(&format!("{error}; write it like http://127.0.0.1:8080")))?;
+        Url::parse(text).map_err(|error| wrong(&format!("{error}; expected e.g. http://127.0.0.1:8080")))?;
     if !matches!(url.scheme(), "http" | "https") || !url.has_host() {
-        return Err(wrong("it has to begin with http:// or https://"));
+        return Err(wrong("the URL must start with http:// or https://"));
     }
     if !url.username().is_empty() || url.password().is_some() {
         return Err(Failure::Usage(
-            "a server's URL holds no credentials: use --token-file or a profile".into(),
+            "a server URL must not contain credentials: use --token-file or a profile".into(),
         ));
     }
     if url.query().is_some() || url.fragment().is_some() {
-        return Err(wrong("it ends before `?` and `#`"));
+        return Err(wrong("the URL must not have a query or a fragment"));
     }
     if !url.path().ends_with('/') {
         let path = format!("{}/", url.path());
@@ -296,9 +296,9 @@ mod tests {
     #[test]
     fn the_command_line_goes_before_the_environment() {
         let (_home, mut environment) = home();
-        check(TargetArgs::default(), &environment, "no shop is named");
+        check(TargetArgs::default(), &environment, "no shop specified");
         check(profile("prod"), &environment, "https://prod.example/ sk_prod");
-        check(profile("pord"), &environment, "there is no profile `pord`; there are: prod");
+        check(profile("pord"), &environment, "there is no profile `pord`; available profiles: prod");
         environment.server = Some("http://env.example/base".into());
         environment.token = Some("sk_env".into());
         check(TargetArgs::default(), &environment, "http://env.example/base/ sk_env");

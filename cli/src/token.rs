@@ -8,7 +8,7 @@ use shop::http::saved_text;
 
 use crate::failure::Failure;
 
-/// The most bytes of a token; access tokens (JWT) are the longest, at around one kilobyte.
+/// The maximum size of a token. Access tokens (JWT) are the longest, at about one kilobyte.
 const MAX_BYTES: usize = 8 * 1024;
 
 /// An access token or API key, as sent after `Authorization: Bearer` (RFC 6750).
@@ -20,11 +20,11 @@ impl Token {
     pub fn parse(text: &str, source: &str) -> Result<Self, Failure> {
         let text = text.trim();
         if text.is_empty() {
-            return Err(Failure::Usage(format!("{source} holds no token")));
+            return Err(Failure::Usage(format!("{source} contains no token")));
         }
         if text.len() > MAX_BYTES || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err(Failure::Usage(format!(
-                "{source} holds no token: expected at most {MAX_BYTES} visible ASCII characters without spaces"
+                "{source} contains no valid token: expected at most {MAX_BYTES} visible ASCII characters without spaces"
             )));
         }
         Ok(Self(text.to_owned()))

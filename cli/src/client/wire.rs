@@ -11,16 +11,16 @@ use serde_json::Value;
 use crate::failure::Failure;
 use crate::problem::Refusal;
 
-/// How long one attempt may take; the deadline bounds all of them together.
+/// The timeout of one attempt. The deadline limits all attempts together.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
-/// The largest answer that the client reads.
+/// The maximum size of a response.
 const MAX_ANSWER_BYTES: usize = 32 * 1024 * 1024;
 
-/// A successful answer.
+/// A successful response.
 #[derive(Debug)]
 pub struct Answer {
     pub body: String,
-    /// Whether this is the stored answer to an earlier request with the same key.
+    /// Whether this is the stored response to an earlier request with the same key.
     pub replayed: bool,
 }
 
@@ -55,8 +55,7 @@ impl Payload {
     /// Makes the JSON of a request type.
     pub fn json(body: &impl Serialize) -> Result<Self, Failure> {
         let text = serde_json::to_string(body);
-        text.map(Self::Json)
-            .map_err(|error| Failure::Usage(format!("the request cannot be written: {error}")))
+        text.map(Self::Json).map_err(|error| Failure::Usage(format!("cannot serialize the request: {error}")))
     }
 }
 
@@ -75,11 +74,11 @@ pub enum Seen {
     Refused(Refusal),
     /// There was no connection, so the request was not sent.
     NotSent(String),
-    /// The request was sent, perhaps in part, and no whole answer came.
+    /// The request was sent, perhaps in part, and no complete response arrived.
     Lost(String),
 }
 
-/// Sends the request to this server, and reads the whole answer.
+/// Sends the request to this server, and reads the whole response.
 pub async fn send(
     http: &reqwest::Client,
     server: &Url,
@@ -126,7 +125,7 @@ pub async fn send(
             return Ok(Seen::NotSent(format!("cannot connect to {}: {}", origin(server), cause(&error))));
         }
         Err(error) => {
-            return Ok(Seen::Lost(format!("{} gave no answer: {}", origin(server), cause(&error))));
+            return Ok(Seen::Lost(format!("{} did not respond: {}", origin(server), cause(&error))));
         }
     };
     let status = response.status();
@@ -138,24 +137,24 @@ pub async fn send(
     let body = match read(&mut response).await {
         Ok(body) => body,
         Err(reason) => {
-            return Ok(Seen::Lost(format!("the answer of {} broke off: {reason}", origin(server))));
+            return Ok(Seen::Lost(format!("incomplete response from {}: {reason}", origin(server))));
         }
     };
     if status.is_success() {
         let body = String::from_utf8(body)
-            .map_err(|_| Failure::Unreadable("the answer is not UTF-8 text".into()))?;
+            .map_err(|_| Failure::Unreadable("the response is not valid UTF-8".into()))?;
         return Ok(Seen::Answer(Answer { body, replayed }));
     }
     let body = String::from_utf8_lossy(&body).into_owned();
     Ok(Seen::Refused(Refusal::read(shown, status.as_u16(), body, request_id, retry_after)))
 }
 
-/// Reads the whole body, within its bound.
+/// Reads the whole body, up to the size limit.
 async fn read(response: &mut reqwest::Response) -> Result<Vec<u8>, String> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| cause(&error))? {
         if body.len() + chunk.len() > MAX_ANSWER_BYTES {
-            return Err(format!("it is larger than {MAX_ANSWER_BYTES} bytes"));
+            return Err(format!("the body is larger than {MAX_ANSWER_BYTES} bytes"));
         }
         body.extend_from_slice(&chunk);
     }
@@ -164,7 +163,7 @@ async fn read(response: &mut reqwest::Response) -> Result<Vec<u8>, String> {
 
 /// Returns a query's parameters, from the type by which the server reads it. `()` has none.
 pub fn pairs(query: &impl Serialize) -> Result<Vec<(String, String)>, Failure> {
-    let wrong = || Failure::Usage("the request's parameters cannot be written as a query".into());
+    let wrong = || Failure::Usage("cannot encode the parameters as a query string".into());
     match serde_json::to_value(query) {
         Ok(Value::Null) => Ok(Vec::new()),
         Ok(Value::Object(members)) => members
@@ -203,7 +202,7 @@ fn origin(server: &Url) -> String {
 /// Returns the innermost reason, from the operating system, TLS or HTTP.
 fn cause(error: &reqwest::Error) -> String {
     if error.is_timeout() {
-        return "it took too long".into();
+        return "timed out".into();
     }
     let mut innermost: &dyn std::error::Error = error;
     for _ in 0..16 {

@@ -10,12 +10,12 @@ use crate::table::{Cell, Table};
 
 const AUTOPILOT: [&str; 4] = ["admin", "v1", "cluster", "autopilot"];
 
-/// Show and change how the cluster chooses who votes
+/// Show and change how the cluster selects its voters
 #[derive(Debug, clap::Subcommand)]
 pub enum Autopilot {
     /// Show the settings
     Get,
-    /// Change some of the settings; the others stay
+    /// Change the given settings and keep the others
     Set(Change),
 }
 
@@ -23,19 +23,19 @@ pub enum Autopilot {
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = true)]
 pub struct Change {
-    /// Whether it gives and takes votes by itself
+    /// Whether to promote and demote nodes automatically
     #[arg(long, value_name = "true|false")]
     enabled: Option<bool>,
-    /// The most nodes that vote, 1 to 7; even numbers count as the odd one below
+    /// Maximum number of voters, 1 to 7. Even numbers are rounded down
     #[arg(long, value_name = "COUNT")]
     max_voters: Option<u32>,
-    /// How long a node must have been well before it votes, in milliseconds
+    /// How long a node must be healthy before it is promoted, in milliseconds
     #[arg(long, value_name = "MS")]
     stable_ms: Option<u64>,
-    /// The most entries of the log that it may lack then
+    /// Maximum number of log entries that a node may lag behind when it is promoted
     #[arg(long, value_name = "ENTRIES")]
     max_lag: Option<u64>,
-    /// After how long a silent voter is replaced by a node that waits, in milliseconds; 0 for never
+    /// Replace an unreachable voter with a learner after this many milliseconds (0: never)
     #[arg(long, value_name = "MS")]
     replace_dead_after_ms: Option<u64>,
 }
@@ -61,7 +61,7 @@ impl Autopilot {
         let after = change.apply(output::read(&answer.body)?);
         let answer = context.client.put(&AUTOPILOT, Payload::json(&after)?).await?;
         context.changed(&answer, |settings: &Settings| {
-            ("changed the autopilot".to_owned(), vec![table(settings)])
+            ("updated the autopilot settings".to_owned(), vec![table(settings)])
         })
     }
 }

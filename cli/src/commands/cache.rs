@@ -1,4 +1,4 @@
-//! `shopctl cache`: the answers that a node keeps.
+//! `shopctl cache`: a node's response cache.
 
 use serde::Deserialize;
 
@@ -8,12 +8,12 @@ use crate::table::{Cell, Table};
 
 const CACHE: [&str; 3] = ["admin", "v1", "cache"];
 
-/// Show and empty the cache of the node that is asked
+/// Show and clear the response cache of one node
 #[derive(Debug, clap::Subcommand)]
 pub enum Cache {
-    /// Show how full the cache is, and how often it had the answer
+    /// Show the cache's size, hits and misses
     Show,
-    /// Drop all answers; a price is never old in this cache, so this is for doubts only
+    /// Remove all cached responses. Only needed for troubleshooting: cached prices are never stale
     Empty,
 }
 
@@ -46,7 +46,7 @@ impl Cache {
             }
             Self::Empty => {
                 let answer = context.client.delete(&CACHE).await?;
-                context.ended(&answer, "the cache of this node is empty")
+                context.ended(&answer, "cleared the cache of this node")
             }
         }
     }

@@ -8,13 +8,13 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table, Tone};
 
-/// Compare the nodes' clocks, and confirm one when the cluster cannot tell which is right
+/// Compare the nodes' clocks, and confirm one if the cluster cannot tell which is correct
 #[derive(Debug, clap::Subcommand)]
 pub enum Clock {
-    /// Show what each node's clock says, beside the shop's time
+    /// Show each node's clock next to the shop's time
     List,
-    /// Confirm that a node's clock is right, and let that node lead. For a cluster that answers `clock_ahead`: the shop's time
-    /// never goes back behind what this clock says
+    /// Confirm that a node's clock is correct, and make that node the leader. Use this when the cluster
+    /// returns `clock_ahead`. The shop's time can never go back before this clock's time
     Confirm {
         /// The node's id or name
         node: Reference<u64>,
@@ -49,7 +49,7 @@ impl Clock {
                 let path = ["admin", "v1", "cluster", "nodes", &id, "confirm-clock"];
                 let answer = context.client.post(&path, &(), Payload::Nothing).await?;
                 context.changed(&answer, |clocks: &Clocks| {
-                    (format!("the clock of node {node} is the shop's now"), tables(clocks))
+                    (format!("the shop now uses the clock of node {node}"), tables(clocks))
                 })
             }
         }

@@ -1,4 +1,4 @@
-//! `shopctl doctor`: what needs attention in the whole cluster, and the commands that mend it.
+//! `shopctl doctor`: problems in the cluster, and the commands that fix them.
 
 use serde::Deserialize;
 use shop::Timestamp;
@@ -8,14 +8,14 @@ use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
 
-/// List what needs attention in the whole cluster, each with the command that mends it
+/// List problems in the cluster, each with the command that fixes it
 ///
-/// Exits with 5 if there is anything. Commands other than `shopctl` run on the machine of the node.
-/// `shopctl explain` has a page for each code.
+/// Exits with 5 if there are findings. Run commands other than `shopctl` on the affected node's machine.
+/// `shopctl explain` describes each code.
 #[derive(Debug, clap::Args)]
 pub struct Doctor {}
 
-/// The answer to `GET /admin/v1/cluster/findings`.
+/// The response to `GET /admin/v1/cluster/findings`.
 #[derive(Debug, Deserialize)]
 struct Findings {
     data: Vec<Finding>,

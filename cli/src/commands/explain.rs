@@ -14,20 +14,20 @@ const SIMILAR_ENOUGH: f64 = 0.75;
 /// Explain an error code, or list all of them
 #[derive(Debug, clap::Args)]
 pub struct Explain {
-    /// Code as in an error's `code`, like out_of_stock; all are listed without one
+    /// Error code, e.g. out_of_stock (default: list all codes)
     code: Option<String>,
 }
 
 impl Explain {
     pub fn run(self, output: &Output) -> Result<(), Failure> {
         let Some(name) = self.code else { return list(output) };
-        // A code may have one page for answers and one for the log.
+        // A code may have one page for responses and one for the log.
         let pages: Vec<Page> = Page::all().filter(|page| page.code == name).collect();
         let Some(page) = pages.first() else {
             let known: Vec<&str> = Page::all().map(|page| page.code).collect();
             output.say(&format!("known codes: {}", known.join(", ")));
             let hint = nearest(&name).map_or(String::new(), |code| format!("; did you mean `{code}`?"));
-            return Err(Failure::Usage(format!("there is no code `{name}`{hint}")));
+            return Err(Failure::Usage(format!("unknown code `{name}`{hint}")));
         };
         if output.is_json() {
             return output.line(&page.object().to_string());
@@ -40,7 +40,7 @@ impl Explain {
 /// The place where a code appears.
 #[derive(Debug, Clone, Copy)]
 enum Said {
-    /// In an answer of the HTTP API, with this status.
+    /// In a response of the HTTP API, with this status.
     Http(u16),
     /// On the terminal of `shopnode join`.
     Joining,

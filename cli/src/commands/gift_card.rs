@@ -19,32 +19,32 @@ const GIFT_CARDS: [&str; 3] = ["admin", "v1", "gift-cards"];
 /// Issue, list, disable and renew gift cards
 #[derive(Debug, clap::Subcommand)]
 pub enum GiftCard {
-    /// Make a gift card, and show its code this once
+    /// Issue a gift card. Its code is shown only once
     Issue {
-        /// What it is worth, with its currency, like 50EUR
+        /// Value with currency, e.g. 50EUR
         #[arg(value_name = "MONEY", value_parser = amount::parse)]
         amount: Money,
-        /// When it expires, like 2030-01-01 (00:00 UTC) or 2030-01-01T09:00:00+01:00; never unless given
+        /// Expiry time, e.g. 2030-01-01 (00:00 UTC) or 2030-01-01T09:00:00+01:00 (default: never)
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         expires: Option<Timestamp>,
     },
-    /// List the gift cards with what they have left, the oldest first
+    /// List gift cards with their balances, oldest first
     List(Paging),
-    /// Show one gift card, and the orders that it has paid for
+    /// Show a gift card and the orders paid with it
     Get {
-        /// Its id, like gft_…
+        /// Gift card id, e.g. gft_…
         id: GiftCardId,
     },
-    /// Stop a gift card until it is renewed
+    /// Disable a gift card until it is renewed
     Disable {
-        /// Its id, like gft_…
+        /// Gift card id, e.g. gft_…
         id: GiftCardId,
     },
-    /// Give a lost, disabled or expired gift card a new code, and show it this once; the balance stays
+    /// Give a lost, disabled or expired gift card a new code, shown only once. The balance is unchanged
     Renew {
-        /// Its id, like gft_…
+        /// Gift card id, e.g. gft_…
         id: GiftCardId,
-        /// Its new expiry, like 2030-01-01 (00:00 UTC)
+        /// New expiry time, e.g. 2030-01-01 (00:00 UTC)
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         expires: Option<Timestamp>,
     },
@@ -57,13 +57,15 @@ impl GiftCard {
                 let body = Payload::json(&GiftCardInput { amount, expires_at: expires })?;
                 let answer = context.client.post(&GIFT_CARDS, &(), body).await?;
                 context
-                    .changed(&answer, |view| ("issued; nobody can show the code again".to_owned(), one(view)))
+                    .changed(&answer, |view| ("issued; the code cannot be shown again".to_owned(), one(view)))
             }
             Self::Renew { id, expires } => {
                 let (id, body) = (id.to_string(), Payload::json(&RenewalInput { expires_at: expires })?);
                 let answer =
                     context.client.post(&[&GIFT_CARDS[..], &[&id, "renew"]].concat(), &(), body).await?;
-                context.changed(&answer, |view| ("renewed; the old code is void".to_owned(), one(view)))
+                context.changed(&answer, |view| {
+                    ("renewed; the old code is no longer valid".to_owned(), one(view))
+                })
             }
             Self::List(paging) => {
                 paging::list(context, &GIFT_CARDS, paging, |limit, cursor| RulesQuery { limit, cursor }, list)

@@ -1,4 +1,4 @@
-//! `shopctl guard`: the rules by which nodes log, limit and refuse requests.
+//! `shopctl guard`: the rules by which nodes log, rate-limit and block requests.
 
 use std::net::IpAddr;
 
@@ -16,34 +16,34 @@ const RULES: [&str; 4] = ["admin", "v1", "guard", "rules"];
 const WAITING_ROOM: [&str; 4] = ["admin", "v1", "guard", "waiting-room"];
 const TEST: [&str; 4] = ["admin", "v1", "guard", "test"];
 
-/// Show, change and try the rules that refuse requests
+/// Show, change and test the rules that block or rate-limit requests
 #[derive(Debug, clap::Subcommand)]
 pub enum Guard {
-    /// List the rules, how many requests the node has refused by each in the last hour, and the waiting room
+    /// List the rules, the requests that each rejected on this node in the last hour, and the waiting room
     List,
-    /// Add a rule, or change one: it keeps what is not named
+    /// Add or update a rule. An update keeps the options that are not given
     Add(Add),
     /// Remove a rule
     Remove { name: String },
-    /// Open a waiting room that lets so many visitors a minute begin to buy
+    /// Open a waiting room that admits a fixed number of visitors per minute to start buying
     Admit {
-        /// How many, at all nodes together
+        /// Visitors per minute, across all nodes
         #[arg(value_name = "COUNT", required_unless_present = "all")]
         per_minute: Option<u32>,
-        /// Close the waiting room: all may buy
+        /// Close the waiting room and admit everyone
         #[arg(long, conflicts_with = "per_minute")]
         all: bool,
     },
-    /// Tell which rules are for a request; it is not sent
+    /// Show which rules match a request, without sending it
     Test {
         #[arg(value_name = "METHOD")]
         method: String,
         #[arg(value_name = "PATH")]
         path: String,
-        /// The address that it comes from
+        /// Source IP address of the request
         #[arg(long, value_name = "ADDRESS")]
         from: IpAddr,
-        /// A header field of it, like `User-Agent: bot`
+        /// Request header, e.g. `User-Agent: bot`
         #[arg(long, value_name = "FIELD")]
         header: Option<String>,
     },
@@ -52,30 +52,30 @@ pub enum Guard {
 /// A new rule, or the changes of one.
 #[derive(Debug, clap::Args)]
 pub struct Add {
-    /// Small letters, digits and -, like price-bots
+    /// Rule name: lowercase letters, digits and -, e.g. price-bots
     name: String,
-    /// log, limit or block; a new rule begins with log
+    /// log, limit or block (default for a new rule: log)
     #[arg(long, value_parser = word::<GuardAction>)]
     action: Option<GuardAction>,
-    /// Only requests with this method, like GET
+    /// Only requests with this method, e.g. GET
     #[arg(long)]
     method: Option<String>,
-    /// Only paths that begin like this
+    /// Only paths with this prefix
     #[arg(long)]
     path: Option<String>,
-    /// Only requests with this header field, like `User-Agent: bot`
+    /// Only requests with this header, e.g. `User-Agent: bot`
     #[arg(long, value_name = "FIELD", value_parser = header)]
     header: Option<GuardHeader>,
-    /// Only from this address or range, like 203.0.113.0/24
+    /// Only requests from this IP address or range, e.g. 203.0.113.0/24
     #[arg(long, value_name = "RANGE")]
     network: Option<String>,
-    /// Only from this country, like DE
+    /// Only requests from this country, e.g. DE
     #[arg(long, value_name = "CODE")]
     country: Option<String>,
-    /// For limit: how many an address may send a minute
+    /// For limit: maximum requests per minute from one IP address
     #[arg(long, value_name = "COUNT")]
     per_minute: Option<u32>,
-    /// Also if the rule may refuse staff, payment providers or probes
+    /// Save the rule even if it may block staff, payment providers or health checks
     #[arg(long)]
     yes: bool,
 }
@@ -119,7 +119,7 @@ impl Guard {
             }
             Self::Add(add) => {
                 let (name, confirmed) = (add.name.clone(), add.yes);
-                let sentence = format!("the rule {name} is as you said");
+                let sentence = format!("saved the rule {name}");
                 change(context, confirmed, &sentence, |rules| {
                     match rules.iter_mut().find(|rule| rule.name == name) {
                         Some(known) => *known = add.rule(Some(&*known)),
@@ -144,8 +144,8 @@ impl Guard {
                 let body = Payload::json(&WaitingRoomInput { admitted_per_minute: per_minute })?;
                 let answer = context.client.put(&WAITING_ROOM, body).await?;
                 let sentence = match per_minute {
-                    Some(count) => format!("{count} visitors a minute may begin to buy"),
-                    None => "the waiting room is closed: all may buy".to_owned(),
+                    Some(count) => format!("the waiting room admits {count} visitors per minute"),
+                    None => "the waiting room is closed: everyone is admitted".to_owned(),
                 };
                 context.ended(&answer, &sentence)
             }
@@ -175,7 +175,7 @@ async fn change(
 }
 
 fn header(text: &str) -> Result<GuardHeader, String> {
-    let (name, value) = text.split_once(':').ok_or("a field is like `User-Agent: bot`")?;
+    let (name, value) = text.split_once(':').ok_or("expected a header such as `User-Agent: bot`")?;
     Ok(GuardHeader { name: name.trim().to_owned(), value: value.trim().to_owned() })
 }
 
@@ -204,7 +204,7 @@ fn tested(view: &GuardTestView) -> Table {
 
 fn conditions(rule: &GuardRule) -> Cell {
     let header = rule.header.as_ref().map(|header| format!("{}: {}", header.name, header.value));
-    let limit = rule.per_minute.map(|count| format!("above {count} a minute"));
+    let limit = rule.per_minute.map(|count| format!("above {count} per minute"));
     let parts = [&rule.method, &rule.path, &header, &rule.network, &rule.country, &limit];
     Cell::text(parts.into_iter().flatten().map(String::as_str).collect::<Vec<_>>().join(", "))
 }

@@ -1,4 +1,4 @@
-//! `shopctl leader`: shows the leading node, and hands the lead to another one.
+//! `shopctl leader`: shows the leader, and transfers leadership.
 
 use serde::{Deserialize, Serialize};
 use shop::http::Reference;
@@ -8,20 +8,20 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table, Tone};
 
-/// Show which node leads, and hand the lead to another one
+/// Show the leader, or transfer leadership to another node
 #[derive(Debug, clap::Subcommand)]
 pub enum Leader {
-    /// Show who leads
+    /// Show the current leader
     Show,
-    /// Hand the lead over, and wait until the other node leads
+    /// Transfer leadership, and wait until the other node is the leader
     Transfer {
-        /// The id or name of the node that should lead; whoever is best able to unless given
+        /// Id or name of the new leader (default: the best candidate)
         #[arg(long, value_name = "NODE")]
         to: Option<Reference<u64>>,
     },
 }
 
-/// The leader, as the cluster and the transfer answer.
+/// The leader, as the cluster and transfer endpoints return it.
 #[derive(Debug, Deserialize)]
 struct Lead {
     leader: Option<u64>,
@@ -47,7 +47,7 @@ impl Leader {
                 context.changed(&answer, |lead: &Lead| {
                     let who =
                         lead.leader.map_or_else(|| "another node".to_owned(), |id| format!("node {id}"));
-                    (format!("{who} leads"), vec![table(lead)])
+                    (format!("{who} is the leader"), vec![table(lead)])
                 })
             }
         }

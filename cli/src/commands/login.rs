@@ -1,4 +1,5 @@
-//! `shopctl login` and `shopctl logout`: a member of staff signs in with the browser (RFC 8252), or on another device (RFC 8628).
+//! `shopctl login` and `shopctl logout`: a staff member signs in with the browser (RFC 8252), or on another
+//! device (RFC 8628).
 
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -22,18 +23,19 @@ use crate::target::{Environment, TargetArgs, parse_servers};
 const SCOPE: &str = "* offline_access";
 /// How long shopctl waits for the browser.
 const PATIENCE: Duration = Duration::from_secs(10 * 60);
-/// The most bytes of a browser's request that are read.
+/// The maximum number of bytes read from a browser's request.
 const MAX_REQUEST_BYTES: usize = 16 * 1024;
 const DEVICE_CODE: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
-/// Sign in to a shop as a member of staff
+/// Sign in to a shop as a staff member
 ///
-/// It opens the browser, or prints the address to open. The sign-in is kept beside the profiles, in a file that only you can read,
-/// and lasts until `shopctl logout`. Machines use API keys: see `shopctl client create-key`.
+/// Opens the browser, or prints the URL to open. The session is stored next to the profiles, in a file that
+/// only you can read, and lasts until `shopctl logout`. For scripts, use an API key: see
+/// `shopctl client create-key`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Example: shopctl login --server https://shop.example")]
 pub struct Login {
-    /// Sign in with the browser of another device: shopctl shows a code
+    /// Sign in with a browser on another device, using a code that shopctl shows
     #[arg(long)]
     device: bool,
 }
@@ -117,7 +119,7 @@ fn named(
 ) -> Result<(String, Vec<String>), Failure> {
     if target.dev.is_some() {
         return Err(Failure::Usage(
-            "`shopnode dev` has a key for you: sign in with --server or --profile".into(),
+            "`shopnode dev` provides an API key and needs no sign-in: use --server or --profile".into(),
         ));
     }
     let wanted = target.profile.clone().or_else(|| environment.profile.clone());
@@ -127,15 +129,16 @@ fn named(
         let host: String =
             host.chars().filter(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.')).collect();
         let name = target.profile.clone().unwrap_or(host);
-        let name = parse_name(&name).map_err(|error| Failure::Usage(format!("name a profile: {error}")))?;
+        let name = parse_name(&name)
+            .map_err(|error| Failure::Usage(format!("specify a valid --profile name: {error}")))?;
         return Ok((name, urls.iter().map(ToString::to_string).collect()));
     }
     let Some(name) = wanted.or_else(|| profiles.default.clone()) else {
-        return Err(Failure::Usage("no shop is named: give --server URL or --profile NAME".into()));
+        return Err(Failure::Usage("no shop specified: use --server URL or --profile NAME".into()));
     };
     match profiles.profiles.get(&name) {
         Some(profile) => Ok((name, profile.servers.clone())),
-        None => Err(Failure::Usage(format!("there is no profile `{name}`: give --server URL"))),
+        None => Err(Failure::Usage(format!("there is no profile `{name}`: use --server URL"))),
     }
 }
 
@@ -166,15 +169,16 @@ async fn by_browser(http: &reqwest::Client, servers: &[Url], output: &Output) ->
             ("code_challenge_method", "S256"),
         ],
     );
-    let address = address.map_err(|_| Failure::Unreadable("the shop names no address to sign in".into()))?;
+    let address =
+        address.map_err(|_| Failure::Unreadable("the shop returned an invalid sign-in URL".into()))?;
     if open_browser(address.as_str()) {
         output.say("Sign in with the browser. If it does not open, go to:");
     } else {
-        output.say("Open this address in a browser on this machine (or repeat this with --device):");
+        output.say("Open this URL in a browser on this machine (or run again with --device):");
     }
     output.say(address.as_str());
     let answered = tokio::time::timeout(PATIENCE, answer(&listener, &state, &metadata.issuer)).await;
-    let code = answered.map_err(|_| Failure::Failed("nobody has signed in for 10 minutes".into()))??;
+    let code = answered.map_err(|_| Failure::Failed("sign-in timed out after 10 minutes".into()))??;
     let form = [
         ("grant_type", "authorization_code"),
         ("code", &code),
@@ -185,23 +189,20 @@ async fn by_browser(http: &reqwest::Client, servers: &[Url], output: &Output) ->
 }
 
 fn refused(refused: crate::login::Refused) -> Failure {
-    Failure::Failed(format!(
-        "the shop did not sign you in: {} ({})",
-        refused.error_description, refused.error
-    ))
+    Failure::Failed(format!("sign-in failed: {} ({})", refused.error_description, refused.error))
 }
 
 async fn metadata(http: &reqwest::Client, servers: &[Url]) -> Result<Metadata, Failure> {
-    let mut last = Failure::Unreachable("no server is named".into());
+    let mut last = Failure::Unreachable("no server specified".into());
     for server in servers {
         let url = server.join(".well-known/oauth-authorization-server");
         let url = url.map_err(|error| Failure::Usage(error.to_string()))?;
         match http.get(url).send().await {
             Ok(response) => match response.json().await {
                 Ok(metadata) => return Ok(metadata),
-                Err(_) => last = Failure::Unreadable(format!("{server} does not say how to sign in")),
+                Err(_) => last = Failure::Unreadable(format!("{server} returned no valid OAuth metadata")),
             },
-            Err(error) => last = Failure::Unreachable(format!("{server} gives no answer: {error}")),
+            Err(error) => last = Failure::Unreachable(format!("{server} did not respond: {error}")),
         }
     }
     Err(last)
@@ -230,20 +231,23 @@ async fn answer(listener: &TcpListener, state: &str, issuer: &str) -> Result<Str
             url.query_pairs().find(|(known, _)| known == name).map(|(_, value)| value.into_owned())
         };
         if url.path() != "/callback" || get("state").as_deref() != Some(state) {
-            reply(&mut stream, "404 Not Found", "There is nothing here.").await;
+            reply(&mut stream, "404 Not Found", "Page not found.").await;
             continue;
         }
         if let Some(error) = get("error") {
             reply(&mut stream, "200 OK", "You were not signed in. You can close this page.").await;
             let detail = get("error_description").unwrap_or_default();
-            return Err(Failure::Failed(format!("the shop did not sign you in: {detail} ({error})")));
+            return Err(Failure::Failed(format!("sign-in failed: {detail} ({error})")));
         }
         match get("code").filter(|_| get("iss").is_none_or(|iss| iss == issuer)) {
             Some(code) => {
                 reply(&mut stream, "200 OK", "You are signed in. You can close this page.").await;
                 return Ok(code);
             }
-            None => reply(&mut stream, "400 Bad Request", "This is no answer of your shop.").await,
+            None => {
+                reply(&mut stream, "400 Bad Request", "This is not a valid sign-in response from your shop.")
+                    .await
+            }
         }
     }
 }
@@ -264,7 +268,7 @@ async fn request(stream: &mut TcpStream) -> Option<Url> {
     Url::parse("http://127.0.0.1/").ok()?.join(path).ok()
 }
 
-/// Answers the browser. It may have gone, and that changes nothing.
+/// Responds to the browser. It may have disconnected, which does not matter.
 async fn reply(stream: &mut TcpStream, status: &str, text: &str) {
     let body = format!("<!doctype html><html lang=\"en\"><title>shopctl</title><p>{text}</p></html>");
     let answer = format!(
@@ -279,7 +283,7 @@ async fn by_device(http: &reqwest::Client, servers: &[Url], output: &Output) -> 
     let codes = ask(http, servers, "oauth/device_authorization", &[("scope", SCOPE)]).await?;
     let codes: DeviceCodes = codes.map_err(refused)?;
     output.say(&format!(
-        "Open {} on any device, and type the code {}",
+        "Open {} on any device, and enter the code {}",
         codes.verification_uri, codes.user_code
     ));
     let end = Instant::now() + Duration::from_secs(codes.expires_in.min(PATIENCE.as_secs()));
@@ -292,10 +296,10 @@ async fn by_device(http: &reqwest::Client, servers: &[Url], output: &Output) -> 
             Ok(Err(answer)) if answer.error == "authorization_pending" => {}
             Ok(Err(answer)) if answer.error == "slow_down" => pause += 5,
             Ok(Err(answer)) => return Err(refused(answer)),
-            // A node may be away for a moment.
+            // A node may be unreachable for a moment.
             Err(failure) if failure.may_pass() => {}
             Err(failure) => return Err(failure),
         }
     }
-    Err(Failure::Failed("nobody has typed the code in time".into()))
+    Err(Failure::Failed("the code expired before it was entered".into()))
 }

@@ -8,22 +8,22 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
 
-/// List the cluster's nodes, and say which of them vote
+/// List, promote, demote and remove the cluster's nodes
 #[derive(Debug, clap::Subcommand)]
 pub enum Member {
     /// List the nodes with their role, standing and lag
     List,
-    /// Let a node vote that has caught up; the autopilot does so by itself
+    /// Promote a node that has caught up to voter. The autopilot does this automatically
     Promote {
         /// The node's id or name
         node: Reference<u64>,
     },
-    /// Take the vote from a node, which goes on as a read replica; an enabled autopilot may give it back
+    /// Demote a voter to a read replica. If enabled, the autopilot may promote it again
     Demote {
         /// The node's id or name
         node: Reference<u64>,
     },
-    /// Remove a node for good; its machine can only come back as a new node
+    /// Remove a node permanently. Its machine can only rejoin as a new node
     Remove {
         /// The node's id or name
         node: Reference<u64>,
@@ -37,7 +37,7 @@ struct Cluster {
     nodes: Vec<Node>,
 }
 
-/// One node, as its routes answer.
+/// One node, as its endpoints return it.
 #[derive(Debug, Deserialize)]
 pub(super) struct Node {
     id: u64,
@@ -60,8 +60,8 @@ impl Member {
                     .output
                     .answer(&answer.body, |cluster: &Cluster| vec![table(&cluster.nodes, cluster.leader)])
             }
-            Self::Promote { node } => order(context, node, "promote", "votes").await,
-            Self::Demote { node } => order(context, node, "demote", "does not vote any more").await,
+            Self::Promote { node } => order(context, node, "promote", "is now a voter").await,
+            Self::Demote { node } => order(context, node, "demote", "is no longer a voter").await,
             Self::Remove { node } => {
                 let path = ["admin", "v1", "cluster", "nodes", &node.to_string()];
                 let answer = context.client.delete(&path).await?;

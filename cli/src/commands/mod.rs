@@ -112,7 +112,7 @@ pub enum Noun {
     Logs(telemetry::Logs),
     Trace(telemetry::Trace),
     Top(telemetry::Top),
-    /// Write man pages and completions into a directory, for packages
+    /// Write man pages and shell completions to a directory, for packaging
     #[command(hide = true)]
     Documents {
         #[arg(value_name = "DIR")]

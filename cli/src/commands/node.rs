@@ -6,20 +6,21 @@ use super::member::order;
 use crate::context::Context;
 use crate::failure::Failure;
 
-/// Take a node out of service for a while, and bring it back
+/// Drain, undrain or compact a node
 #[derive(Debug, clap::Subcommand)]
 pub enum Node {
-    /// Let a node give up the lead and its background work, and tell balancers to send it nothing new
+    /// Take a node out of service: it hands over leadership and background work, and tells load balancers to
+    /// send no new requests
     Drain {
         /// The node's id or name
         node: Reference<u64>,
     },
-    /// End the draining of a node
+    /// Return a drained node to service
     Undrain {
         /// The node's id or name
         node: Reference<u64>,
     },
-    /// Ask a node to give its state new, small files when it is its turn
+    /// Schedule a compaction, which rewrites a node's state into smaller files. Nodes compact in turn
     Compact {
         /// The node's id or name
         node: Reference<u64>,
@@ -29,9 +30,9 @@ pub enum Node {
 impl Node {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Drain { node } => order(context, node, "drain", "drains").await,
+            Self::Drain { node } => order(context, node, "drain", "is draining").await,
             Self::Undrain { node } => order(context, node, "undrain", "is back in service").await,
-            Self::Compact { node } => order(context, node, "compact", "will compact in its turn").await,
+            Self::Compact { node } => order(context, node, "compact", "is scheduled for compaction").await,
         }
     }
 }

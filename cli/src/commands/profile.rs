@@ -13,27 +13,27 @@ use crate::table::{Cell, Table};
 use crate::target::{DEV_PROFILE, Environment, TargetArgs, parse_servers};
 use crate::token::Token;
 
-/// Keep servers with their tokens, by name
+/// Manage profiles: named servers with their tokens
 #[derive(Debug, clap::Subcommand)]
 pub enum Profile {
-    /// Make or replace a profile; its token is read from stdin or --token-file
+    /// Create or replace a profile. The token is read from stdin or --token-file
     ///
-    /// The server is the one that --server names. Profiles are kept in ~/.config/shopctl/config.toml, which only
-    /// its owner may read; SHOPCTL_CONFIG names another file.
+    /// Specify the server with --server. Profiles are stored in ~/.config/shopctl/config.toml, which must be
+    /// readable only by its owner. Set SHOPCTL_CONFIG to use another file.
     #[command(after_help = "Example: shopctl profile set prod --server https://shop.example < token.txt")]
     Set {
         #[arg(value_parser = parse_name)]
         name: String,
-        /// Use it when no shop is named; the first profile is the default anyway
+        /// Use this profile when no shop is specified. The first profile is the default automatically
         #[arg(long)]
         default: bool,
-        /// Keep no token: SHOPCTL_TOKEN or --token-file will say it each time
+        /// Store no token. Pass it each time with SHOPCTL_TOKEN or --token-file
         #[arg(long)]
         no_token: bool,
     },
     /// List the profiles, without their tokens
     List,
-    /// Forget a profile and its token
+    /// Remove a profile and its token
     Remove {
         #[arg(value_parser = parse_name)]
         name: String,
@@ -66,7 +66,7 @@ fn set(path: &Path, target: &TargetArgs, output: &Output, new: New) -> Result<()
         ));
     }
     if target.server.is_empty() {
-        return Err(Failure::Usage("`profile set` needs --server URL".into()));
+        return Err(Failure::Usage("`profile set` requires --server URL".into()));
     }
     let mut profiles = Profiles::load(path)?;
     let servers = parse_servers(&target.server)?.iter().map(ToString::to_string).collect();
@@ -82,7 +82,7 @@ fn set(path: &Path, target: &TargetArgs, output: &Output, new: New) -> Result<()
     let replaced = profiles.profiles.insert(new.name.clone(), entry).is_some();
     forget(path, &new.name)?;
     profiles.save(path)?;
-    let verb = if replaced { "replaced" } else { "made" };
+    let verb = if replaced { "replaced" } else { "created" };
     output.say(&format!("{verb} profile `{}` in {}", new.name, path.display()));
     Ok(())
 }
@@ -96,7 +96,7 @@ fn ask_for_token() -> Result<Token, Failure> {
     let text = console::Term::stderr()
         .read_secure_line()
         .map_err(|error| Failure::Usage(format!("cannot read a token from the terminal: {error}")))?;
-    Token::parse(&text, "what you typed")
+    Token::parse(&text, "the input")
 }
 
 fn list(path: &Path, environment: &Environment, output: &Output) -> Result<(), Failure> {
@@ -130,7 +130,7 @@ fn list(path: &Path, environment: &Environment, output: &Output) -> Result<(), F
         table.row(vec![Cell::text(DEV_PROFILE), Cell::text(from), Cell::text("there"), Cell::text("")]);
     }
     if table.is_empty() {
-        output.say("there are no profiles: make one with `shopctl profile set NAME --server URL`");
+        output.say("there are no profiles: create one with `shopctl profile set NAME --server URL`");
         return Ok(());
     }
     output.tables(&[table])

@@ -1,4 +1,4 @@
-//! `shopctl role`: what members of staff may do.
+//! `shopctl role`: the permissions of staff members.
 
 use shop::http::Page;
 use shop::staff::http::{RoleScopes, RoleView};
@@ -11,19 +11,19 @@ use crate::table::{Cell, Table};
 
 const ROLES: [&str; 3] = ["admin", "v1", "roles"];
 
-/// Make, list and delete the roles of the staff
+/// Create, list and delete staff roles
 #[derive(Debug, clap::Subcommand)]
 pub enum Role {
-    /// List the built-in roles and the shop's own
+    /// List built-in and custom roles
     List,
-    /// Make a role, or change what it allows; a change counts at once
+    /// Create a role, or change its scopes. Changes take effect immediately
     Create {
-        /// Small letters, digits and -, like night-shift
+        /// Role name: lowercase letters, digits and -, e.g. night-shift
         name: String,
         #[command(flatten)]
         grant: Grant,
     },
-    /// Delete a role that no member has
+    /// Delete a role that is not assigned to anyone
     Delete { name: String },
 }
 
@@ -37,7 +37,7 @@ impl Role {
             Self::Create { name, grant } => {
                 let body = Payload::json(&RoleScopes { scopes: grant.scopes()? })?;
                 let answer = context.client.put(&of(&name), body).await?;
-                context.ended(&answer, &format!("the role {name} is as you said"))
+                context.ended(&answer, &format!("saved the role {name}"))
             }
             Self::Delete { name } => {
                 let answer = context.client.delete(&of(&name)).await?;

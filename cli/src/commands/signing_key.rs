@@ -11,29 +11,29 @@ use crate::table::{Cell, Table, format_time};
 
 const KEYS: [&str; 3] = ["admin", "v1", "signing-keys"];
 
-/// Replace the keys that sign access tokens and ID tokens
+/// Rotate the keys that sign access tokens and ID tokens
 #[derive(Debug, clap::Subcommand)]
 pub enum SigningKey {
     /// List the keys
     List,
-    /// Make a new key; nobody is signed out
+    /// Create a new key. Nobody is signed out
     Rotate {
         /// What the key signs
         #[arg(value_enum)]
         kind: Kind,
     },
-    /// Retire a key at once, because somebody may have copied it
+    /// Retire a key immediately, for example if it may be compromised
     Retire {
-        /// Its id, as `list` shows it
+        /// Key id, as shown by `list`
         id: String,
     },
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Kind {
-    /// Tokens for this API (EdDSA)
+    /// Access tokens for this API (EdDSA)
     AccessTokens,
-    /// What apps learn about a sign-in (RS256)
+    /// OpenID Connect ID tokens for apps (RS256)
     IdTokens,
 }
 
@@ -61,8 +61,9 @@ impl SigningKey {
             Self::Rotate { kind } => {
                 let algorithm = if kind == Kind::AccessTokens { "EdDSA" } else { "RS256" };
                 let answer = context.client.post(&KEYS, &(), Payload::json(&Input { algorithm })?).await?;
-                context
-                    .changed(&answer, |keys: &Page<Key>| ("made a new key".into(), vec![table(&keys.data)]))
+                context.changed(&answer, |keys: &Page<Key>| {
+                    ("created a new key".into(), vec![table(&keys.data)])
+                })
             }
             Self::Retire { id } => {
                 let [admin, version, keys] = KEYS;

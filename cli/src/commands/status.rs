@@ -9,9 +9,9 @@ use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table, Tone};
 
-/// Show whether the shop serves, and its nodes
+/// Show the health of the shop and its nodes
 ///
-/// Exits with 1 if a node is not alive, no leader is known, or two nodes differ in what they hold.
+/// Exits with 1 if a node is not alive, no leader is known, or the data of two nodes differs.
 #[derive(Debug, clap::Args)]
 pub struct Status {}
 
@@ -70,7 +70,7 @@ impl Status {
 }
 
 impl Cluster {
-    /// Returns the leader, if it is alive. The answering node may not know yet that it is gone.
+    /// Returns the leader, if it is alive. The responding node may not know yet that it is down.
     fn live_leader(&self) -> Option<u64> {
         self.leader.filter(|leader| self.nodes.iter().all(|node| node.id != *leader || node.state != "down"))
     }
@@ -120,10 +120,8 @@ fn nodes(cluster: &Cluster) -> Table {
 fn low_disks(cluster: &Cluster) -> Vec<String> {
     let disks = cluster.nodes.iter().filter_map(|node| Some((node.id, node.disk.as_ref()?)));
     let low = disks.filter(|(_, disk)| disk.room != "enough");
-    low.map(|(id, disk)| {
-        format!("make room on the disk of node {id}: {} MiB are free", disk.free_bytes >> 20)
-    })
-    .collect()
+    low.map(|(id, disk)| format!("node {id} is low on disk space: {} MiB free", disk.free_bytes >> 20))
+        .collect()
 }
 
 /// Returns the problems that an operator has to look at.
@@ -133,8 +131,8 @@ fn troubles(cluster: &Cluster) -> Vec<String> {
     let (all, up) = (voters().count(), voters().filter(|node| node.state != "down").count());
     if all > 0 && up < all / 2 + 1 {
         troubles.push(format!(
-            "{up} of {all} voters can be reached, and {} are needed: the shop accepts no changes. Start the others; if they are \
-             gone for good: `shopnode recover --help`",
+            "{up} of {all} voters are reachable, but {} are needed: the shop accepts no changes. Start the others; if they are \
+             permanently lost, see `shopnode recover --help`",
             all / 2 + 1
         ));
     } else if cluster.live_leader().is_none() {
@@ -144,12 +142,12 @@ fn troubles(cluster: &Cluster) -> Vec<String> {
         troubles.push(format!("node {} is {}", node.id, node.state));
     }
     if cluster.nodes.iter().filter_map(|node| node.disk.as_ref()).any(|disk| disk.refuses) {
-        troubles.push("the disks are nearly full: the shop refuses orders and other new data".to_owned());
+        troubles.push("the disks are nearly full: the shop rejects orders and other new data".to_owned());
     }
     let mut at: BTreeMap<u64, &Digest> = BTreeMap::new();
     for digest in cluster.nodes.iter().filter_map(|node| node.digest.as_ref()) {
         if at.entry(digest.index).or_insert(digest).value != digest.value {
-            troubles.push(format!("nodes differ in what they hold at index {}", digest.index));
+            troubles.push(format!("the nodes' data differs at index {}", digest.index));
         }
     }
     troubles
@@ -183,8 +181,8 @@ mod tests {
             &["no leader is known: the shop cannot accept changes"],
         );
         check(|c| c["nodes"][1]["state"] = "fenced".into(), &["node 2 is fenced"]);
-        let lost = "1 of 2 voters can be reached, and 2 are needed: the shop accepts no changes. Start the others; if they are \
-                    gone for good: `shopnode recover --help`";
+        let lost = "1 of 2 voters are reachable, but 2 are needed: the shop accepts no changes. Start the others; if they are \
+                    permanently lost, see `shopnode recover --help`";
         check(|c| c["nodes"][1]["state"] = "down".into(), &[lost, "node 2 is down"]);
         check(
             |c| {
@@ -193,16 +191,13 @@ mod tests {
             },
             &["node 2 is down"],
         );
-        check(
-            |c| c["nodes"][1]["digest"]["value"] = "bb".into(),
-            &["nodes differ in what they hold at index 8"],
-        );
+        check(|c| c["nodes"][1]["digest"]["value"] = "bb".into(), &["the nodes' data differs at index 8"]);
         check(|c| c["nodes"][1]["digest"]["index"] = 7.into(), &[]);
         let disk = |room: &str, refuses| serde_json::json!({"free_bytes": 1 << 30, "room": room, "refuses": refuses});
         check(|c| c["nodes"][0]["disk"] = disk("low", false), &[]);
         check(
             |c| c["nodes"][0]["disk"] = disk("short", true),
-            &["the disks are nearly full: the shop refuses orders and other new data"],
+            &["the disks are nearly full: the shop rejects orders and other new data"],
         );
     }
 
@@ -216,6 +211,6 @@ mod tests {
             "name": "shop", "leader": 1, "term": 3, "active_version": 1, "nodes": [node(1, "enough"), node(2, "low")],
         });
         let warnings = low_disks(&serde_json::from_value(cluster).unwrap());
-        assert_eq!(warnings, ["make room on the disk of node 2: 5 MiB are free"]);
+        assert_eq!(warnings, ["node 2 is low on disk space: 5 MiB free"]);
     }
 }

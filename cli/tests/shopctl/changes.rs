@@ -27,7 +27,7 @@ fn a_change_sends_a_key_and_prints_what_was_made() {
     let ran = run(&shop, &CREATE);
     assert_eq!(ran.code, 0, "{ran:?}");
     assert!(ran.stdout.contains("only-once"), "{ran:?}");
-    assert!(ran.stderr.contains("made client cli_") && !ran.stderr.contains("only-once"), "{ran:?}");
+    assert!(ran.stderr.contains("created client cli_") && !ran.stderr.contains("only-once"), "{ran:?}");
     let request = shop.received().remove(0);
     assert_eq!((request.method.as_str(), request.target.as_str()), ("POST", "/admin/v1/clients"));
     assert_eq!(request.header("content-type"), Some("application/json"));
@@ -191,7 +191,7 @@ fn a_text_is_sent_again_with_a_key() {
     let shop = FakeShop::start(vec![Canned::Drop, no_content]);
     let ran = run(&shop, &["sms", "retry", "70000"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, ""), "{ran:?}");
-    assert!(ran.stderr.contains("text message 70000 is due again"), "{ran:?}");
+    assert!(ran.stderr.contains("SMS 70000 is queued for retry"), "{ran:?}");
     the_key(&shop);
     assert_eq!(shop.received()[1].target, "/admin/v1/sms/70000/retry");
 }
@@ -202,7 +202,7 @@ fn a_mail_is_sent_again_with_a_key() {
     let shop = FakeShop::start(vec![Canned::Drop, no_content]);
     let ran = run(&shop, &["notification", "retry", "70000"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, ""), "{ran:?}");
-    assert!(ran.stderr.contains("notification 70000 is due again"), "{ran:?}");
+    assert!(ran.stderr.contains("notification 70000 is queued for retry"), "{ran:?}");
     the_key(&shop);
     assert_eq!(shop.received()[1].target, "/admin/v1/notifications/70000/retry");
     assert_eq!(run(&shop, &["notification", "retry", "ord_1"]).code, 2);
@@ -244,7 +244,7 @@ fn a_member_of_staff_is_named_by_mail_address_or_id() {
     let nobody = FakeShop::start(vec![json(200, r#"{"data":[],"next_cursor":null}"#)]);
     let ran = run(&nobody, &["staff", "reset", "eve@example.com"]);
     assert!(ran.code == 1 && ran.stderr.contains("eve@example.com"), "{ran:?}");
-    assert_eq!(run(&nobody, &["staff", "reset", "eve"]).code, 2, "no mail address");
+    assert_eq!(run(&nobody, &["staff", "reset", "eve"]).code, 2, "not an email address");
 }
 
 #[test]

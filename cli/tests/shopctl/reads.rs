@@ -241,7 +241,7 @@ fn the_cache_is_shown_and_emptied() {
     }
     let shop = FakeShop::start(vec![json(204, "")]);
     let ran = run(&shop, &["cache", "empty"]);
-    assert!(ran.code == 0 && ran.stderr.contains("is empty"), "{ran:?}");
+    assert!(ran.code == 0 && ran.stderr.contains("cleared the cache"), "{ran:?}");
     let request = shop.received().remove(0);
     assert_eq!((request.method.as_str(), request.target.as_str()), ("DELETE", "/admin/v1/cache"));
 }

@@ -121,7 +121,7 @@ fn nothing_is_installed_twice_or_while_another_node_is_away() {
     ]);
     let (ran, left) = upgrade(&shop, "true");
     assert_eq!((ran.code, left.as_str()), (0, ""), "{ran:?}");
-    assert!(ran.stderr.contains("runs the new program already"), "{ran:?}");
+    assert!(ran.stderr.contains("already runs the new release"), "{ran:?}");
 
     let away = Moment { standing: "active", state: "down", most: None, applied: 5 };
     let shop = FakeShop::start(vec![told(&away, &BEFORE)]);

@@ -13,7 +13,7 @@ use crate::paging::{self, Paging};
 
 const AUDIT: [&str; 3] = ["admin", "v1", "audit"];
 
-/// List what staff and API clients have changed, newest first
+/// List changes made by staff and API clients, newest first
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct Audit {
@@ -26,16 +26,17 @@ pub struct Audit {
 /// The entries to list.
 #[derive(Debug, clap::Args)]
 struct List {
-    /// Only changes by this member of staff, client or API key: its id, email address or name
+    /// Only changes by this staff member, client or API key (id, email address or name)
     #[arg(long, value_name = "ID|NAME")]
     actor: Option<String>,
-    /// Only changes of this object: an id, an order number, or a path like `products/green-tea`, `stock/TEA-1` or `settings`
+    /// Only changes to this object: an id, an order number, or a path such as `products/green-tea`,
+    /// `stock/TEA-1` or `settings`
     #[arg(long, value_name = "ID|PATH")]
     object: Option<String>,
     /// Only this command, such as `catalog.update_product`
     #[arg(long, value_name = "NAME")]
     command: Option<String>,
-    /// Only changes at this time or later, like 2026-12-01 (00:00 UTC) or 2026-12-01T09:00:00+01:00
+    /// Only changes at or after this time, e.g. 2026-12-01 (00:00 UTC) or 2026-12-01T09:00:00+01:00
     #[arg(long, value_name = "TIME", value_parser = sheet::time)]
     since: Option<Timestamp>,
     /// Only changes before this time
@@ -47,14 +48,14 @@ struct List {
 
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
-    /// Show an entry with the values before and after
+    /// Show an entry with its old and new values
     Show {
-        /// The entry's index, as in the list
+        /// Index of the entry, as shown in the list
         index: u64,
     },
-    /// Show how long the entries are kept, or change it
+    /// Show or change the retention period of audit entries
     Retention {
-        /// The number of days, 90 to 3650
+        /// Retention period in days, 90 to 3650
         #[arg(long)]
         days: Option<u32>,
     },
@@ -80,7 +81,7 @@ impl Audit {
                 };
                 let answer = context.client.put(&path, Payload::json(&AuditRetention { days })?).await?;
                 context.changed(&answer, |kept: &AuditRetention| {
-                    (format!("entries are kept for {} days", kept.days), vec![view::retention(kept)])
+                    (format!("entries are retained for {} days", kept.days), vec![view::retention(kept)])
                 })
             }
         }

@@ -22,7 +22,7 @@ pub fn list(entries: &[AuditEntryView]) -> Table {
     table
 }
 
-/// Makes the tables of an entry: who changed it, and each member that differs.
+/// Makes the tables of an entry: who made the change, and each field that differs.
 pub fn entry(detail: &AuditEntryDetail) -> Vec<Table> {
     let entry = &detail.entry;
     let about = Table::details([

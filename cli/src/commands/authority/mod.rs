@@ -10,22 +10,22 @@ use crate::failure::Failure;
 
 const AUTHORITIES: [&str; 4] = ["admin", "v1", "cluster", "authorities"];
 
-/// List the authorities that vouch for nodes, and replace them
+/// List, rotate and retire the cluster's certificate authorities (CAs)
 ///
-/// After `rotate` the new one signs and both are trusted. Nodes renew their certificates by themselves; when `list` shows none with
-/// the old one, `retire` ends it.
+/// After `rotate`, the new CA signs certificates and both CAs are trusted. Nodes renew their certificates
+/// automatically. Once `list` shows no node on the old CA, `retire` it.
 #[derive(Debug, clap::Subcommand)]
 pub enum Authority {
-    /// List authorities with the nodes that have a certificate of each
+    /// List CAs and the nodes that use each
     List,
-    /// Make a new authority, which signs from now on; refused while a node does not answer. Join tokens that were made before are
-    /// refused from then on
+    /// Create a CA that signs all new certificates. Fails if a node is unreachable. Existing join tokens
+    /// become invalid
     Rotate,
-    /// Retire an authority for good; refused while a node has a certificate of it
+    /// Retire a CA permanently. Fails if a node still has a certificate from it
     Retire {
-        /// As the list has it
+        /// Fingerprint of the CA, as shown by `list`
         fingerprint: String,
-        /// Also while nodes do not answer: one that still has a certificate of it is locked out for good
+        /// Retire even if nodes are unreachable. Nodes that still use this CA are locked out permanently
         #[arg(long)]
         ignore_silent: bool,
     },
@@ -43,7 +43,7 @@ impl Authority {
                 let answer = context.client.post(&AUTHORITIES, &(), Payload::Nothing).await?;
                 context.changed(&answer, |made: &AuthorityView| {
                     (
-                        format!("authority {} signs from now on", made.fingerprint),
+                        format!("CA {} now signs new certificates", made.fingerprint),
                         vec![view::list(std::slice::from_ref(made))],
                     )
                 })
@@ -53,10 +53,7 @@ impl Authority {
                 let body = Payload::json(&RetireAuthorityInput { ignore_silent })?;
                 let answer = context.client.post(&path, &(), body).await?;
                 context.changed(&answer, |gone: &AuthorityView| {
-                    (
-                        format!("authority {} is retired", gone.fingerprint),
-                        vec![view::list(std::slice::from_ref(gone))],
-                    )
+                    (format!("retired CA {}", gone.fingerprint), vec![view::list(std::slice::from_ref(gone))])
                 })
             }
         }

@@ -24,7 +24,7 @@ pub fn list(authorities: &[AuthorityView]) -> Table {
     table
 }
 
-/// Makes the list, and a table of the nodes that did not answer.
+/// Makes the list, and a table of the nodes that did not respond.
 pub fn all(authorities: &AuthoritiesView) -> Vec<Table> {
     let mut tables = vec![list(&authorities.data)];
     if !authorities.silent.is_empty() {

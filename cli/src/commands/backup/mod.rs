@@ -17,25 +17,25 @@ use crate::paging::{self, Paging};
 
 const BACKUPS: [&str; 3] = ["admin", "v1", "backups"];
 
-/// Make, list and verify backups
+/// Create, list and verify backups
 ///
-/// Backups are kept by the node that answers, in a directory or a bucket: name it with --server. Where they are kept and
-/// what encrypts them is in that node's configuration, [backup].
+/// The node that receives the request stores the backups, in a directory or a bucket. Select the node with
+/// --server. The [backup] section of its configuration sets the location and the encryption.
 #[derive(Debug, clap::Subcommand)]
 pub enum Backup {
-    /// Back the shop up as it is now, while it sells
+    /// Back up the current state while the shop stays online
     Create {
         #[command(flatten)]
         waiting: Waiting,
     },
-    /// List the backups that the node keeps, newest first
+    /// List the node's backups, newest first
     List {
         #[command(flatten)]
         paging: Paging,
     },
     /// Read a whole backup and recompute the digest of every table
     Verify {
-        /// The backup, as the list has it
+        /// Name of the backup, as shown by `list`
         name: String,
         #[command(flatten)]
         waiting: Waiting,
@@ -45,7 +45,7 @@ pub enum Backup {
 /// How long to wait.
 #[derive(Debug, clap::Args)]
 pub struct Waiting {
-    /// How long to wait for the job, in seconds; with 0 its id is printed at once
+    /// How long to wait for the job, in seconds (0: print the job id and exit immediately)
     #[arg(long, value_name = "SECONDS", default_value_t = 3600, value_parser = clap::value_parser!(u64).range(0..=86_400))]
     wait: u64,
 }
@@ -73,17 +73,18 @@ impl Waiting {
         let answer = context.client.post(path, &(), Payload::Nothing).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
         if self.wait == 0 {
-            return context
-                .changed(&answer, |job: &JobAccepted| (format!("{what} is job {}", job.id), Vec::new()));
+            return context.changed(&answer, |job: &JobAccepted| {
+                (format!("started {what} as job {}", job.id), Vec::new())
+            });
         }
-        let later = format!("{what} goes on: `shopctl job get {id}`");
+        let later = format!("{what} is still running: `shopctl job get {id}`");
         context.interrupt.means(Meaning::GoesOn(later.clone()));
         let Some(answer) = watch(context, id, "records", Duration::from_secs(self.wait)).await? else {
-            return Err(Failure::Failed(format!("the job did not end within {} s; {later}", self.wait)));
+            return Err(Failure::Failed(format!("the job did not finish within {} s; {later}", self.wait)));
         };
         context.output.answer(&answer.body, |job: &JobView| job_view::one(job))?;
         let job: JobView = output::read(&answer.body)?;
-        let why = job.detail.as_deref().unwrap_or("it does not say why");
+        let why = job.detail.as_deref().unwrap_or("no reason was reported");
         match job.status {
             JobStatus::Completed => Ok(()),
             _ => Err(Failure::Failed(format!("{what} failed: {why}"))),

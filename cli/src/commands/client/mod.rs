@@ -18,19 +18,19 @@ use crate::paging::{self, Paging};
 
 const CLIENTS: [&str; 3] = ["admin", "v1", "clients"];
 
-/// Make, list and revoke API clients and their keys
+/// Create, list and revoke API clients and their keys
 #[derive(Debug, clap::Subcommand)]
 pub enum Client {
-    /// Make a client; its secret is printed once and kept nowhere
+    /// Create a client. Its secret is printed once and is not stored
     Create {
-        /// What people call it, like storefront
+        /// Display name, e.g. storefront
         name: String,
         #[command(flatten)]
         grant: Grant,
         #[command(flatten)]
         app: AppArgs,
     },
-    /// Say how people sign in for a client; it replaces what was said before
+    /// Configure user sign-in for a client, replacing its previous app settings
     SetApp {
         /// The client's name or id
         id: Reference<ClientId>,
@@ -44,29 +44,29 @@ pub enum Client {
     },
     /// Show one client with its keys
     Get {
-        /// Its name or id
+        /// The client's name or id
         id: Reference<ClientId>,
     },
     /// Revoke a client, its tokens and its keys
     Revoke {
-        /// Its name or id
+        /// The client's name or id
         id: Reference<ClientId>,
     },
-    /// Make an API key for a client; it is printed once and kept nowhere
+    /// Create an API key for a client. The key is printed once and is not stored
     CreateKey {
         /// The client's name or id
         client: Reference<ClientId>,
-        /// What people call the key
+        /// Display name of the key
         name: String,
         #[command(flatten)]
         grant: Grant,
-        /// When it expires, like 2027-01-31 (00:00 UTC) or 2027-01-31T09:00:00+01:00; never unless given
+        /// Expiry time, e.g. 2027-01-31 (00:00 UTC) or 2027-01-31T09:00:00+01:00 (default: never)
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         expires_at: Option<Timestamp>,
     },
     /// Revoke an API key
     RevokeKey {
-        /// Its name or id
+        /// The key's name or id
         id: Reference<ApiKeyId>,
     },
 }
@@ -74,7 +74,7 @@ pub enum Client {
 /// What is allowed.
 #[derive(Debug, clap::Args)]
 pub struct Grant {
-    /// What it may do, like orders:place; several are separated by commas, and * is everything
+    /// Comma-separated scopes to grant, e.g. orders:place; * grants all scopes
     #[arg(long = "scope", value_name = "SCOPES", required = true, value_parser = parse_scopes)]
     scopes: Vec<Scopes>,
 }
@@ -82,23 +82,23 @@ pub struct Grant {
 /// How people sign in for a client. Any of these options makes it an app.
 #[derive(Debug, clap::Args)]
 pub struct AppArgs {
-    /// Where people sign in for this client, and the app gets the answer: https://…, http://127.0.0.1/…, or com.example.app:/… for a
-    /// public app; repeat it for more
+    /// Redirect URI that receives the result of a sign-in: https://…, http://127.0.0.1/…, or
+    /// com.example.app:/… for a public app. Can be repeated
     #[arg(long = "redirect", value_name = "URI", help_heading = "Apps")]
     redirect_uris: Vec<String>,
-    /// Where the browser may go after signing out; repeat it for more
+    /// Allowed redirect URI after sign-out. Can be repeated
     #[arg(long = "post-logout", value_name = "URI", help_heading = "Apps")]
     post_logout_uris: Vec<String>,
-    /// The app cannot keep a secret: it runs on a phone, a desk or in a browser
+    /// Public client that cannot keep a secret: a mobile, desktop or browser app
     #[arg(long, help_heading = "Apps")]
     public: bool,
-    /// The app is the shop's own: people are not asked for consent
+    /// First-party app: users are not asked for consent
     #[arg(long, help_heading = "Apps")]
     own: bool,
-    /// Members of staff sign in, not customers
+    /// The app signs in staff members instead of customers
     #[arg(long, help_heading = "Apps")]
     staff: bool,
-    /// Take requests without PKCE from an app with a secret
+    /// Accept requests without PKCE from an app that has a secret
     #[arg(long, help_heading = "Apps")]
     no_pkce: bool,
 }
@@ -135,18 +135,18 @@ impl Client {
                 let body = Payload::json(&ClientInput { name, scopes: grant.scopes()?, app })?;
                 let answer = context.client.post(&CLIENTS, &(), body).await?;
                 context.changed(&answer, |made: &ClientCreated| {
-                    (format!("made client {}", made.client_id), view::created(made))
+                    (format!("created client {}", made.client_id), view::created(made))
                 })
             }
             Self::SetApp { id, app } => {
                 let settings = app.settings();
-                let missing = || Failure::Usage("say how people sign in: --redirect URI".into());
+                let missing = || Failure::Usage("no app settings given: use --redirect URI".into());
                 let body = Payload::json(&settings.ok_or_else(missing)?)?;
                 let id = id.to_string();
                 let path = [of(&id).as_slice(), &["app"]].concat();
                 let answer = context.client.put(&path, body).await?;
                 context.changed(&answer, |client: &ClientView| {
-                    (format!("people sign in for client {}", client.id), view::one(client))
+                    (format!("configured sign-in for client {}", client.id), view::one(client))
                 })
             }
             Self::List { paging } => {
@@ -167,7 +167,7 @@ impl Client {
                 let path = [of(&client).as_slice(), &["keys"]].concat();
                 let answer = context.client.post(&path, &(), body).await?;
                 context.changed(&answer, |made: &ApiKeyCreated| {
-                    (format!("made key {}", made.id), view::key_created(made))
+                    (format!("created key {}", made.id), view::key_created(made))
                 })
             }
             Self::RevokeKey { id } => {

@@ -11,7 +11,7 @@ use crate::paging::{self, Paging};
 
 const GROUPS: [&str; 3] = ["admin", "v1", "groups"];
 
-/// Show consumer groups, and have them read events again
+/// Show consumer groups and reset their offsets
 #[derive(Debug, clap::Subcommand)]
 pub enum Group {
     /// List consumer groups
@@ -19,23 +19,23 @@ pub enum Group {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Show a group: its members, and how far each partition is
+    /// Show a group's members and its offset in each partition
     Get {
-        /// Group, as in the list
+        /// Group name, as shown by `list`
         group: String,
     },
-    /// Say where a group goes on with a partition, backwards too
+    /// Set a group's offset in a partition, forwards or backwards
     ///
-    /// What its members are doing is fenced off: they hear of it with their next heartbeat.
+    /// Work that the group's members have in flight is fenced off. They are notified on their next heartbeat.
     Reset {
-        /// Group, as in the list
+        /// Group name, as shown by `list`
         group: String,
-        /// Topic, like orders
+        /// Topic name, e.g. orders
         topic: String,
-        /// The partition, from 0
+        /// Partition number, starting at 0
         #[arg(long, value_name = "N")]
         partition: u16,
-        /// The last sequence number that counts as finished; 0 to begin with the oldest event that is kept
+        /// Last sequence number that counts as processed (0: start at the oldest retained event)
         #[arg(long, value_name = "SEQ")]
         to: u64,
     },
@@ -55,7 +55,7 @@ impl Group {
             }
             Self::Reset { group, topic, partition, to } => {
                 let path = [admin, version, groups, &group, "offsets", "reset"];
-                let sentence = format!("{group} reads partition {partition} of {topic} from behind {to}");
+                let sentence = format!("{group} resumes partition {partition} of {topic} after {to}");
                 let body = Payload::json(&PositionInput { topic, partition, seq: to })?;
                 let answer = context.client.post(&path, &(), body).await?;
                 context.changed(&answer, |now: &EpochView| {

@@ -20,7 +20,7 @@ pub enum Job {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Show how far a job is, and what went wrong
+    /// Show a job's progress and errors
     Get { id: JobId },
 }
 

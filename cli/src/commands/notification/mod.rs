@@ -1,4 +1,4 @@
-//! `shopctl notification`: the mails about orders.
+//! `shopctl notification`: order emails.
 
 mod view;
 
@@ -13,20 +13,20 @@ use crate::paging::{self, Paging};
 
 const NOTIFICATIONS: [&str; 3] = ["admin", "v1", "notifications"];
 
-/// List the mails that orders call for, and send those again that have failed
+/// List order emails, and retry failed ones
 #[derive(Debug, clap::Subcommand)]
 pub enum Notification {
-    /// List notifications, those of the newest events first
+    /// List notifications, newest event first
     List {
-        /// Only those in this state: pending, sent or failed
+        /// Filter by status: pending, sent or failed
         #[arg(long, value_parser = word::<Status>)]
         status: Option<Status>,
         #[command(flatten)]
         paging: Paging,
     },
-    /// Send a mail again that has failed, with all tries before it
+    /// Retry a failed email. Its attempt count is reset
     Retry {
-        /// The sequence number of the event that it follows from, as in `notification list`
+        /// Sequence number of the event that triggered the email, as shown by `notification list`
         seq: u64,
     },
 }
@@ -42,7 +42,7 @@ impl Notification {
                 let [admin, version, notifications] = NOTIFICATIONS;
                 let path = [admin, version, notifications, &seq.to_string(), "retry"];
                 let answer = context.client.post(&path, &(), Payload::Nothing).await?;
-                context.ended(&answer, &format!("notification {seq} is due again"))
+                context.ended(&answer, &format!("notification {seq} is queued for retry"))
             }
         }
     }

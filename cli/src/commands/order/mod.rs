@@ -33,21 +33,21 @@ const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
 /// List, show, cancel, refund, ship and erase orders
 #[derive(Debug, clap::Subcommand)]
 pub enum Order {
-    /// List orders, the newest first
+    /// List orders, newest first
     List {
-        /// Only those in this state: pending_payment, open, completed, canceled or expired
+        /// Filter by status: pending_payment, open, completed, canceled or expired
         #[arg(long, value_parser = word::<Status>)]
         status: Option<Status>,
-        /// Only those with money that was to go back and did not, because its refund has failed
+        /// Only orders that are still owed money because a refund failed
         #[arg(long)]
         refund_failed: bool,
-        /// Only those with a refund that staff have to send, because the payment was manual
+        /// Only orders with a refund that staff must send, because the payment was manual
         #[arg(long, conflicts_with = "refund_failed")]
         refund_to_send: bool,
-        /// Only those placed at this time or later, like 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
+        /// Only orders placed at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         from: Option<Timestamp>,
-        /// Only those placed before this time
+        /// Only orders placed before this time
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         until: Option<Timestamp>,
         #[command(flatten)]
@@ -55,20 +55,21 @@ pub enum Order {
     },
     /// Show one order with its lines, payments and shipments
     Get {
-        /// Its number or id
+        /// Order number or id
         id: Reference<OrderId>,
     },
-    /// Cancel an order: its stock is released, its payment undone
+    /// Cancel an order, release its stock, and void or refund its payment
     ///
-    /// While a payment is under way it is only asked for, and done when that has ended. Of an order of which a part has shipped only
-    /// the rest can be canceled: the order goes on without it, and what was paid for it is given back.
+    /// If a payment is in progress, the order is canceled when that payment finishes. If part of the order
+    /// has shipped, only the rest can be canceled: the order continues without those units, and they are
+    /// refunded.
     Cancel {
-        /// Its number or id
+        /// Order number or id
         id: Reference<OrderId>,
-        /// Only what has not shipped
+        /// Cancel only the units that have not shipped
         #[arg(long, conflicts_with = "lines")]
         rest: bool,
-        /// Only these units of a line, like 0=2: the line's number as `order get` shows it, and how many
+        /// Cancel only these units, e.g. 0=2: the line number from `order get`, and the quantity
         #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
         lines: Vec<FulfilmentLineInput>,
         #[command(flatten)]
@@ -76,22 +77,24 @@ pub enum Order {
     },
     /// Record that an order was paid outside the shop, by bank transfer or in cash
     MarkPaid {
-        /// Its number or id
+        /// Order number or id
         id: Reference<OrderId>,
     },
-    /// Give money back from all payments of an order; gift cards get what the others cannot take
+    /// Refund an order across all its payments. Gift cards are refunded last
     ///
-    /// Without --line, --shipping and --amount, everything is refunded. To refund units that have not shipped, cancel them.
+    /// Without --line, --shipping and --amount, everything is refunded. To refund units that have not
+    /// shipped, cancel them.
     Refund {
-        /// Its number or id
+        /// Order number or id
         id: Reference<OrderId>,
-        /// Shipped units of a line, like 0=2: the line's number as `order get` shows it, and how many
+        /// Shipped units to refund, e.g. 0=2: the line number from `order get`, and the quantity
         #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
         lines: Vec<FulfilmentLineInput>,
-        /// This much of the shipping, with tax, like 4.90EUR
+        /// Shipping amount to refund, including tax, e.g. 4.90EUR
         #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
         shipping: Option<Money>,
-        /// How much in all, like 12.50EUR; what --line and --shipping do not cover is goodwill
+        /// Total amount to refund, e.g. 12.50EUR. Any part that --line and --shipping do not cover counts as
+        /// goodwill
         #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
         amount: Option<Money>,
         #[command(flatten)]
@@ -100,14 +103,14 @@ pub enum Order {
     Ship(ship::Ship),
     /// Show each step of an order with the index of its log entry
     Timeline {
-        /// Its number or id
+        /// Order number or id
         id: Reference<OrderId>,
     },
-    /// Erase who ordered and where it went; the order stays
+    /// Erase the customer's details and address from an order, and keep the order
     ///
-    /// For guests. It cannot be undone, and what has not shipped can then not be sent to anybody.
+    /// For guest orders. This cannot be undone, and unshipped units can no longer be delivered.
     Erase {
-        /// Its number or id
+        /// Order number or id
         id: Reference<OrderId>,
     },
 }
@@ -149,7 +152,7 @@ impl Order {
                 let body = Payload::json(&OrderRefundInput { amount, lines, shipping })?;
                 let answer = context.client.post(&of(&id.to_string(), &["refunds"]), &(), body).await?;
                 context.changed(&answer, |order: &OrderView| {
-                    let sentence = format!("the refunds of order {} are now these", order.number);
+                    let sentence = format!("order {} now has these refunds", order.number);
                     (with_open_refunds(sentence, order), vec![payment::view::refunds(&order.refunds)])
                 })
             }
@@ -209,7 +212,7 @@ pub fn is_fully_refunded(order: &OrderView) -> bool {
 
 fn canceled(order: &OrderView) -> String {
     let sentence = if order.cancel_requested {
-        format!("order {} is canceled as soon as its payment has ended", order.number)
+        format!("order {} will be canceled when its pending payment finishes", order.number)
     } else {
         format!("order {} is {}", order.number, word_of(&order.status))
     };
@@ -228,7 +231,7 @@ fn partly_canceled(order: &OrderView) -> String {
         format!("{} {verb}", format_money(Money::new(amount, order.currency)))
     };
     let sentence = format!(
-        "a part of order {} is canceled, and {money}; the order is {}",
+        "part of order {} is canceled, and {money}; the order is {}",
         order.number,
         word_of(&order.status)
     );
@@ -250,7 +253,7 @@ fn open_refunds(order: &OrderView) -> Vec<String> {
             format!(" --amount {}", format_money(failed).replace(' ', ""))
         };
         Some(format!(
-            "its refund of {} has failed: `shopctl payment refund {}{part}` sends it again",
+            "a refund of {} failed: `shopctl payment refund {}{part}` retries it",
             format_money(failed),
             attempt.id
         ))

@@ -12,30 +12,30 @@ use crate::failure::Failure;
 use crate::output;
 use crate::table::word_of;
 
-/// Say that an order, or a part of it, has been shipped
+/// Mark an order, or part of it, as shipped
 #[derive(Debug, clap::Args)]
 pub struct Ship {
-    /// Its number or id
+    /// Order number or id
     id: Reference<OrderId>,
 
-    /// Units of a line, like 0=2: the line's number as `order get` shows it, and how many. All that has not shipped
-    /// unless given
+    /// Units to ship, e.g. 0=2: the line number from `order get`, and the quantity (default: all unshipped
+    /// units)
     #[arg(long = "line", value_name = "LINE=UNITS", value_parser = parse_line)]
     lines: Vec<FulfilmentLineInput>,
 
-    /// Who carries it, like DHL
+    /// Carrier name, e.g. DHL
     #[arg(long, requires = "tracking_number")]
     carrier: Option<String>,
 
-    /// The carrier's number of it
+    /// The carrier's tracking number
     #[arg(long, value_name = "NUMBER", requires = "carrier")]
     tracking_number: Option<String>,
 
-    /// Where the customer can follow it
+    /// Tracking URL for the customer
     #[arg(long, value_name = "URL", requires = "tracking_number")]
     tracking_url: Option<String>,
 
-    /// Ship it without a question, also if its payment is refunded, disputed or not captured
+    /// Ship without confirmation, even if the payment is refunded, disputed or not captured
     #[arg(long)]
     yes: bool,
 }
@@ -48,10 +48,7 @@ impl Ship {
         {
             let mut doubts = warnings::sentences(&order.body, |_| true);
             let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
-            doubts.extend(
-                refunded
-                    .map(|order| format!("all that was paid for order {} has been refunded", order.number)),
-            );
+            doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
             if !doubts.is_empty() {
                 context.doubt(&doubts.join("; "), "Ship it anyway?").await?;
             }
@@ -71,7 +68,7 @@ impl Ship {
 }
 
 pub fn parse_line(text: &str) -> Result<FulfilmentLineInput, String> {
-    let wrong = || "expected a line's number and units, like 0=2".to_owned();
+    let wrong = || "expected a line number and a quantity, e.g. 0=2".to_owned();
     let (line, quantity) = text.split_once('=').ok_or_else(wrong)?;
     let (line, quantity) = (line.parse().map_err(|_| wrong())?, quantity.parse().map_err(|_| wrong())?);
     Ok(FulfilmentLineInput { line, quantity })

@@ -1,5 +1,5 @@
-//! Prints an order's history: one line for each event, and below it one for each mail and text message that
-//! the event caused.
+//! Prints an order's history: one line for each event, followed by one for each email and SMS that the event
+//! triggered.
 
 use shop::order::http::TimelineStepView;
 
@@ -52,7 +52,7 @@ fn became(status: &impl serde::Serialize, tries: u32, reason: Option<&str>) -> S
     words.join(" ")
 }
 
-/// Returns the members of an event's data that the order itself does not show: `amount=9.99 EUR status=paid`.
+/// Returns the fields of an event's data that the order itself does not show: `amount=9.99 EUR status=paid`.
 /// For a movement of stock it returns only the changes: `held=+2 sku=TEA-1`. `shopctl stock movements` has
 /// the rest.
 fn detail(data: &serde_json::Value) -> String {

@@ -5,7 +5,7 @@ use shop::money::{Currency, MAX_AMOUNT_MINOR, Money};
 
 /// Reads digits, an optional point with at most as many decimals as the currency has, and the currency.
 pub fn parse(text: &str) -> Result<Money, String> {
-    let wrong = || "expected an amount with its currency, like 12.50EUR".to_owned();
+    let wrong = || "expected an amount with its currency, e.g. 12.50EUR".to_owned();
     let split = text.len().checked_sub(3).filter(|split| text.is_char_boundary(*split)).ok_or_else(wrong)?;
     let (number, currency) = text.split_at(split);
     let currency: Currency = currency.parse().map_err(|error| format!("{error}"))?;
@@ -16,7 +16,7 @@ pub fn parse(text: &str) -> Result<Money, String> {
     };
     let decimals = currency.exponent() as usize;
     if fraction.len() > decimals {
-        return Err(format!("{currency} has {decimals} decimals"));
+        return Err(format!("{currency} has {decimals} decimal places"));
     }
     let digits = format!("{whole}{fraction:0<decimals$}");
     if whole.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {

@@ -26,42 +26,42 @@ const PAYMENTS: [&str; 3] = ["admin", "v1", "payments"];
 /// List, show, capture, void and refund payments
 #[derive(Debug, clap::Subcommand)]
 pub enum Payment {
-    /// List payments, those of the newest orders first
+    /// List payments, newest order first
     List {
-        /// Only those in this state: created, sending, requires_action, authorized, capturing, captured, voiding,
+        /// Filter by status: created, sending, requires_action, authorized, capturing, captured, voiding,
         /// voided, canceling, canceled, declined or unknown
         #[arg(long, value_parser = word::<State>)]
         status: Option<State>,
         #[command(flatten)]
         paging: Paging,
     },
-    /// List what providers have that no order claims
+    /// List payments at providers that match no order
     Unmatched {
         #[command(flatten)]
         paging: Paging,
     },
     /// Show one payment
     Get {
-        /// Its id, or the number of its order
+        /// Payment id or order number
         id: Reference<PaymentId>,
     },
-    /// Take money that is authorized
+    /// Capture an authorized payment
     Capture {
-        /// Its id, or the number of its order
+        /// Payment id or order number
         id: Reference<PaymentId>,
         #[command(flatten)]
         part: Part,
     },
-    /// Let go of money that is authorized
+    /// Void an authorized payment
     Void {
-        /// Its id, or the number of its order
+        /// Payment id or order number
         id: Reference<PaymentId>,
     },
-    /// Give money back
+    /// Refund a payment
     ///
-    /// It is done when the provider says so: `payment get` and `order get` show how far it is.
+    /// The refund is complete when the provider confirms it. `payment get` and `order get` show its status.
     Refund {
-        /// Its id, or the number of its order
+        /// Payment id or order number
         id: Reference<PaymentId>,
         #[command(flatten)]
         part: Part,
@@ -70,9 +70,9 @@ pub enum Payment {
     },
     /// Record that you have sent the refund of a manual payment
     ///
-    /// The customer then gets the email about it.
+    /// The customer then receives the refund email.
     MarkRefunded {
-        /// Its id, or the number of its order
+        /// Refund id or order number
         id: Reference<RefundId>,
     },
     PayLater(pay_later::PayLater),
@@ -90,7 +90,7 @@ struct ListQuery {
 /// How much.
 #[derive(Debug, clap::Args)]
 pub struct Part {
-    /// How much, with its currency, like 12.50EUR; all of it unless given
+    /// Amount with currency, e.g. 12.50EUR (default: the full amount)
     #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
     pub amount: Option<Money>,
 }
@@ -168,7 +168,7 @@ async fn say_what_is_held(context: &Context, id: OrderId) {
         && is_fully_refunded(&order)
     {
         context.output.say(&format!(
-            "order {} is still open and holds its stock: `shopctl order cancel {id}` frees it",
+            "order {} is still open and holds its stock: `shopctl order cancel {id}` releases it",
             order.number
         ));
     }

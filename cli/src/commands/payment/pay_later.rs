@@ -12,14 +12,14 @@ use crate::table::{Cell, Table, word_of};
 
 const SETTINGS: [&str; 3] = ["admin", "v1", "settings"];
 
-/// Show or set who may pay later (invoice, bank transfer, cash on delivery), and until when
+/// Show or set who may pay later (invoice, bank transfer, cash on delivery), and the payment deadline
 #[derive(Debug, clap::Args)]
 pub struct PayLater {
-    /// Who may. API clients and staff always may, unless it is nobody
+    /// Who may pay later. API clients and staff are included in every choice except nobody
     #[arg(long = "for", value_name = "WHO", value_parser = ["everyone", "customers", "clients", "nobody"])]
     who: Option<String>,
 
-    /// With --for customers: only the customers of this group; repeat it for more groups
+    /// With --for customers: only customers in this group. Can be repeated
     #[arg(long = "group", value_name = "NAME", requires = "who")]
     groups: Vec<Slug>,
 
@@ -35,7 +35,7 @@ pub struct PayLater {
 impl PayLater {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         if !self.groups.is_empty() && self.who.as_deref() != Some("customers") {
-            return Err(Failure::Usage("--group needs --for customers".into()));
+            return Err(Failure::Usage("--group requires --for customers".into()));
         }
         let mut patch = Map::new();
         if let Some(who) = self.who.as_ref().filter(|who| *who != "nobody") {
@@ -53,7 +53,8 @@ impl PayLater {
             return context.output.answer(&response.body, table);
         }
         let response = context.client.patch(&SETTINGS, Payload::json(&patch)?).await?;
-        context.changed(&response, |settings| ("this applies to new orders".to_owned(), table(settings)))
+        context
+            .changed(&response, |settings| ("the settings apply to new orders".to_owned(), table(settings)))
     }
 }
 

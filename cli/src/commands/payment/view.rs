@@ -91,7 +91,7 @@ pub fn unmatched(objects: &[UnmatchedView]) -> Table {
 pub fn one(attempt: &AttemptView) -> Vec<Table> {
     let next_action = attempt.next_action.as_ref().map(|action| match action {
         NextActionView::Redirect { url } => format!("the customer opens {}", url.reveal()),
-        NextActionView::ProviderLibrary { .. } => "the customer goes on with the provider's library".into(),
+        NextActionView::ProviderLibrary { .. } => "the customer continues with the provider's library".into(),
     });
     let details = Table::details([
         ("id", Cell::of(attempt.id)),

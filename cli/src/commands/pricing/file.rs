@@ -16,12 +16,12 @@ const MAX_NAMED: usize = 10;
 
 #[derive(Debug, clap::Args)]
 pub struct Sheet {
-    /// CSV or .xlsx file with some of the columns that `export` writes; `-` is stdin
+    /// CSV or .xlsx file with some of the columns that `export` writes (`-` for stdin)
     file: PathBuf,
-    /// The file's encoding, like windows-1250, if the detected one is wrong
+    /// File encoding, e.g. windows-1250 (default: detected)
     #[arg(long, value_name = "NAME")]
     encoding: Option<Encoding>,
-    /// How to read 01/02/2027 if no other date of the file shows it: day-first or month-first
+    /// How to read dates such as 01/02/2027 if the file is ambiguous: day-first or month-first
     #[arg(long, value_name = "ORDER", value_parser = word::<DateOrder>)]
     date_order: Option<DateOrder>,
 }
@@ -37,12 +37,12 @@ impl Sheet {
         Ok(self.read(context, stored)?.rows)
     }
 
-    /// As [`Sheet::numbered`], for a file that replaces all of `stored`. It warns of what goes.
+    /// Like [`Sheet::numbered`], for a file that replaces all of `stored`. Warns about the rows it removes.
     pub fn replacing<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
         let sheet = self.read(context, stored)?;
         if !sheet.unlisted.is_empty() {
             context.output.say(&format!(
-                "warning: the file replaces all rows, and has none for {}",
+                "warning: the file replaces all rows, which removes {}",
                 some(&sheet.unlisted)
             ));
         }
@@ -58,7 +58,7 @@ impl Sheet {
             File::open(&self.file).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
         };
         if read.map_err(|error| refuse(&error.to_string()))? as u64 > MAX_BYTES {
-            return Err(refuse("it is larger than 64 MiB: split it"));
+            return Err(refuse("the file is larger than 64 MiB: split it"));
         }
         let hints = Hints { encoding: self.encoding, date_order: self.date_order };
         let sheet = sheet::read(&bytes, hints, stored)

@@ -15,7 +15,7 @@ use super::view::warn_of_impossible;
 use crate::context::Context;
 use crate::failure::Failure;
 
-/// The most warnings or errors that are printed for a file.
+/// The maximum number of warnings or errors printed for a file.
 const MAX_LINES: usize = 50;
 
 pub async fn promotions(context: &Context, rows: &[(u32, Promotion)]) -> Result<(), Failure> {
@@ -44,7 +44,7 @@ pub async fn promotions(context: &Context, rows: &[(u32, Promotion)]) -> Result<
     Ok(())
 }
 
-/// Also fails for the rows that the shop would refuse, because it takes a file in several steps.
+/// Also fails for rows that the shop would reject, because a file is imported in several steps.
 pub async fn prices(context: &Context, rows: &[(u32, PriceRow)]) -> Result<(), Failure> {
     let areas: BTreeSet<_> = rows.iter().flat_map(|(_, price)| &price.rule.areas).collect();
     warn_of_impossible(context, areas.into_iter());
@@ -101,7 +101,7 @@ fn unknown<T: Ord + Display>(what: &str, named: &BTreeSet<T>, known: &BTreeSet<&
 #[expect(clippy::disallowed_methods, reason = "only a warning depends on the user's clock")]
 fn ended(until: Option<Timestamp>) -> Option<String> {
     let now = Timestamp::from_millis(SystemTime::now().duration_since(UNIX_EPOCH).ok()?.as_millis() as u64);
-    until.filter(|until| *until <= now).map(|until| format!("it ended at {until}"))
+    until.filter(|until| *until <= now).map(|until| format!("the rule expired at {until}"))
 }
 
 fn warn(context: &Context, found: Vec<(u32, String)>) {

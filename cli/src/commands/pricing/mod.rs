@@ -22,7 +22,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 
-/// The most requests for one export or simulation.
+/// The maximum number of requests for one export or simulation.
 const MAX_PAGES: usize = 100_000;
 
 /// Reads a list that a verb can do without; `None` if the user may not read it.
@@ -34,7 +34,7 @@ async fn all_if_allowed<T: DeserializeOwned>(
         Err(Failure::Refused(refusal)) if refusal.status == 403 => {
             let list = path.last().unwrap_or(&"");
             context.output.say(&format!(
-                "warning: the file is not compared with the shop's {list}: you may not read them"
+                "warning: the file was not checked against the shop's {list}: you lack permission to read them"
             ));
             Ok(None)
         }

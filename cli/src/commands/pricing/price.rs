@@ -21,14 +21,15 @@ const PRICES: [&str; 3] = ["admin", "v1", "prices"];
 /// So many variants fit into one command, also with all the rules that they may have.
 const VARIANTS_AT_ONCE: usize = 25;
 
-/// Set sales, prices by quantity and price lists; see what an order would cost
+/// Manage sales, quantity prices and price lists, and quote orders
 #[derive(Debug, clap::Subcommand)]
 pub enum Price {
     /// List the price rules
     List(Paging),
-    /// Replace the rules that the file's variants have in the file's lists; others stay
+    /// Import price rules. Replaces the rules of the file's variants in the file's price lists, and keeps all
+    /// others
     Import(Sheet),
-    /// Write all price rules as CSV
+    /// Export all price rules as CSV
     Export,
     /// Delete a price list or a sale
     Delete {
@@ -37,24 +38,24 @@ pub enum Price {
         #[arg(long)]
         sku: Option<Sku>,
     },
-    /// Say what an order would cost now, and why
+    /// Show what an order would cost now, with a breakdown
     Quote(Quote),
 }
 
 #[derive(Debug, clap::Args)]
 pub struct Quote {
-    /// Lines like TEA-1 or TEA-1=3
+    /// Order lines, e.g. TEA-1 or TEA-1=3
     #[arg(required = true, value_name = "SKU[=UNITS]")]
     lines: Vec<String>,
     #[arg(long, default_value = "EUR")]
     currency: Currency,
-    /// Where it goes, like FR or US-TX/78701
+    /// Shipping destination, e.g. FR or US-TX/78701
     #[arg(long, value_name = "PLACE")]
     to: Option<Area>,
-    /// A promotion code; can be repeated
+    /// Promotion code. Can be repeated
     #[arg(long)]
     code: Vec<String>,
-    /// A shipping method; without it, the cheapest
+    /// Shipping method (default: the cheapest)
     #[arg(long)]
     method: Option<Slug>,
 }
@@ -118,7 +119,7 @@ async fn replace(
         put.inspect_err(|_| {
             context
                 .output
-                .say(&format!("stopped in the list {list} after {done} variants; repeating does no harm"))
+                .say(&format!("stopped in the list {list} after {done} variants; it is safe to retry"))
         })?;
     }
     context.output.say(&format!("variants changed in the list {list}: {}", variants.len()));

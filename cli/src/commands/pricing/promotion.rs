@@ -18,24 +18,24 @@ use crate::table::{Cell, Table};
 
 const PROMOTIONS: [&str; 3] = ["admin", "v1", "promotions"];
 
-/// Give discounts, by code or automatically
+/// Manage discount codes and automatic discounts
 #[derive(Debug, clap::Subcommand)]
 pub enum Promotion {
-    /// List the promotions with their uses
+    /// List promotions with their usage counts
     List(Paging),
     /// Show a promotion with all its conditions
     Show { name: String },
-    /// Create promotions, or change those with the same names; others stay
+    /// Create promotions, or update those with the same names. Other promotions are kept
     Import(Sheet),
-    /// Write all promotions as CSV
+    /// Export all promotions as CSV
     Export,
-    /// Say what the promotions of a file would have changed in past orders
+    /// Show how the promotions in a file would have changed past orders
     Simulate(Simulate),
-    /// Stop a promotion, and keep it
+    /// Pause a promotion without deleting it
     Pause { name: String },
-    /// Let a paused promotion apply again
+    /// Resume a paused promotion
     Resume { name: String },
-    /// Delete a promotion; orders keep their discounts
+    /// Delete a promotion. Existing orders keep their discounts
     Delete { name: String },
 }
 
@@ -80,11 +80,11 @@ async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
         !names.insert(&rule.name) || rule.code.as_ref().is_some_and(|code| !codes.insert(code))
     }) {
         return Err(Failure::Usage(format!(
-            "the name or code of {} is in the file twice: nothing was changed",
+            "the name or code of {} appears twice in the file: nothing was changed",
             twice.name
         )));
     }
-    // The shop takes promotions one by one, and would refuse such a row after it has taken those above.
+    // The shop imports promotions one by one, and would reject such a row after accepting those above it.
     let mut owners: BTreeMap<_, _> =
         stored.iter().filter_map(|rule| Some((rule.code.as_ref()?, &rule.name))).collect();
     let codes_before: BTreeMap<_, _> = owners.iter().map(|(code, name)| (*name, *code)).collect();
@@ -94,7 +94,7 @@ async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
         }
         if let Some((code, owner)) = rule.code.as_ref().and_then(|code| owners.get_key_value(code)) {
             return Err(Failure::Failed(format!(
-                "nothing was changed\nrow {row}: promotion {owner} has the code {code}"
+                "nothing was changed\nrow {row}: promotion {owner} already uses the code {code}"
             )));
         }
     }
@@ -102,10 +102,9 @@ async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
     for (done, (_, rule)) in rules.iter().enumerate() {
         let put = context.client.put(&of(rule.name.as_str()), Payload::json(rule)?).await;
         put.inspect_err(|_| {
-            context.output.say(&format!(
-                "stopped at {} after {done} promotions; importing again does no harm",
-                rule.name
-            ))
+            context
+                .output
+                .say(&format!("stopped at {} after {done} promotions; it is safe to import again", rule.name))
         })?;
     }
     context.output.say(&format!("promotions imported: {}", rules.len()));

@@ -14,26 +14,26 @@ use crate::table::{Cell, Table};
 
 const SHIPPING: [&str; 3] = ["admin", "v1", "shipping"];
 
-/// Say where the shop delivers, and at what price
+/// Manage shipping methods, zones and rates
 #[derive(Debug, clap::Subcommand)]
 pub enum Shipping {
-    /// Show the methods and the carriers
+    /// Show shipping methods and carriers
     Show,
-    /// Replace all methods
+    /// Replace all shipping methods with those in a file
     Import(Sheet),
-    /// Write all methods as CSV
+    /// Export all shipping methods as CSV
     Export,
-    /// Say what the methods of a file would have changed in past orders
+    /// Show how the shipping methods in a file would have changed past orders
     Simulate(Simulate),
     /// Set or remove the tracking link of a carrier
     Carrier {
         name: String,
-        /// Like https://carrier.example/track/{number}; without it, the carrier is removed
+        /// URL template, e.g. https://carrier.example/track/{number}. Omit it to remove the carrier
         link: Option<String>,
     },
     /// Change a setting
     Set {
-        /// Whether free shipping depends on what discounts leave of the subtotal
+        /// Whether free-shipping thresholds use the subtotal after discounts
         #[arg(long, value_name = "BOOL", action = clap::ArgAction::Set, required = true)]
         thresholds_after_discounts: bool,
     },
@@ -58,7 +58,7 @@ impl Shipping {
                 table.methods = rows.into_iter().map(|(_, method)| method).collect();
                 if table.methods.is_empty() {
                     context
-                        .doubt("the file has no methods: shipping becomes free to anywhere", "Go on?")
+                        .doubt("the file has no methods: shipping becomes free to anywhere", "Continue?")
                         .await?;
                 }
             }
@@ -72,7 +72,7 @@ impl Shipping {
         }
         let answer = context.client.put(&SHIPPING, Payload::json(&table)?).await?;
         view::warn_of_impossible(context, table.methods.iter().flat_map(|method| &method.zone));
-        context.ended(&answer, &format!("shipping is set; methods: {}", table.methods.len()))
+        context.ended(&answer, &format!("updated shipping; methods: {}", table.methods.len()))
     }
 }
 

@@ -17,13 +17,13 @@ use crate::table::{Cell, Table};
 pub struct Simulate {
     #[command(flatten)]
     pub draft: Sheet,
-    /// Orders placed from this date or time on
+    /// Only orders placed at or after this date or time
     #[arg(long, value_name = "TIME", value_parser = sheet::time)]
     from: Option<Timestamp>,
-    /// Orders placed before this date or time
+    /// Only orders placed before this date or time
     #[arg(long, value_name = "TIME", value_parser = sheet::time)]
     until: Option<Timestamp>,
-    /// Use the rates and promotions of this time, not those of now
+    /// Use the rates and promotions in effect at this time (default: now)
     #[arg(long, value_name = "TIME", value_parser = sheet::time)]
     at: Option<Timestamp>,
 }

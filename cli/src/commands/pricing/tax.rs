@@ -20,14 +20,14 @@ use crate::table::{Cell, Table};
 
 const TAX: [&str; 3] = ["admin", "v1", "tax"];
 
-/// Say where the shop charges tax, and how much
+/// Manage tax settings, registrations and rates
 #[derive(Debug, clap::Subcommand)]
 pub enum Tax {
     /// Show settings, registrations and rates
     Show,
     /// Set up tax with the standard rates of the EU, GB, CH, CA and JP, or change settings
     Set(Settings),
-    /// Replace all rates, and change settings with them
+    /// Replace all rates with those in a file, and optionally change settings
     Import {
         #[command(flatten)]
         rates: Sheet,
@@ -36,63 +36,63 @@ pub enum Tax {
     },
     /// Correct the rates of regions such as Madeira, Jungholz and the Greek islands
     Correct {
-        /// List the corrections, and change nothing
+        /// List the corrections without applying them
         #[arg(long)]
         dry_run: bool,
     },
-    /// Write all rates as CSV
+    /// Export all rates as CSV
     Export,
-    /// Say what the rates of a file, and other settings, would have changed in past orders
+    /// Show how the rates in a file, and the given settings, would have changed past orders
     Simulate {
         #[command(flatten)]
         simulate: Simulate,
         #[command(flatten)]
         settings: Settings,
     },
-    /// Charge tax in a further country or state
+    /// Charge tax in another country or state
     Register {
-        /// Like GB or US-TX
+        /// Country or state, e.g. GB or US-TX
         area: Area,
-        /// The shop's tax number there
+        /// The shop's tax number in that area
         #[arg(long)]
         number: Option<String>,
-        /// The date or time from which it counts
+        /// Date or time when the registration takes effect
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         from: Option<Timestamp>,
     },
-    /// End a registration
+    /// Remove a registration
     Unregister { area: Area },
-    /// Delete rates and settings: the shop charges no tax
+    /// Delete all rates and settings, so that the shop charges no tax
     Delete,
 }
 
 #[derive(Debug, Serialize, clap::Args)]
 pub struct Settings {
-    /// Where the shop is, like DE or US-TX
+    /// The shop's location, e.g. DE or US-TX
     #[arg(long, value_name = "PLACE")]
     home: Option<Area>,
-    /// Whether prices are gross
+    /// Whether prices include tax
     #[arg(long, value_name = "BOOL")]
     prices_include_tax: Option<bool>,
-    /// Whether consumers in other member states pay their own country's rate
+    /// Whether consumers in other EU member states pay their own country's rate
     #[arg(long, value_name = "BOOL")]
     one_stop_shop: Option<bool>,
-    /// Whether a gross price changes with the destination's rate
+    /// Whether the net price stays the same, so that the gross price varies with the destination's rate
     #[arg(long, value_name = "BOOL")]
     same_net: Option<bool>,
-    /// Whether the prices of shipping are net although those of goods are gross
+    /// Whether shipping prices exclude tax even though product prices include it
     #[arg(long, value_name = "BOOL")]
     net_shipping: Option<bool>,
-    /// Whether tax is rounded for each line, not for each rate
+    /// Whether tax is rounded per line instead of per rate
     #[arg(long, value_name = "BOOL")]
     round_per_line: Option<bool>,
-    /// Currencies whose prices are net although the others are gross
+    /// Currencies whose prices exclude tax even though other prices include it
     #[arg(long, value_name = "CODES", value_delimiter = ',', num_args = 0..=1)]
     net_currencies: Option<Vec<Currency>>,
     /// The shop's own VAT id
     #[arg(long, value_name = "ID")]
     vat_id: Option<String>,
-    /// Who computes the tax: own, outside (Stripe Tax) or outside_or_own
+    /// Who calculates tax: own, outside (Stripe Tax) or outside_or_own
     #[arg(long, value_parser = word::<TaxProvider>)]
     provider: Option<TaxProvider>,
 }
@@ -122,7 +122,7 @@ impl Tax {
                 return export(context, &current.map(|table| table.rates).unwrap_or_default());
             }
             (_, None) => {
-                return Err(Failure::Failed("the shop charges no tax: begin with `shopctl tax set`".into()));
+                return Err(Failure::Failed("the shop charges no tax: run `shopctl tax set` first".into()));
             }
             (Self::Show, Some(_)) => return context.output.answer(&body, show),
             (Self::Correct { dry_run }, Some(mut table)) => {
@@ -135,7 +135,7 @@ impl Tax {
                 if dry_run {
                     return Ok(());
                 }
-                context.doubt("these rates count from the next order on", "Apply them?").await?;
+                context.doubt("these rates apply to new orders", "Apply them?").await?;
                 table.correct();
                 table
             }
@@ -155,10 +155,14 @@ impl Tax {
         let answer = context.client.put(&TAX, Payload::json(&table)?).await?;
         view::warn_of_impossible(context, table.rates.iter().map(|rate| &rate.area));
         if !table.urgent_corrections().is_empty() {
-            context.output.say("warning: some regions need other rates: see `shopctl tax correct --dry-run`");
+            context
+                .output
+                .say("warning: some regions need different rates: see `shopctl tax correct --dry-run`");
         }
-        context
-            .ended(&answer, &format!("tax is set for a shop in {}; rates: {}", table.home, table.rates.len()))
+        context.ended(
+            &answer,
+            &format!("updated tax for a shop in {}; rates: {}", table.home, table.rates.len()),
+        )
     }
 }
 
@@ -169,7 +173,9 @@ fn stored_rates(table: Option<&TaxTable>) -> &[TaxRate] {
 impl Settings {
     fn change(&self, current: Option<TaxTable>) -> Result<TaxTable, Failure> {
         if current.is_none() && (self.home.is_none() || self.prices_include_tax.is_none()) {
-            return Err(Failure::Usage("the first time, tax needs --home and --prices-include-tax".into()));
+            return Err(Failure::Usage(
+                "the initial tax setup requires --home and --prices-include-tax".into(),
+            ));
         }
         // Merged into nothing, the settings lose the nulls of those that were not given.
         let given = merge_patch(Value::Null, json!(self));

@@ -26,7 +26,7 @@ pub fn warn_of_impossible<'a>(context: &Context, areas: impl Iterator<Item = &'a
     for area in areas.filter(|area| area.is_impossible()) {
         context
             .output
-            .say(&format!("warning: {area} matches no address: no postal code there begins like this"));
+            .say(&format!("warning: {area} matches no address: no postal code there has this prefix"));
     }
 }
 

@@ -15,9 +15,9 @@ use crate::table::{Cell, Table};
 /// The largest image that the shop accepts.
 const MAX_FILE_BYTES: u64 = 5 * 1024 * 1024;
 
-/// Upload an image, and print the URL under which products name it
+/// Upload an image, and print the URL to use in products
 ///
-/// The same file again is the same image.
+/// Uploading the same file again returns the same image.
 #[derive(Debug, clap::Args)]
 pub struct Image {
     /// PNG, JPEG, WebP, GIF or AVIF file of at most 5 MiB
@@ -40,7 +40,7 @@ impl Image {
         let answer = context.client.post(&["admin", "v1", "images"], &(), payload).await?;
         context.changed(&answer, |image: &ImageView| {
             let details = [("url", Cell::text(&image.url)), ("bytes", Cell::number(image.bytes))];
-            (format!("{shown} is an image of the shop"), vec![Table::details(details)])
+            (format!("uploaded {shown}"), vec![Table::details(details)])
         })
     }
 }

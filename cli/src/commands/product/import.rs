@@ -19,34 +19,34 @@ use crate::failure::Failure;
 use crate::interrupt::Meaning;
 use crate::output;
 
-/// Import products or stock from a file as Shopify exports it
+/// Import products or stock from a file in Shopify's export format
 ///
-/// The file may have been saved by a spreadsheet: as .xlsx, with semicolons or tabs, in any encoding, with 1.234,50 for 1234.50. The shop
-/// imports it as a job. What the file has no column for stays as it is: a list with Handle, Title, SKU and Price changes
-/// prices only. An inventory export sets stock only. Stock becomes what the file says. Ends with 1 if a row could not be imported; the errors are listed by row
-/// and column.
+/// Files saved by a spreadsheet work too: .xlsx, semicolons or tabs, any encoding, 1.234,50 for 1234.50. The
+/// import runs as a job. Fields without a column are unchanged: a file with Handle, Title, SKU and Price
+/// changes only prices, and an inventory export changes only stock. Stock is set to the quantities in the
+/// file. Exits with 1 if a row could not be imported, and lists the errors by row and column.
 #[derive(Debug, clap::Args)]
 pub struct Import {
-    /// CSV or .xlsx file with columns like Handle, Title, SKU, Price; `-` is stdin
+    /// CSV or .xlsx file with columns such as Handle, Title, SKU, Price (`-` for stdin)
     file: PathBuf,
 
-    /// Only look: say what would be created and changed, what is wrong, and which columns are not used
+    /// Change nothing. Report what would be created or updated, any errors, and unused columns
     #[arg(long)]
     dry_run: bool,
 
-    /// Keep the stock of variants that the shop has counted already: for a file from before the last sales
+    /// Keep the stock of variants that already have a stock count. Use this if the file predates recent sales
     #[arg(long)]
     keep_stock: bool,
 
-    /// The file's encoding, like windows-1250, if the detected one is wrong
+    /// File encoding, e.g. windows-1250 (default: detected)
     #[arg(long, value_name = "NAME")]
     encoding: Option<Encoding>,
 
-    /// What stands before decimals, where the file leaves open whether 1.234 is more than a thousand: point or comma
+    /// Decimal separator, if numbers such as 1.234 are ambiguous in the file: point or comma
     #[arg(long, value_name = "SIGN", value_parser = word::<Decimal>)]
     decimal: Option<Decimal>,
 
-    /// How long to wait for the job, in seconds; with 0 its id is printed at once
+    /// How long to wait for the job, in seconds (0: print the job id and exit immediately)
     #[arg(long, value_name = "SECONDS", default_value_t = 3600, value_parser = clap::value_parser!(u64).range(0..=86_400))]
     wait: u64,
 }
@@ -74,15 +74,19 @@ impl Import {
         let answer = context.client.post(&["admin", "v1", "imports"], &query, payload).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
         if self.wait == 0 {
-            return context
-                .changed(&answer, |job: &JobAccepted| (format!("the import is job {}", job.id), Vec::new()));
+            return context.changed(&answer, |job: &JobAccepted| {
+                (format!("started the import as job {}", job.id), Vec::new())
+            });
         }
-        let later = format!("the import goes on: `shopctl job get {id}`");
+        let later = format!("the import is still running: `shopctl job get {id}`");
         context.interrupt.means(Meaning::GoesOn(later.clone()));
         let answer = match watch(context, id, "products", Duration::from_secs(self.wait)).await? {
             Some(answer) => answer,
             None => {
-                return Err(Failure::Failed(format!("the job did not end within {} s; {later}", self.wait)));
+                return Err(Failure::Failed(format!(
+                    "the job did not finish within {} s; {later}",
+                    self.wait
+                )));
             }
         };
         context.output.answer(&answer.body, |job: &JobView| view::one(job))?;

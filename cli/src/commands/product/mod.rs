@@ -14,17 +14,17 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
 
-/// Import, list and show products, upload their images
+/// Import, list and show products, and upload images
 #[derive(Debug, clap::Subcommand)]
 pub enum Product {
     Import(import::Import),
     Image(image::Image),
-    /// List products, the newest first
+    /// List products, newest first
     List {
-        /// Only those in this state: draft, published or archived
+        /// Filter by status: draft, published or archived
         #[arg(long, value_parser = word::<Status>)]
         status: Option<Status>,
-        /// Only those in this category, by its slug
+        /// Filter by category slug
         #[arg(long, value_name = "SLUG", value_parser = word::<Slug>)]
         category: Option<Slug>,
         #[command(flatten)]
@@ -32,7 +32,7 @@ pub enum Product {
     },
     /// Show one product with its variants
     Get {
-        /// Its slug, a SKU of it, or its id
+        /// Product slug, SKU or id
         id: Reference<ProductId>,
     },
 }

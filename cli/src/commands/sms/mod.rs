@@ -1,4 +1,4 @@
-//! `shopctl sms`: the text messages about parcels.
+//! `shopctl sms`: SMS messages about shipments.
 
 mod view;
 
@@ -13,20 +13,20 @@ use crate::paging::{self, Paging};
 
 const SMS: [&str; 3] = ["admin", "v1", "sms"];
 
-/// List the text messages about parcels, and send those again that have failed
+/// List SMS messages about shipments, and retry failed ones
 #[derive(Debug, clap::Subcommand)]
 pub enum Sms {
-    /// List text messages, those of the newest events first
+    /// List SMS messages, newest event first
     List {
-        /// Only those in this state: pending, sending (it may have left and is looked up), sent or failed
+        /// Filter by status: pending, sending (possibly sent, and being checked), sent or failed
         #[arg(long, value_parser = word::<Status>)]
         status: Option<Status>,
         #[command(flatten)]
         paging: Paging,
     },
-    /// Send a text message again that has failed; if nobody knows whether it left, it may arrive twice
+    /// Retry a failed SMS. If the outcome of the earlier attempt is unknown, it may arrive twice
     Retry {
-        /// The sequence number of the event that it follows from, as in `sms list`
+        /// Sequence number of the event that triggered the SMS, as shown by `sms list`
         seq: u64,
     },
 }
@@ -42,7 +42,7 @@ impl Sms {
                 let [admin, version, sms] = SMS;
                 let path = [admin, version, sms, &seq.to_string(), "retry"];
                 let answer = context.client.post(&path, &(), Payload::Nothing).await?;
-                context.ended(&answer, &format!("text message {seq} is due again"))
+                context.ended(&answer, &format!("SMS {seq} is queued for retry"))
             }
         }
     }

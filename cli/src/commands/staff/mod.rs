@@ -1,4 +1,4 @@
-//! `shopctl staff`: the members of the shop's staff, and their invitations.
+//! `shopctl staff`: staff members and their invitations.
 
 mod view;
 
@@ -18,53 +18,53 @@ use crate::paging::{self, Paging};
 
 const STAFF: [&str; 3] = ["admin", "v1", "staff"];
 
-/// Invite, list and disable the people who work in the shop
+/// Invite, list and disable staff members
 #[derive(Debug, clap::Subcommand)]
 pub enum Staff {
-    /// List members, disabled ones included
+    /// List staff members, including disabled ones
     List {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Invite somebody; the link is printed once, is good once, and for 7 days
+    /// Invite a staff member. The link is printed once, can be used once, and expires after 7 days
     Invite {
-        /// Their mail address; the shop mails the link too, if it sends mail
+        /// Email address. If email is configured, the shop also sends the link there
         email: String,
-        /// What they may do: see `shopctl role list`
+        /// Role to assign: see `shopctl role list`
         #[arg(long)]
         role: String,
-        /// What people call them
+        /// Display name
         #[arg(long)]
         name: Option<String>,
     },
-    /// Show one member
+    /// Show a staff member
     Show {
         #[command(flatten)]
         member: Named,
     },
-    /// Give a member another role; it counts at once
+    /// Change a staff member's role, effective immediately
     Role {
         #[command(flatten)]
         member: Named,
         /// The new role: see `shopctl role list`
         role: String,
     },
-    /// Disable a member, who is signed out everywhere at once
+    /// Disable a staff member, and sign them out everywhere immediately
     Disable {
         #[command(flatten)]
         member: Named,
     },
-    /// Let a disabled member sign in again
+    /// Let a disabled staff member sign in again
     Enable {
         #[command(flatten)]
         member: Named,
     },
-    /// Invite a member again who has lost password or phone; what they had opens nothing any more
+    /// Re-invite a staff member who lost their password or phone. Their old credentials stop working
     Reset {
         #[command(flatten)]
         member: Named,
     },
-    /// Remove a member with all personal data
+    /// Remove a staff member and all their personal data
     Remove {
         #[command(flatten)]
         member: Named,
@@ -74,7 +74,7 @@ pub enum Staff {
 /// The member that a verb is about.
 #[derive(Debug, clap::Args)]
 pub struct Named {
-    /// Their mail address, or their id like stf_…
+    /// Email address or id (stf_…) of the staff member
     #[arg(value_name = "EMAIL")]
     member: Member,
 }
@@ -97,7 +97,7 @@ impl FromStr for Member {
 }
 
 impl Named {
-    /// Returns the id. A mail address is looked up first.
+    /// Returns the id. An email address is looked up first.
     async fn id(&self, context: &Context) -> Result<String, Failure> {
         let email = match &self.member {
             Member::Id(id) => return Ok(id.to_string()),
@@ -106,7 +106,7 @@ impl Named {
         let query = StaffQuery { email: Some(Private(email.clone())), ..StaffQuery::default() };
         let answer = context.client.get(&STAFF, &query).await?;
         let found = output::read::<Page<StaffView>>(&answer.body)?.data.into_iter().next();
-        let nobody = || Failure::Failed(format!("no member of staff has the mail address {email}"));
+        let nobody = || Failure::Failed(format!("no staff member has the email address {email}"));
         found.map(|member| member.id.to_string()).ok_or_else(nobody)
     }
 }
@@ -122,7 +122,7 @@ impl Staff {
                 let input = StaffInput { email: Private(email), name: name.map(Private), role };
                 let answer = context.client.post(&STAFF, &(), Payload::json(&input)?).await?;
                 context.changed(&answer, |made: &StaffInvited| {
-                    (format!("invited {}; pass the link on", made.id), view::invited(made))
+                    (format!("invited {}; send them the link", made.id), view::invited(made))
                 })
             }
             Self::Show { member } => {
@@ -144,7 +144,7 @@ impl Staff {
                 let path = [of(&id).as_slice(), &["reset"]].concat();
                 let answer = context.client.post(&path, &(), Payload::Nothing).await?;
                 context.changed(&answer, |made: &StaffInvited| {
-                    (format!("invited {} again; pass the link on", made.id), view::invited(made))
+                    (format!("invited {} again; send them the link", made.id), view::invited(made))
                 })
             }
             Self::Remove { member } => {

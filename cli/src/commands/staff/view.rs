@@ -1,4 +1,4 @@
-//! Members of staff as tables.
+//! Staff members as tables.
 
 use shop::staff::Ways;
 use shop::staff::http::{StaffInvited, StaffView};

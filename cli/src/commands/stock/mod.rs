@@ -30,31 +30,31 @@ pub enum Stock {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Change what is on hand by so many units
+    /// Increase or decrease the quantity on hand
     Adjust {
         #[arg(value_parser = word::<Sku>)]
         sku: Sku,
-        /// Units that have come (12) or gone (-3)
+        /// Units to add (12) or remove (-3)
         #[arg(allow_negative_numbers = true)]
         by: i64,
-        /// A word for it, like damaged; it is told in events, so nothing personal
+        /// Short reason, e.g. damaged. It appears in events, so do not include personal data
         #[arg(long)]
         reason: Option<String>,
         #[command(flatten)]
         place: Place,
     },
-    /// Say what is on hand, as counted
+    /// Set the quantity on hand, e.g. after a stock count
     Set {
         #[arg(value_parser = word::<Sku>)]
         sku: Sku,
         on_hand: i64,
-        /// Only if this is what is on hand now; otherwise refused with stock_changed
+        /// Only if the current quantity on hand equals this; otherwise fail with stock_changed
         #[arg(long, value_name = "UNITS")]
         if_on_hand: Option<i64>,
         #[command(flatten)]
         place: Place,
     },
-    /// List the changes of a SKU's stock, the newest first
+    /// List the stock movements of a SKU, newest first
     Movements {
         #[arg(value_parser = word::<Sku>)]
         sku: Sku,
@@ -68,7 +68,7 @@ pub enum Stock {
 /// Where.
 #[derive(Debug, clap::Args)]
 pub struct Place {
-    /// The location's name or id; the shop's first unless given
+    /// Location name or id (default: the shop's first location)
     #[arg(long, value_name = "NAME|ID")]
     location: Option<Reference<LocationId>>,
 }
@@ -114,7 +114,7 @@ async fn get(context: &Context, sku: Sku) -> Result<(), Failure> {
         context.output.tables(&[view::levels(&page.data)])?;
     }
     if page.data.is_empty() {
-        return Err(Failure::Failed(format!("there is no stock of SKU {shown}")));
+        return Err(Failure::Failed(format!("no stock found for SKU {shown}")));
     }
     Ok(())
 }

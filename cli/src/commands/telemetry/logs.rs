@@ -27,13 +27,13 @@ pub struct Logs {
     #[command(flatten)]
     #[serde(flatten)]
     search: Search,
-    /// Only this level and the more severe ones: error, warn, info, debug
+    /// Minimum severity: error, warn, info or debug
     #[arg(long)]
     level: Option<String>,
     /// Only this trace
     #[arg(long = "trace", value_name = "ID")]
     trace_id: Option<String>,
-    /// Go on with new lines, until Ctrl-C
+    /// Keep printing new lines until Ctrl-C
     #[arg(long, short, conflicts_with = "until")]
     #[serde(skip)]
     follow: bool,
@@ -75,7 +75,7 @@ impl Logs {
             return self.follow(context, printed, page.missing, began).await;
         }
         if page.data.is_empty() {
-            context.output.say("no line was found");
+            context.output.say("no log lines found");
         } else if page.next_cursor.is_some() {
             context.output.say("there may be older lines: use --limit or --until");
         }

@@ -13,16 +13,16 @@ use crate::output::clean;
 // What searches of logs and of traces share. The node reads the values.
 #[derive(Debug, Clone, clap::Args, Serialize)]
 struct Search {
-    /// From this time on: 2026-12-01, 2026-12-01T10:00:00Z, or how long ago: 90s, 15m, 2h, 7d
+    /// Start time: 2026-12-01, 2026-12-01T10:00:00Z, or relative to now: 90s, 15m, 2h, 7d
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
-    /// Before this time
+    /// End time (exclusive)
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Only what this node has recorded
+    /// Only records from this node
     #[arg(long, value_name = "ID|NAME")]
     node: Option<String>,
-    /// Only this request, as its answer names it
+    /// Only this request, by the request id in its response
     #[arg(long = "request", value_name = "ID")]
     request_id: Option<String>,
     /// Only this order
@@ -31,15 +31,15 @@ struct Search {
     /// Only orders with this SKU
     #[arg(long)]
     sku: Option<String>,
-    /// Only what has this text in any field
+    /// Only records that contain this text in any field
     #[arg(long)]
     text: Option<String>,
-    /// How many of the newest, 1 to 1000
+    /// Maximum number of results, 1 to 1000. The newest are returned
     #[arg(long, default_value_t = 100)]
     limit: u16,
 }
 
-/// A node whose part of an answer is missing.
+/// A node whose part of a response is missing.
 #[derive(Debug, Deserialize)]
 struct Missing {
     node: u64,
@@ -48,6 +48,6 @@ struct Missing {
 
 fn warn<'a>(context: &Context, missing: impl IntoIterator<Item = &'a Missing>) {
     for missing in missing {
-        context.output.say(&format!("warning: a part may be missing: {}", clean(&missing.reason)));
+        context.output.say(&format!("warning: results may be incomplete: {}", clean(&missing.reason)));
     }
 }

@@ -29,11 +29,12 @@ const COLUMNS: [(&str, &str, f64, usize); 10] = [
 
 /// Show the last 10 seconds of each node: requests, errors, latency, orders, queues, replication lag, disk
 ///
-/// On a terminal it goes on until Ctrl-C. TO PAY: orders that wait for the card processor. QUEUE and GROUPS: events
-/// that wait for mail and text messages, and for consumer groups. LAG: log entries that the node or a follower lacks.
+/// On a terminal, refreshes until Ctrl-C. TO PAY: orders waiting for the card processor. QUEUE: events
+/// waiting for the email and SMS senders. GROUPS: events waiting for consumer groups. LAG: log entries by
+/// which the node or a follower is behind.
 #[derive(Debug, clap::Args)]
 pub struct Top {
-    /// Print it once, also on a terminal
+    /// Print once and exit, even on a terminal
     #[arg(long)]
     once: bool,
 }

@@ -11,17 +11,17 @@ use crate::table::{Cell, Table, Tone};
 /// Show one trace with the spans of all nodes, or search for traces
 #[derive(Debug, clap::Args, Serialize)]
 pub struct Trace {
-    /// A trace id, a request id, or the id or number of an order; without it, the newest traces are listed
+    /// Trace id, request id, or order id or number (default: list the newest traces)
     #[arg(conflicts_with_all = ["Search", "failed", "min_ms"])]
     id: Option<String>,
     #[command(flatten)]
     #[serde(flatten)]
     search: Search,
-    /// Only what failed
+    /// Only failures
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     failed: bool,
-    /// Only what took at least so long
+    /// Minimum duration
     #[arg(long, value_name = "MILLISECONDS")]
     min_ms: Option<u32>,
 }

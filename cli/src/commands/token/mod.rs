@@ -14,21 +14,21 @@ use crate::paging::{self, Paging};
 
 const TOKENS: [&str; 4] = ["admin", "v1", "cluster", "tokens"];
 
-/// Make, list and revoke the tokens with which machines join the cluster
+/// Create, list and revoke cluster join tokens
 #[derive(Debug, clap::Subcommand)]
 pub enum Token {
-    /// Make a token; it is printed once and lets one machine join
+    /// Create a join token. It is printed once and lets one machine join
     Create {
-        /// How long it can be used, 1m to 24h; an hour unless given
+        /// Lifetime, 1m to 24h (default: 1h)
         #[arg(long, value_name = "TIME", value_parser = parse_lifetime)]
         expires_in: Option<Duration>,
     },
-    /// List tokens with what became of them
+    /// List join tokens and their states
     List {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Revoke a token that was not used
+    /// Revoke an unused join token
     Revoke { id: JoinTokenId },
 }
 
@@ -40,7 +40,7 @@ impl Token {
                 let body = Payload::json(&JoinTokenInput { expires_in_seconds })?;
                 let answer = context.client.post(&TOKENS, &(), body).await?;
                 context.changed(&answer, |made: &JoinTokenCreated| {
-                    (format!("made token {}", made.id), view::created(made))
+                    (format!("created token {}", made.id), view::created(made))
                 })
             }
             Self::List { paging } => {
@@ -59,7 +59,7 @@ impl Token {
 
 /// Reads a lifetime like `90s`, `30m` or `12h`.
 fn parse_lifetime(text: &str) -> Result<Duration, String> {
-    let wrong = || "expected a time like 90s, 30m or 12h".to_owned();
+    let wrong = || "expected a duration such as 90s, 30m or 12h".to_owned();
     let unit = match text.chars().last() {
         Some('s') => 1,
         Some('m') => 60,

@@ -32,7 +32,7 @@ impl Topic {
 fn list(topics: &[TopicView]) -> Table {
     let mut table = Table::new(&["TOPIC", "PARTITIONS", "KEPT", "WRITTEN BY", "CREATED"]);
     for topic in topics {
-        let kept = topic.retention_days.map_or("as the settings say".into(), |days| format!("{days} days"));
+        let kept = topic.retention_days.map_or("shop default".into(), |days| format!("{days} days"));
         table.row(vec![
             Cell::text(&topic.name),
             Cell::number(topic.partitions),

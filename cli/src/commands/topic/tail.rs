@@ -13,20 +13,20 @@ use crate::interrupt::Meaning;
 use crate::output;
 use crate::table::format_time;
 
-/// The most events of one answer.
+/// The maximum number of events per response.
 const BATCH: u16 = 100;
 /// The pause before the next request when there are no new events.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Print a topic's events as they happen, until Ctrl-C
 ///
-/// With `-o json` each event is one line, untouched (CloudEvents).
+/// With `-o json`, each event is printed unmodified on one line (CloudEvents).
 #[derive(Debug, clap::Args)]
 pub struct Tail {
-    /// Topic, like orders; all topics without one
+    /// Topic name, e.g. orders (default: all topics)
     topic: Option<String>,
 
-    /// Begin behind this sequence number; 0 is the oldest event that is kept. Only new events unless given
+    /// Start after this sequence number; 0 starts at the oldest retained event (default: only new events)
     #[arg(long, value_name = "SEQ")]
     after: Option<u64>,
 
@@ -34,7 +34,7 @@ pub struct Tail {
     #[arg(long, value_name = "N", requires = "topic")]
     partition: Option<u16>,
 
-    /// End where the feed ends now
+    /// Exit at the current end of the feed
     #[arg(long)]
     no_follow: bool,
 }

@@ -1,4 +1,4 @@
-//! `shopctl upgrade`: installs a newer program on the nodes, one after the other, and ends the upgrade.
+//! `shopctl upgrade`: installs a new release on the nodes, one at a time, and finalizes the upgrade.
 
 mod node;
 mod view;
@@ -9,24 +9,25 @@ use crate::failure::Failure;
 
 use view::Upgrade as View;
 
-/// Bring a newer program to the nodes, one at a time, while the shop sells
+/// Upgrade the nodes one at a time while the shop stays online
 #[derive(Debug, clap::Subcommand)]
 pub enum Upgrade {
-    /// Show which program each node runs, and what is to be done next
+    /// Show which release each node runs, and the next step
     Status,
-    /// Take a node out of service, wait for its new program, and bring it back
-    #[command(long_about = "Take a node out of service, wait for its new program, and bring it back\n\n\
-                      Drains the node, waits until another one leads, and asks for the new program: install the package on \
-                      that machine and restart its service. Once the new program is up and has caught up, the node goes \
-                      back into service. Cut off, it may be repeated; `shopctl node undrain` gives up.")]
+    /// Drain a node, wait for it to run the new release, and return it to service
+    #[command(long_about = "Drain a node, wait for it to run the new release, and return it to service\n\n\
+                      Drains the node, waits until another node is the leader, and asks you to install the package on \
+                      that machine and restart its service. Once the node runs the new release and has caught up, it goes \
+                      back into service. If interrupted, run the command again, or abort with `shopctl node undrain`.")]
     Node(node::Node),
-    /// The same with every node, one after the other, the leader last
-    #[command(long_about = "The same with every node, one after the other, the leader last\n\n\
-                      Each one is drained, gets the new program, catches up and goes back into service before the next one \
-                      is begun; where one of them does not, it ends, and the others stay as they are. It may be repeated: \
-                      with --to those that have the new program are passed over. It does not finalize.")]
+    /// Upgrade every node in turn, the leader last
+    #[command(long_about = "Upgrade every node in turn, the leader last\n\n\
+                      Each node is drained, gets the new release, catches up and returns to service before the next one \
+                      starts. If a node fails, the command stops and leaves the others unchanged. It is safe to run again: \
+                      with --to, upgraded nodes are skipped. It does not finalize the upgrade.")]
     All(node::All),
-    /// End the upgrade: let the cluster use what every node supports now, with no way back to earlier programs
+    /// Finalize the upgrade: activate the newest version that all nodes support. You cannot downgrade
+    /// afterwards
     Finalize,
 }
 
@@ -60,8 +61,8 @@ async fn read(context: &Context) -> Result<crate::client::Answer, Failure> {
 fn too_old(failure: Failure) -> Failure {
     match failure {
         Failure::Refused(refusal) if refusal.status == 404 => Failure::Failed(
-            "the node that answers runs a program that knows nothing of upgrades: upgrade it first \
-             (`shopctl node drain`, install and restart, `shopctl node undrain`), or ask another node with --server"
+            "this node's release does not support `shopctl upgrade`: upgrade it first \
+             (`shopctl node drain`, install and restart, `shopctl node undrain`), or select another node with --server"
                 .to_owned(),
         ),
         failure => failure,

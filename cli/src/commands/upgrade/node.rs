@@ -1,4 +1,4 @@
-//! `shopctl upgrade node`: takes a node out of service, waits for its new program, and brings it back.
+//! `shopctl upgrade node`: drains a node, waits for it to run the new release, and returns it to service.
 
 use shop::http::Reference;
 
@@ -27,7 +27,8 @@ pub struct Node {
 
 #[derive(Debug, clap::Args)]
 pub struct All {
-    /// Pass over nodes that run this program already, and end where one runs another in the end, like 0.2.0
+    /// Target release, e.g. 0.2.0. Skips nodes that already run it, and stops if a node comes back with
+    /// another release
     #[arg(long, value_name = "VERSION")]
     to: Option<String>,
 
@@ -37,8 +38,8 @@ pub struct All {
 
 #[derive(Debug, Clone, clap::Args)]
 struct How {
-    /// A command for `sh -c` that installs the new program and restarts the node, once it is out of service; without one
-    /// you are asked to do it. It finds the node in $SHOPNODE_NODE (its id) and $SHOPNODE_NAME
+    /// Command for `sh -c` that installs the new release and restarts the drained node (default: ask you to
+    /// do it). $SHOPNODE_NODE (the id) and $SHOPNODE_NAME identify the node
     #[arg(long, value_name = "COMMAND")]
     after_drain: Option<String>,
 
@@ -48,7 +49,7 @@ struct How {
 }
 
 impl All {
-    /// Upgrades the nodes, the leader last: so the lead moves only once, to a node that is upgraded already.
+    /// Upgrades the nodes, the leader last, so that leadership moves only once, to an upgraded node.
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let wanted = |node: &NodeView| self.to.as_ref().is_none_or(|to| *to != node.version);
         let mut nodes = read_upgrade(context).await?.nodes;
@@ -60,7 +61,7 @@ impl All {
             let now = read_upgrade(context).await?.node(node.id).cloned().ok_or_else(|| missing(node.id))?;
             if let Some(to) = self.to.as_ref().filter(|_| wanted(&now)) {
                 return Err(Failure::Failed(format!(
-                    "node {} runs shopnode {} now, not {to}: the others stay as they are",
+                    "node {} runs shopnode {} now, not {to}: the remaining nodes were not changed",
                     now.id, now.version
                 )));
             }
@@ -109,34 +110,35 @@ impl Step<'_> {
         let before = view.node(id).cloned().ok_or_else(|| missing(id))?;
 
         order(context, id, "drain").await?;
-        say(format!("node {id} drains; if this ends here: `shopctl node undrain {id}`, or repeat it"));
+        say(format!("node {id} is draining; if interrupted, retry or run `shopctl node undrain {id}`"));
         let handed_over = |node: &NodeView| !node.leads && node.state == "draining";
-        self.until(context, "another node to lead", handed_over).await?;
-        // An earlier run may have stopped after the installation. Then no newer program will come, and
+        self.until(context, "another node to become leader", handed_over).await?;
+        // An earlier run may have stopped after the installation. Then no newer release will come, and
         // waiting for one would not end.
         let has_it = to.map_or_else(|| view.is_upgraded(&before), |to| to == before.version);
         let is_new = before.standing == "draining" && has_it;
         match &self.how.after_drain {
-            _ if is_new => say(format!("node {id} runs the new program already")),
+            _ if is_new => say(format!("node {id} already runs the new release")),
             Some(command) => install(command, &before)?,
             None => say(format!(
-                "node {id} is out of service: install the new program on its machine and restart it there \
+                "node {id} is out of service: install the new release on its machine and restart it there \
                  (`systemctl restart shopnode`)"
             )),
         }
         let restarted = |node: &NodeView| is_new || node.is_another_run(&before);
-        let up = self.until(context, "the new program to answer", restarted).await?;
+        let up = self.until(context, "the new release to respond", restarted).await?;
         let reach = up.applied_index + up.lag;
-        say(format!("the new program is up; node {id} catches up to index {reach}"));
-        self.until(context, "it to catch up", |node| node.answers() && node.applied_index >= reach).await?;
+        say(format!("the new release is up; node {id} is catching up to index {reach}"));
+        self.until(context, "the node to catch up", |node| node.answers() && node.applied_index >= reach)
+            .await?;
 
         order(context, id, "undrain").await?;
-        self.until(context, "it to be in service", NodeView::is_in_service).await?;
+        self.until(context, "the node to return to service", NodeView::is_in_service).await?;
         say(format!("node {id} is back in service"));
         Ok(())
     }
 
-    /// Polls until the node is as wanted. Lost answers are no error, because the polled server may be this
+    /// Polls until the node is as wanted. Lost responses are not errors, because the polled server may be this
     /// node.
     async fn until(
         &self,
@@ -157,7 +159,7 @@ impl Step<'_> {
             }
             if Instant::now() >= end {
                 return Err(Failure::Failed(format!(
-                    "waited {} s for {what}; node {id} stays out of service: repeat this command, or \
+                    "waited {} s for {what}; node {id} stays out of service: retry this command, or run \
                      `shopctl node undrain {id}`",
                     self.how.wait,
                     id = self.node
@@ -186,9 +188,7 @@ async fn others_serve(context: &Context, id: u64) -> Result<Upgrade, Failure> {
         }
         if Instant::now() >= end {
             let away = away.join(", ");
-            return Err(Failure::Failed(format!(
-                "{away}: bring it back into service first, then repeat this"
-            )));
+            return Err(Failure::Failed(format!("{away}: bring it back into service first, then retry")));
         }
         tokio::time::sleep(LOOK_EVERY).await;
     }
@@ -208,7 +208,7 @@ fn install(command: &str, node: &NodeView) -> Result<(), Failure> {
         return Ok(());
     }
     Err(Failure::Failed(format!(
-        "the command after draining ended with {status}; the node stays out of service: repeat this command, or bring the \
+        "the --after-drain command failed with {status}; the node stays out of service: retry this command, or bring the \
          node back with `shopctl node undrain`"
     )))
 }

@@ -1,10 +1,10 @@
-//! The progress of an upgrade, as `GET /admin/v1/cluster/upgrade` answers.
+//! The progress of an upgrade, as `GET /admin/v1/cluster/upgrade` returns it.
 
 use serde::Deserialize;
 
 use crate::table::{Cell, Table, Tone};
 
-/// The part of the answer that `upgrade` shows or waits for.
+/// The part of the response that `upgrade` shows or waits for.
 #[derive(Debug, Deserialize)]
 pub(super) struct Upgrade {
     pub active_version: u32,
@@ -94,7 +94,7 @@ impl Levels {
 }
 
 impl Node {
-    /// Returns whether the node has restarted since `before`, or runs another program.
+    /// Returns whether the node has restarted since `before`, or runs another release.
     pub(super) fn is_another_run(&self, before: &Node) -> bool {
         let run = |node: &Node| (node.version.clone(), node.levels, node.started_at.clone());
         self.answers() && run(self) != run(before)
@@ -104,7 +104,7 @@ impl Node {
         self.levels.is_some()
     }
 
-    /// Returns whether the node answers and is alive, so that the majority can count on it.
+    /// Returns whether the node responds and is alive, so that the majority can count on it.
     pub(super) fn is_in_service(&self) -> bool {
         self.answers() && self.state == "alive"
     }
