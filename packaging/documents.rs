@@ -1,5 +1,5 @@
-//! The man pages and completions of a program, made from its command line. Both programs include this file; their
-//! hidden command `documents DIR` calls it, and `packaging/build` calls that.
+//! Generates man pages and shell completions from a binary's command line. Both binaries include this file.
+//! Their hidden subcommand `documents DIR` calls it, and `packaging/build` runs that.
 
 use std::fs::{File, create_dir_all};
 use std::io;
@@ -28,17 +28,17 @@ pub fn write(command: &Command, section: &str, directory: &Path) -> io::Result<(
     Ok(())
 }
 
-/// What is completed: the generators do not leave out what is hidden, and clap cannot take a
-/// command away.
+/// Returns the command without its hidden subcommands. The completion generators do not skip them, and clap
+/// cannot remove a subcommand.
 fn shown(command: &Command) -> Command {
     let verbs = command.get_subcommands().filter(|verb| !verb.is_hide_set()).cloned();
     Command::new("").args(command.get_arguments().cloned()).subcommands(verbs).disable_help_subcommand(true)
 }
 
 fn write_pages(command: &Command, section: &str, directory: &Path) -> io::Result<()> {
-    // Built commands are called as their pages are: shopctl-order-list.
+    // A built command's display name is also the name of its page: shopctl-order-list.
     let name = command.get_display_name().unwrap_or(command.get_name()).to_owned();
-    // Without a date: the page of a version is the same whenever it is made.
+    // No date, so that the page is reproducible.
     let man = clap_mangen::Man::new(command.clone()).title(name.to_uppercase()).section(section).date("");
     man.render(&mut File::create(directory.join(format!("{name}.{section}")))?)?;
     for verb in command.get_subcommands().filter(|verb| !verb.is_hide_set()) {

@@ -1,14 +1,15 @@
 #cloud-config
-# A machine of a shop, by cloud-init (Debian; with rpm only the installation differs). Give each machine its own
-# addresses below.
+# Sets up one machine of a shop with cloud-init. Written for Debian; with rpm, only the installation differs. Set each
+# machine's own addresses below.
 #
-# The first machine founds the shop: its admin's key is then in /root/shopnode-admin.key. Every other one joins: put a
-# token of its own (`shopctl token create` makes one, good once and for an hour) into the file shopnode-token, and any
-# node's address into shopnode-peer. Machines may boot in any order: one that joins waits for that node for ten minutes.
+# The first machine creates the shop and writes the admin API key to /root/shopnode-admin.key. The others join: put a
+# join token into the file shopnode-token, and the address of any node into shopnode-peer. Each machine needs its own
+# token (`shopctl token create`; single-use, valid for an hour). Machines may boot in any order: a joining machine waits
+# up to ten minutes for its peer.
 #
-# Running it again, as a restart or an upgrade of the machine may, finds the node that is there and leaves it alone. Restart
-# machines one after the other, the next one when `curl http://ADDRESS:8080/readyz` says 200 and
-# `shopctl status` shows no lag: the shop sells meanwhile.
+# Running this again, e.g. after a reboot or an upgrade, leaves an existing node unchanged. To keep the shop online,
+# restart one machine at a time. Continue when `curl http://ADDRESS:8080/readyz` returns 200 and `shopctl status` shows
+# no lag.
 
 write_files:
   - path: /etc/shopnode/shopnode.toml
@@ -34,7 +35,7 @@ write_files:
       umask 077
       curl --fail --silent --show-error --location --retry 5 --output /tmp/shopnode.deb \
         https://packages.example/shopnode.deb
-      # The configuration above is there first, and stays.
+      # Keep the configuration file written above.
       DEBIAN_FRONTEND=noninteractive apt-get install --yes -o Dpkg::Options::=--force-confold /tmp/shopnode.deb
       rm /tmp/shopnode.deb
       if [ ! -e /var/lib/shopnode/FORMAT ]; then
@@ -42,7 +43,7 @@ write_files:
           tries=0
           until runuser -u shopnode -- shopnode join "$(cat /root/shopnode-peer)" --data /var/lib/shopnode \
             --token "$(cat /root/shopnode-token)"; do
-            # 3: that node does not answer yet. Anything else does not become better by waiting.
+            # Exit code 3: the peer is not reachable yet. Other errors are permanent.
             [ $? = 3 ] && [ $tries -lt 120 ] || exit 1
             tries=$((tries + 1))
             sleep 5

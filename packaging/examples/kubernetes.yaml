@@ -1,24 +1,25 @@
-# Three nodes as a StatefulSet. The image is any Debian with the package in it:
+# Three nodes as a StatefulSet. The image is any Debian image with the package installed:
 #
 #   FROM debian:12-slim
 #   COPY shopnode_*.deb /tmp/
 #   RUN apt-get update && apt-get install --yes --no-install-recommends /tmp/shopnode_*.deb && rm /tmp/shopnode_*.deb
 #
-# The first pod founds the shop and keeps the admin's key in /data/admin.key. The others wait for a token of their own:
+# The first pod creates the shop and stores the admin API key in /data/admin.key. Each other pod waits for a join token:
 #
 #   token() { shopctl token create | awk '$1 == "token" { print $2 }'; }
 #   kubectl create secret generic shopnode-tokens --from-literal=founded=yes \
 #     --from-literal=shopnode-1="$(token)" --from-literal=shopnode-2="$(token)"
 #
-# From then on no pod founds a shop again: one that has lost its volume waits for a token under its name, and joins as a
-# new node. Take the lost one out first (`shopctl member remove`), because the new one has its address, and replace the
-# token there (`kubectl create secret … --dry-run=client -o yaml | kubectl apply -f -`): each is good once and for an hour.
-# A volume that lost nothing needs none: the pod goes on as the node that it was.
+# From then on, no pod creates a shop again. A pod that has lost its volume waits for a token under its name, and joins
+# as a new node. First remove the lost node (`shopctl member remove`), because the new one has the same address. Then
+# replace its token (`kubectl create secret … --dry-run=client -o yaml | kubectl apply -f -`): each token is single-use
+# and valid for an hour. A pod with an intact volume needs no token and continues as the same node.
 #
-# `kubectl rollout restart statefulset/shopnode` takes the last pod first and goes on when it has been ready for
-# minReadySeconds: the shop sells meanwhile, because a node that ends hands the lead over and finishes its requests, and one
-# that is back is ready when it has caught up. More pods: raise `replicas` and give each a token; fewer: first
-# `shopctl node drain` and `shopctl member remove` the last ones, then lower `replicas` and delete their volumes.
+# `kubectl rollout restart statefulset/shopnode` restarts the last pod first, and continues once it has been ready for
+# minReadySeconds. The shop stays online: a stopping node hands over leadership and finishes its requests, and a
+# restarted node is ready once it has caught up. To scale up, raise `replicas` and give each new pod a token. To scale
+# down, run `shopctl node drain` and `shopctl member remove` for the last nodes, then lower `replicas` and delete their
+# volumes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -29,7 +30,7 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: http }
 ---
-# Names for the pods. They find each other before they are ready: being ready needs a quorum.
+# DNS names for the pods. They must resolve before the pods are ready, because readiness requires a quorum.
 apiVersion: v1
 kind: Service
 metadata:
@@ -42,7 +43,7 @@ spec:
   ports:
     - { name: cluster, port: 7080, protocol: UDP }
 ---
-# Drained machines take their pods one by one: two of three are a quorum.
+# Evict one pod at a time: two of three nodes are a quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -60,7 +61,8 @@ metadata:
 spec:
   serviceName: shopnode-nodes
   replicas: 3
-  # All at once: after a power cut the first pod is not ready before a second one is there. Updates still go one by one.
+  # Start all pods in parallel: after a power failure, the first pod is not ready until a second one runs. Updates still
+  # go one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
   minReadySeconds: 10
@@ -80,7 +82,7 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      # Nodes of the shop belong on machines that fail apart.
+      # Spread the nodes across machines that fail independently.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -99,7 +101,7 @@ spec:
               if [ "$POD_NAME" = shopnode-0 ] && [ ! -e /tokens/founded ]; then
                 shopnode init --data /data/node >/data/admin.key
               else
-                # A Secret that changes is seen here within a minute or two. Exit code 3: no node answers yet.
+                # Changes to the Secret appear here within a minute or two. Exit code 3: no node is reachable yet.
                 until [ -s "/tokens/$POD_NAME" ]; do sleep 2; done
                 until shopnode join shopnode-nodes:7080 --token "$(cat "/tokens/$POD_NAME")" --data /data/node; do
                   [ $? = 3 ] || exit 1
@@ -126,14 +128,14 @@ spec:
           image: registry.example/shopnode:0.3.0
           command: [shopnode, run, --data, /data/node]
           env: *environment
-          # A node that ends closes its port at once: until the endpoints are without it, it had better go on answering.
+          # A stopping node closes its port immediately, so keep it serving until it is removed from the endpoints.
           lifecycle:
             preStop: { exec: { command: [sleep, "5"] } }
           securityContext: *confined
           ports:
             - { name: http, containerPort: 8080 }
             - { name: cluster, containerPort: 7080, protocol: UDP }
-          # Replaying the log after a crash takes its time: the node answers only then.
+          # Replaying the log after a crash takes time, and the node responds only afterwards.
           startupProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 2

@@ -1,5 +1,5 @@
-# The alerts of alerts.yml: `promtool test rules alerts.test.yml`. For each alert, the series `ill` sets it off, and the series
-# `well` nearly does. An alert for the whole shop has these names as its job, the others have them as an instance.
+# Tests for alerts.yml: `promtool test rules alerts.test.yml`. For each alert, the series `ill` triggers it, and the
+# series `well` almost does. Shop-wide alerts use these names as the job, the others as the instance.
 
 rule_files: [alerts.yml]
 evaluation_interval: 5m
@@ -104,14 +104,14 @@ tests:
           - {labels: '{alertname="CertificateOld", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="CertificateOld", job="shopnode", instance="refused"}', value: 1}
           - {labels: '{alertname="CertificateOrderFails", job="shopnode", instance="ill"}', value: 1}
-      # All others wait whether the trouble lasts.
+      # All other alerts fire only if the condition persists.
       - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
         eval_time: 0m
         exp_samples:
           - {labels: '{alertname="RefundFailed", job="ill"}', value: 1}
           - {labels: '{alertname="DiskFull", job="ill"}', value: 1}
 
-  # A node leads, loses the lead, has it again, and at last no node answers.
+  # A node is the leader, loses leadership, regains it, and finally no node responds.
   - interval: 1m
     input_series:
       - {series: 'shopnode_raft_role{job="shopnode", instance="1", role="leader"}', values: 1x9 0x9 1x9 stale}

@@ -1,7 +1,7 @@
-# Alerts for Prometheus. `critical` wakes somebody; `warning` can wait for the morning.
+# Alerts for Prometheus. `critical` should page someone; `warning` can wait until the morning.
 #
-# `runbook` is the page of help: on each machine with the package, and in docs/monitoring.md of the sources.
-# After a change: `promtool test rules alerts.test.yml`, which the sources have beside this file.
+# `runbook` points to the manual that the package installs (docs/monitoring.md in the repository).
+# After a change: `promtool test rules alerts.test.yml` (next to this file in the repository).
 
 groups:
   - name: "shopnode: the cluster"
@@ -11,15 +11,15 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: A node does not answer
+          summary: A node is unreachable
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#nodegone
-      # A sum of the roles would have no value, and stay silent, when no node answers.
+      # A sum of the roles would have no value, and stay silent, when no node responds.
       - alert: NoLeader
         expr: absent(shopnode_raft_role{role="leader"} == 1)
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node leads: the shop takes no orders"
+          summary: "The cluster has no leader: the shop cannot accept orders"
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#noleader
       - alert: CommandsStuck
         expr: >-
@@ -27,7 +27,7 @@ groups:
           and max by (job) (min_over_time(shopnode_commands_in_flight[2m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: Commands wait, and the cluster commits nothing
+          summary: Commands are pending, but the cluster is not committing
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#commandsstuck
       # Nodes are scraped at different moments. So a node is compared with what was committed a minute ago.
       - alert: ReplicationLags
@@ -44,14 +44,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The data of a node is wrong
+          summary: A node's data is corrupt or has diverged
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#statewrong
       - alert: ClockWrong
         expr: abs(shopnode_clock_offset_seconds) > 5 or shopnode_clock_refused == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: The clock of a node is wrong
+          summary: A node's clock is wrong
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#clockwrong
       - alert: VersionsDiffer
         expr: count by (job) (count by (job, version) (shopnode_build_info)) > 1
@@ -62,7 +62,7 @@ groups:
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#versionsdiffer
   - name: "shopnode: requests"
     rules:
-      # A node that drains answers /readyz with 503. That is no failure.
+      # A draining node returns 503 on /readyz, which is not a failure.
       - alert: RequestsFail
         expr: >-
           sum by (job) (rate(shopnode_http_requests_total{status="5xx", route!~"/livez|/readyz|/metrics"}[5m]))
@@ -70,7 +70,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: More than 1 % of the requests fail
+          summary: More than 1% of requests are failing
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#requestsfail
       - alert: RequestsSlow
         expr: >-
@@ -79,14 +79,14 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "5 % of the customers' requests take longer than a second"
+          summary: "5% of customer requests take longer than a second"
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#requestsslow
       - alert: Overloaded
         expr: sum by (job) (rate(shopnode_http_requests_shed_total[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Nodes refuse requests because of the load
+          summary: Nodes are rejecting requests because of overload
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#overloaded
   - name: "shopnode: payments, messages, events"
     rules:
@@ -101,23 +101,23 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: Payments wait for the card processor
+          summary: Payments are waiting for the card processor
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#paymentswait
       - alert: MailHeldBack
         expr: shopnode_effects_held_back == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: A provider takes no mail or no text messages
+          summary: A provider is not accepting email or SMS
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#mailheldback
       - alert: MessagesWait
         expr: shopnode_queue_lag_events > 100
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Mail or text messages are sent more slowly than they arise
+          summary: Email or SMS delivery has a backlog
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#messageswait
-      # Set the number to what your consumers may lag.
+      # Set the threshold to the lag that your consumers can tolerate.
       - alert: ConsumerLags
         expr: max by (job, group) (shopnode_consumer_group_lag_events) > 10000
         for: 30m
@@ -132,13 +132,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The disk of a node fills up
+          summary: A node is low on disk space
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#disklow
       - alert: DiskFull
         expr: max by (job) (shopnode_disk_refuses_data) == 1
         labels: {severity: critical}
         annotations:
-          summary: The shop refuses orders, because disks are full
+          summary: The shop is rejecting orders because disks are full
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#diskfull
       - alert: DiskSlow
         expr: >-
@@ -147,14 +147,14 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The disk of a node is slow, and so are orders
+          summary: A node's disk is slow, which delays orders
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#diskslow
       - alert: NoRoomToCompact
         expr: shopnode_compaction_lacks_space == 1
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: A node lacks the room to make its files smaller
+          summary: A node has too little disk space for compaction
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#noroomtocompact
   - name: "shopnode: https"
     rules:
@@ -165,11 +165,11 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: The certificate for https expires within a week, or the new one is refused
+          summary: The TLS certificate expires within a week, or its replacement was rejected
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#certificateold
       - alert: CertificateOrderFails
         expr: increase(shopnode_tls_certificate_orders_total{outcome="failed"}[1d]) > 0
         labels: {severity: warning}
         annotations:
-          summary: The authority issues no certificate
+          summary: Ordering a certificate from the ACME CA failed
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#certificateorderfails

@@ -1,7 +1,7 @@
 # Prometheus for a shop of three nodes: /etc/prometheus/prometheus.yml, with alerts.yml beside it.
 #
-# A node answers /metrics at `http.listen`, without a key. Let only Prometheus and operators reach it there: the HAProxy
-# example hides the path from customers.
+# A node serves /metrics on `http.listen`, without authentication. Allow only Prometheus and operators to reach it: the
+# HAProxy example hides the path from customers.
 
 global:
   scrape_interval: 15s
@@ -11,11 +11,11 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # The alerts and the dashboard tell shops apart by their job. The alert NodeGone names `shopnode`.
+  # The alerts and the dashboard distinguish shops by job name. The NodeGone alert expects the job `shopnode`.
   - job_name: shopnode
     static_configs:
       - targets: ["10.0.0.11:8080", "10.0.0.12:8080", "10.0.0.13:8080"]
-    # For nodes that speak https themselves. `server_name` is a name in their certificate:
+    # For nodes that serve https directly. `server_name` is a name in their certificate:
     # scheme: https
     # tls_config: {server_name: shop.example}
 

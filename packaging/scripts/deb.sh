@@ -1,5 +1,5 @@
-# When dpkg calls which script, with which arguments: Debian Policy 6.5. `packaging/build` cuts this at the lines that
-# name the scripts.
+# Debian Policy 6.5 specifies when dpkg calls each script, and with which arguments. `packaging/build` splits this file
+# at the lines that name the scripts.
 
 #: postinst
 if [ "$1" = configure ]; then

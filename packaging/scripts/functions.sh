@@ -1,4 +1,4 @@
-# What the maintainer scripts of both formats do. `packaging/build` puts this text at the head of each of them.
+# Shared by the maintainer scripts of both formats. `packaging/build` prepends this file to each script.
 
 SERVICE=shopnode.service
 DATA=/var/lib/shopnode
@@ -6,8 +6,8 @@ CONFIG=/etc/shopnode
 
 systemd_runs() { [ -d /run/systemd/system ]; }
 
-# The user, the data directory and the link to the configuration. Nothing is enabled, started or founded: whether this
-# machine is a new shop or joins one is for its admin to say.
+# Creates the user, the data directory and the link to the configuration. Nothing is enabled, started or initialized:
+# the admin decides whether this machine creates a shop or joins one.
 make_room() {
   if command -v systemd-sysusers >/dev/null; then
     systemd-sysusers shopnode.conf
@@ -27,7 +27,7 @@ after_install() {
   if systemd_runs; then systemctl daemon-reload; fi
 }
 
-# A node that runs is restarted: it drains, hands over what it leads, and comes back as the new version.
+# Restarts a running node: it drains, hands over leadership, and comes back with the new release.
 after_upgrade() {
   make_room
   if systemd_runs; then
@@ -36,17 +36,17 @@ after_upgrade() {
   fi
 }
 
-# What is enabled stays enabled, for the day when the package comes back.
+# The service stays enabled, in case the package is reinstalled.
 before_removal() {
   if systemd_runs; then systemctl stop "$SERVICE"; fi
 }
 
-# The shop's data and the changed configuration stay.
+# The shop's data and modified configuration are kept.
 after_removal() {
   if systemd_runs; then systemctl daemon-reload; fi
 }
 
-# Everything goes but the user, so that no other gets its number.
+# Removes everything except the user, so that its UID is not reused.
 after_purge() {
   rm -rf "$DATA" "$CONFIG"
   rm -f "/etc/systemd/system/multi-user.target.wants/$SERVICE"

@@ -1,5 +1,5 @@
-# When rpm calls which scriptlet: $1 is how many versions of the package will be there afterwards. rpm has no purge:
-# data and changed configuration stay. `packaging/build` cuts this at the lines that name the scriptlets.
+# $1 is the number of versions of the package that remain installed afterwards. rpm has no purge: data and modified
+# configuration are kept. `packaging/build` splits this file at the lines that name the scriptlets.
 
 #: post
 if [ "$1" -eq 1 ]; then after_install; else after_upgrade; fi
