@@ -1,0 +1,15 @@
+//! Tests against real third-party servers, clients and tools. `tests/run counterpart` installs them.
+
+mod console;
+mod http_cache;
+mod oathtool;
+mod oidc;
+mod outside_provider;
+mod pages;
+mod passkeys;
+mod pebble;
+mod promtool;
+mod s3;
+mod schemathesis;
+mod smtp;
+mod stripe;
