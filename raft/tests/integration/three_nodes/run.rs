@@ -13,7 +13,7 @@ use net::sim::Random;
 use raft::{Consistency, Host, SubmitError};
 use tokio::task::LocalSet;
 
-use crate::{
+use crate::three_nodes::{
     cluster::{Cluster, NODES, seconds, within},
     faults::{mend_all, strike},
     invariants::{
@@ -75,7 +75,7 @@ pub fn run_seed(seed: u64) -> Report {
     let report = catch_unwind(AssertUnwindSafe(|| simulate(seed)));
     report.unwrap_or_else(|panic| {
         eprintln!(
-            "seed {seed} failed; again: RAFT_SEED={seed} cargo test -p raft --test three_nodes replay -- \
+            "seed {seed} failed; again: RAFT_SEED={seed} cargo test -p raft --test integration replay -- \
              --ignored --nocapture"
         );
         resume_unwind(panic)

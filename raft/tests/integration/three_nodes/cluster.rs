@@ -18,7 +18,7 @@ use raft::{Clock, Config, Host, LogDisk, NodeInfo, Observer, Refetch, Role};
 use storage::MemoryDisk;
 use tokio::time::Instant;
 
-use crate::journal::Journal;
+use crate::three_nodes::journal::Journal;
 
 pub const NODES: [NodeId; 3] = [1, 2, 3];
 

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use net::{NodeId, sim::Random};
 use tokio::time::{Instant, timeout};
 
-use crate::{
+use crate::three_nodes::{
     cluster::{Cluster, NODES, seconds, within},
     run::Report,
 };

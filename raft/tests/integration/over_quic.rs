@@ -1,6 +1,5 @@
 //! Three nodes in one process on real logs, real engines and real QUIC endpoints, which the simulation
 //! replaces.
-#![allow(clippy::unwrap_used, reason = "the helpers of a test fail it")]
 
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 

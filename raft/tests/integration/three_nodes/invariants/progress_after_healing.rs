@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft::Consistency;
 use tokio::time::Instant;
 
-use crate::cluster::{Cluster, seconds, within};
+use crate::three_nodes::cluster::{Cluster, seconds, within};
 
 pub async fn check(cluster: &Cluster) -> u64 {
     let deadline = seconds(20);

@@ -7,7 +7,7 @@ use net::sim::Random;
 use raft::{Consistency, Host, ReadError, SubmitError};
 use tokio::task::LocalSet;
 
-use crate::{
+use crate::three_nodes::{
     cluster::{Cluster, NODES, seconds, within},
     invariants::digests_agree,
     journal::{line, lines},

@@ -6,7 +6,7 @@ use net::sim::Random;
 use raft::{Consistency, Refetch};
 use storage::{Table, versioned};
 
-use crate::{
+use crate::three_nodes::{
     cluster::{Cluster, NODES, seconds},
     invariants::digests_agree,
     journal::lines,

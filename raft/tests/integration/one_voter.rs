@@ -1,5 +1,4 @@
 //! A cluster of one node on a real log and a real engine: commands, restarts, replay.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "the helpers of a test fail it")]
 
 use std::{path::Path, sync::Arc, time::Duration};
 

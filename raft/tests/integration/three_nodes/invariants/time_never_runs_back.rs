@@ -2,7 +2,7 @@
 
 use raft::Host;
 
-use crate::journal::lines;
+use crate::three_nodes::journal::lines;
 
 pub fn check(host: &Host) {
     let mut last = 0;

@@ -2,7 +2,7 @@
 
 use raft::Host;
 
-use crate::journal::line;
+use crate::three_nodes::journal::line;
 
 /// An acknowledgement that a client has received.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use net::sim::Random;
 use raft::{Consistency, Host, MembershipError, NodeInfo, SubmitError};
 
-use crate::{
+use crate::three_nodes::{
     cluster::{Cluster, NODES, info, seconds, within},
     journal::lines,
     scenarios::{roles, simulate, write},

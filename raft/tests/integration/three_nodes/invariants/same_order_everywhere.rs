@@ -2,7 +2,7 @@
 
 use raft::Host;
 
-use crate::journal::lines;
+use crate::three_nodes::journal::lines;
 
 pub fn check(hosts: &[Host]) {
     let expect = lines(&hosts[0]);

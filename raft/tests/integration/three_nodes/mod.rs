@@ -2,7 +2,6 @@
 //!
 //! One seed determines the workload and the faults, in paused time and on one thread. A failure prints how to
 //! run its seed again. Each invariant has its own file.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "the helpers of a test fail it")]
 
 mod cluster;
 mod faults;
@@ -51,7 +50,7 @@ fn nothing_is_lost_whatever_fails() {
     assert!(total.terms > 20, "the leader never changed: {total:?}");
 }
 
-/// `RAFT_SEED=17 cargo test -p raft --test three_nodes replay -- --ignored --nocapture`
+/// `RAFT_SEED=17 cargo test -p raft --test integration replay -- --ignored --nocapture`
 ///
 /// Runs the seed ten times. A seed repeats the faults and the workload, but not every interleaving. tokio
 /// draws the order in which it wakes the tasks that wait on one channel. It takes a seed for that only in
