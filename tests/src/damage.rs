@@ -3,12 +3,12 @@
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::{Context, Result};
-use shop::broker::{Settings, SettingsTable};
-use storage::{Read, Scope, Store};
 
-const CACHE_BYTES: u64 = 8 << 20;
+use crate::dev::binary;
+use crate::shopctl::Ran;
 
 /// Changes one record of the state and its digest, as a wrong apply would. Returns the shop's name in that
 /// record.
@@ -16,15 +16,8 @@ const CACHE_BYTES: u64 = 8 << 20;
 /// # Errors
 /// When the state cannot be opened.
 pub fn another_shop_name(data: &Path) -> Result<String> {
-    let store = Store::open_dir(&data.join("state"), CACHE_BYTES)?;
-    let mut txn = store.begin();
-    txn.set_scope(Scope(1));
-    let settings = txn.get::<SettingsTable>(&())?.unwrap_or_default();
-    let settings = Settings { store_name: format!("{} astray", settings.store_name), ..settings };
-    txn.put::<SettingsTable>(&(), &settings)?;
-    store.commit(txn)?;
-    store.flush()?;
-    Ok(settings.store_name)
+    let name = Ran::of(Command::new(binary("shopnode-damage")?).arg(data).output()?)?.done()?;
+    Ok(name.trim_end().to_owned())
 }
 
 /// Returns the path of the engine's main file.
