@@ -10,7 +10,7 @@ use tokio::process::Command;
 
 use crate::front::Front;
 use crate::node::{counterpart, python};
-use crate::{Dev, ports, wait};
+use crate::{Dev, ports, turn, wait};
 
 /// The line by which `counterparts/browser.py` asks for it.
 const KILL: &str = "kill the leader";
@@ -25,6 +25,7 @@ pub struct Site {
 
 impl Site {
     pub async fn start(environment: &[(&str, &str)]) -> Result<Site> {
+        turn::busy()?;
         let port = ports::free_port()?;
         let url = format!("http://localhost:{port}");
         // A script opens more pages in a minute than a person.

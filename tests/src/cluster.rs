@@ -13,7 +13,7 @@ use crate::api::Api;
 use crate::dev::{binary, signal};
 use crate::network::{Machine, Network};
 use crate::shopctl::{Ran, shopctl};
-use crate::wait;
+use crate::{turn, wait};
 
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
@@ -41,8 +41,7 @@ impl Program {
     fn binary(self) -> Result<PathBuf> {
         match self {
             Program::Current => binary("shopnode"),
-            Program::Earlier => binary("shopnode-earlier")
-                .context("build it with ./tests/earlier (--debug for a debug build)"),
+            Program::Earlier => binary("shopnode-earlier").context("build it with ./tests/earlier"),
         }
     }
 }
@@ -80,6 +79,7 @@ impl Cluster {
         environment: &[(&str, &str)],
         program: Program,
     ) -> Result<Cluster> {
+        turn::ordinary()?;
         let mut cluster = Cluster {
             network,
             members: Vec::new(),

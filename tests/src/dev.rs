@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use crate::api::Api;
 use crate::ports::free_ports;
-use crate::wait;
+use crate::{turn, wait};
 
 /// The file with the program's standard error and standard output.
 const LOG: &str = "test-stderr.log";
@@ -50,12 +50,16 @@ pub struct Dev {
     pub dir: tempfile::TempDir,
 }
 
-/// Returns the path of a built program.
-pub fn binary(name: &str) -> Result<PathBuf> {
+/// Returns `target/PROFILE`.
+pub(crate) fn build_directory() -> Result<PathBuf> {
     let test = std::env::current_exe()?;
-    let profile = test.parent().and_then(Path::parent).context("a test lives in target/PROFILE/deps")?;
-    let path = profile.join(name);
-    anyhow::ensure!(path.exists(), "{} is not built: run ./tests/run, or build it first", path.display());
+    Ok(test.parent().and_then(Path::parent).context("a test lives in target/PROFILE/deps")?.to_owned())
+}
+
+/// Returns the path of a built binary.
+pub fn binary(name: &str) -> Result<PathBuf> {
+    let path = build_directory()?.join(name);
+    anyhow::ensure!(path.exists(), "{} is not built: run `cargo build --workspace`", path.display());
     Ok(path)
 }
 
@@ -81,6 +85,7 @@ impl Dev {
     }
 
     async fn start(nodes: u16, arguments: &[&str], environment: &[(&str, &str)]) -> Result<Self> {
+        turn::ordinary()?;
         let dir = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
         let log = std::fs::File::create(dir.path().join(LOG))?;
         let told = std::fs::File::create(dir.path().join(TOLD))?;

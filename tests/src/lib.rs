@@ -22,6 +22,7 @@ pub mod ports;
 pub mod processor;
 pub mod shopctl;
 pub mod staff;
+pub mod turn;
 pub mod wait;
 
 pub use api::{Answer, Api};

@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use crate::api::Api;
 use crate::dev::binary;
 use crate::ports::free_port;
-use crate::wait;
+use crate::{turn, wait};
 
 /// A running node with a directory of its own. Dropping it ends the node and removes the directory.
 pub struct Node {
@@ -29,6 +29,7 @@ impl Node {
 
     /// The same on a port that the test chooses. It has to answer `/readyz` over plain HTTP.
     pub async fn start_at(port: u16, environment: &[(&str, String)]) -> Result<Self> {
+        turn::ordinary()?;
         let dir = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
         let data = dir.path().join("data");
         let http = format!("127.0.0.1:{port}");

@@ -12,7 +12,7 @@ use shopnode_tests::api::answer;
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
 use shopnode_tests::shopctl::{Ran, shopctl};
-use shopnode_tests::{Buyers, Cluster, Program, Shopping, orders, wait};
+use shopnode_tests::{Buyers, Cluster, Program, Shopping, orders, turn, wait};
 
 const SKUS: [&str; 3] = ["TEA-1", "TEA-2", "TEA-3"];
 const STOCKED: u32 = 1_000_000;
@@ -174,6 +174,7 @@ async fn earlier_does_not_serve(cluster: &mut Cluster, place: usize) -> Result<(
 
 #[test]
 fn it_is_upgraded_put_back_upgraded_again_and_finished_while_it_sells() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start_with(network, 3, &[], Program::Earlier).await?;
         let admin = cluster.admin(0);

@@ -13,7 +13,7 @@ use reqwest::{Certificate, Client, ClientBuilder};
 use serde_json::{Value, json};
 use shopnode_tests::network::with_network;
 use shopnode_tests::node::Peer;
-use shopnode_tests::{Cluster, wait};
+use shopnode_tests::{Cluster, turn, wait};
 
 const HOST: &str = "shop.example";
 /// The address of the test itself, where the authority runs.
@@ -146,6 +146,7 @@ fn holder(cluster: &Cluster) -> Option<usize> {
 
 #[test]
 fn a_cluster_gets_a_certificate_and_the_living_renew_it() -> Result<()> {
+    turn::idle()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
         let authority = Authority::start().await?;
@@ -156,6 +157,7 @@ fn a_cluster_gets_a_certificate_and_the_living_renew_it() -> Result<()> {
 
 #[test]
 fn a_certificate_whose_node_died_meanwhile_is_fetched_and_not_ordered_again() -> Result<()> {
+    turn::idle()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
         let authority = Authority::start().await?;

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use shopnode_tests::node::{Peer, counterpart, python};
 use shopnode_tests::shopctl::{Ran, shopctl};
-use shopnode_tests::{Node, dev, orders, ports, wait};
+use shopnode_tests::{Node, dev, orders, ports, turn, wait};
 
 const KEY: &str = "AKIASHOPNODETEST";
 const SECRET: &str = "canary/secret+of==the/bucket";
@@ -29,6 +29,7 @@ impl Bucket {
     /// Starts the server. Another test may take one of its eight free ports before the server does; then it
     /// starts again with others.
     async fn start() -> Result<Self> {
+        turn::ordinary()?;
         let mut started = Self::try_start().await;
         for _ in 0..3 {
             if started.is_ok() {

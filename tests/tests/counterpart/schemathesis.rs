@@ -5,10 +5,11 @@ use std::process::Command;
 
 use anyhow::Result;
 use shopnode_tests::node::{counterpart, python};
-use shopnode_tests::{Dev, orders};
+use shopnode_tests::{Dev, orders, turn};
 
 #[tokio::test]
 async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
+    turn::busy()?;
     let dev = Dev::empty().await?;
     let admin = dev.admin();
     orders::sell(&admin, "TEA-1", 1_000).await?;

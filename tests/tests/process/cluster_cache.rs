@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Api, Cluster, api, orders, wait};
+use shopnode_tests::{Api, Cluster, api, orders, turn, wait};
 
 const READERS: usize = 64;
 const CHANGES: u64 = 200;
@@ -52,6 +52,7 @@ async fn read(node: Api, is_writer: bool, number: usize, latest: Arc<Latest>) ->
 
 #[test]
 fn an_old_price_is_shown_nowhere() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         // All readers share the address of this machine. No node may answer for another one here.
         let environment =

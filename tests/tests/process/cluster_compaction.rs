@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Api, Buyers, Cluster, Shopping, orders, wait};
+use shopnode_tests::{Api, Buyers, Cluster, Shopping, orders, turn, wait};
 
 const SKUS: [&str; 3] = ["TEA-1", "TEA-2", "TEA-3"];
 const STOCKED: u32 = 1_000_000;
@@ -64,6 +64,7 @@ fn compactions(log: &str) -> Result<Vec<(String, String, u64, u64)>> {
 
 #[test]
 fn outgrown_files_are_made_new_by_one_node_after_the_other_while_it_sells() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         // Much is written, and most of it is overwritten.
         let mut cluster = Cluster::start(network, 3, &[("SHOPNODE_STORAGE__COMPACT_RATIO", "0")]).await?;

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Buyers, Cluster, Shopping, orders, wait};
+use shopnode_tests::{Buyers, Cluster, Shopping, orders, turn, wait};
 
 const SKUS: [&str; 4] = ["TEA-1", "TEA-2", "TEA-3", "TEA-4"];
 const STOCKED: u32 = 1_000_000;
@@ -26,6 +26,7 @@ fn median_bound() -> Duration {
 
 #[test]
 fn the_leader_is_killed_again_and_again() -> Result<()> {
+    turn::busy()?;
     let kills: usize = std::env::var("SHOPNODE_TEST_KILLS").map_or(Ok(4), |text| text.parse())?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
@@ -72,6 +73,7 @@ fn the_leader_is_killed_again_and_again() -> Result<()> {
 
 #[test]
 fn all_three_are_killed_at_once() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
         let admin = cluster.admin(0);

@@ -9,7 +9,7 @@ use reqwest::Method;
 use serde_json::json;
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Buyers, Cluster, Shopping, api, orders, wait};
+use shopnode_tests::{Buyers, Cluster, Shopping, api, orders, turn, wait};
 
 const SKUS: [&str; 3] = ["TEA-1", "TEA-2", "TEA-3"];
 const STOCKED: u32 = 1_000_000;
@@ -36,6 +36,7 @@ async fn remove(cluster: &Cluster, by: usize, id: u64) -> Result<()> {
 
 #[test]
 fn it_grows_and_shrinks_while_it_sells() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 1, &[]).await?;
         stocked(&cluster).await?;
@@ -151,6 +152,7 @@ async fn two_more_only_read(cluster: &mut Cluster, buyers: &Buyers) -> Result<()
 
 #[test]
 fn a_rolling_restart_is_not_noticed_by_clients_that_retry_once() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
         stocked(&cluster).await?;

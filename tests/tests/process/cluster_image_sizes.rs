@@ -12,6 +12,7 @@ use serde_json::json;
 use shopnode_tests::Cluster;
 use shopnode_tests::api::{self, Api};
 use shopnode_tests::network::with_network;
+use shopnode_tests::turn;
 
 const PLACE: &[u8] = b"52.5200 N 13.4050 E";
 const WIDTHS: [u32; 6] = [160, 320, 640, 960, 1280, 1920];
@@ -51,6 +52,7 @@ fn tells_the_place(file: &[u8]) -> bool {
 
 #[test]
 fn every_node_shows_a_phones_photo_in_each_width() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let cluster = Cluster::start(network, 3, &[]).await?;
         let photo = photo()?;

@@ -13,7 +13,7 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Answer, Api, Buyers, Cluster, Shopping, api, orders, wait};
+use shopnode_tests::{Answer, Api, Buyers, Cluster, Shopping, api, orders, turn, wait};
 
 const SKUS: [&str; 2] = ["TEA-1", "TEA-2"];
 const STOCKED: u32 = 1_000_000;
@@ -156,6 +156,7 @@ async fn taken(api: &Api, refused: &Refused) -> Result<String> {
 }
 
 fn cut_off(cut: Cut) -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let cluster = Cluster::start(network, 3, &[]).await?;
         let admin = cluster.admin(0);

@@ -5,13 +5,14 @@ use anyhow::{Context, Result, ensure};
 use reqwest::Method;
 use serde_json::json;
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Api, Cluster, api, orders};
+use shopnode_tests::{Api, Cluster, api, orders, turn};
 
 const TASKS: usize = 10;
 const ROUNDS: i64 = 1_000;
 
 #[test]
 fn what_was_written_here_is_read_there() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let cluster = Cluster::start(network, 3, &[]).await?;
         let nodes: Vec<_> = (0..3).map(|place| cluster.admin(place)).collect();

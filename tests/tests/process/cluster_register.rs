@@ -11,7 +11,7 @@ use reqwest::Method;
 use serde_json::json;
 use shopnode_tests::history::{Action, Operation, is_linearizable};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Api, Cluster, api, orders};
+use shopnode_tests::{Api, Cluster, api, orders, turn};
 
 const SKUS: [&str; 3] = ["REG-1", "REG-2", "REG-3"];
 const CLIENTS: usize = 6;
@@ -96,6 +96,7 @@ async fn read(node: &Api, register: usize, consistency: &str) -> Option<(Action,
 
 #[test]
 fn stock_is_a_linearizable_register() -> Result<()> {
+    turn::busy()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
         for sku in SKUS {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use shopnode_tests::network::with_network;
 use shopnode_tests::shopctl::Ran;
-use shopnode_tests::{Cluster, wait};
+use shopnode_tests::{Cluster, turn, wait};
 
 /// Checks that a join was rejected with this code, which `shopctl explain` knows.
 fn refused(cluster: &Cluster, ran: Ran, code: &str) -> Result<()> {
@@ -30,6 +30,7 @@ async fn nodes(cluster: &Cluster) -> Result<usize> {
 
 #[test]
 fn a_bad_token_lets_nobody_in_and_says_why() -> Result<()> {
+    turn::idle()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network.clone(), 1, &[]).await?;
         let other = Cluster::start(network, 1, &[]).await?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use shopnode_tests::{Api, Dev, api, wait};
+use shopnode_tests::{Api, Dev, api, turn, wait};
 
 /// Longer than a session and an election.
 const TAKEN_OVER_WITHIN: Duration = Duration::from_secs(90);
@@ -80,6 +80,7 @@ async fn reader(admin: &Api) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dead_consumer_s_partitions_are_taken_over_while_the_leader_dies_too() -> Result<()> {
+    turn::idle()?;
     let mut dev = Dev::cluster(3, &[]).await?;
     let admin = dev.admin();
     admin.post("/admin/v1/topics", &json!({"name": "acme", "partitions": 8})).await?.expect(201)?;

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::disk::{SmallDisk, leave_the_machines_mounts};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Buyers, Cluster, Shopping, orders};
+use shopnode_tests::{Buyers, Cluster, Shopping, orders, turn};
 
 const SKUS: [&str; 2] = ["TEA-1", "TEA-2"];
 const STOCKED: u32 = 1_000_000;
@@ -18,6 +18,7 @@ const LEFT_BYTES: [u64; 3] = [0, 1 << 20, 12 << 20];
 
 #[test]
 fn a_node_whose_disk_is_full_goes_on_once_there_is_room() -> Result<()> {
+    turn::busy()?;
     leave_the_machines_mounts()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 1, &[("SHOPNODE_STORAGE__DISK_RESERVE_MB", "0")]).await?;

@@ -8,7 +8,7 @@ use serde_json::json;
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::disk::{SmallDisk, leave_the_machines_mounts};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Buyers, Cluster, Shopping, orders, wait};
+use shopnode_tests::{Buyers, Cluster, Shopping, orders, turn, wait};
 
 const SKU: &str = "TEA-1";
 const STOCKED: u32 = 1_000_000;
@@ -25,6 +25,7 @@ const HAND_OVER_WITHIN: Duration = Duration::from_secs(60);
 
 #[test]
 fn a_shop_refuses_orders_before_its_disks_are_full() -> Result<()> {
+    turn::busy()?;
     leave_the_machines_mounts()?;
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;

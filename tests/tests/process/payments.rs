@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::processor::{self, control, did, has_done};
-use shopnode_tests::{Api, Dev, api, orders, wait};
+use shopnode_tests::{Api, Dev, api, orders, turn, wait};
 
 /// Starts a shop with 10 units of TEA-1, and returns its admin's client.
 async fn shop(environment: &[(&str, &str)]) -> Result<(Dev, Api)> {
@@ -158,6 +158,7 @@ async fn webhooks_come_first_and_thrice_and_out_of_order() -> Result<()> {
 /// Stock is held for at least a minute. So this one test waits that long, and covers everything that expires.
 #[tokio::test]
 async fn time_ends_what_waits_and_never_what_may_have_been_paid() -> Result<()> {
+    turn::idle()?;
     let (dev, admin) = shop(&[]).await?;
     orders::set(&admin, &json!({"hold_minutes": 1, "payment_deadline_minutes": 1})).await?;
     control(&dev, &json!({"webhooks": {"mode": "hold"}})).await?;

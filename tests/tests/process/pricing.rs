@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::shopctl::shopctl;
-use shopnode_tests::{Api, Dev, api, orders, wait};
+use shopnode_tests::{Api, Dev, api, orders, turn, wait};
 
 const BUYERS: usize = 1_000;
 const USES: usize = 100;
@@ -67,6 +67,7 @@ async fn buy(nodes: Vec<Api>, number: usize) -> Result<bool> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thousand_buyers_want_a_code_with_a_hundred_uses() -> Result<()> {
+    turn::busy()?;
     let mut dev = Dev::cluster(
         3,
         &[("SHOPNODE_RATE_LIMIT__ENABLED", "false"), ("SHOPNODE_PAYMENTS__TIMEOUT_MS", "2000")],
