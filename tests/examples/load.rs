@@ -2,7 +2,7 @@
 //! also prints the time until a new node is ready, and its memory at rest. It has no assertions.
 //!
 //! ```text
-//! cargo build --release --bin shopnode && cargo run --release -p shopnode-tests --example load -- [SECONDS]
+//! cargo build --release -p shopnode && cargo run --release -p shopnode-tests --example load -- [SECONDS]
 //! ```
 
 use std::io::Write;

@@ -25,11 +25,11 @@ EARLIER = "shopnode-earlier"
 def build(further: Collection[str] = ()) -> None:
     """Builds the released binary, the generator, and the programs that rows need besides."""
     command = ["cargo", "build", "--profile", PROFILE, "--locked"]
-    for what in (["--bin", "shopnode"], ["-p", "shopnode-tests", "--bin", "shopnode-load"],
+    for what in (["-p", "shopnode", "--bin", "shopnode"], ["-p", "shopnode-tests", "--bin", "shopnode-load"],
                  *(FURTHER[name] for name in sorted(further) if name != EARLIER)):
         subprocess.run([*command, *what], cwd=ROOT, check=True)
     if EARLIER in further:
-        subprocess.run([ROOT / "tests" / "earlier", *(["--dist"] if PROFILE == "dist" else [])], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([ROOT / "tests" / "earlier", f"--{PROFILE}"], check=True, stdout=subprocess.DEVNULL)
 
 
 def _arguments(command: list[str], options: Mapping[str, Option]) -> list[str]:

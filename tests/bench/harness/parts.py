@@ -7,17 +7,19 @@ from collections.abc import Iterable, Iterator
 #: The prefixes of each part's functions. The innermost frame that matches one decides, so the caller pays for
 #: an allocation, a copy of memory or a system call. Within a frame the first pattern decides.
 PARTS = [
-    ("telemetry", r"tracing(?:_\w+)?|opentelemetry(?:_\w+)?|prometheus|shopnode::telemetry"),
+    ("telemetry", r"tracing(?:_\w+)?|opentelemetry(?:_\w+)?|prometheus|shopnode(::|_)telemetry"),
     ("sled", r"sled|pagecache|crossbeam_epoch|storage::sled"),
     ("JSON", r"serde_json|serde_path_to_error"),
     ("codec", r"bincode|raft::codec|raft::rpc|storage::codec|storage::key|shop::command"),
-    ("auth", r"shopnode::auth|jsonwebtoken|sha2|hmac|argon2|shopnode::gateway::steps::(authenticate|authorize|verify)"),
+    ("auth", r"jsonwebtoken|sha2|hmac|argon2|shopnode(::|_)(auth|gateway::steps::(authenticate|authorize|verify))"),
     ("QUIC", r"quinn|quinn_proto|quinn_udp|net|rustls|aws_lc|ring"),
     ("WAL", r"raft_log|raft::log|codeq"),
-    ("apply", r"shop|storage|shopnode::replica::machine|raft::(applier|apply_thread|state_machine|tables)|xxhash_rust"),
+    ("apply", (r"shop|storage|shopnode_api_types|shopnode(_cluster)?::replica::machine|"
+               r"raft::(applier|apply_thread|state_machine|tables)|xxhash_rust")),
     ("Raft", r"openraft|raft|openraft_rt"),
-    ("forwarding", r"shopnode::(replica::proposer|peers)"),
-    ("HTTP", r"hyper|hyper_util|axum|axum_core|tower|tower_http|http|http_body|http_body_util|httparse|httpdate|h2|matchit|shopnode"),
+    ("forwarding", r"shopnode(_cluster)?::(replica::proposer|peers)"),
+    ("HTTP", (r"hyper|hyper_util|axum|axum_core|tower|tower_http|http|http_body|http_body_util|httparse|httpdate|h2|matchit|"
+              r"shopnode(_(?!load|commits)\w+)?")),
     ("task switching", r"tokio|mio|futures|futures_util|futures_channel|crossbeam|parking_lot|std::sys|std::thread"),
 ]
 _COMPILED = [(part, re.compile(rf"(?:{pattern})(?:::|$)")) for part, pattern in PARTS]
