@@ -1,29 +1,56 @@
-# For scripts that have changed to the root of the repository: `. tests/environment.sh`.
+# shellcheck shell=bash
+# Installs what tests need. For scripts that have changed to the root of the repository: `. tests/environment.sh`.
+# Several scripts may call these functions at the same time.
 
-# Creates one virtual environment outside of the sources, and again when the list of packages changes.
-python_environment() {
-  local wanted=tests/counterparts/requirements.txt home=${CARGO_TARGET_DIR:-target}/counterparts
-  if ! cmp -s "$wanted" "$home/requirements.txt"; then
-    rm -rf "$home"
-    python3 -m venv "$home" 2>/dev/null || {
-      apt-get update -qq && apt-get install -y -qq python3-venv >/dev/null
-      rm -rf "$home" && /usr/bin/python3 -m venv "$home"
-    }
-    "$home/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"
-    cp "$wanted" "$home/requirements.txt"
-  fi
-  export SHOPNODE_TEST_PYTHON=$PWD/$home/bin/python
-  case $home in /*) export SHOPNODE_TEST_PYTHON=$home/bin/python ;; esac
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+export SHOPNODE_TEST_PYTHON=$target/counterparts/bin/python
+export SHOPNODE_TEST_NODE_MODULES=$target/counterparts-node/node_modules
+
+# Waits for a lock, and holds it until the calling subshell exits.
+lock() { # NAME
+  mkdir -p "$target"
+  exec 9>"$target/$1.lock"
+  flock 9
 }
 
-# Installs the packages of npm outside of the sources, and again when their list changes.
-node_environment() {
-  local wanted=tests/counterparts/package.json home=${CARGO_TARGET_DIR:-target}/counterparts-node
-  if ! cmp -s "$wanted" "$home/package.json" || [ ! -d "$home/node_modules" ]; then
-    command -v npm >/dev/null || { apt-get update -qq && apt-get install -y -qq nodejs npm >/dev/null; }
-    rm -rf "$home" && mkdir -p "$home" && cp "$wanted" "$home/package.json"
-    npm install --prefix "$home" --silent --no-audit --no-fund --no-package-lock
+# Installs the Debian packages whose commands are missing, in one call of apt.
+debian() ( # COMMAND[:PACKAGE]...
+  missing=()
+  for wanted; do
+    command -v "${wanted%:*}" >/dev/null || missing+=("${wanted#*:}")
+  done
+  [ ${#missing[@]} != 0 ] || exit 0
+  lock apt
+  # A package must not start its service on this machine (policy-rc.d(8)).
+  policy=/usr/sbin/policy-rc.d
+  if [ ! -e $policy ]; then
+    trap 'rm -f $policy' EXIT
+    printf '#!/bin/sh\nexit 101\n' >$policy && chmod 0755 $policy
   fi
-  case $home in /*) ;; *) home=$PWD/$home ;; esac
-  export SHOPNODE_TEST_NODE_MODULES=$home/node_modules
-}
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+)
+
+# Creates the virtual environment target/NAME, and again when the list of packages changes.
+python_environment() ( # NAME REQUIREMENTS
+  name=$1 wanted=$2 home=$target/$1
+  lock "$name"
+  cmp -s "$wanted" "$home/requirements.txt" && exit
+  python3 -m venv --clear "$home" 2>/dev/null || {
+    debian python3-venv
+    /usr/bin/python3 -m venv --clear "$home"
+  }
+  "$home/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"
+  cp "$wanted" "$home/requirements.txt"
+)
+
+# Installs the counterparts from npm, and again when their list changes.
+node_environment() (
+  wanted=tests/counterparts/package.json home=$target/counterparts-node
+  lock counterparts-node
+  cmp -s "$wanted" "$home/installed" && exit
+  debian node:nodejs npm
+  rm -rf "$home" && mkdir -p "$home" && cp "$wanted" "$home/package.json"
+  npm install --prefix "$home" --silent --no-audit --no-fund --no-package-lock
+  cp "$wanted" "$home/installed"
+)

@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# Runs steps so that a failure hides no later step, and prints a summary at exit: `. tests/steps.sh`.
+# If one such script calls another, the outer one prints the summary for both.
+
+# Runs a command with NAME before each line of its output, and records the result. The step itself never fails.
+step() ( # NAME COMMAND...
+  name=$1 began=$SECONDS result=ok
+  shift
+  set +e
+  (set -e; "$@") 2>&1 | sed -u "s/^/[$name] /"
+  [ "${PIPESTATUS[0]}" = 0 ] || result=FAILED
+  record "$name" $result $((SECONDS - began))
+)
+
+record() { # NAME RESULT SECONDS
+  printf '%-12s %-8s %5s s\n' "$@" | tee -a "$STEP_RESULTS"
+}
+
+passed() { # NAME
+  grep -q "^$1  *ok " "$STEP_RESULTS"
+}
+
+# As `COMMAND &`, but Ctrl-C reaches the command.
+background() { # COMMAND...
+  (trap - INT QUIT; "$@") &
+}
+
+summary() {
+  local status=$?
+  wait
+  printf '\n== summary after %s s\n' "$SECONDS"
+  cat "$STEP_RESULTS"
+  if grep -q FAILED "$STEP_RESULTS"; then status=1; fi
+  rm "$STEP_RESULTS"
+  exit "$status"
+}
+
+if [ -z "${STEP_RESULTS:-}" ]; then
+  STEP_RESULTS=$(mktemp)
+  export STEP_RESULTS
+  trap summary EXIT
+fi
