@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(
             told,
             "error: out_of_stock: TEA-1: 2 wanted, 1 available\n  at /lines/0: 1 available\n  \
-             what to do: Reduce or remove the lines that the pointers name.\n  \
+             what to do: Reduce the quantity of the line items at the pointers, or remove them.\n  \
              request: POST /store/v1/orders (req_1)\n"
         );
         assert_eq!(refusal(409, body).render(Format::Json).trim_end(), body);

@@ -174,7 +174,7 @@ mod tests {
         }
         fs::write(&path, "[profiles.prod]\nservers = []\ntoken = “sk_secret”\n").unwrap();
         let failure = Profiles::load(&path).unwrap_err().to_string();
-        assert!(failure.contains("line 3") && failure.contains("put a plain \""), "{failure}");
+        assert!(failure.contains("line 3") && failure.contains("replace it with a plain \""), "{failure}");
         assert!(!failure.contains("sk_secret"), "{failure}");
     }
 

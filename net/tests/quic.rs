@@ -472,7 +472,7 @@ async fn a_program_without_negotiation_is_dialled_again_with_its_protocol() {
             Some(_) => until("no connection", || stats(&one, 2).connected).await,
             None => {
                 let error = one.call(to_two(1), Bytes::new(), soon()).await.unwrap_err();
-                assert!(error.to_string().contains("it speaks protocol 1"), "{error}");
+                assert!(error.to_string().contains("the peer uses protocol 1"), "{error}");
             }
         }
         assert_eq!(stats(&one, 2).protocol, expect);

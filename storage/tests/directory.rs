@@ -180,7 +180,7 @@ fn lost_files_are_faults_and_never_an_empty_store() {
     check(&|at| fs::remove_file(at.join("CURRENT")).unwrap(), "CURRENT is missing");
     check(&|at| fs::remove_file(at.join("FORMAT")).unwrap(), "FORMAT is missing");
     check(&|at| fs::remove_dir_all(at.join("gen-1")).unwrap(), "gen-1, which is missing");
-    check(&|at| fs::write(at.join("CURRENT"), "elsewhere").unwrap(), "does not name a generation");
+    check(&|at| fs::write(at.join("CURRENT"), "elsewhere").unwrap(), "does not specify a generation");
     check(
         &|at| {
             fs::remove_dir_all(at.join("gen-1")).unwrap();

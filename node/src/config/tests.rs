@@ -81,8 +81,8 @@ fn a_file_is_read_however_it_is_saved_or_refused_with_its_cause() {
         }
     };
     check(b"[cluster]\nname = \"K\xe4se\"\n", &["line 2", "save the file as UTF-8"]);
-    check("[cluster]\nname = “Tea”\n".as_bytes(), &["line 2", "`“`", "put a plain \""]);
-    check("[cluster]\nname\u{a0}= \"Tea\"\n".as_bytes(), &["line 2", "put a plain space"]);
+    check("[cluster]\nname = “Tea”\n".as_bytes(), &["line 2", "`“`", "replace it with a plain \""]);
+    check("[cluster]\nname\u{a0}= \"Tea\"\n".as_bytes(), &["line 2", "replace it with a plain space"]);
     check("[HTTP]\nLISTEN = \"127.0.0.1:1\"\n".as_bytes(), &["shop.toml:2", "did you mean `http.listen`?"]);
 }
 

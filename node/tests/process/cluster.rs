@@ -112,7 +112,7 @@ fn three_machines_become_one_cluster() {
     let cluster = |name: &str| identity(name).lines().last().unwrap().to_owned();
     assert!(cluster("1").starts_with("cluster = ") && cluster("1") == cluster("3"), "{}", cluster("3"));
     let again = first.join("2", &first.token);
-    assert!(again.code == Some(1) && again.stderr.contains("holds a node already"), "{}", again.stderr);
+    assert!(again.code == Some(1) && again.stderr.contains("already contains a node"), "{}", again.stderr);
 
     let others = ["2", "3"].map(|name| Running::start(&first.directory(name)));
     for node in &others {

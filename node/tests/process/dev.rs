@@ -128,7 +128,7 @@ fn a_killed_node_stays_dead_until_somebody_runs_it() {
     let dev = Dev::start(home.path(), &["--no-demo"]);
     let file = dev.file();
     send(pid(&file), libc::SIGKILL);
-    until("the parent to say so", || dev.said().contains("bring it back with: shopnode run").then_some(()));
+    until("the parent to say so", || dev.said().contains("restart it with: shopnode run").then_some(()));
     assert!(!is_alive(pid(&file)));
 
     let node = Running::start(Path::new(file["nodes"][0]["data"].as_str().unwrap()));

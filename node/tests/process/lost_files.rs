@@ -70,7 +70,7 @@ fn a_node_alone_makes_its_papers_again() {
             std::fs::remove_file(data.join(file)).unwrap();
         }
         let log = sells_on(data, &admin, had, takes);
-        assert!(log.contains("again") || log.contains("another certificate"), "{takes}: {log}");
+        assert!(log.contains("regenerated") || log.contains("a new certificate"), "{takes}: {log}");
         assert!(files.iter().all(|file| data.join(file).exists()), "{takes}");
         had = takes;
     }
@@ -171,7 +171,7 @@ fn an_address_that_is_not_of_this_machine_is_told_as_that() {
     run.env("SHOPNODE_CLUSTER__LISTEN", taken.local_addr().unwrap().to_string());
     let done = output(run);
     assert!(
-        done.code == Some(1) && done.stderr.contains("another program uses that port"),
+        done.code == Some(1) && done.stderr.contains("another process uses that port"),
         "{}",
         done.stderr
     );

@@ -81,7 +81,7 @@ fn idle_connections_leave_descriptors_for_storage() {
     drop(idle);
     node.until_ready();
     let log = stop(node);
-    assert!(log.contains("the limit of open files") && !log.contains("os error 24"), "{log}");
+    assert!(log.contains("the open file limit") && !log.contains("os error 24"), "{log}");
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn a_copy_with_other_ports_does_not_run_beside_the_original() {
     };
     let ended = output(moved());
     assert!(ended.code == Some(1) && ended.stderr.contains("[node_runs_elsewhere]"), "{}", ended.stderr);
-    assert!(ended.stderr.contains("runs on this machine already"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("is already running on this machine"), "{}", ended.stderr);
     node.until_ready();
     stop(node);
     // Without the original, it is a node that has moved.

@@ -59,7 +59,7 @@ fn a_directory_without_a_node_is_refused() {
     let path = home.path().to_str().unwrap();
     refused(&["run", "--data", path], 1, &["not a data directory", "shopnode init --data"]);
     init(home.path());
-    refused(&["init", "--data", path], 1, &["holds a node already"]);
+    refused(&["init", "--data", path], 1, &["already contains a node"]);
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn a_signal_that_comes_twice_is_one() {
     drop(slow);
     let ended = node.end(0);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    assert!(!ended.stderr.contains("ending at once"), "{}", ended.stderr);
+    assert!(!ended.stderr.contains("exiting immediately"), "{}", ended.stderr);
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn a_full_disk_ends_the_node_with_a_reason() {
     });
     assert_eq!(status.code(), Some(1));
     let stderr = node.end(0).stderr;
-    assert!(stderr.contains("storage failed and this node stops"), "{stderr}");
+    assert!(stderr.contains("storage failed and this node is stopping"), "{stderr}");
 
     // With room again, it goes on from what was acknowledged.
     let node = Running::start(home.path());
@@ -318,5 +318,5 @@ fn a_request_under_way_is_not_waited_for_forever() {
     let ended = node.end(libc::SIGTERM);
     drop(slow);
     assert_eq!(ended.code, Some(0));
-    assert!(ended.stderr.contains("at the end of the drain time"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("when the drain timeout expired"), "{}", ended.stderr);
 }

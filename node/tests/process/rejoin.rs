@@ -32,7 +32,7 @@ fn a_damaged_state_is_not_served_and_a_lost_log_needs_a_new_id() {
     refused(&["rejoin"], data, &["knows no other node", "shopnode restore"]);
     let peer = ["rejoin", "--peer", "2=127.0.0.1:9"];
     std::fs::remove_dir_all(data.join("wal/log")).unwrap();
-    refused(&peer, data, &["cannot come back as itself", "shopctl member remove 1", "shopnode join"]);
+    refused(&peer, data, &["cannot rejoin under the same id", "shopctl member remove 1", "shopnode join"]);
     assert!(data.join("state").exists() && !data.join("rejoin.toml").exists());
 }
 
@@ -60,8 +60,12 @@ fn a_node_that_lost_its_log_does_not_begin_another() {
         lose(data).unwrap();
         // The second start finds what the first has left.
         for _ in 0..2 {
-            let advice =
-                ["wal_lost", "cannot come back as itself", "shopctl member remove 1", "shopnode restore"];
+            let advice = [
+                "wal_lost",
+                "cannot rejoin under the same id",
+                "shopctl member remove 1",
+                "shopnode restore",
+            ];
             refused(&["run"], data, &advice);
         }
         assert!(!data.join("wal/log").exists(), "{what}");
@@ -112,7 +116,7 @@ fn a_state_is_put_aside_only_for_a_copy() {
     let arguments = ["rejoin", "--peer", "2=127.0.0.1:9", "--data", data.to_str().unwrap()];
     let done = output(command(&arguments));
     assert_eq!(done.code, Some(0), "{}", done.stderr);
-    assert!(done.stderr.contains("takes a copy from the others"));
+    assert!(done.stderr.contains("will fetch a copy from the other nodes"));
     assert!(data.join("state.damaged").exists() && !data.join("state/CURRENT").exists());
     assert!(std::fs::read_to_string(data.join("rejoin.toml")).unwrap().contains("why = "));
 }

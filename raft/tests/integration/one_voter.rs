@@ -325,7 +325,8 @@ async fn an_unsupported_active_version_stops_the_node_before_it_applies_more() {
     drop((host, held));
 
     // A program that is too old for the state, and one that is too new.
-    for (supports, advice) in [(1..=1, "it is too old"), (3..=4, "it would skip a version")] {
+    for (supports, advice) in [(1..=1, "the binary is too old"), (3..=4, "this upgrade would skip a version")]
+    {
         let (host, held) = try_start(dir.path(), 1_000, |config| config.supported_versions = supports).await;
         let refused = host.err().unwrap();
         assert_eq!(refused.code(), "active_version_unsupported");

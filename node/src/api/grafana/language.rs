@@ -243,7 +243,7 @@ mod tests {
             (r#"{a="b"} | line_format "x""#, "at \"line_format"),
             ("a / b", "at \"/ b\""),
             ("sum without (node) (a)", "at \"without"),
-            (r#"{a=~"("}"#, "no regular expression"),
+            (r#"{a=~"("}"#, "not a valid regular expression"),
         ] {
             assert!(parse(text).unwrap_err().contains(place), "{text}: {:?}", parse(text));
         }

@@ -255,7 +255,10 @@ mod tests {
             }
         }
         let quotes = detail("{\n\"lines\": [{“quantity”: 1}]}".as_bytes());
-        assert!(quotes.contains("line 2 has `“`") && quotes.contains("put a plain \""), "{quotes}");
+        assert!(
+            quotes.contains("line 2 has `“`") && quotes.contains("replace it with a plain \""),
+            "{quotes}"
+        );
     }
 
     #[test]

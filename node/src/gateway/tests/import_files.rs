@@ -180,7 +180,7 @@ async fn a_gift_card_is_a_draft() {
 async fn tracked_variants_without_a_quantity_are_a_warning() {
     let bench = selling().await;
     let job = import(&bench, format!("{VARIANTS}{SHIRTS}")).await;
-    warns(&job, 2, "sold out");
+    warns(&job, 2, "out of stock");
     assert!(job["detail"].as_str().unwrap().contains("3 new variants have no stock"), "{job:#}");
 }
 

@@ -27,7 +27,7 @@ const CSV: &str = "Title,URL handle,SKU,Barcode,Price,Inventory tracker,Inventor
 async fn a_dry_run_says_what_the_import_does_then() {
     let bench = selling().await;
     for (query, key, done) in
-        [("?dry_run=true", "idempotency-key: a", "would be set"), ("", "idempotency-key: b", "is set")]
+        [("?dry_run=true", "idempotency-key: a", "would be set"), ("", "idempotency-key: b", "was set")]
     {
         let job = import_of(CSV, &bench, query, key).await;
         let progress = &job["progress"];
@@ -41,8 +41,8 @@ async fn a_dry_run_says_what_the_import_does_then() {
             (1, 1)
         );
         let detail = job["detail"].as_str().unwrap();
-        let stock = format!("the stock of 2 variants {done}, 5 units in all");
-        for words in ["1 product is left out", &stock, "columns that are not used: Vendor url"] {
+        let stock = format!("the stock of 2 variants {done}, 5 units in total");
+        for words in ["1 product is skipped", &stock, "unused columns: Vendor url"] {
             assert!(detail.contains(words), "{detail}");
         }
     }
@@ -183,7 +183,7 @@ async fn an_import_that_waited_for_too_long_is_ended() {
     keep(&bench.app.spool, job);
     resume_jobs(bench.app.clone()).await;
     let ended = end_of(&bench, &format!("/admin/v1/jobs/{job}")).await;
-    assert!(ended["detail"].as_str().unwrap().contains("send the file again"), "{ended:#}");
+    assert!(ended["detail"].as_str().unwrap().contains("upload the file again"), "{ended:#}");
     assert!(bench.app.spool.find(job).is_none(), "its file is of no use any more");
 }
 
@@ -231,7 +231,7 @@ async fn a_list_of_prices_changes_prices_and_nothing_else() {
     // Without SKUs, the options identify a variant, and a file with options has all variants.
     let sizes = "Handle,Title,Option1 Name,Option1 Value\nshirt,Shirt,Size,S\nshirt,,,L\n";
     let job = import_of(sizes, &bench, "", "idempotency-key: d").await;
-    assert_eq!(job["detail"], "1 variant not in the file is gone", "{job:#}");
+    assert_eq!(job["detail"], "1 variant not in the file was removed", "{job:#}");
     expect["variants"].as_array_mut().unwrap().remove(1);
     assert_eq!(product(&bench, "shirt").await, expect);
 }
@@ -263,10 +263,10 @@ async fn stock_is_what_the_file_says_unless_it_is_kept() {
         found["data"][0]["on_hand"].clone()
     };
     let job = import_of(file, &bench, "?keep_stock=true", "idempotency-key: a").await;
-    assert_eq!(job["detail"], "the stock of 1 variant is set, 7 units in all", "{job:#}");
+    assert_eq!(job["detail"], "the stock of 1 variant was set, 7 units in total", "{job:#}");
     assert_eq!((stock("CUP-1").await, stock("TEA-1").await), (json!(7), json!(10)));
     let job = import_of(file, &bench, "", "idempotency-key: b").await;
-    assert_eq!(job["detail"], "the stock of 1 variant is set, 12 units in all", "{job:#}");
+    assert_eq!(job["detail"], "the stock of 1 variant was set, 12 units in total", "{job:#}");
     assert_eq!((stock("CUP-1").await, stock("TEA-1").await), (json!(7), json!(12)));
     let job = import_of(file, &bench, "", "idempotency-key: c").await;
     assert_eq!(job["detail"], Value::Null, "{job:#}");

@@ -157,7 +157,7 @@ async fn a_code_is_good_only_where_it_was_asked_for_and_leads_to_no_other_site()
     let (mut browser, mut other) = (Browser::new(&bench), Browser::new(&bench));
     browser.send("/login", &[("email", "ada@example.com")]).await;
     let code = mailed_code(&bench);
-    assert!(other.page("/login/code").await.contains("has not asked for a code"));
+    assert!(other.page("/login/code").await.contains("has not requested a code"));
     let refused = other.send("/login/code", &[("code", code.as_str())]).await;
     assert!(refused.status == 422 && other.cookies.is_empty(), "{}", refused.text);
     // Looking at the page uses nothing up.
@@ -189,7 +189,7 @@ async fn a_customer_changes_the_account() {
     let paris = [("name", "Ada"), ("line1", "2 Rue A"), ("city", "Paris"), ("country", "FR"), revision];
     assert_eq!(browser.send("/account/addresses/0", &paris).await.status, 303);
     let late = browser.send("/account/addresses/0", &paris).await;
-    assert!(late.status == 412 && late.text.contains("changed meanwhile"), "{}", late.text);
+    assert!(late.status == 412 && late.text.contains("changed since you opened"), "{}", late.text);
     let late = browser.send("/account/addresses/0/remove", &[revision]).await;
     assert_eq!(late.status, 412);
     let list = browser.page("/account/addresses").await;
@@ -223,7 +223,7 @@ async fn sessions_end_and_the_account_is_erased() {
     assert_eq!(browser.send("/account/erase", &[]).await.status, 422);
     let erased = browser.send("/account/erase", &[("confirm", "yes")]).await;
     assert_eq!((erased.status.as_u16(), erased.header("location")), (303, "/account/erased"));
-    assert!(browser.page("/account/erased").await.contains("Your account is erased"));
+    assert!(browser.page("/account/erased").await.contains("Your account has been erased"));
     assert_eq!(browser.open("/account").await.status, 303);
 }
 

@@ -562,7 +562,7 @@ async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
         assert!(job["detail"].as_str().unwrap().contains(advice), "{job}");
     };
     let (mine, another_s) = (of_node(1, false), of_node(2, true));
-    ended(mine, "send the file again").await;
+    ended(mine, "upload the file again").await;
     let job = bench.admin(&format!("GET /admin/v1/jobs/{another_s}"), &[], "").await.expect(200);
     assert_eq!(job["status"], "running");
 
@@ -570,7 +570,7 @@ async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
     let mine = of_node(1, false);
     tokio::time::sleep(std::time::Duration::from_millis(5)).await;
     of_node(2, false);
-    ended(mine, "a later import").await;
+    ended(mine, "a newer import").await;
 }
 
 #[tokio::test]

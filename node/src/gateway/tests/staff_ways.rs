@@ -155,7 +155,11 @@ async fn only_invited_members_get_in_with_the_company_s_account() {
     // The provider says that it is ada's address. The shop does not ask for it.
     let mut stranger = Browser::new(&bench);
     let refused = provider.visit_from(&mut stranger, START, "ada", now_s, |_| {}).await;
-    assert!(refused.status == 422 && refused.text.contains("Nobody of the staff"), "{}", refused.text);
+    assert!(
+        refused.status == 422 && refused.text.contains("not linked to a staff member"),
+        "{}",
+        refused.text
+    );
 
     let mut browser = Browser::new(&bench);
     let second = browser.send("/console/invitation", &[("code", invitation.as_str())]).await.text;

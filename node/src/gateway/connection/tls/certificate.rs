@@ -176,7 +176,7 @@ mod tests {
         let open = |files: &Files| {
             std::fs::set_permissions(files.path("tls.key"), PermissionsExt::from_mode(0o644)).unwrap();
         };
-        check(&open, "secret_unusable", "open to everybody (mode 0644)");
+        check(&open, "secret_unusable", "accessible to all users (mode 0644)");
     }
 
     #[test]
