@@ -15,7 +15,7 @@ use reqwest::Url;
 use reqwest::header::HeaderValue;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use shop::grant::SHOPCTL;
+use shop::oauth::SHOPCTL;
 
 use crate::failure::Failure;
 use crate::profile::write_private;

@@ -1,7 +1,6 @@
 //! shopctl, the operator's tool for a shop that runs on shopnode. It uses the HTTP API and nothing else.
 
 mod client;
-mod commands;
 mod context;
 #[path = "../../packaging/documents.rs"]
 mod documents;
@@ -14,6 +13,7 @@ mod paging;
 mod problem;
 mod profile;
 mod retry;
+mod subcommands;
 mod table;
 mod target;
 mod token;
@@ -26,12 +26,12 @@ use clap::error::ErrorKind;
 use clap::{CommandFactory, Parser};
 
 use crate::client::{Client, Settings};
-use crate::commands::Noun;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::output::{Format, Output};
+use crate::subcommands::Noun;
 use crate::target::{Environment, TargetArgs};
 
 /// Manage a shop that runs on shopnode

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use shop::http::{Cursor, DEFAULT_LIMIT, Limit, Page};
+use shopnode_api_types::{Cursor, DEFAULT_LIMIT, Limit, Page};
 
 use crate::context::Context;
 use crate::failure::Failure;

@@ -3,7 +3,7 @@
 use std::fmt::{self, Write};
 
 use shop::Code;
-use shop::http::Problem;
+use shopnode_api_types::Problem;
 
 use crate::output::{Format, clean};
 

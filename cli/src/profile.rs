@@ -7,7 +7,7 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use shop::http::{meant, saved_text};
+use shop::input::{meant, saved_text};
 
 use crate::failure::Failure;
 

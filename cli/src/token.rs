@@ -4,7 +4,7 @@ use std::fmt;
 use std::io::Read;
 use std::path::Path;
 
-use shop::http::saved_text;
+use shop::input::saved_text;
 
 use crate::failure::Failure;
 

@@ -3,8 +3,8 @@
 pub mod client_listeners;
 mod core;
 pub mod duplicate_node;
+pub mod external_services;
 pub mod open_files;
-pub mod outside_services;
 pub mod record_reconciler;
 pub mod sampler;
 pub mod service_manager;
@@ -20,26 +20,25 @@ use anyhow::{Context, Result};
 use net::{ClusterId, Isolated, QuicConfig, QuicTransport, Transport};
 use raft::NodeInfo;
 use shop::Timestamp;
+use shopnode_base::clock::SystemClock;
+use shopnode_base::config::Config;
+use shopnode_base::data_dir::DataDir;
+use shopnode_base::identity::Identity;
+use shopnode_base::node_info::node_info;
+use shopnode_base::peers_file::PeersFile;
+use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::enrolment::{self, Credentials, JoinServer, establish, signing_authority};
+use shopnode_cluster::membership::Membership;
+use shopnode_cluster::peers::{CertificateExpiry, Condition};
+use shopnode_cluster::replica::compaction::{self, Compactor};
+use shopnode_cluster::replica::images::Blobs;
+use shopnode_cluster::replica::{Replica, ReplicaError, fresh_copy, scrub};
+use shopnode_telemetry::Metrics;
+use shopnode_workers::consumers::Consumers;
 use storage::BlobStore;
 
 use self::shutdown::Shutdown;
-use crate::base::clock::SystemClock;
-use crate::base::data_dir::DataDir;
-use crate::base::identity::Identity;
-use crate::base::node_info::node_info;
-use crate::base::peers_file::PeersFile;
-use crate::base::secrets::SealKey;
-use crate::base::terms::STORE;
-use crate::cluster::enrolment::{self, Credentials, JoinServer, establish, signing_authority};
-use crate::cluster::membership::Membership;
-use crate::config::Config;
-use crate::gateway;
-use crate::peers::{CertificateExpiry, Condition};
-use crate::replica::compaction::{self, Compactor};
-use crate::replica::images::Blobs;
-use crate::replica::{Replica, ReplicaError, fresh_copy, scrub};
-use crate::telemetry::Metrics;
-use crate::workers::consumers::Consumers;
 
 /// How often to check, every 10 ms, whether the closed state has been released.
 const RELEASE_LOOKS: u32 = 500;
@@ -207,8 +206,8 @@ impl Node {
             draining: self.shutdown.has_begun() || self.membership.is_draining(),
             works: self.config.workers.enabled,
             unready: self.why_unready(),
-            load_per_mille: gateway::Balance::load_per_mille(&self.metrics),
-            services: outside_services::configured(&self.config),
+            load_per_mille: shopnode_gateway::Balance::load_per_mille(&self.metrics),
+            services: external_services::configured(&self.config),
             disk: self.replica.peers.disk_reserve().space(),
             certificates: CertificateExpiry {
                 cluster: net::validity_of(self.endpoint.identity().certificate())

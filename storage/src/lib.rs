@@ -5,11 +5,9 @@
 //! fatal.
 
 mod blobs;
-#[cfg(feature = "sled")]
 mod blocks;
 pub mod codec;
 mod digest;
-#[cfg(feature = "sled")]
 mod directory;
 mod engine;
 mod fault;
@@ -20,23 +18,19 @@ mod memory;
 mod overlay;
 mod read;
 mod rebuild;
-#[cfg(feature = "sled")]
 mod removal;
 mod scrub;
 pub mod since;
-#[cfg(feature = "sled")]
 mod sled;
 mod snapshot;
 mod store;
 mod table;
 mod txn;
 mod view;
-#[cfg(feature = "sled")]
 mod write_behind;
 mod writer_cache;
 
 pub use blobs::{BlobHash, BlobStore, MAX_BLOB_BYTES, ParseBlobHashError};
-#[cfg(feature = "sled")]
 pub use blocks::Blocks;
 pub use codec::{Value, decode, encode};
 pub use digest::{Digests, TableDigest};
@@ -47,11 +41,9 @@ pub use key::{Key, Scope};
 pub use memory::MemoryEngine;
 pub use read::{Read, ReadBytes, Stored};
 pub use rebuild::RebuildReport;
-#[cfg(feature = "sled")]
 pub use removal::finish_removal;
 pub use scrub::ScrubReport;
 pub use since::Since;
-#[cfg(feature = "sled")]
 pub use sled::SledEngine;
 pub use snapshot::{
     CheckedCopy, CopyCheck, EXPORT_VERSION, Export, ExportLimits, ExportReader, Incoming, MAX_FRAME_BYTES,

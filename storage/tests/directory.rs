@@ -1,6 +1,5 @@
 //! Tests of opening a store's directory with half-written, lost, foreign and locked files.
 
-#![cfg(feature = "sled")]
 #![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
 
 mod common;

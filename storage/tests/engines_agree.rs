@@ -1,7 +1,6 @@
 //! Tests that the engines agree. Any sequence of transactions gives the same reads, scans, state and digests
 //! in memory, on sled and in blocks on sled, and matches a plain map.
 
-#![cfg(feature = "sled")]
 #![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
 
 mod common;

@@ -213,7 +213,6 @@ fn a_crash_never_parts_records_and_digests() {
     }
 }
 
-#[cfg(feature = "sled")]
 #[test]
 fn an_installed_copy_is_there_after_a_restart() {
     let directory = tempfile::tempdir().unwrap();
@@ -242,7 +241,6 @@ fn an_installed_copy_is_there_after_a_restart() {
     assert_eq!(to.view().get::<Marks>(&2).unwrap(), Some(Count(1)));
 }
 
-#[cfg(feature = "sled")]
 #[test]
 fn an_engine_without_a_directory_receives_nothing() {
     let directory = tempfile::tempdir().unwrap();

@@ -1,7 +1,6 @@
 //! Tests that kill a process with SIGKILL at random moments. No flushed commit is lost, no batch is there in
 //! part, and the digests match a full scan. The test program starts itself as the process to kill.
 
-#![cfg(feature = "sled")]
 #![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
 
 mod common;

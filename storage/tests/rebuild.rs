@@ -1,6 +1,5 @@
 //! Tests of rebuilding a store into smaller files while another thread commits.
 
-#![cfg(feature = "sled")]
 #![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
 
 mod common;

@@ -4,8 +4,7 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Scope, Span, Txn};
 
-use crate::audit;
-use crate::broker::{Events, Kept, StoredReply};
+use crate::broker::Events;
 use crate::catalog::{
     LARGE_SINCE, SMALL_IMAGES, SMALL_VARIANTS, WIDE_SKUS_SINCE, has_large_product, has_wide_sku,
 };
@@ -14,15 +13,16 @@ use crate::command::{Command, Dedupe, Envelope, Execute};
 use crate::ctx::Ctx;
 use crate::event::{Answer, Batch, Counters};
 use crate::extended::EXTENDED_SINCE;
+use crate::idempotency::replies::{ReplySlot, kept};
+use crate::idempotency::{Kept, StoredReply};
 use crate::ids::IdSource;
-use crate::level::LEVELS;
 use crate::outcome::Outcome;
 use crate::payment::{self, Provider};
 use crate::pricing::RulesCache;
 use crate::rejection::{Halt, Rejection};
-use crate::replies::{ReplySlot, kept};
 use crate::time::Timestamp;
-use crate::{Actor, order, staff};
+use crate::version::LEVELS;
+use crate::{Actor, audit, order, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
 pub const KEY_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -182,7 +182,7 @@ impl Shop {
             raised: None,
             rules: &self.rules,
         };
-        let outcome = match execute(&envelope.command, &mut ctx) {
+        let outcome = match envelope.command.execute(&mut ctx) {
             Ok(outcome) => outcome,
             Err(Halt::Rejected(rejection)) => return Ok(done(Err(rejection))),
             Err(Halt::Fault(fault)) => return Err(fault),
@@ -241,7 +241,7 @@ pub fn is_answered(read: &impl Read, envelope: &Envelope, now: Timestamp) -> Res
 /// should not be in the log. If it is, every node that knows it rejects it alike, so their states stay the
 /// same.
 pub fn level_too_low(command: &Command, active_version: u32) -> Option<Rejection> {
-    let needed = command.needs_level();
+    let needed = command.properties().since;
     (needed > active_version).then(|| {
         let detail = format!(
             "{} needs active version {needed}, but the cluster is at {active_version}: finish the upgrade first",
@@ -306,27 +306,6 @@ fn too_large(entry: &EntryInfo, fault: Fault) -> Result<Reply, Fault> {
     Ok(Reply { result: Err(rejection), index: entry.index, at, replayed: false })
 }
 
-fn execute(command: &Command, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-    match command {
-        Command::User(command) => command.execute(ctx),
-        Command::Catalog(command) => command.execute(ctx),
-        Command::Inventory(command) => command.execute(ctx),
-        Command::Cart(command) => command.execute(ctx),
-        Command::Order(command) => command.execute(ctx),
-        Command::Payment(command) => command.execute(ctx),
-        Command::Broker(command) => command.execute(ctx),
-        Command::Notification(command) => command.execute(ctx),
-        Command::Cluster(command) => command.execute(ctx),
-        Command::Sms(command) => command.execute(ctx),
-        Command::Staff(command) => command.execute(ctx),
-        Command::Grant(command) => command.execute(ctx),
-        Command::Audit(command) => command.execute(ctx),
-        Command::Certificate(command) => command.execute(ctx),
-        Command::Passkey(command) => command.execute(ctx),
-        Command::Pricing(command) => command.execute(ctx),
-    }
-}
-
 fn read_counters(tx: &impl Read) -> Result<Counters, Fault> {
     let last = tx.scan::<Events>(Span::all().reversed()).next().transpose()?;
     Ok(last.map_or_else(Counters::default, |(_, batch)| batch.counters))
@@ -360,11 +339,12 @@ fn append_events(
 #[cfg(test)]
 mod tests {
     use super::level_too_low;
-    use crate::broker::{self, CreateJob, JobError, JobKind, Progress, ReportJob};
+    use crate::broker;
     use crate::cluster::{Autopilot, SetAutopilot};
     use crate::codes::Code;
     use crate::command::Envelope;
     use crate::ids::OrderId;
+    use crate::job::{CreateJob, JobError, JobKind, Progress, ReportJob};
     use crate::order::CancelUnits;
     use crate::outcome::Outcome;
     use crate::testing::Bench;

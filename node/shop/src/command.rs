@@ -8,10 +8,7 @@ use storage::{Fault, codec};
 
 use crate::actor::Actor;
 use crate::ids::RequestId;
-use crate::{
-    audit, broker, cart, catalog, certificate, cluster, grant, inventory, notification, order, passkey,
-    payment, pricing, sms, staff, user,
-};
+use crate::{Ctx, Halt, Outcome};
 
 /// How the shop recognises a repeated command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,88 +112,58 @@ impl Envelope {
     }
 }
 
-/// All commands, by slice. Append-only.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
-    User(user::Command),
-    Catalog(catalog::Command),
-    Inventory(inventory::Command),
-    Cart(cart::Command),
-    Order(order::Command),
-    Payment(payment::Command),
-    Broker(broker::Command),
-    Notification(notification::Command),
-    Cluster(cluster::Command),
-    Sms(sms::Command),
-    Staff(staff::Command),
-    Grant(grant::Command),
-    Audit(audit::Command),
-    Certificate(certificate::Command),
-    Passkey(passkey::Command),
-    Pricing(pricing::Command),
+/// Executes a command: checks it first, then changes the state through `ctx`. An `Err` changes nothing.
+pub trait Execute {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt>;
 }
 
-impl Command {
-    /// Returns a stable name for metrics, logs and spans, like `order.place`.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::User(command) => command.name(),
-            Self::Catalog(command) => command.name(),
-            Self::Inventory(command) => command.name(),
-            Self::Cart(command) => command.name(),
-            Self::Order(command) => command.name(),
-            Self::Payment(command) => command.name(),
-            Self::Broker(command) => command.name(),
-            Self::Notification(command) => command.name(),
-            Self::Cluster(command) => command.name(),
-            Self::Sms(command) => command.name(),
-            Self::Staff(command) => command.name(),
-            Self::Grant(command) => command.name(),
-            Self::Audit(command) => command.name(),
-            Self::Certificate(command) => command.name(),
-            Self::Passkey(command) => command.name(),
-            Self::Pricing(command) => command.name(),
-        }
-    }
+/// The properties that a command declares in [`commands!`](crate::commands).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Properties {
+    /// A stable name for metrics, logs and spans, like `order.place`.
+    pub name: &'static str,
+    /// Whether the command adds data that can wait while disks are nearly full. It is `false` for commands that free
+    /// space, that finish work in progress, or that staff need in order to sign in and free space. The leader checks this
+    /// before it proposes a command; apply never does.
+    pub adds_data: bool,
+    /// Whether the audit trail records the command when staff or an API client sends it. It is `false` for what shoppers,
+    /// consumers, workers and nodes send. The trail is replicated, so a change needs a new active version.
+    pub audited: bool,
+    /// The lowest active version at which the command may be in the log. Older releases cannot decode it, so no node
+    /// proposes it earlier, and apply rejects it on every node alike.
+    pub since: u32,
 }
 
-impl Command {
-    /// Returns the lowest active version at which this kind of command may be in the log: older releases do
-    /// not know it, and stop at it. The proposing node checks the active version first; apply rejects the
-    /// command below it, on every node alike.
-    pub fn needs_level(&self) -> u32 {
-        match self {
-            Self::User(command) => command.needs_level(),
-            Self::Catalog(command) => command.needs_level(),
-            Self::Inventory(command) => command.needs_level(),
-            Self::Cart(command) => command.needs_level(),
-            Self::Order(command) => command.needs_level(),
-            Self::Payment(command) => command.needs_level(),
-            Self::Broker(command) => command.needs_level(),
-            Self::Notification(command) => command.needs_level(),
-            Self::Cluster(command) => command.needs_level(),
-            Self::Sms(command) => command.needs_level(),
-            Self::Staff(command) => command.needs_level(),
-            Self::Grant(command) => command.needs_level(),
-            Self::Audit(command) => command.needs_level(),
-            Self::Certificate(command) => command.needs_level(),
-            Self::Passkey(command) => command.needs_level(),
-            Self::Pricing(command) => command.needs_level(),
-        }
-    }
-}
-
-macro_rules! from_slices {
+macro_rules! slices {
     ($($variant:ident: $slice:ident,)*) => {
-        $(impl From<$slice::Command> for Command {
-            fn from(command: $slice::Command) -> Self {
+        /// All commands, by slice. Stored by position: append only.
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        pub enum Command { $($variant(crate::$slice::Command),)* }
+
+        $(impl From<crate::$slice::Command> for Command {
+            fn from(command: crate::$slice::Command) -> Self {
                 Self::$variant(command)
             }
         })*
+
+        impl Command {
+            /// The names of the commands of each slice, in stored order.
+            pub const NAMES: &[&[&str]] = &[$(crate::$slice::Command::NAMES,)*];
+
+            pub fn properties(&self) -> Properties {
+                match self { $(Self::$variant(command) => command.properties(),)* }
+            }
+        }
+
+        impl Execute for Command {
+            fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+                match self { $(Self::$variant(command) => command.execute(ctx),)* }
+            }
+        }
     };
 }
 
-from_slices! {
+slices! {
     User: user,
     Catalog: catalog,
     Inventory: inventory,
@@ -204,33 +171,40 @@ from_slices! {
     Order: order,
     Payment: payment,
     Broker: broker,
-    Notification: notification,
+    Notification: email,
     Cluster: cluster,
     Sms: sms,
     Staff: staff,
-    Grant: grant,
+    Grant: oauth,
     Audit: audit,
     Certificate: certificate,
     Passkey: passkey,
     Pricing: pricing,
 }
 
-/// Executes a command: checks it first, then changes the state through `ctx`. An `Err` changes nothing.
-pub trait Execute {
-    fn execute(&self, ctx: &mut crate::Ctx<'_, '_>) -> Result<crate::Outcome, crate::Halt>;
+impl Command {
+    /// Returns a stable name for metrics, logs and spans, like `order.place`.
+    pub fn name(&self) -> &'static str {
+        self.properties().name
+    }
 }
 
-/// Declares a slice's command enum from a list of `name => module::Type` lines, in stored order. A command
-/// that is newer than the first level names its own: `name => module::Type since 8`.
+/// Declares a slice's commands in stored order, each with its [`Properties`]:
+///
+/// ```text
+/// "set_waiting_room" => set_waiting_room::SetWaitingRoom { adds_data: false, audited: true, since: 8 },
+/// ```
+///
+/// Declare the modules outside the macro, because `cargo fmt` does not expand it.
 #[macro_export]
 macro_rules! commands {
-    ($slice:literal: $($name:literal => $module:ident::$command:ident $(since $level:literal)?,)*) => {
-        $(const _: () = assert!(
-            $crate::level::declared(&[$($level)?]) <= $crate::LEVELS.most,
-            "a command of a level that this program does not support"
-        );)*
+    ($slice:literal: $(
+        $name:literal => $module:ident::$command:ident {
+            adds_data: $adds_data:literal, audited: $audited:literal $(, since: $since:literal)?
+        },
+    )*) => {
+        $($(const _: () = assert!($since <= $crate::LEVELS.most, "this release does not support the command's version");)?)*
 
-        $(mod $module;)*
         $(pub use $module::$command;)*
 
         /// The commands of this slice. Stored by position: append only.
@@ -248,14 +222,20 @@ macro_rules! commands {
             /// The names of all commands of this slice, in stored order.
             pub const NAMES: &'static [&'static str] = &[$(concat!($slice, ".", $name),)*];
 
-            /// Returns a stable name for metrics, logs and spans.
-            pub fn name(&self) -> &'static str {
-                match self { $(Self::$command(_) => concat!($slice, ".", $name),)* }
+            pub fn properties(&self) -> $crate::command::Properties {
+                match self {
+                    $(Self::$command(_) => $crate::command::Properties {
+                        name: concat!($slice, ".", $name),
+                        adds_data: $adds_data,
+                        audited: $audited,
+                        since: $crate::version::declared(&[$($since)?]),
+                    },)*
+                }
             }
 
-            /// Returns the lowest active version at which the command may be in the log.
-            pub fn needs_level(&self) -> u32 {
-                match self { $(Self::$command(_) => $crate::level::declared(&[$($level)?]),)* }
+            /// Returns a stable name for metrics, logs and spans.
+            pub fn name(&self) -> &'static str {
+                self.properties().name
             }
         }
 
@@ -265,4 +245,22 @@ macro_rules! commands {
             }
         }
     };
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Command;
+    use crate::broker::{CreateTopic, TrimEvents};
+    use crate::lease::{AcquireLease, Fence};
+
+    #[test]
+    fn what_adds_data_can_wait() {
+        let check = |command: Command, expect| {
+            assert_eq!(command.properties().adds_data, expect, "{}", command.name())
+        };
+        check(CreateTopic { name: "t".into(), partitions: 1, retention_days: None }.into(), true);
+        check(AcquireLease { queue: "mail".into(), holder: 1 }.into(), false);
+        let fence = Fence { queue: "retention".into(), epoch: 1 };
+        check(TrimEvents { fence, below: 9 }.into(), false);
+    }
 }

@@ -9,9 +9,7 @@ use crate::command::Trace;
 use crate::ids::RequestId;
 use crate::outcome::Outcome;
 use crate::time::Timestamp;
-use crate::{
-    broker, catalog, cluster, grant, inventory, notification, order, passkey, payment, sms, staff, user,
-};
+use crate::{broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, user};
 
 /// Events of all slices. Ids, amounts and states, never personal data. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,11 +20,11 @@ pub enum Event {
     Order(order::Event),
     Payment(payment::Event),
     Broker(broker::Event),
-    Notification(notification::Event),
+    Notification(email::Event),
     Cluster(cluster::Event),
     Sms(sms::Event),
     Staff(staff::Event),
-    Grant(grant::Event),
+    Grant(oauth::Event),
     Passkey(passkey::Event),
 }
 
@@ -38,9 +36,6 @@ pub trait Describe {
     fn topic(&self) -> &str;
     /// The aggregate's id: its partition key, and CloudEvents `subject`.
     fn key(&self) -> String;
-    /// CloudEvents `data`, for the HTTP API and webhooks.
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value;
 }
 
 impl Event {

@@ -85,9 +85,8 @@ fn decode(text: &str) -> Option<[u8; 16]> {
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident, $prefix:literal) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-        #[cfg_attr(feature = "http", schema(value_type = String, pattern = "^[a-z]{3}_[0-7][0-9a-hjkmnp-tv-z]{25}$"))]
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, utoipa::ToSchema)]
+        #[schema(value_type = String, pattern = "^[a-z]{3}_[0-7][0-9a-hjkmnp-tv-z]{25}$")]
         pub struct $name(pub [u8; 16]);
 
         impl $name {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
 use storage::{Fault, Read, Span, Txn};
 
-use crate::page::Found;
+use crate::pagination::Found;
 use crate::table;
 use crate::tables::Present;
 
@@ -19,8 +19,7 @@ table!(
 
 /// Up to 20 keys of up to 64 characters. Each value is a string of up to 500 characters, an integer or a
 /// boolean.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Metadata(pub BTreeMap<String, MetadataValue>);
 
 /// Append-only.
@@ -84,21 +83,8 @@ fn hash(holder: Holder, key: &str, value: &str) -> [u8; 32] {
     Sha256::digest([&[holder as u8], key.as_bytes(), &[0], value.as_bytes()].concat()).into()
 }
 
-#[cfg(feature = "http")]
-impl Metadata {
-    pub(crate) fn check(&self, checks: &mut crate::http::Checks, pointer: &str) {
-        checks.length(pointer, self.0.len(), 0..=20, "keys");
-        for (key, value) in self.0.iter().take(20) {
-            checks.line(pointer, key, 1..=64);
-            checks.line(&crate::http::member(pointer, key), &value.to_string(), 0..=500);
-        }
-    }
-}
-
-#[cfg(feature = "http")]
 impl utoipa::ToSchema for MetadataValue {}
 
-#[cfg(feature = "http")]
 impl utoipa::PartialSchema for MetadataValue {
     fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
         use utoipa::openapi::schema::{ObjectBuilder, SchemaType, Type};

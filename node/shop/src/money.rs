@@ -5,16 +5,15 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::typed;
+use crate::input;
 
 /// The largest amount of a single price, line or order: 10^13 minor units (100 billion euros). Sums of 1,000
 /// such amounts stay far inside an `i64`.
 pub const MAX_AMOUNT_MINOR: i64 = 10_000_000_000_000;
 
 /// A currency in use (ISO 4217, list one), by its alphabetic code.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "http", schema(value_type = String, pattern = "^[A-Z]{3}$", example = "EUR"))]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, utoipa::ToSchema)]
+#[schema(value_type = String, pattern = "^[A-Z]{3}$", example = "EUR")]
 pub struct Currency([u8; 3]);
 
 /// Currencies whose minor unit is not a hundredth, with their exponents.
@@ -79,7 +78,7 @@ pub struct ParseCurrencyError;
 impl FromStr for Currency {
     type Err = ParseCurrencyError;
     fn from_str(text: &str) -> Result<Self, ParseCurrencyError> {
-        let typed = typed::code(text).to_ascii_uppercase();
+        let typed = input::code(text).to_ascii_uppercase();
         let alias = ALIASES.iter().find(|(alias, _)| *alias == typed);
         let code = alias.map_or(typed.as_str(), |(_, meant)| meant);
         let bytes: [u8; 3] = code.as_bytes().try_into().map_err(|_| ParseCurrencyError)?;
@@ -115,7 +114,7 @@ impl<'de> Deserialize<'de> for Currency {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         if deserializer.is_human_readable() {
             let text = String::deserialize(deserializer)?;
-            text.parse().map_err(|error| serde::de::Error::custom(typed::refused(&text, error)))
+            text.parse().map_err(|error| serde::de::Error::custom(input::refused(&text, error)))
         } else {
             let bytes = <[u8; 3]>::deserialize(deserializer)?;
             // A withdrawn currency stays readable; only new input must be in use.
@@ -129,12 +128,11 @@ impl<'de> Deserialize<'de> for Currency {
 }
 
 /// An amount in minor units of one currency.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Money {
     /// The amount in minor units: 2499 means 24.99 EUR, or 2499 JPY.
-    #[cfg_attr(feature = "http", schema(minimum = 0, maximum = 10000000000000i64, example = 2499))]
+    #[schema(minimum = 0, maximum = 10000000000000i64, example = 2499)]
     pub amount: i64,
     pub currency: Currency,
 }

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{broker, cart, catalog, cluster, grant, inventory, order, passkey, payment, sms, staff, user};
+use crate::{broker, cart, catalog, cluster, inventory, oauth, order, passkey, payment, sms, staff, user};
 
 /// The outcome of a command that succeeded.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +20,6 @@ pub enum Outcome {
     Cluster(cluster::Outcome),
     Sms(sms::Outcome),
     Staff(staff::Outcome),
-    Grant(grant::Outcome),
+    Grant(oauth::Outcome),
     Passkey(passkey::Outcome),
 }

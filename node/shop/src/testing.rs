@@ -1,5 +1,7 @@
 //! A shop in memory for unit tests: commands in, outcomes out. The test moves the log time.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
+
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -8,14 +10,15 @@ use storage::{Engine, MemoryEngine, Read, Scope, Span, Store, View};
 
 use crate::actor::Actor;
 use crate::apply::{EntryInfo, Reply, Shop};
-use crate::broker::{Events, Lease, Leases};
+use crate::broker::Events;
 use crate::command::{Command, Dedupe, Envelope};
 use crate::event::Event;
 use crate::ids::RequestId;
-use crate::level::LEVELS;
+use crate::lease::{Lease, Leases};
 use crate::outcome::Outcome;
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
+use crate::version::LEVELS;
 
 /// The store of all tests.
 pub const STORE: u32 = 1;

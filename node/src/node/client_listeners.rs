@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use anyhow::{Context, Result};
 use futures::future::{BoxFuture, join_all};
 use net::explain_bind_error;
+use shopnode_base::exit_error::ExitError;
+use shopnode_gateway::{App, CertificateWatch, IssuedCertificate, Listener, Tls};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Node;
 use super::shutdown::Shutdown;
-use crate::base::exit_error::ExitError;
-use crate::gateway::{self, App, CertificateWatch, IssuedCertificate, Listener, Tls};
 
 /// All ports for clients, with their certificate.
 pub struct ClientListeners {
@@ -47,7 +47,7 @@ impl ClientListeners {
     /// Serves until a shutdown starts. Then requests in flight finish.
     pub async fn serve(self, app: App, shutdown: Shutdown) {
         let _watch = self.watch.map(|watch| AbortOnDropHandle::new(tokio::spawn(watch)));
-        let serve = |listener| gateway::serve(listener, app.clone(), shutdown.begun());
+        let serve = |listener| shopnode_gateway::serve(listener, app.clone(), shutdown.begun());
         join_all(self.listeners.into_iter().map(serve)).await;
     }
 }

@@ -8,21 +8,21 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use shop::cluster::{self, AddAuthority};
 use shop::{Code, Envelope, Reply};
+use shopnode_auth::CredentialCache;
+use shopnode_base::terms::{Consistency, STORE};
+use shopnode_base::unavailable::Unavailable;
+use shopnode_cluster::clock_skew::Clocks;
+use shopnode_cluster::enrolment;
+use shopnode_cluster::peers::Searched;
+use shopnode_cluster::peers::membership::{ChangeRefused, MembershipChange};
+use shopnode_cluster::replica::changes::Changes;
+use shopnode_cluster::replica::images::Image;
+use shopnode_cluster::services::{Cluster, Core, Health, Images};
+use shopnode_cluster::view::{ClocksView, ClusterView};
+use shopnode_telemetry::store::Query;
 use storage::{BlobHash, BlobStore, Fault, Store, View};
 
-use crate::auth::CredentialCache;
-use crate::base::terms::{Consistency, STORE};
-use crate::base::unavailable::Unavailable;
-use crate::cluster::clock_skew::Clocks;
-use crate::cluster::enrolment;
-use crate::cluster::view::{ClocksView, ClusterView};
-use crate::gateway::{Cluster, Core, Health, Images};
 use crate::node::Node;
-use crate::peers::Searched;
-use crate::peers::membership::{ChangeRefused, MembershipChange};
-use crate::replica::changes::Changes;
-use crate::replica::images::Image;
-use crate::telemetry::store::Query;
 
 impl Core for Node {
     fn submit<'a>(

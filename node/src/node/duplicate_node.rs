@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use net::{Identity, QuicConfig, QuicTransport, Transport};
 use shop::cluster;
+use shopnode_base::config::Config;
+use shopnode_base::exit_error::ExitError;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::peers::namesake;
 use storage::{Fault, Store};
 
 use super::Node;
-use crate::base::exit_error::ExitError;
-use crate::base::terms::STORE;
-use crate::config::Config;
-use crate::peers::namesake;
 
 /// The time between two checks.
 const CHECK_EVERY: Duration = Duration::from_secs(5);

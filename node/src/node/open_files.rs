@@ -1,7 +1,7 @@
 //! Shares the process's file descriptors between connections and storage. A node whose storage cannot open a file has to stop,
 //! so clients must never take the last one.
 
-use crate::config::Config;
+use shopnode_base::config::Config;
 
 /// The descriptors that connections leave to storage, peers and outside services. A low limit leaves them half of it.
 const RESERVED: u64 = 1_024;
@@ -53,8 +53,9 @@ fn raise_limit() -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use shopnode_base::config::Config;
+
     use super::share;
-    use crate::config::Config;
 
     #[test]
     fn all_connections_together_leave_the_reserve() {

@@ -11,16 +11,17 @@ use anyhow::Result;
 use net::{Identity, NodeKey, QuicTransport, Transport, validity_of};
 use shop::cluster::{self, NodeInfo, NodeRecord, UpdateNode};
 use shop::{Actor, Event};
-use tokio::sync::broadcast::{self, error::RecvError};
+use shopnode_base::node_info::own_record;
+use shopnode_base::peers_file::PeersFile;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::enrolment::authorities::{node_validity, signing_authority};
+use shopnode_cluster::enrolment::credentials::Credentials;
+use shopnode_cluster::enrolment::renewal::CertificateStatus;
+use shopnode_cluster::replica::machine::Committed;
+use tokio::sync::broadcast;
+use tokio::sync::broadcast::error::RecvError;
 
-use crate::base::node_info::own_record;
-use crate::base::peers_file::PeersFile;
-use crate::base::terms::STORE;
-use crate::cluster::enrolment::authorities::{node_validity, signing_authority};
-use crate::cluster::enrolment::credentials::Credentials;
-use crate::cluster::enrolment::renewal::CertificateStatus;
 use crate::node::Node;
-use crate::replica::machine::Committed;
 
 /// The time between two passes when no commit wakes the task.
 const CHECK_EVERY: Duration = Duration::from_secs(5);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::base::exit_error::ExitError;
+use shopnode_base::exit_error::ExitError;
 
 /// The file that exists while a recovery is in progress.
 pub const RECOVERY_FILE: &str = "recovering";

@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use net::{Validity, validity_of};
-use shopnode::base::clock::SystemClock;
-use shopnode::base::identity::Identity;
-use shopnode::base::secrets::SealKey;
-use shopnode::cluster::enrolment::{Credentials, signing_authority};
+use shopnode_base::clock::SystemClock;
+use shopnode_base::identity::Identity;
+use shopnode_base::secrets::SealKey;
+use shopnode_cluster::enrolment::{Credentials, signing_authority};
 use storage::{Scope, Store};
 
 use crate::cluster::{Founder, peers_connected};

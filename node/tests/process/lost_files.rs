@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Command;
 
-use shop::cluster::{FAULT_CODES, START_CODES};
+use shopnode_api_types::explain::{FAULT_CODES, START_CODES};
 
 use crate::cluster::Founder;
 use crate::shopnode::{Running, command, get, init, output, post};

@@ -168,7 +168,6 @@ proptest! {
     }
 }
 
-#[cfg(feature = "sled")]
 proptest! {
     #![proptest_config(proptest::prelude::ProptestConfig::with_cases(40))]
     #[test]
@@ -179,7 +178,6 @@ proptest! {
 }
 
 /// Another thread commits during the scan, on the engine that nodes use.
-#[cfg(feature = "sled")]
 #[test]
 fn commits_of_another_thread() {
     let directory = tempfile::tempdir().unwrap();

@@ -514,7 +514,6 @@ fn commits_wait_while_too_much_is_pending() {
 }
 
 /// A redo file contains the latest digests. It must not make an engine that lost all its records look intact.
-#[cfg(feature = "sled")]
 #[test]
 fn a_redo_file_does_not_hide_a_lost_engine() {
     let directory = tempfile::tempdir().unwrap();

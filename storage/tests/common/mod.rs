@@ -50,7 +50,6 @@ table!(
 pub type Open = fn(&Path) -> Result<Store, Fault>;
 
 /// Opens the store of a directory, with its records in blocks.
-#[cfg(feature = "sled")]
 pub fn open_in_blocks(directory: &Path) -> Result<Store, Fault> {
     let store = Store::open_dir(directory, 0)?;
     if store.wants_blocks() {

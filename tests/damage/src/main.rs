@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
-use shop::broker::{Settings, SettingsTable};
+use shop::settings::{Settings, SettingsTable};
 use storage::{Read, Scope, Store};
 
 const CACHE_BYTES: u64 = 8 << 20;

@@ -16,7 +16,7 @@ use crate::payment::NextAction;
 use crate::pricing::promotion::Promotions;
 use crate::private::Private;
 use crate::user::{ApiKeys, Clients, Customers, Sessions, SigningKeys};
-use crate::{broker, catalog, cluster, grant, passkey, payment, staff, tables};
+use crate::{broker, catalog, cluster, oauth, passkey, payment, staff, tables};
 
 /// The longest record that is kept, in bytes.
 const MAX_RECORD_BYTES: usize = 48 * 1024;
@@ -92,7 +92,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::SETTINGS => "settings".to_owned(),
         tables::TOPICS => format!("topics/{}", key_of::<broker::Topics>(key)?),
         tables::OFFSETS => format!("groups/{}", key_of::<broker::Offsets>(key)?.0),
-        tables::JOBS => key_of::<broker::Jobs>(key)?.to_string(),
+        tables::JOBS => key_of::<crate::job::Jobs>(key)?.to_string(),
         tables::NOTIFICATIONS => format!("notifications/{}", u64_of(key)?),
         tables::SMS => format!("sms/{}", u64_of(key)?),
         tables::NODES => node(u64_of(key)?),
@@ -110,8 +110,8 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::STAFF_ROLES => format!("roles/{}", key_of::<staff::Roles>(key)?),
         tables::STAFF_SETTINGS => "staff/settings".to_owned(),
         tables::STAFF_SESSIONS => key_of::<staff::Sessions>(key)?.to_string(),
-        tables::APPS => key_of::<grant::Apps>(key)?.to_string(),
-        tables::ID_TOKEN_KEYS => format!("signing-keys/{}", key_of::<grant::IdTokenKeys>(key)?),
+        tables::APPS => key_of::<oauth::Apps>(key)?.to_string(),
+        tables::ID_TOKEN_KEYS => format!("signing-keys/{}", key_of::<oauth::IdTokenKeys>(key)?),
         tables::PASSKEYS => key_of::<passkey::Passkeys>(key)?.1.to_string(),
         tables::GUARD => "guard".to_owned(),
         tables::PROMOTIONS => format!("promotions/{}", key_of::<Promotions>(key)?),
@@ -173,7 +173,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         tables::STAFF_SESSIONS => {
             empty::<staff::Sessions>(bytes, |session| session.user_agent = Private(String::new()))
         }
-        tables::ID_TOKEN_KEYS => empty::<grant::IdTokenKeys>(bytes, |key| {
+        tables::ID_TOKEN_KEYS => empty::<oauth::IdTokenKeys>(bytes, |key| {
             key.modulus.clear();
             key.exponent.clear();
             key.sealed_private_key.clear();

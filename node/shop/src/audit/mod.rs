@@ -11,18 +11,17 @@
 //! its value. So nothing has to be removed from it when a customer is erased. The address that a request came
 //! from is truncated after 90 days. No command edits an entry, and only [`TrimTrail`] deletes one.
 
-mod audited;
 mod commands;
-#[cfg(feature = "http")]
-pub mod http;
-mod kept;
+pub mod kept;
 mod model;
 pub mod queries;
 mod record;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
 #[cfg(test)]
 mod tests;
 
-pub use commands::{Command, Operation, SetRetention, TellOperation, TrimTrail};
+pub use commands::*;
 pub use model::{
     ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, Kept, MAX_CHANGES, Retention, RetentionTable,
     Subject, Trail, TrailBySubject,

@@ -5,7 +5,7 @@ use storage::{Fault, Read, Span};
 use crate::audit::{
     ADDRESS_MILLIS, Change, Changes, Entry, Retention, RetentionTable, Subject, Trail, TrailBySubject,
 };
-use crate::page::{Found, MAX_LIMIT};
+use crate::pagination::{Found, MAX_LIMIT};
 use crate::time::Timestamp;
 
 /// The maximum number of entries that one page reads. A page may end before it is full, and then names the

@@ -1,23 +1,20 @@
 use std::collections::BTreeSet;
-use std::fs;
 use std::net::IpAddr;
-use std::path::PathBuf;
 
 use storage::{Read, Span, Value};
 
 use super::record::told_as;
+use super::testing::replay_golden_logs;
 use super::{
     ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, Kept, MAX_CHANGES, Operation, Retention,
     RetentionTable, SetRetention, TellOperation, Trail, TrailBySubject, TrimTrail, kept, queries,
 };
 use crate::actor::Actor;
-use crate::apply::{EntryInfo, Shop};
-use crate::broker::Fence;
 use crate::catalog::commands::fixtures::{create, tea};
 use crate::catalog::{CreateCategory, UpdateCategory, UpsertProducts};
-use crate::cluster::{RaiseActiveVersion, SetAutopilot};
-use crate::command::{Command, Dedupe, Envelope};
+use crate::cluster::SetAutopilot;
 use crate::ids::{ApiKeyId, ClientId, CustomerId, RequestId, StaffId};
+use crate::lease::Fence;
 use crate::order::testing::{Desk, lines};
 use crate::tables;
 use crate::testing::Bench;
@@ -305,21 +302,6 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
     }
 }
 
-/// Reads the entries of a recorded log: stamp, seed and envelope.
-fn recorded(text: &str) -> Vec<(u64, [u8; 16], Envelope)> {
-    let unhex = |text: &str| -> Vec<u8> {
-        let digits = text.as_bytes().chunks(2).map(|pair| std::str::from_utf8(pair).unwrap());
-        digits.map(|pair| u8::from_str_radix(pair, 16).unwrap()).collect()
-    };
-    let entries = text.lines().filter_map(|line| line.strip_prefix("entry "));
-    let parts = entries.map(|line| line.split(' ').collect::<Vec<_>>());
-    let read = |parts: Vec<&str>| -> (u64, [u8; 16], Envelope) {
-        let envelope = Envelope::decode(&unhex(parts[2])).unwrap();
-        (parts[0].parse().unwrap(), unhex(parts[1]).try_into().unwrap(), envelope)
-    };
-    parts.map(read).collect()
-}
-
 /// Returns what should not be in the bytes of an entry. In the recorded logs, each hash and each sealed value is a run of
 /// equal bytes.
 fn found_in(bytes: &[u8]) -> Option<String> {
@@ -330,57 +312,24 @@ fn found_in(bytes: &[u8]) -> Option<String> {
     text.map(str::to_owned).or(run)
 }
 
-/// Returns whether a command raises the active version to 8.
-fn raises(command: &Command) -> bool {
-    let Command::Cluster(crate::cluster::Command::RaiseActiveVersion(raise)) = command else { return false };
-    raise.to == 8
-}
-
 /// The recorded logs contain every command. A staff member sends them all.
 #[test]
 fn no_entry_has_personal_data_secrets_or_hashes() {
     let (mut sent, mut told) = (BTreeSet::new(), BTreeSet::new());
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
-    for file in fs::read_dir(folder).unwrap() {
-        let log = recorded(&fs::read_to_string(file.unwrap().path()).unwrap());
-        let Some((now_ms, seed, last)) = log.last().cloned() else { continue };
-        // A log that raises the active version has commands before it that are refused there. Other commands are in no log behind
-        // a raise. So each log is played with its own first version, and with each later one from its beginning.
-        let raised_at = log.iter().position(|(_, _, envelope)| raises(&envelope.command)).unwrap_or(0) as u64;
-        for (last_at_7, later) in (8..=crate::LEVELS.most).flat_map(|later| [(0, later), (raised_at, later)])
-        {
-            let bench = Bench::new();
-            let mut shop = Shop::default();
-            let raise = RaiseActiveVersion { to: later + 1, program: "next".into() }.into();
-            let raise =
-                (now_ms, seed, Envelope { command: raise, dedupe: Dedupe::Idempotent, ..last.clone() });
-            // The test sets the version, so a raise of the log's own could be stored twice.
-            let steps =
-                (1..).zip(log.clone()).filter(|(_, step)| step.2.command.name() != raise.2.command.name());
-            for (index, (now_ms, seed, envelope)) in steps.chain([(log.len() as u64 + 1, raise.clone())]) {
-                let envelope = Envelope { actor: Actor::Staff(StaffId(seed)), ..envelope };
-                let active_version = if index <= last_at_7 { 7 } else { later };
-                let entry = EntryInfo { index, now_ms, seed, active_version };
-                let mut tx = bench.store.begin();
-                shop.apply_envelope(&mut tx, &entry, &envelope).unwrap();
-                bench.store.commit(tx).unwrap();
-                let command: &Command = &envelope.command;
-                sent.extend(command.is_audited().then(|| told_as(command).to_owned()));
-            }
-            for (index, entry) in entries(&bench) {
-                assert_eq!(found_in(&entry.encode().unwrap()), None, "entry {index}, {}", entry.command);
-                told.insert(entry.command);
-            }
-            for change in changes(&bench) {
-                // The fingerprint of its public key is the name of an authority.
-                let key = if change.table == tables::AUTHORITIES { Vec::new() } else { change.key.clone() };
-                let found = found_in(&Change { key, ..change.clone() }.encode().unwrap());
-                assert_eq!(found, None, "{}", tables::called(change.table));
-                #[cfg(feature = "http")]
-                super::http::AuditChangeView::of(&change).unwrap();
-            }
+    replay_golden_logs(|bench, commands| {
+        let audited = commands.iter().filter(|command| command.properties().audited);
+        sent.extend(audited.map(|command| told_as(command).to_owned()));
+        for (index, entry) in entries(bench) {
+            assert_eq!(found_in(&entry.encode().unwrap()), None, "entry {index}, {}", entry.command);
+            told.insert(entry.command);
         }
-    }
+        for change in changes(bench) {
+            // The fingerprint of its public key is the name of an authority.
+            let key = if change.table == tables::AUTHORITIES { Vec::new() } else { change.key.clone() };
+            let found = found_in(&Change { key, ..change.clone() }.encode().unwrap());
+            assert_eq!(found, None, "{}", tables::called(change.table));
+        }
+    });
     assert!(sent.len() > 40, "{sent:?}");
     assert_eq!(
         sent.difference(&told).collect::<Vec<_>>(),

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::broker::JobStatus;
 use crate::event::Describe;
 use crate::ids::JobId;
+use crate::job::JobStatus;
 
 /// Events of this slice. Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,20 +55,6 @@ impl Describe for Event {
             Self::TopicCreated { topic } => topic.clone(),
             Self::SettingsUpdated { .. } => "settings".to_owned(),
             Self::JobCompleted { job, .. } => job.to_string(),
-        }
-    }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        use serde_json::{Value, json};
-        match self {
-            // The node parsed it before it proposed the command.
-            Self::Published { data, .. } => {
-                serde_json::from_str(data).unwrap_or_else(|_| Value::String(data.clone()))
-            }
-            Self::TopicCreated { topic } => json!({"topic": topic}),
-            Self::SettingsUpdated { revision } => json!({"revision": revision}),
-            Self::JobCompleted { job, status } => json!({"job_id": job, "status": status}),
         }
     }
 }

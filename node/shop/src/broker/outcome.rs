@@ -1,7 +1,8 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::{Settings, Topic};
+use crate::broker::Topic;
 use crate::ids::JobId;
+use crate::settings::Settings;
 
 /// The outcomes of this slice's commands. Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

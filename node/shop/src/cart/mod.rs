@@ -4,8 +4,6 @@
 //! stock and prices.
 
 mod commands;
-#[cfg(feature = "http")]
-pub mod http;
 mod model;
 pub mod queries;
 mod record;
@@ -16,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::CartId;
 
-pub use commands::{AddItem, ChangeItem, Command, CreateCart, RemoveItem, ReplaceItems, TrimCarts};
+pub use commands::*;
 pub use model::{Cart, CartCustomers, CartPrices, Carts, Item, ItemPrices, MAX_ITEMS, State};
 
 /// The outcomes of the carts' commands. Append-only.

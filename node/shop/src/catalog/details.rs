@@ -13,9 +13,8 @@ use crate::pricing::PriceRule;
 pub const MAX_PRICE_RULES: usize = 100;
 
 /// Additional product details. All of them are public.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ProductDetails {
     /// Existing categories that list the product, in addition to `category`.
     pub categories: Vec<Slug>,
@@ -29,9 +28,8 @@ pub struct ProductDetails {
 }
 
 /// A product's texts in another language.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Translation {
     pub title: Option<String>,
     pub description: Option<String>,
@@ -43,9 +41,8 @@ pub struct Translation {
 
 /// Additional variant details. Only staff and clients with `catalog:write` can see `cost`, price rules for
 /// customer groups, and price rules that have not started yet.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct VariantDetails {
     pub weight_grams: Option<u32>,
     pub barcode: Option<String>,

@@ -68,23 +68,4 @@ impl Describe for Event {
             }
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        use serde_json::json;
-        match self {
-            Self::ProductCreated { product, revision, status }
-            | Self::ProductUpdated { product, revision, status } => {
-                json!({"product_id": product, "revision": revision, "status": status})
-            }
-            Self::ProductDeleted { product } => json!({"product_id": product}),
-            Self::PriceChanged { product, variant, sku, before, after } => json!({
-                "product_id": product, "variant_id": variant, "sku": sku, "before": before, "after": after,
-            }),
-            Self::CategoryCreated { category } => json!({"category": category}),
-            Self::CategoryUpdated { category, revision } => {
-                json!({"category": category, "revision": revision})
-            }
-        }
-    }
 }

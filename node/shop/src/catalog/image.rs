@@ -73,6 +73,14 @@ pub fn image_in(url: &str) -> Option<Result<BlobHash, storage::ParseBlobHashErro
     url.strip_prefix(URL).map(str::parse)
 }
 
+impl super::Content {
+    /// Returns the product's images that the shop itself stores, each with its place among all of the
+    /// product's images.
+    pub fn own_images(&self) -> impl Iterator<Item = (usize, BlobHash)> {
+        self.images.iter().enumerate().filter_map(|(at, url)| Some((at, image_in(url)?.ok()?)))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use storage::BlobHash;

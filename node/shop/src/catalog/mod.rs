@@ -7,11 +7,7 @@ mod category;
 pub(crate) mod commands;
 mod details;
 mod event;
-#[cfg(feature = "http")]
-pub mod http;
 mod image;
-#[cfg(feature = "http")]
-pub mod import;
 mod outcome;
 mod product;
 mod queries;
@@ -22,9 +18,7 @@ mod slug;
 mod wide_sku;
 
 pub use category::{Categories, Category};
-pub use commands::{
-    Command, CreateCategory, CreateProduct, DeleteProduct, UpdateCategory, UpdateProduct, UpsertProducts,
-};
+pub use commands::*;
 pub use details::{MAX_PRICE_RULES, ProductDetails, Translation, VariantDetails};
 pub use event::Event;
 pub use image::{ImageType, image_in, image_url};

@@ -44,10 +44,11 @@ table!(
 );
 
 /// Whether customers can see and buy a product. Stored by position: append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
+)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "http", schema(as = ProductStatus))]
+#[schema(as = ProductStatus)]
 pub enum Status {
     /// Not yet for sale.
     #[default]

@@ -7,7 +7,7 @@ use crate::catalog::{
     SkuRecord, Skus, Slug, Status,
 };
 use crate::ids::ProductId;
-use crate::page::Found;
+use crate::pagination::Found;
 use crate::time::Timestamp;
 
 /// The products that a list returns.

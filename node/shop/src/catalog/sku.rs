@@ -11,7 +11,7 @@ use crate::catalog::VariantDetails;
 use crate::extended::extended;
 use crate::ids::{ProductId, VariantId};
 use crate::money::{Currency, Money};
-use crate::{table, typed};
+use crate::{input, table};
 
 /// The longest SKU, in characters.
 pub const MAX_SKU_LEN: usize = 64;
@@ -19,9 +19,8 @@ pub const MAX_SKU_LEN: usize = 64;
 /// A stock keeping unit: 1 to 64 printable characters, with no leading or trailing space. SKUs are
 /// case-sensitive, but if an entered SKU does not exist and exactly one SKU differs from it only in case, the
 /// shop uses that one.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "http", schema(value_type = String, min_length = 1, max_length = 64, example = "TEA-1"))]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, utoipa::ToSchema)]
+#[schema(value_type = String, min_length = 1, max_length = 64, example = "TEA-1")]
 pub struct Sku(String);
 
 impl Sku {
@@ -58,7 +57,7 @@ impl FromStr for Sku {
     type Err = ParseSkuError;
 
     fn from_str(text: &str) -> Result<Self, ParseSkuError> {
-        Self::exactly(text).or_else(|_| Self::exactly(&typed::visible(text)))
+        Self::exactly(text).or_else(|_| Self::exactly(&input::visible(text)))
     }
 }
 
@@ -100,7 +99,7 @@ impl<'de> Deserialize<'de> for Sku {
         let is_typed = deserializer.is_human_readable();
         let text = String::deserialize(deserializer)?;
         if is_typed {
-            text.parse().map_err(|error| D::Error::custom(typed::refused(&text, error)))
+            text.parse().map_err(|error| D::Error::custom(input::refused(&text, error)))
         } else if is_sku(&text) {
             Ok(Self(text))
         } else {
@@ -120,9 +119,8 @@ impl storage::Key for Sku {
 }
 
 /// How to handle orders that exceed the stock of a SKU.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Backorder {
     /// The shop rejects the order with `out_of_stock`.
     #[default]

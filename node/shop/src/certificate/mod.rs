@@ -8,7 +8,7 @@ mod commands;
 mod model;
 pub mod queries;
 
-pub use commands::{BeginOrder, Command, KeepRequest, OpenChallenges, SaveAccount, SaveCertificate};
+pub use commands::*;
 pub use model::{
     Account, Accounts, Certificate, CertificateRequest, Certificates, Challenge, Challenges, OrderTries,
     PendingChallenges, RequestedCertificate, Tries,

@@ -56,27 +56,9 @@ impl Describe for Event {
             Self::ActiveVersionRaised { .. } => "active_version".to_owned(),
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        use serde_json::json;
-        match self {
-            Self::NodeJoined { node }
-            | Self::NodeUpdated { node }
-            | Self::NodeDraining { node }
-            | Self::NodeUndrained { node }
-            | Self::NodeRemoved { node } => json!({"node_id": node}),
-            Self::TokenCreated { token } | Self::TokenRevoked { token } => json!({"token_id": token}),
-            Self::AuthorityAdded { fingerprint } | Self::AuthorityRetired { fingerprint } => {
-                json!({"fingerprint": hex(fingerprint)})
-            }
-            Self::AutopilotUpdated => json!({}),
-            Self::ActiveVersionRaised { version } => json!({"active_version": version}),
-        }
-    }
 }
 
 /// Returns the bytes in lower-case hexadecimal.
-pub(super) fn hex(bytes: &[u8]) -> String {
+pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -6,32 +6,18 @@
 //! and this slice stores hashes and sealed bytes.
 
 mod authority;
-mod backup_codes;
 mod commands;
 mod event;
-mod fault_codes;
-mod finding_codes;
-#[cfg(feature = "http")]
-pub mod http;
-mod join_codes;
 mod node;
 mod outcome;
 mod queries;
 mod raise;
 mod settings;
-mod start_codes;
 mod token;
 
 pub use authority::{Authorities, Authority, MAX_CERTIFICATE_BYTES, MAX_SEALED_BYTES};
-pub use backup_codes::BACKUP_CODES;
-pub use commands::{
-    AddAuthority, Command, CreateJoinToken, RaiseActiveVersion, RedeemJoinToken, RegisterNode,
-    RetireAuthority, RevokeJoinToken, SetAutopilot, SetNodeStanding, UpdateNode,
-};
-pub use event::Event;
-pub use fault_codes::FAULT_CODES;
-pub use finding_codes::FINDING_CODES;
-pub use join_codes::{JOIN_CODES, LocalCode};
+pub use commands::*;
+pub use event::{Event, hex};
 pub use node::{
     MAX_ADDRESS_BYTES, MAX_NAME_CHARS, MAX_NODES, MAX_VERSION_BYTES, NodeInfo, NodeRecord, Nodes, Standing,
 };
@@ -39,7 +25,6 @@ pub use outcome::Outcome;
 pub use queries::{authorities, autopilot, join_token, join_tokens, node, nodes, raise, trusted_authorities};
 pub use raise::{Raise, Raises};
 pub use settings::{Autopilot, ClusterSettings, ClusterSettingsTable};
-pub use start_codes::START_CODES;
 pub use token::{
     DEFAULT_TOKEN_LIFETIME_MS, JoinToken, JoinTokens, MAX_JOIN_TOKENS, MAX_TOKEN_LIFETIME_MS,
     MIN_TOKEN_LIFETIME_MS, Redeemed, TokenState,

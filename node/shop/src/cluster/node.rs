@@ -25,9 +25,8 @@ table!(
 );
 
 /// Whether a node is a member of the cluster. Stored by position: append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Standing {
     Active,
     /// The node is a member, but is handing off its work: it receives no leases and no new requests.

@@ -7,7 +7,7 @@ use crate::cluster::{
     Raises,
 };
 use crate::ids::JoinTokenId;
-use crate::page::Found;
+use crate::pagination::Found;
 
 /// Returns one node, which may be removed.
 pub fn node(read: &impl Read, id: u64) -> Result<Option<NodeRecord>, Fault> {

@@ -22,8 +22,7 @@ pub struct ClusterSettings {
 storage::versioned!(ClusterSettings, 1);
 
 /// The rules for automatically promoting learners to voters and replacing dead voters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Autopilot {
     pub enabled: bool,

@@ -65,14 +65,4 @@ impl Describe for Event {
             Self::Low(alert) | Self::Out(alert) | Self::Back(alert) => alert.sku.to_string(),
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        let data = match self {
-            Self::LocationCreated(created) => serde_json::to_value(created),
-            Self::Moved(movement) => serde_json::to_value(movement),
-            Self::Low(alert) | Self::Out(alert) | Self::Back(alert) => serde_json::to_value(alert),
-        };
-        data.unwrap_or_default()
-    }
 }

@@ -5,8 +5,6 @@
 mod commands;
 mod event;
 mod hold;
-#[cfg(feature = "http")]
-pub mod http;
 mod model;
 mod movement;
 pub mod queries;
@@ -15,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::LocationId;
 
-pub use commands::{AdjustStock, Command, CreateLocation, SetStock, SetThresholds, TransferStock};
+pub use commands::*;
 pub use event::{Alert, Event, LocationCreated};
 pub use hold::{Claim, Demand, Held, Shortage};
 pub(crate) use hold::{Outstanding, add_to, claim, commit, fulfil, outstanding, release};

@@ -52,8 +52,7 @@ pub struct Location {
 }
 
 /// The stock levels of a SKU at a location, or a change to them.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Levels {
     /// Units that are physically in stock.
     pub on_hand: i64,

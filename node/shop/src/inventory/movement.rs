@@ -13,9 +13,8 @@ use crate::inventory::{self, Alert, Levels, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
 
 /// The reason for a movement. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Reason {
     /// Staff set the quantity after a stock count.
     Set,
@@ -37,8 +36,7 @@ pub enum Reason {
 
 /// A change to the stock of one SKU at one location. `previous` is the sequence number of the previous
 /// movement for that SKU and location, or 0 for the first.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Movement {
     pub sku: Sku,
     pub location_id: LocationId,

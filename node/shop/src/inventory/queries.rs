@@ -7,7 +7,7 @@ use crate::catalog::{Backorder, Sku, Skus};
 use crate::event::Event;
 use crate::ids::LocationId;
 use crate::inventory::{self, LocationBook, Locations, Movement, Stock, StockLevel};
-use crate::page::{Found, MAX_LIMIT};
+use crate::pagination::{Found, MAX_LIMIT};
 
 /// Returns all locations; the first is the default.
 pub fn locations(read: &impl Read) -> Result<LocationBook, Fault> {

@@ -116,22 +116,4 @@ impl Describe for Event {
     fn key(&self) -> String {
         self.order().to_string()
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        let data = match self {
-            Self::Placed(placed) => serde_json::to_value(placed),
-            Self::Shipped(shipped) => serde_json::to_value(shipped),
-            Self::Delivered(delivered) => serde_json::to_value(delivered),
-            Self::UnitsCanceled(canceled) => serde_json::to_value(canceled),
-            Self::Confirmed(told)
-            | Self::CancelRequested(told)
-            | Self::Canceled(told)
-            | Self::Expired(told)
-            | Self::Completed(told)
-            | Self::Reopened(told)
-            | Self::Erased(told) => serde_json::to_value(told),
-        };
-        data.unwrap_or_default()
-    }
 }

@@ -11,7 +11,7 @@ use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::queries::load;
 use crate::order::{Order, Personal};
-use crate::page::Found;
+use crate::pagination::Found;
 use crate::payment::IndexProgress;
 use crate::private::Private;
 use crate::table;

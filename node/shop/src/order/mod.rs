@@ -8,8 +8,6 @@ mod commands;
 mod delivery;
 mod event;
 mod guest_orders;
-#[cfg(feature = "http")]
-pub mod http;
 pub(crate) mod lifecycle;
 mod model;
 #[cfg(test)]
@@ -17,11 +15,11 @@ mod properties;
 pub mod queries;
 pub(crate) mod record;
 mod status;
-#[cfg(test)]
-pub(crate) mod testing;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
 #[cfg(test)]
 mod tests;
-pub(crate) mod totals;
+pub mod totals;
 
 use serde::{Deserialize, Serialize};
 
@@ -29,11 +27,7 @@ use crate::ids::OrderId;
 use crate::time::Timestamp;
 
 pub use by_number::by_number;
-pub use commands::{
-    CancelOrder, CancelUnits, ClaimByPostalCode, ClaimOrder, Command, DeliverFulfilment, EraseOrders,
-    ExpireOrder, FulfilOrder, IndexGuestOrders, LineRequest, MAX_CLAIMED, PlaceOrder, UpdateDetails, Wanted,
-    erase,
-};
+pub use commands::*;
 pub use delivery::{Deliveries, Delivery};
 pub use event::{Delivered, Event, Placed, Shipped, Told, UnitsCanceled};
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};

@@ -48,10 +48,9 @@ table!(
 /// `pending_payment → open → completed`, `pending_payment → expired | canceled`, `open → canceled` while
 /// nothing has shipped. A payment that arrives for a canceled or expired order reopens it, if its stock can
 /// be reserved again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "http", schema(as = OrderStatus))]
+#[schema(as = OrderStatus)]
 pub enum Status {
     PendingPayment,
     Open,
@@ -87,9 +86,8 @@ impl Status {
 }
 
 /// The payment status, derived from the order's payments.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum PaymentStatus {
     None,
     Processing,
@@ -102,9 +100,8 @@ pub enum PaymentStatus {
 }
 
 /// The fulfilment status, derived from the order's fulfilments.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum FulfilmentStatus {
     Unfulfilled,
     Partial,
@@ -114,9 +111,8 @@ pub enum FulfilmentStatus {
 
 /// The return status. Returns are not supported yet, so it is always `none`. They will add `requested`,
 /// `approved`, `received`, `closed` and `rejected`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum ReturnStatus {
     None,
 }
@@ -230,17 +226,16 @@ pub struct Fulfilment {
 }
 
 /// The carrier's tracking information for a shipment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Tracking {
     /// 1 to 64 characters.
-    #[cfg_attr(feature = "http", schema(min_length = 1, max_length = 64, example = "DHL"))]
+    #[schema(min_length = 1, max_length = 64, example = "DHL")]
     pub carrier: String,
     /// 1 to 128 characters.
-    #[cfg_attr(feature = "http", schema(min_length = 1, max_length = 128, example = "00340434161094015902"))]
+    #[schema(min_length = 1, max_length = 128, example = "00340434161094015902")]
     pub number: String,
-    #[cfg_attr(feature = "http", schema(max_length = 512))]
+    #[schema(max_length = 512)]
     pub url: Option<String>,
 }
 

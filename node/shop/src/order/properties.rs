@@ -15,7 +15,6 @@ use crate::catalog::Sku;
 use crate::event::Event;
 use crate::ids::{LocationId, OrderId, PaymentId, RefundId};
 use crate::inventory::{self, AdjustStock, CreateLocation, Levels, SetStock, Stock, TransferStock};
-use crate::level::LEVELS;
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, card, fence, lines, refund_report, report, sku};
 use crate::order::{
@@ -30,6 +29,7 @@ use crate::payment::{
     RequestCapture, RequestRefund, RequestVoid, Source, State, Step, has_failed_refund, next_step,
 };
 use crate::testing::Bench;
+use crate::version::LEVELS;
 
 const SKUS: [&str; 3] = ["TEA-1", "POT-1", "CUP-1"];
 

@@ -1,12 +1,14 @@
 //! A shop for the tests of orders and payments.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
+
 use storage::{Read, Scope};
 
-use crate::broker::{AcquireLease, Fence, Settings, UpdateSettings};
 use crate::catalog::commands::fixtures::tea;
 use crate::catalog::{Backorder, CreateProduct, Sku};
 use crate::ids::{LocationId, OrderId, PaymentId};
 use crate::inventory::{self, CreateLocation, Levels, SetStock, Stock};
+use crate::lease::{AcquireLease, Fence};
 use crate::money::{Currency, Money};
 use crate::order::{self, LineRequest, Order, Orders, Personal, PlaceOrder, Wanted};
 use crate::outcome::Outcome;
@@ -16,6 +18,7 @@ use crate::payment::{
 };
 use crate::private::Private;
 use crate::rejection::Rejection;
+use crate::settings::{Settings, UpdateSettings};
 use crate::testing::{Bench, STORE};
 
 /// The queue whose lease the test's worker holds.

@@ -20,12 +20,12 @@ pub struct Totals {
 }
 
 /// Returns a line's subtotal.
-pub(crate) fn subtotal(unit_price: i64, quantity: u32) -> Option<i64> {
+pub fn subtotal(unit_price: i64, quantity: u32) -> Option<i64> {
     unit_price.checked_mul(i64::from(quantity)).filter(in_bounds)
 }
 
 /// Returns the sum of two amounts.
-pub(crate) fn sum(one: i64, other: i64) -> Option<i64> {
+pub fn sum(one: i64, other: i64) -> Option<i64> {
     one.checked_add(other).filter(in_bounds)
 }
 

@@ -25,7 +25,7 @@ pub enum Event {
 }
 
 impl Event {
-    fn parts(&self) -> (&'static str, Owner, PasskeyId) {
+    pub fn parts(&self) -> (&'static str, Owner, PasskeyId) {
         match self {
             Self::Added { owner, passkey } => ("added", *owner, *passkey),
             Self::Removed { owner, passkey } => ("removed", *owner, *passkey),
@@ -50,15 +50,6 @@ impl Describe for Event {
         match self.parts().1 {
             Owner::Customer(id) => id.to_string(),
             Owner::Staff(id) => id.to_string(),
-        }
-    }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        use serde_json::json;
-        match self.parts() {
-            (_, Owner::Customer(id), passkey) => json!({"customer_id": id, "passkey_id": passkey}),
-            (_, Owner::Staff(id), passkey) => json!({"staff_id": id, "passkey_id": passkey}),
         }
     }
 }

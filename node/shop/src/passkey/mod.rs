@@ -12,14 +12,12 @@
 mod assertion;
 mod commands;
 mod event;
-#[cfg(feature = "http")]
-pub mod http;
 mod model;
 mod outcome;
 mod owner;
 
 pub use assertion::{Assertion, CHALLENGE_MILLIS, UsedAssertion, UsedAssertions, Verdict, judge, mark_used};
-pub use commands::{AddPasskey, Command, RemovePasskey, RenamePasskey, SignInWithPasskey};
+pub use commands::*;
 pub use event::Event;
 pub use model::{
     MAX_NAME_CHARS, MAX_PASSKEYS, Passkey, Passkeys, PasskeysByCredential, parties, passkeys_of, remove_all,

@@ -7,9 +7,8 @@ use serde::{Deserialize, Serialize};
 use crate::ids::PaymentId;
 
 /// An operation of a payment provider. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Operation {
     /// Authorize the amount. With automatic capture, also capture it.
     Authorize,

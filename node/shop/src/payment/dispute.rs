@@ -33,9 +33,8 @@ pub struct Dispute {
 /// The status of a dispute, with Stripe's names. A `warning_` is an inquiry, which takes no money. Append-only.
 //
 // A dispute only moves down this list (a lost one can still be won), so reports may arrive in any order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum DisputeStatus {
     WarningNeedsResponse,
     WarningUnderReview,

@@ -149,13 +149,4 @@ impl Describe for Event {
             _ => self.order().map(|order| order.to_string()).unwrap_or_default(),
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        // {"Captured": {...}} -> {...}: the event's `type` names the kind already.
-        match serde_json::to_value(self) {
-            Ok(serde_json::Value::Object(tagged)) => tagged.into_values().next().unwrap_or_default(),
-            _ => serde_json::Value::Null,
-        }
-    }
 }

@@ -13,8 +13,6 @@ mod event;
 pub(crate) mod failed_refunds;
 pub mod gift_card;
 pub mod gift_card_limit;
-#[cfg(feature = "http")]
-pub mod http;
 mod manual_refunds;
 mod model;
 pub(crate) mod pay_later;
@@ -35,12 +33,7 @@ use crate::order::Order;
 
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
-pub use commands::{
-    Command, DisableGiftCard, GiveBackWithinLimit, GivesBack, IndexFailedRefunds, IndexStates, IssueGiftCard,
-    MarkPaid, MarkRefundSent, MarkSending, Observe, ObserveDispute, OpenAttempt, RefundOrder, RenewGiftCard,
-    ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid,
-    ResolveUnmatched,
-};
+pub use commands::*;
 pub use dispute::{Dispute, DisputeStatus, OpenDisputes};
 pub use event::{DisputeChanged, Event};
 pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed, has_failed_refund, not_given_back};

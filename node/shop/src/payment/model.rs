@@ -31,9 +31,8 @@ table!(
 );
 
 /// The payment provider. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Provider {
     /// The sandbox provider of `shopnode dev`.
     Sandbox,
@@ -57,9 +56,8 @@ impl Provider {
 }
 
 /// When an authorized payment is captured. Append-only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum CaptureMode {
     /// Immediately.
     #[default]
@@ -73,9 +71,8 @@ pub enum CaptureMode {
 /// `created → sending → requires_action | authorized | captured | declined | unknown`;
 /// `authorized → capturing → captured`, `authorized → voiding → voided`; `unknown →` any reported state;
 /// `requires_action → canceling → canceled`, or `captured` if the provider reports that.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum State {
     Created,
     Sending,
@@ -277,9 +274,8 @@ impl Attempt {
 }
 
 /// The state of a refund. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum RefundState {
     Created,
     Sending,
@@ -296,9 +292,8 @@ impl RefundState {
 }
 
 /// The reason for a refund. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum RefundCause {
     /// Staff requested the refund.
     Requested,
@@ -353,9 +348,8 @@ pub struct Unmatched {
 storage::versioned!(Unmatched, 1);
 
 /// Why a provider's object could not be matched to a payment. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum Mismatch {
     /// The object does not reference a payment attempt or refund of this shop.
     Unclaimed,

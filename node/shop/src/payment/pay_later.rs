@@ -4,13 +4,13 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, Read};
 
 use crate::actor::Actor;
-use crate::broker::Settings;
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::{Order, Status};
 use crate::payment::Provider;
 use crate::rejection::{Halt, Rejection};
+use crate::settings::Settings;
 use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
@@ -27,9 +27,8 @@ table!(
 );
 
 /// Who can pay later. API clients and staff always can. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum ManualPayers {
     /// Everyone, including guests.
     Everyone,

@@ -5,7 +5,7 @@ use storage::{Fault, Read, Span, Table};
 use crate::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::queries::load;
 use crate::order::{Order, Orders, OrdersByStatus};
-use crate::page::Found;
+use crate::pagination::Found;
 use crate::payment::by_state::{self, IndexProgress, PaymentsByState};
 use crate::payment::{
     Attempt, FailedRefundsIndexed, PaymentWork, Refund, State, Unmatched, UnmatchedObjects,

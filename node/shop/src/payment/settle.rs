@@ -7,7 +7,6 @@
 //! | expired, or canceled while no payment was in flight | it is reopened if the total is there and its stock can be claimed; else the money is refunded |
 //! | paid already | the excess over the total is refunded; another attempt is dropped, or canceled if it was sent |
 
-use crate::broker::Settings;
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -24,6 +23,7 @@ use crate::payment::{
     manual_refunds,
 };
 use crate::rejection::{Halt, Rejection};
+use crate::settings::Settings;
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 

@@ -10,13 +10,13 @@ use storage::Since;
 
 use super::postal::{self, Extent};
 use super::regions;
-use crate::typed;
+use crate::input;
 use crate::user::Address;
 
 /// A country (`DE`), a region (`US-CA`), the postal codes with a prefix (`ES/35`, `US-CA/900`, `GB/PA6`) or in a range
 /// (`DE/25980-25999`), or everywhere (`*`).
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(value_type = String, example = "DE"))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, utoipa::ToSchema)]
+#[schema(value_type = String, example = "DE")]
 pub struct Area(Parts);
 
 /// An empty part stands for any.
@@ -139,14 +139,14 @@ impl FromStr for Area {
         }
         let (land, postal) = text.split_once('/').unwrap_or((text, ""));
         let (country, region) = land.split_once('-').unwrap_or((land, ""));
-        let area = typed::country(country).map(|country| Self::place(country, Some(region), None));
+        let area = input::country(country).map(|country| Self::place(country, Some(region), None));
         let is_one = text.len() <= 64 && !text.contains([',', ';', '|']) && !postal.contains('/');
         let area = area.filter(|area| is_one && area.region().is_empty() == region.is_empty());
         let mut area = area.ok_or_else(|| {
-            typed::refused(text, "expected a country, a region or a postal prefix, like DE, US-CA or ES/35")
+            input::refused(text, "expected a country, a region or a postal prefix, like DE, US-CA or ES/35")
         })?;
         let plain = |code: &str| Self::place(area.country(), Some(region), Some(code)).0.postal;
-        let read = postal::read(area.country(), postal, plain).map_err(|why| typed::refused(text, why))?;
+        let read = postal::read(area.country(), postal, plain).map_err(|why| input::refused(text, why))?;
         (area.0.postal, area.0.extent) = read;
         Ok(area)
     }

@@ -7,15 +7,15 @@ use std::str::FromStr;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::typed;
+use crate::input;
 
 /// 100 % in millionths.
 pub(crate) const WHOLE: i64 = 1_000_000;
 
 /// A percentage from 0 to 100 with up to four decimal places. It is a string in JSON, so that clients do not
 /// round it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(value_type = String, example = "8.875"))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, utoipa::ToSchema)]
+#[schema(value_type = String, example = "8.875")]
 pub struct Percent(u32);
 
 impl Percent {
@@ -76,7 +76,7 @@ impl FromStr for Percent {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let folded = typed::code(text);
+        let folded = input::code(text);
         let number = folded.trim_end_matches('%').trim_end();
         let (whole, part) = number.split_once(['.', ',']).unwrap_or((number, ""));
         let part = part.trim_end_matches('0');
@@ -85,7 +85,7 @@ impl FromStr for Percent {
             !whole.is_empty() && part.len() <= 4 && digits.bytes().all(|byte| byte.is_ascii_digit());
         let millionths = digits.parse().ok().filter(|rate| is_number && *rate <= Self::ALL.0);
         millionths.map(Self).ok_or_else(|| {
-            typed::refused(text, "expected 0 to 100 per cent with up to 4 decimals, like 8.875")
+            input::refused(text, "expected 0 to 100 per cent with up to 4 decimals, like 8.875")
         })
     }
 }

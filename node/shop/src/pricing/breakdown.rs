@@ -11,8 +11,7 @@ use crate::order::Totals;
 
 /// How a total was calculated. Amounts are in minor units. For an order, they are the amounts at the time it
 /// was placed, and include units that were canceled later.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Breakdown {
     /// Whether unit prices, subtotals and discounts include tax.
     pub prices_include_tax: bool,
@@ -30,8 +29,7 @@ pub struct Breakdown {
 }
 
 /// `total = subtotal − discount − tax_in_prices + tax`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PricedLine {
     pub unit_price: i64,
     /// The price list or sale that the unit price comes from. Null for the base price.
@@ -47,16 +45,14 @@ pub struct PricedLine {
     pub tax_reason: Option<TaxReason>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct DiscountShare {
     /// A zero-based index into `promotions`.
     pub promotion: u16,
     pub amount: i64,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct TaxShare {
     /// A zero-based index into `taxes`.
     pub tax: u16,

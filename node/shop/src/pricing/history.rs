@@ -34,8 +34,7 @@ pub struct PriceHistory {
 storage::versioned!(PriceHistory, 1);
 
 /// The current public price of a variant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CurrentPrice {
     pub price: Money,
     /// The higher price to display struck through. It never exceeds `lowest_30_days`. Null if the price is

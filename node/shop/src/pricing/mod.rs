@@ -9,8 +9,6 @@ mod arithmetic;
 mod breakdown;
 mod commands;
 pub mod history;
-#[cfg(feature = "http")]
-pub mod http;
 mod place;
 mod postal;
 mod price;
@@ -31,9 +29,7 @@ mod unit_price;
 pub use area::Area;
 pub use arithmetic::Percent;
 pub use breakdown::{Breakdown, DiscountShare, PricedLine, TaxShare};
-pub use commands::{
-    Command, DeletePromotion, PutPromotion, ReportTaxCall, ReportTaxProblem, SetPrices, SetShipping, SetTax,
-};
+pub use commands::*;
 pub use price::{Basket, Checkout, Item, Priced, price};
 pub use quote::{Occasion, PROVEN_EMAIL_SINCE, Proof, Shopper, quote};
 pub use rules::{Rules, RulesCache, RulesChanged, RulesStamp};

@@ -188,7 +188,7 @@ pub(super) fn read(
     typed: &str,
     plain: impl Fn(&str) -> String,
 ) -> Result<(String, Extent), &'static str> {
-    let typed = crate::typed::code(typed).replace('…', "..");
+    let typed = crate::input::code(typed).replace('…', "..");
     if let Some((first, last)) = typed.split_once("..") {
         return read_range(country, plain(first), plain(last));
     }

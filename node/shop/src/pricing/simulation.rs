@@ -18,8 +18,7 @@ use crate::time::Timestamp;
 use crate::user::Customers;
 
 /// The effect that a draft would have had on past orders.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Simulated {
     /// The number of confirmed orders that were priced.
     pub orders: u64,
@@ -33,8 +32,7 @@ pub struct Simulated {
 }
 
 /// The difference in totals that the draft causes (with the draft minus without it), in minor units.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct SimulatedDifference {
     pub currency: Currency,
     pub discount: i64,

@@ -11,9 +11,8 @@ use crate::time::Timestamp;
 
 /// An additional price for a variant. It applies if all of its conditions are met and no other price is
 /// lower.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct PriceRule {
     pub price: Money,
     /// The price list or sale that the rule belongs to. Lines that use this price reference it.
@@ -31,7 +30,7 @@ pub struct PriceRule {
 }
 
 impl PriceRule {
-    pub(crate) fn is_current(&self, currency: Currency, now: Timestamp) -> bool {
+    pub fn is_current(&self, currency: Currency, now: Timestamp) -> bool {
         self.price.currency == currency
             && self.from.is_none_or(|from| from <= now)
             && self.until.is_none_or(|until| now < until)

@@ -48,16 +48,4 @@ impl Describe for Event {
             }
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        match self {
-            Self::Sent { order, kind, seq } | Self::Retried { order, kind, seq } => {
-                serde_json::json!({"order_id": order, "kind": kind.as_str(), "cause_seq": seq})
-            }
-            Self::Failed { order, kind, seq, reason } => {
-                serde_json::json!({"order_id": order, "kind": kind.as_str(), "cause_seq": seq, "reason": reason})
-            }
-        }
-    }
 }

@@ -8,17 +8,12 @@
 
 mod commands;
 mod event;
-#[cfg(feature = "http")]
-pub mod http;
 mod model;
 pub mod queries;
 #[cfg(test)]
 mod tests;
 
-pub use commands::{
-    BeginMessages, Command, Ended, EnqueueMessages, Finding, Item, MAX_BEGUN, ReportMessages, RetryMessage,
-    TrimMessages,
-};
+pub use commands::*;
 pub use event::Event;
 pub use model::{Cursor, Kind, Message, Messages, MessagesByStatus, MessagesDue, Position, State, Status};
 

@@ -5,7 +5,7 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-pub use crate::notification::Position;
+pub use crate::email::Position;
 
 table!(
     /// One SMS message per event that calls for one, under the event's sequence number.
@@ -100,10 +100,9 @@ impl State {
 }
 
 /// The status of an SMS message, without its time and reason. Stored in keys only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "http", schema(as = SmsStatus))]
+#[schema(as = SmsStatus)]
 pub enum Status {
     Pending,
     /// The message may have been sent. The worker is checking its status with the provider.

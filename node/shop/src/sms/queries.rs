@@ -2,10 +2,9 @@
 
 use storage::{Fault, Read, Span};
 
-use crate::page::Found;
-use crate::time::Timestamp;
-
 use super::{Cursor, Message, Messages, MessagesByStatus, MessagesDue, Status};
+use crate::pagination::Found;
+use crate::time::Timestamp;
 
 /// Returns the last event from which SMS messages were derived; `None` before the first.
 pub fn cursor(read: &impl Read) -> Result<Option<u64>, Fault> {

@@ -4,8 +4,8 @@ use proptest::prelude::{Strategy, any, prop_oneof, proptest};
 use storage::Read;
 
 use crate::Code;
-use crate::broker::Fence;
 use crate::ids::OrderId;
+use crate::lease::Fence;
 use crate::sms::{
     BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, MAX_BEGUN, Messages, MessagesByStatus,
     MessagesDue, Outcome, QUEUE, ReportMessages, RetryMessage, State, Status, TrimMessages, queries,

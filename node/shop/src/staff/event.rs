@@ -67,19 +67,4 @@ impl Describe for Event {
             Self::RoleUpdated { role } | Self::RoleDeleted { role } => role.clone(),
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        use serde_json::json;
-        match self {
-            Self::MemberInvited { member, role } | Self::RoleAssigned { member, role } => {
-                json!({"staff_id": member, "role": role})
-            }
-            Self::MemberJoined { member }
-            | Self::MemberDisabled { member }
-            | Self::MemberEnabled { member }
-            | Self::MemberRemoved { member } => json!({"staff_id": member}),
-            Self::RoleUpdated { role } | Self::RoleDeleted { role } => json!({"role": role}),
-        }
-    }
 }

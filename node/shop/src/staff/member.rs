@@ -86,9 +86,9 @@ pub struct Credentials {
 }
 
 /// Whether a staff member can sign in.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(as = StaffState))]
+#[schema(as = StaffState)]
 pub enum State {
     /// The invitation has not been accepted yet.
     Invited,

@@ -15,8 +15,6 @@
 
 pub(crate) mod commands;
 mod event;
-#[cfg(feature = "http")]
-pub mod http;
 mod member;
 mod outcome;
 mod outside_account;
@@ -26,11 +24,7 @@ mod session;
 mod settings;
 mod ways;
 
-pub use commands::{
-    AcceptInvitation, AcceptWithoutPassword, AssignRole, ChangeCredentials, Command, DeleteRole, EndSessions,
-    FirstWay, InviteMember, LinkAccount, NewCredential, Proof, PutRole, RemoveMember, ResetMember,
-    SecondFactor, SetRefundLimit, SetStanding, SignIn, SignInWithoutPassword, UnlinkAccount, WhichSessions,
-};
+pub use commands::*;
 pub use event::Event;
 pub use member::{
     Credentials, INVITATION_MILLIS, Invitation, Invitations, MAX_MEMBERS, Member, Members, MembersByEmail,

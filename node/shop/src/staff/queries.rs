@@ -3,7 +3,7 @@
 use storage::{Fault, Read, Span};
 
 use crate::ids::StaffId;
-use crate::page::Found;
+use crate::pagination::Found;
 use crate::staff::{Invitations, Member, Members, MembersByEmail, State, scopes_of};
 use crate::time::Timestamp;
 use crate::user::Scopes;

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span, Txn};
 
 use crate::ctx::Ctx;
-use crate::grant::{Person, end_all_grants};
 use crate::ids::{StaffId, StaffSessionId};
+use crate::oauth::{Person, end_all_grants};
 use crate::private::Private;
 use crate::staff::queries::rights;
 use crate::table;

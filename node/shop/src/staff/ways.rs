@@ -10,8 +10,8 @@ use crate::rejection::{Halt, Rejection};
 use crate::staff::{Credentials, Member, accounts_of, member};
 
 /// A staff member's sign-in methods.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(as = StaffWays))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = StaffWays)]
 pub struct Ways {
     /// Whether the staff member has a password, which is always paired with an authenticator app.
     pub has_password: bool,

@@ -9,9 +9,8 @@ use crate::pricing::tax::Exemption;
 /// Additional details of a customer or an order. The customer can read all of them and set any value,
 /// including `tags` and `metadata`. Store anything that staff or an integration rely on in `internal`.
 /// Erasure removes these details.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct BuyerDetails {
     pub company: Option<String>,
     /// The VAT id with its country prefix, such as `FR40303265045`. An order's VAT id determines its tax.
@@ -29,9 +28,8 @@ pub struct BuyerDetails {
 /// Details that staff and integrations record about a customer or an order. No route under `/store` reads or
 /// writes them. They are personal data: a customer's data export includes them, and erasure removes them.
 /// Requires active version 9.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct InternalDetails {
     /// At most 50 tags, of up to 100 characters each.
     pub tags: Vec<String>,
@@ -39,9 +37,8 @@ pub struct InternalDetails {
 }
 
 /// Customer terms that only staff can grant.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct CustomerTerms {
     /// The customer group, which price rules and promotions can require.
     pub group: Option<Slug>,

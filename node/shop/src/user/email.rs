@@ -1,6 +1,6 @@
 //! Email addresses, brought into the one form in which they are stored and looked up.
 
-use crate::typed::visible;
+use crate::input::visible;
 
 /// The longest address, in bytes (RFC 5321, section 4.5.3.1.3, without the angle brackets).
 pub const MAX_EMAIL_BYTES: usize = 254;

@@ -52,21 +52,4 @@ impl Describe for Event {
             Self::ApiKeyCreated { key, .. } | Self::ApiKeyRevoked { key, .. } => key.to_string(),
         }
     }
-
-    #[cfg(feature = "http")]
-    fn data(&self) -> serde_json::Value {
-        use serde_json::json;
-        match self {
-            Self::CustomerCreated { customer } | Self::CustomerErased { customer } => {
-                json!({"customer_id": customer})
-            }
-            Self::CustomerUpdated { customer, revision } => {
-                json!({"customer_id": customer, "revision": revision})
-            }
-            Self::ClientCreated { client } | Self::ClientRevoked { client } => json!({"client_id": client}),
-            Self::ApiKeyCreated { key, client } | Self::ApiKeyRevoked { key, client } => {
-                json!({"key_id": key, "client_id": client})
-            }
-        }
-    }
 }

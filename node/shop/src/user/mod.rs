@@ -12,8 +12,6 @@ mod details;
 mod email;
 mod email_change;
 mod event;
-#[cfg(feature = "http")]
-pub mod http;
 mod outcome;
 mod outside_account;
 mod queries;
@@ -23,12 +21,7 @@ mod sign_in;
 pub use account_mail::{AccountMail, AccountMails, account_mails};
 pub use address::Address;
 pub use client::{ApiKey, ApiKeys, Client, Clients, MAX_KEYS_PER_CLIENT, SigningKey, SigningKeys};
-pub use commands::{
-    AddSigningKey, ChangeEmail, Command, CreateApiKey, CreateClient, CreateCustomer, EndSessions,
-    EraseCustomer, LinkAccount, RemoveSigningKey, ReportAccountMails, RequestSignInCode, RetireSigningKey,
-    RevokeApiKey, RevokeClient, SignIn, SignInWithAccount, TrimAccounts, UndoEmailChange, UnlinkAccount,
-    UpdateCustomer, WhichSessions, accounts_need_trimming,
-};
+pub use commands::*;
 pub use customer::{Customer, Customers, CustomersByEmail, CustomersByOwner, MAX_ADDRESSES, Personal};
 pub use details::{BuyerDetails, CustomerTerms, InternalDetails};
 pub use email::{MAX_EMAIL_BYTES, ParseEmailError, normalize_email};

@@ -3,7 +3,7 @@
 use storage::{Fault, Read, Span};
 
 use crate::ids::{ApiKeyId, ClientId, CustomerId};
-use crate::page::Found;
+use crate::pagination::Found;
 use crate::user::{
     ApiKey, ApiKeys, Client, Clients, Customer, Customers, CustomersByEmail, CustomersByOwner, SigningKey,
     SigningKeys,

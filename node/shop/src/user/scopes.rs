@@ -60,9 +60,8 @@ impl fmt::Display for Scope {
 
 /// A set of scopes: an array of strings in JSON, a space-separated string in tokens, and a bit set in
 /// storage. `*` means all scopes, including those added in later versions.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
-#[cfg_attr(feature = "http", schema(value_type = Vec<String>, example = json!(["orders:place", "catalog:read"])))]
+#[derive(Clone, Copy, Default, PartialEq, Eq, utoipa::ToSchema)]
+#[schema(value_type = Vec<String>, example = json!(["orders:place", "catalog:read"]))]
 pub struct Scopes(u64);
 
 const EVERY: u64 = 1 << 63;

@@ -3,8 +3,8 @@ use std::net::IpAddr;
 use shop::audit::{
     Change, Command, Entry, Kept, Operation, Retention, SetRetention, TellOperation, TrimTrail,
 };
-use shop::broker::Fence;
 use shop::ids::{RequestId, StaffId};
+use shop::lease::Fence;
 use shop::{Actor, Timestamp};
 
 use crate::{check, command, sixteen, value};

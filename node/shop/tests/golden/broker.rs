@@ -1,10 +1,13 @@
 use shop::broker::{
-    AcquireLease, Command, CommitOffsets, CreateJob, CreateTopic, Event, Fence, FinishJob, Group, Guard,
-    GuardAction, GuardHeader, GuardRule, Job, JobError, JobKind, JobStatus, JoinGroup, Lease, LeaveGroup,
-    Offset, Outcome, Position, Progress, PublishEvent, ReportJob, ResetOffset, SetGuardRules, SetWaitingRoom,
-    Settings, TakeLease, Topic, TrimEvents, TrimReplies, TrimRepliesByEpoch, UpdateSettings, WaitingRoom,
+    Command, CommitOffsets, CreateTopic, Event, Group, JoinGroup, LeaveGroup, Offset, Outcome, Position,
+    PublishEvent, ResetOffset, Topic, TrimEvents,
 };
+use shop::guard::{Guard, GuardAction, GuardHeader, GuardRule, SetGuardRules, SetWaitingRoom, WaitingRoom};
+use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::ids::JobId;
+use shop::job::{CreateJob, FinishJob, Job, JobError, JobKind, JobStatus, Progress, ReportJob};
+use shop::lease::{AcquireLease, Fence, Lease, TakeLease};
+use shop::settings::{Settings, UpdateSettings};
 use shop::{Currency, Timestamp};
 
 use crate::{check, command, event, part, sixteen, value};

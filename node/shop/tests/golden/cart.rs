@@ -1,10 +1,10 @@
 use shop::actor::Caller;
-use shop::broker::Fence;
 use shop::cart::{
     AddItem, Cart, ChangeItem, Command, CreateCart, Item, ItemPrices, Outcome, RemoveItem, ReplaceItems,
     State, TrimCarts,
 };
 use shop::ids::{CartId, CartItemId, ClientId, OrderId};
+use shop::lease::Fence;
 use shop::order::LineRequest;
 use shop::{Currency, Timestamp};
 

@@ -1,9 +1,9 @@
 use shop::Timestamp;
-use shop::broker::Fence;
 use shop::certificate::{
     Account, BeginOrder, Certificate, CertificateRequest, Challenge, Challenges, Command, KeepRequest,
     OpenChallenges, OrderTries, SaveAccount, SaveCertificate,
 };
+use shop::lease::Fence;
 
 use crate::{check, command, value};
 

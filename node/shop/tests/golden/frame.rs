@@ -1,10 +1,12 @@
 //! The formats that hold everything else: envelopes, batches, replies, counters, rejections, ids, money,
 //! time.
 
-use shop::broker::{AcquireLease, Event as BrokerEvent, Kept, Outcome as BrokerOutcome, StoredReply};
+use shop::broker::{Event as BrokerEvent, Outcome as BrokerOutcome};
 use shop::command::{Dedupe, Envelope, Trace};
 use shop::event::{Answer, Batch, Counters};
+use shop::idempotency::{Kept, StoredReply};
 use shop::ids::{ApiKeyId, ClientId, CustomerId, EventId, OrderId, PaymentId, ProductId, RequestId, StaffId};
+use shop::lease::AcquireLease;
 use shop::rejection::Rejection;
 use shop::tables::Present;
 use shop::{Actor, Code, Command, Event, Money, Outcome, Private, Reply, Timestamp};

@@ -1,10 +1,10 @@
 use shop::Timestamp;
-use shop::grant::{
+use shop::ids::{ClientId, CustomerId, GrantId, StaffId};
+use shop::oauth::{
     AddIdTokenKey, AnswerDevice, App, Audience, Command, Consent, CreateApp, DeviceAnswer, DeviceRequest,
     EndGrant, Event, ForgetApp, Grant, IdTokenKey, MisuseNotice, OpenGrant, Outcome, Person, RedeemDevice,
     RequestDevice, RetireIdTokenKey, RotateGrant, SetApp,
 };
-use shop::ids::{ClientId, CustomerId, GrantId, StaffId};
 use shop::user::{CreateClient, Scope, Scopes};
 
 use crate::{check, command, event, part, value};

@@ -1,10 +1,10 @@
 use shop::Timestamp;
-use shop::broker::Fence;
-use shop::ids::OrderId;
-use shop::notification::{
+use shop::email::{
     Command, Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings,
     Notification, Position, Report, RetryNotification, SetMailedFindings, State, TrimNotifications,
 };
+use shop::ids::OrderId;
+use shop::lease::Fence;
 
 use crate::{check, command, event, part, sixteen, value};
 

@@ -1,9 +1,9 @@
 use shop::actor::Caller;
-use shop::broker::Fence;
 use shop::ids::{
     CartId, ClientId, CustomerId, FulfilmentId, LocationId, OrderId, PaymentId, ProductId, VariantId,
 };
 use shop::inventory::Allocation;
+use shop::lease::Fence;
 use shop::order::{
     CancelOrder, CancelUnits, ClaimByPostalCode, ClaimOrder, Command, DeliverFulfilment, Delivered,
     EraseOrders, Event, ExpireOrder, FulfilOrder, Fulfilment, Hold, IndexGuestOrders, Line, LineRequest,

@@ -1,6 +1,6 @@
 use shop::actor::Caller;
-use shop::broker::Fence;
 use shop::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
+use shop::lease::Fence;
 use shop::order::{Hold, Status};
 use shop::payment::gift_card::{GiftCard, GiftCode};
 use shop::payment::gift_card_limit::Issued;
@@ -235,7 +235,7 @@ fn since_9() -> Vec<crate::Golden> {
     let purpose = Some(Purpose { lines: vec![line], shipping: 200, goodwill: 100 });
     let items = RefundItems { lines: vec![(1, 2)], shipping: 200 };
     let Report::Payment(report) = payment_report(PaymentStatus::Authorized) else { unreachable!() };
-    let settings = shop::broker::Settings {
+    let settings = shop::settings::Settings {
         manual_payments_for: Some(ManualPayers::Customers),
         manual_payment_groups: vec!["trade".parse().expect("a slug")],
         manual_payment_days: Some(14),

@@ -2,9 +2,9 @@
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use shop::broker::Fence;
 use shop::catalog::{ProductDetails, VariantDetails};
 use shop::ids::OrderId;
+use shop::lease::Fence;
 use shop::pricing::history::PriceHistory;
 use shop::pricing::promotion::uses::Uses;
 use shop::pricing::promotion::{Guests, Promotion, PromotionKind, PromotionName, PromotionStatus};

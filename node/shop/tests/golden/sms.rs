@@ -1,6 +1,6 @@
 use shop::Timestamp;
-use shop::broker::Fence;
 use shop::ids::OrderId;
+use shop::lease::Fence;
 use shop::sms::{
     BeginMessages, Command, Ended, EnqueueMessages, Event, Finding, Item, Kind, Message, Outcome,
     ReportMessages, RetryMessage, State, TrimMessages,

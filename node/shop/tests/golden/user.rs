@@ -1,5 +1,5 @@
-use shop::broker::Fence;
 use shop::ids::{AccountMailId, ApiKeyId, ClientId, CustomerId, OrderId, SessionId};
+use shop::lease::Fence;
 use shop::user::{
     AccountMail, AddSigningKey, Address, ApiKey, ChangeEmail, Client, Command, CreateApiKey, CreateClient,
     CreateCustomer, Customer, EmailChange, EndSessions, EraseCustomer, Event, LinkAccount, Outcome,

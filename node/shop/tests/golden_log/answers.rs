@@ -1,12 +1,12 @@
 //! Requests with idempotency keys: repeated, sent with another body, expired, and used again.
 
-use shop::broker::{
-    AcquireLease, CreateTopic, Fence, JoinGroup, PublishEvent, TrimEvents, TrimReplies, TrimRepliesByEpoch,
-    UpdateSettings,
-};
+use shop::broker::{CreateTopic, JoinGroup, PublishEvent, TrimEvents};
 use shop::command::Dedupe;
+use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::inventory::SetStock;
+use shop::lease::{AcquireLease, Fence};
 use shop::order::PlaceOrder;
+use shop::settings::UpdateSettings;
 
 use crate::Entry;
 use crate::script::{DAY_MILLIS, Player, fill, lines, order, set_up};
@@ -36,7 +36,7 @@ pub fn play() -> Vec<Entry> {
         ask_again(&mut player, number);
     }
     trim(&mut player, next);
-    let settings = shop::broker::Settings { event_days: 1, ..shop::broker::Settings::default() };
+    let settings = shop::settings::Settings { event_days: 1, ..shop::settings::Settings::default() };
     player.ok(UpdateSettings { settings, if_revision: None });
 
     // All keys have expired. Some are used again before their replies are trimmed.

@@ -1,11 +1,11 @@
 //! People sign in for apps, which is refused below level 8: with a code, refresh tokens in and out of order, and a device.
 
 use shop::cluster::RaiseActiveVersion;
-use shop::grant::{
+use shop::ids::{ClientId, CustomerId, GrantId};
+use shop::oauth::{
     AddIdTokenKey, AnswerDevice, App, Audience, CreateApp, DeviceAnswer, EndGrant, ForgetApp, OpenGrant,
     Outcome, Person, RedeemDevice, RequestDevice, RetireIdTokenKey, RotateGrant, SetApp,
 };
-use shop::ids::{ClientId, CustomerId, GrantId};
 use shop::user::{self, CreateClient, CreateCustomer, EraseCustomer, Personal, RevokeClient, Scope, Scopes};
 use shop::{Private, Timestamp};
 

@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 
 use shop::audit::{Operation, SetRetention, TellOperation, TrimTrail};
-use shop::broker::{Fence, TakeLease};
 use shop::catalog::UpdateCategory;
 use shop::cluster::RaiseActiveVersion;
 use shop::ids::{ClientId, StaffId};
+use shop::lease::{Fence, TakeLease};
 use shop::user::{self, CreateCustomer, EraseCustomer, Personal};
 use shop::{Actor, Outcome, Private};
 

@@ -2,17 +2,18 @@
 //! capture, or paid by hand.
 
 use shop::actor::Caller;
-use shop::broker::{Fence, Settings, TakeLease, UpdateSettings};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
+use shop::email::{Enqueue, Item, Kind};
 use shop::ids::{OrderId, PaymentId};
 use shop::inventory::SetStock;
-use shop::notification::{Enqueue, Item, Kind};
+use shop::lease::{Fence, TakeLease};
 use shop::order::{CancelOrder, CancelUnits, FulfilOrder, PlaceOrder};
 use shop::payment::{
     CaptureMode, Choice, GiveBackWithinLimit, GivesBack, MarkPaid, Operation, PaymentStatus, Provider,
     RequestCapture, Source,
 };
+use shop::settings::{Settings, UpdateSettings};
 use shop::staff::SetRefundLimit;
 
 use crate::Entry;

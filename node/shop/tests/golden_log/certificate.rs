@@ -1,11 +1,11 @@
 //! A certificate is ordered, which is refused below level 8: twice in vain, then with success, then by another node.
 
-use shop::broker::{Fence, TakeLease};
 use shop::certificate::{
     Account, BeginOrder, Challenge, Challenges, KeepRequest, OpenChallenges, QUEUE, SaveAccount,
     SaveCertificate,
 };
 use shop::cluster::RaiseActiveVersion;
+use shop::lease::{Fence, TakeLease};
 
 use crate::Entry;
 use crate::script::{Player, fill, set_up};

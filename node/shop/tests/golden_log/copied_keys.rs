@@ -1,7 +1,7 @@
 //! An operator removes signing keys of both kinds, retired ones too. That is refused below level 8.
 
 use shop::cluster::RaiseActiveVersion;
-use shop::grant::AddIdTokenKey;
+use shop::oauth::AddIdTokenKey;
 use shop::user::{AddSigningKey, RemoveSigningKey, RetireSigningKey};
 
 use crate::Entry;

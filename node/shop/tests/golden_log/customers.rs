@@ -1,9 +1,9 @@
 //! Customers sign in, which is refused below level 8: with wrong codes, old ones and too many; they claim an order, and sign out.
 
-use shop::broker::{Fence, TakeLease};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::ids::{AccountMailId, CustomerId, SessionId};
+use shop::lease::{Fence, TakeLease};
 use shop::order::{ClaimByPostalCode, ClaimOrder, IndexGuestOrders};
 use shop::user::{
     self, ChangeEmail, EndSessions, EraseCustomer, ReportAccountMails, RequestSignInCode, SignIn,

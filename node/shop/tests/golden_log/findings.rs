@@ -1,8 +1,8 @@
 //! Emails about findings, before and from active version 8 on.
 
-use shop::broker::{Fence, TakeLease};
 use shop::cluster::RaiseActiveVersion;
-use shop::notification::{MailedFindings, SetMailedFindings};
+use shop::email::{MailedFindings, SetMailedFindings};
+use shop::lease::{Fence, TakeLease};
 
 use crate::Entry;
 use crate::script::{Player, fill, set_up};

@@ -1,7 +1,6 @@
 //! Gift cards pay for orders in whole and in part, and get their money back. That is refused below level 8.
 
 use shop::actor::Caller;
-use shop::broker::{Settings, UpdateSettings};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::inventory::SetStock;
@@ -10,6 +9,7 @@ use shop::payment::gift_card::GiftCode;
 use shop::payment::{
     self, Choice, DisableGiftCard, IssueGiftCard, MarkPaid, OpenAttempt, Provider, RefundOrder, RenewGiftCard,
 };
+use shop::settings::{Settings, UpdateSettings};
 use shop::{Currency, Money, Outcome, Timestamp};
 
 use crate::Entry;

@@ -1,8 +1,8 @@
 //! The guard's rules are set, which is refused below level 8, and replaced from a known revision. A waiting room opens
 //! and closes.
 
-use shop::broker::{GuardAction, GuardHeader, GuardRule, SetGuardRules, SetWaitingRoom};
 use shop::cluster::RaiseActiveVersion;
+use shop::guard::{GuardAction, GuardHeader, GuardRule, SetGuardRules, SetWaitingRoom};
 
 use crate::Entry;
 use crate::script::{Player, fill, set_up};

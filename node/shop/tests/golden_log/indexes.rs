@@ -2,17 +2,18 @@
 
 use shop::Timestamp;
 use shop::actor::Caller;
-use shop::broker::{Fence, Settings, TakeLease, UpdateSettings};
 use shop::command::Dedupe;
-use shop::ids::{OrderId, PaymentId};
-use shop::notification::{
+use shop::email::{
     Delivery, Enqueue, IndexStatuses, Item, Kind, Report, RetryNotification, TrimNotifications,
 };
+use shop::ids::{OrderId, PaymentId};
+use shop::lease::{Fence, TakeLease};
 use shop::order::{CancelOrder, PlaceOrder};
 use shop::payment::{
     Call, Choice, IndexStates, MarkPaid, MarkSending, OpenAttempt, Operation, Provider, ReportNoAnswer,
     ReportRefused,
 };
+use shop::settings::{Settings, UpdateSettings};
 
 use crate::Entry;
 use crate::script::{Player, fence, fill, lines, order, pay, placed, set_up};

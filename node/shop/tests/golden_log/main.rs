@@ -46,7 +46,7 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use shop::command::Envelope;
-use shop::level::FIRST_LEVEL;
+use shop::version::FIRST_LEVEL;
 use shop::{EntryInfo, Reply, Shop};
 use storage::{MemoryEngine, Store};
 
@@ -237,24 +237,7 @@ fn every_command_is_in_a_log() {
         let envelopes = read(&text).0.into_iter().map(|entry| Envelope::decode(&entry.payload));
         played.extend(envelopes.map(|envelope| envelope.expect("an envelope").command.name()));
     }
-    let known = [
-        shop::user::Command::NAMES,
-        shop::catalog::Command::NAMES,
-        shop::inventory::Command::NAMES,
-        shop::cart::Command::NAMES,
-        shop::order::Command::NAMES,
-        shop::payment::Command::NAMES,
-        shop::broker::Command::NAMES,
-        shop::notification::Command::NAMES,
-        shop::cluster::Command::NAMES,
-        shop::sms::Command::NAMES,
-        shop::staff::Command::NAMES,
-        shop::grant::Command::NAMES,
-        shop::audit::Command::NAMES,
-        shop::certificate::Command::NAMES,
-        shop::passkey::Command::NAMES,
-        shop::pricing::Command::NAMES,
-    ];
+    let known = shop::Command::NAMES;
     let missing: Vec<&str> = known.concat().into_iter().filter(|name| !played.contains(name)).collect();
     assert!(missing.is_empty(), "in no log: {missing:?}: record another one with them");
 }

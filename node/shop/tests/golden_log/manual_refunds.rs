@@ -2,18 +2,18 @@
 
 use serde_json::json;
 use shop::actor::Caller;
-use shop::broker::{Settings, UpdateSettings};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::ids::RefundId;
 use shop::inventory::SetStock;
 use shop::order::{CancelOrder, CancelUnits, EraseOrders, PlaceOrder, UpdateDetails};
 use shop::payment::{Choice, MarkPaid, MarkRefundSent, Provider};
-use shop::user::http::CustomerInput;
+use shop::settings::{Settings, UpdateSettings};
 use shop::user::{self, EraseCustomer, InternalDetails};
 use shop::{Outcome, Private};
 
 use crate::Entry;
+use crate::script::customer_with;
 use crate::script::{Player, fill, lines, order, placed, set_up};
 
 pub fn play() -> Vec<Entry> {
@@ -56,8 +56,7 @@ pub fn play() -> Vec<Entry> {
     }
     player.ok(EraseOrders { orders: vec![orders[0]] });
     let create = |email: &str| {
-        let input: CustomerInput = serde_json::from_value(json!({"email": email})).expect("a customer");
-        let mut create = input.command(None).expect("a command");
+        let mut create = customer_with(email);
         create.personal.0.internal = internal.clone();
         create
     };

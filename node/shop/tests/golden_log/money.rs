@@ -1,7 +1,6 @@
 //! A part of the day: stock is moved, carts change, and payments fail in every way.
 
 use shop::actor::Caller;
-use shop::broker::{Settings, UpdateSettings};
 use shop::cart::{self, ChangeItem, CreateCart, RemoveItem, ReplaceItems, TrimCarts};
 use shop::ids::{LocationId, OrderId, PaymentId, RefundId};
 use shop::inventory::{self, CreateLocation, SetThresholds, TransferStock};
@@ -11,6 +10,7 @@ use shop::payment::{
     PaymentStatus, Provider, RefundReport, RefundStatus, Report, ReportAbsent, ReportNoAnswer, ReportRefused,
     RequestCapture, RequestVoid, ResolveUnmatched, Source,
 };
+use shop::settings::{Settings, UpdateSettings};
 use shop::{Currency, Money, Outcome};
 
 use crate::script::{Player, fence, line, lines, order, placed};

@@ -1,6 +1,5 @@
 //! The rules for money at levels 8 and 9: refunds with a purpose, limits of cards and of staff, disputes, paying later.
 
-use shop::broker::{Settings, UpdateSettings};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::ids::{OrderId, PaymentId};
@@ -11,6 +10,7 @@ use shop::payment::{
     Choice, Dispute, DisputeStatus, IssueGiftCard, ManualPayers, MarkPaid, ObserveDispute, Provider,
     RefundItems, RefundOrder,
 };
+use shop::settings::{Settings, UpdateSettings};
 use shop::{Actor, Currency, Money};
 
 use crate::Entry;

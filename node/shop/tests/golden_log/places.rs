@@ -7,11 +7,11 @@ use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::order::PlaceOrder;
 use shop::pricing::{PutPromotion, SetShipping, SetTax};
-use shop::user::http::CustomerInput;
 use shop::user::{self, ChangeEmail, RequestSignInCode, SignIn};
 use shop::{Actor, Outcome, Private};
 
 use crate::Entry;
+use crate::script::customer_with;
 use crate::script::{Player, content, lines, order, set_up};
 
 fn of<T: DeserializeOwned>(value: Value) -> T {
@@ -69,8 +69,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(shipping(&["*", "GB/PA67", "JE"]));
     let ranges = shipping(&["*", "GB/PA67", "GB/PA6 7", "DE/25980-25999"]);
     player.ok(promotion(None));
-    let customer =
-        of::<CustomerInput>(json!({"email": "new@example.com"})).command(None).expect("a customer");
+    let customer = customer_with("new@example.com");
 
     player.sender = Some((Actor::Guest, None));
     everywhere(&mut player);

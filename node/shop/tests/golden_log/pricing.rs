@@ -3,15 +3,15 @@
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use shop::actor::Caller;
-use shop::broker::{Settings, UpdateSettings};
 use shop::catalog::CreateProduct;
 use shop::cluster::RaiseActiveVersion;
 use shop::order::{CancelOrder, CancelUnits, FulfilOrder, UpdateDetails};
 use shop::payment::{Choice, Provider};
 use shop::pricing::{DeletePromotion, PutPromotion, SetPrices, SetShipping, SetTax};
-use shop::user::http::CustomerInput;
+use shop::settings::{Settings, UpdateSettings};
 
 use crate::Entry;
+use crate::script::customer_with;
 use crate::script::{Player, content, fill, lines, order, placed, set_up};
 
 fn of<T: DeserializeOwned>(value: Value) -> T {
@@ -45,9 +45,9 @@ pub fn play() -> Vec<Entry> {
     let sku = content.variants[0].sku.clone();
     player.ok(CreateProduct { content });
     player.ok(SetPrices { variants: of(json!([[sku, [{"list": "sale", "price": eur(1999)}]]])), list: None });
-    let customer: CustomerInput =
-        of(json!({"email": "trade@example.com", "details": {"metadata": {"erp": 2}}}));
-    player.ok(customer.command(None).expect("a customer"));
+    let mut customer = customer_with("trade@example.com");
+    customer.personal.0.details.metadata = of(json!({"erp": 2}));
+    player.ok(customer);
 
     let mut wanted = order(lines(&[(sku.as_str(), 3), (sku.as_str(), 4)]), None);
     wanted.payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });

@@ -1,8 +1,8 @@
 //! A failed email is sent again.
 
-use shop::broker::{Fence, TakeLease};
 use shop::command::Dedupe;
-use shop::notification::{Delivery, Enqueue, Item, Kind, Report, RetryNotification};
+use shop::email::{Delivery, Enqueue, Item, Kind, Report, RetryNotification};
+use shop::lease::{Fence, TakeLease};
 
 use crate::Entry;
 use crate::script::{DAY_MILLIS, Player, fill, lines, order, pay, placed, set_up};

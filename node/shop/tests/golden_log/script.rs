@@ -5,9 +5,8 @@ use std::net::IpAddr;
 
 use shop::actor::Caller;
 use shop::broker::{
-    AcquireLease, CommitOffsets, CreateJob, CreateTopic, Fence, FinishJob, JobKind, JobStatus, JoinGroup,
-    LeaveGroup, Position, Progress, PublishEvent, ReportJob, ResetOffset, STANDARD_TOPICS, Settings,
-    TrimEvents, TrimReplies, UpdateSettings,
+    CommitOffsets, CreateTopic, JoinGroup, LeaveGroup, Position, PublishEvent, ResetOffset, STANDARD_TOPICS,
+    TrimEvents,
 };
 use shop::cart::{self, AddItem, CreateCart};
 use shop::catalog::{
@@ -16,9 +15,11 @@ use shop::catalog::{
 };
 use shop::cluster::RaiseActiveVersion;
 use shop::command::{Dedupe, Envelope, Trace};
+use shop::idempotency::TrimReplies;
 use shop::ids::{CustomerId, FulfilmentId, OrderId, PaymentId, ProductId, RequestId};
 use shop::inventory::{AdjustStock, CreateLocation, SetStock};
-use shop::level::{FIRST_LEVEL, LEVELS};
+use shop::job::{CreateJob, FinishJob, JobKind, JobStatus, Progress, ReportJob};
+use shop::lease::{AcquireLease, Fence};
 use shop::order::{
     self, CancelOrder, DeliverFulfilment, ExpireOrder, FulfilOrder, LineRequest, PlaceOrder, Tracking, Wanted,
 };
@@ -26,10 +27,12 @@ use shop::payment::{
     Call, CaptureMode, Choice, MarkSending, Observe, Operation, PaymentReport, PaymentStatus, Provider,
     Report, ReportNoAnswer, RequestRefund, Source,
 };
+use shop::settings::{Settings, UpdateSettings};
 use shop::user::{
     self, AddSigningKey, Address, CreateApiKey, CreateClient, CreateCustomer, EraseCustomer, Personal,
     RetireSigningKey, RevokeApiKey, RevokeClient, Scope, Scopes, UpdateCustomer,
 };
+use shop::version::{FIRST_LEVEL, LEVELS};
 use shop::{Actor, Command, Currency, EntryInfo, Money, Outcome, Private, Rejection, catalog};
 
 use crate::{Entry, Replay};
@@ -371,4 +374,18 @@ fn tidy_up(player: &mut Player, customer: CustomerId, kept: ProductId, draft: Pr
     player.ok(TrimReplies { fence: fence(), keys: vec![[1; 32], [9; 32]] });
     player.ok(TrimEvents { fence: fence(), below: u64::MAX });
     player.refused(AcquireLease { queue: String::new(), holder: 1 }, "invalid_value");
+}
+
+/// Creates a customer that has only an email address.
+pub fn customer_with(email: &str) -> shop::user::CreateCustomer {
+    let personal = shop::user::Personal {
+        email: email.into(),
+        name: None,
+        phone: None,
+        addresses: Vec::new(),
+        details: Default::default(),
+        terms: Default::default(),
+        internal: Default::default(),
+    };
+    shop::user::CreateCustomer { owner: None, personal: Private(personal) }
 }

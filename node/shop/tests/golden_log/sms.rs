@@ -1,15 +1,14 @@
 //! SMS messages: sent, rejected, looked up, tried again, deleted.
 
-use shop::Outcome;
-use shop::Timestamp;
-use shop::broker::{Fence, TakeLease};
 use shop::command::Dedupe;
 use shop::ids::OrderId;
+use shop::lease::{Fence, TakeLease};
 use shop::order::FulfilOrder;
 use shop::sms::{
     self, BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, ReportMessages, RetryMessage,
     TrimMessages,
 };
+use shop::{Outcome, Timestamp};
 
 use crate::Entry;
 use crate::script::{DAY_MILLIS, Player, fill, lines, order, pay, placed, set_up};

@@ -2,7 +2,6 @@
 
 use serde_json::{from_value, json};
 use shop::actor::Caller;
-use shop::broker::{Settings, UpdateSettings};
 use shop::cluster::RaiseActiveVersion;
 use shop::inventory::SetStock;
 use shop::order::{CancelOrder, CancelUnits, PlaceOrder};
@@ -11,6 +10,7 @@ use shop::pricing::tax::problems::TaxProblemKind;
 use shop::pricing::tax::transactions::TaxCallError;
 use shop::pricing::tax::{OutsideTax, TaxQuestion, Taxable};
 use shop::pricing::{Area, ReportTaxCall, ReportTaxProblem, SetShipping, SetTax};
+use shop::settings::{Settings, UpdateSettings};
 use shop::{Currency, Money};
 
 use crate::Entry;

@@ -1,19 +1,20 @@
 //! A cluster that grows, sends emails, shares its work, deletes old records, and is upgraded on the way.
 
-use shop::Outcome;
-use shop::broker::{AcquireLease, Fence, TakeLease, TrimEvents, TrimReplies};
+use shop::broker::TrimEvents;
 use shop::cart::{CreateCart, TrimCarts};
 use shop::cluster::{
     self, AddAuthority, Autopilot, CreateJoinToken, NodeInfo, RaiseActiveVersion, RedeemJoinToken,
     RegisterNode, RetireAuthority, RevokeJoinToken, SetAutopilot, SetNodeStanding, Standing, UpdateNode,
 };
 use shop::command::Dedupe;
+use shop::email::{Delivery, Enqueue, Item, Kind, Report, TrimNotifications};
+use shop::idempotency::TrimReplies;
 use shop::ids::{JoinTokenId, OrderId, PaymentId};
 use shop::inventory::{SetStock, SetThresholds};
-use shop::notification::{Delivery, Enqueue, Item, Kind, Report, TrimNotifications};
+use shop::lease::{AcquireLease, Fence, TakeLease};
 use shop::order::{FulfilOrder, Tracking};
 use shop::payment::{Call, MarkSending, Operation};
-use shop::{Currency, Timestamp};
+use shop::{Currency, Outcome, Timestamp};
 
 use crate::Entry;
 use crate::script::{DAY_MILLIS, Player, fill, line, lines, order, pay, placed, set_up};

@@ -4,9 +4,9 @@ use storage::{Fault, Read, Span, Txn};
 use crate::audit::{
     ADDRESS_MILLIS, Changes, Entry, Retention, RetentionTable, Subject, Trail, TrailBySubject, queries,
 };
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::lease::Fence;
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
 use crate::time::Timestamp;

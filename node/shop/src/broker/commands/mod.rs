@@ -1,24 +1,33 @@
 //! The commands of the broker, one file each.
 
+mod commit_offsets;
+mod create_topic;
+mod join_group;
+mod leave_group;
+mod publish_event;
+mod reset_offset;
+mod trim_events;
+
+use crate::{guard, idempotency, job, lease, settings};
+
+// Released logs store the commands of these five modules in this enum, so they stay in its list.
 crate::commands! {
     "broker":
-    "acquire_lease" => acquire_lease::AcquireLease,
-    "create_topic" => create_topic::CreateTopic,
-    "publish_event" => publish_event::PublishEvent,
-    "join_group" => join_group::JoinGroup,
-    "leave_group" => leave_group::LeaveGroup,
-    "commit_offsets" => commit_offsets::CommitOffsets,
-    "reset_offset" => reset_offset::ResetOffset,
-    "trim_replies" => trim_replies::TrimReplies,
-    "update_settings" => update_settings::UpdateSettings,
-    "create_job" => create_job::CreateJob,
-    "report_job" => report_job::ReportJob,
-    "finish_job" => finish_job::FinishJob,
-    "trim_events" => trim_events::TrimEvents,
-    "take_lease" => take_lease::TakeLease,
-    "trim_replies_by_epoch" => trim_replies_by_epoch::TrimRepliesByEpoch,
-    "set_guard_rules" => set_guard_rules::SetGuardRules since 8,
-    "set_waiting_room" => set_waiting_room::SetWaitingRoom since 8,
+    "acquire_lease" => lease::AcquireLease { adds_data: false, audited: false },
+    "create_topic" => create_topic::CreateTopic { adds_data: true, audited: true },
+    "publish_event" => publish_event::PublishEvent { adds_data: true, audited: false },
+    "join_group" => join_group::JoinGroup { adds_data: false, audited: false },
+    "leave_group" => leave_group::LeaveGroup { adds_data: false, audited: false },
+    "commit_offsets" => commit_offsets::CommitOffsets { adds_data: false, audited: false },
+    "reset_offset" => reset_offset::ResetOffset { adds_data: false, audited: true },
+    "trim_replies" => idempotency::TrimReplies { adds_data: false, audited: false },
+    "update_settings" => settings::UpdateSettings { adds_data: false, audited: true },
+    "create_job" => job::CreateJob { adds_data: true, audited: true },
+    "report_job" => job::ReportJob { adds_data: false, audited: false },
+    "finish_job" => job::FinishJob { adds_data: false, audited: false },
+    "trim_events" => trim_events::TrimEvents { adds_data: false, audited: false },
+    "take_lease" => lease::TakeLease { adds_data: false, audited: false },
+    "trim_replies_by_epoch" => idempotency::TrimRepliesByEpoch { adds_data: false, audited: false },
+    "set_guard_rules" => guard::SetGuardRules { adds_data: false, audited: true, since: 8 },
+    "set_waiting_room" => guard::SetWaitingRoom { adds_data: false, audited: true, since: 8 },
 }
-
-pub use trim_replies::MAX_TRIMMED_REPLIES;

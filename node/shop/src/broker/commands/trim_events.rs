@@ -4,12 +4,14 @@ use serde::{Deserialize, Serialize};
 use storage::{Read, Span};
 
 use crate::apply::KEY_KEPT_MILLIS;
-use crate::broker::{Events, Fence, Outcome, Topics, settings};
+use crate::broker::{Events, Outcome, Topics};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::{Batch, Event};
 use crate::inventory;
+use crate::lease::Fence;
 use crate::rejection::Halt;
+use crate::settings::settings;
 use crate::time::Timestamp;
 
 /// The maximum number of keys of one trim. It stays below the bound of 1,000, however many keys the last
@@ -104,8 +106,9 @@ mod tests {
     use storage::Read;
 
     use super::{DAY_MILLIS, TrimEvents};
-    use crate::broker::{AcquireLease, CreateTopic, Fence, Outcome, PublishEvent, queries};
+    use crate::broker::{CreateTopic, Outcome, PublishEvent, queries};
     use crate::inventory::{AdjustStock, CreateLocation, Stock};
+    use crate::lease::{AcquireLease, Fence};
     use crate::testing::Bench;
 
     fn shop() -> (Bench, Fence) {

@@ -8,7 +8,7 @@ use crate::broker::{Events, partition_of};
 use crate::command::Trace;
 use crate::event::{Batch, Event};
 use crate::ids::RequestId;
-use crate::page::MAX_LIMIT;
+use crate::pagination::MAX_LIMIT;
 use crate::time::Timestamp;
 
 /// The maximum number of events that one page reads to find those of its topic.

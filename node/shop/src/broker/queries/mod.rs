@@ -4,10 +4,7 @@ mod feed;
 mod records;
 
 pub use feed::{FeedFilter, FeedPage, MAX_EXAMINED, Recorded, event_at, feed, first_seq};
-pub use records::{
-    assignment, expired_replies, expired_replies_by_epoch, group, groups, job, jobs, lease, members, offsets,
-    topic, topics,
-};
+pub use records::{assignment, group, groups, members, offsets, topic, topics};
 
 use storage::{Fault, Read, Span};
 

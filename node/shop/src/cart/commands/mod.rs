@@ -1,10 +1,18 @@
 //! The commands of carts.
 
-crate::commands! { "cart":
-    "create" => create::CreateCart,
-    "add_item" => add_item::AddItem,
-    "change_item" => change_item::ChangeItem,
-    "remove_item" => remove_item::RemoveItem,
-    "replace_items" => replace_items::ReplaceItems,
-    "trim" => trim::TrimCarts,
+mod add_item;
+mod change_item;
+mod create;
+mod remove_item;
+mod replace_items;
+mod trim;
+
+crate::commands! {
+    "cart":
+    "create" => create::CreateCart { adds_data: true, audited: false },
+    "add_item" => add_item::AddItem { adds_data: true, audited: false },
+    "change_item" => change_item::ChangeItem { adds_data: true, audited: false },
+    "remove_item" => remove_item::RemoveItem { adds_data: false, audited: false },
+    "replace_items" => replace_items::ReplaceItems { adds_data: true, audited: false },
+    "trim" => trim::TrimCarts { adds_data: false, audited: false },
 }

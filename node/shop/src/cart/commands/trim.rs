@@ -1,13 +1,14 @@
 use serde::{Deserialize, Serialize};
 use storage::{Read, Span};
 
-use crate::broker::{Fence, settings};
 use crate::cart::{self, CartCustomers, CartPrices, Carts, State};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::CartId;
+use crate::lease::Fence;
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
+use crate::settings::settings;
 
 /// How long a cart is kept after it became an order: 7 days, as long as the response to the order's request.
 const PLACED_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;

@@ -64,6 +64,9 @@ mod tests {
         let mut bench = Bench::new();
         let (id, _) = create(&mut bench, tea("green-tea", "TEA-1"));
         assert_eq!(bench.refused(DeleteProduct { id, if_revision: None }).code.as_str(), "conflict");
-        assert_eq!(bench.refused(DeleteProduct { id, if_revision: Some(9) }).code.as_str(), "precondition_failed");
+        assert_eq!(
+            bench.refused(DeleteProduct { id, if_revision: Some(9) }).code.as_str(),
+            "precondition_failed"
+        );
     }
 }

@@ -1,5 +1,7 @@
 //! Products for tests.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
+
 use crate::catalog::{Backorder, Content, CreateProduct, Outcome, Product, Status, VariantContent};
 use crate::ids::ProductId;
 use crate::money::{Currency, Money};

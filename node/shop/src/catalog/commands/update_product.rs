@@ -64,7 +64,8 @@ mod tests {
         bench.ok(UpdateProduct { id, if_revision: 2, content });
 
         let view = bench.view();
-        let keys = |records: Vec<Result<_, _>>| records.into_iter().map(|r| r.map(|(k, _)| k)).collect::<Vec<_>>();
+        let keys =
+            |records: Vec<Result<_, _>>| records.into_iter().map(|r| r.map(|(k, _)| k)).collect::<Vec<_>>();
         assert_eq!(
             keys(view.scan::<ProductsByStatus>(Span::all()).collect())[0].as_ref().unwrap(),
             &(Status::Archived, id)

@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::certificate::{OrderTries, PendingChallenges, Tries, queries};
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::{Ctx, Halt, Outcome};
 
 const MINUTE_MILLIS: u64 = 60 * 1_000;
@@ -37,10 +37,10 @@ impl Execute for BeginOrder {
 #[cfg(test)]
 mod tests {
     use super::{MINUTE_MILLIS, WAITS_MILLIS};
-    use crate::broker::Fence;
     use crate::certificate::commands::fixtures::{begin, bench};
     use crate::certificate::{BeginOrder, QUEUE, queries};
     use crate::codes::Code;
+    use crate::lease::Fence;
 
     #[test]
     fn each_failure_makes_the_next_order_wait_longer_up_to_a_day() {

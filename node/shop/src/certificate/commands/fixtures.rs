@@ -1,7 +1,7 @@
 //! What the tests of several commands share.
 
-use crate::broker::Fence;
 use crate::certificate::{BeginOrder, QUEUE};
+use crate::lease::Fence;
 use crate::testing::Bench;
 
 /// Returns a shop whose node 1 holds the lease for certificates.

@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::certificate::{CertificateRequest, RequestedCertificate};
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::{Ctx, Halt, Outcome};
 
 /// Stores what it takes to fetch a certificate, before the worker requests it. If its node dies then, another one fetches the

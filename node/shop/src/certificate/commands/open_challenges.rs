@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::certificate::{Challenges, PendingChallenges};
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::{Ctx, Halt, Outcome};
 
 /// Lets every node respond to these challenges, and no others, until the next order or certificate.

@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::certificate::{Account, Accounts};
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::{Ctx, Halt, Outcome};
 
 /// Stores the account at the authority in the place of the one before.

@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::certificate::{Certificate, Certificates, PendingChallenges, RequestedCertificate, Tries};
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::{Ctx, Halt, Outcome};
 
 /// Stores a new certificate in the place of the one before. All nodes serve it from now on.

@@ -1,18 +1,28 @@
 //! The commands of the cluster, one file each.
 
+mod add_authority;
+mod create_join_token;
 #[cfg(test)]
 mod fixtures;
+mod raise_active_version;
+mod redeem_join_token;
+mod register_node;
+mod retire_authority;
+mod revoke_join_token;
+mod set_autopilot;
+mod set_node_standing;
+mod update_node;
 
 crate::commands! {
     "cluster":
-    "register_node" => register_node::RegisterNode,
-    "create_join_token" => create_join_token::CreateJoinToken,
-    "revoke_join_token" => revoke_join_token::RevokeJoinToken,
-    "redeem_join_token" => redeem_join_token::RedeemJoinToken,
-    "add_authority" => add_authority::AddAuthority,
-    "retire_authority" => retire_authority::RetireAuthority,
-    "update_node" => update_node::UpdateNode,
-    "set_node_standing" => set_node_standing::SetNodeStanding,
-    "set_autopilot" => set_autopilot::SetAutopilot,
-    "raise_active_version" => raise_active_version::RaiseActiveVersion,
+    "register_node" => register_node::RegisterNode { adds_data: false, audited: false },
+    "create_join_token" => create_join_token::CreateJoinToken { adds_data: false, audited: true },
+    "revoke_join_token" => revoke_join_token::RevokeJoinToken { adds_data: false, audited: true },
+    "redeem_join_token" => redeem_join_token::RedeemJoinToken { adds_data: false, audited: false },
+    "add_authority" => add_authority::AddAuthority { adds_data: false, audited: true },
+    "retire_authority" => retire_authority::RetireAuthority { adds_data: false, audited: true },
+    "update_node" => update_node::UpdateNode { adds_data: false, audited: false },
+    "set_node_standing" => set_node_standing::SetNodeStanding { adds_data: false, audited: true },
+    "set_autopilot" => set_autopilot::SetAutopilot { adds_data: false, audited: true },
+    "raise_active_version" => raise_active_version::RaiseActiveVersion { adds_data: false, audited: true },
 }

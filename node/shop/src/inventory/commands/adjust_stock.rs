@@ -47,7 +47,8 @@ mod tests {
     fn no_more_is_taken_than_is_free() {
         let mut desk = Desk::new();
         desk.place(lines(&[("TEA-1", 4)]));
-        let adjust = |by| AdjustStock { sku: sku("TEA-1"), location: None, by, reason: Some("damaged".into()) };
+        let adjust =
+            |by| AdjustStock { sku: sku("TEA-1"), location: None, by, reason: Some("damaged".into()) };
         for by in [-7, i64::MIN, i64::MAX] {
             assert_eq!(desk.bench.refused(adjust(by)).code, Code::StockNegative);
         }
@@ -56,8 +57,12 @@ mod tests {
         desk.bench.ok(adjust(3));
         let kinds = desk.bench.event_kinds();
         let tail: Vec<&str> = kinds.iter().rev().take(4).map(String::as_str).collect();
-        let expected =
-            ["shopnode.stock.back.v1", "shopnode.stock.adjusted.v1", "shopnode.stock.out.v1", "shopnode.stock.adjusted.v1"];
+        let expected = [
+            "shopnode.stock.back.v1",
+            "shopnode.stock.adjusted.v1",
+            "shopnode.stock.out.v1",
+            "shopnode.stock.adjusted.v1",
+        ];
         assert_eq!(tail, expected);
     }
 }

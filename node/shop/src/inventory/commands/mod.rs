@@ -1,11 +1,17 @@
 //! The inventory's commands.
 
+mod adjust_stock;
+mod create_location;
 mod place;
+mod set_stock;
+mod set_thresholds;
+mod transfer_stock;
 
-crate::commands! { "inventory":
-    "create_location" => create_location::CreateLocation,
-    "set_stock" => set_stock::SetStock,
-    "adjust_stock" => adjust_stock::AdjustStock,
-    "transfer_stock" => transfer_stock::TransferStock,
-    "set_thresholds" => set_thresholds::SetThresholds,
+crate::commands! {
+    "inventory":
+    "create_location" => create_location::CreateLocation { adds_data: true, audited: true },
+    "set_stock" => set_stock::SetStock { adds_data: true, audited: true },
+    "adjust_stock" => adjust_stock::AdjustStock { adds_data: true, audited: true },
+    "transfer_stock" => transfer_stock::TransferStock { adds_data: true, audited: true },
+    "set_thresholds" => set_thresholds::SetThresholds { adds_data: true, audited: true },
 }

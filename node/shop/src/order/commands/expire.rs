@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
+use crate::lease::Fence;
 use crate::order::record::Draft;
 use crate::order::{self, Hold, Status, lifecycle};
 use crate::outcome::Outcome;
@@ -80,7 +80,7 @@ mod tests {
         let mut desk = Desk::new();
         let order = desk.place(lines(&[("TEA-1", 2)]));
         desk.bench.pass_millis(30 * 60 * 1_000);
-        let fence = crate::broker::Fence { epoch: 0, ..fence() };
+        let fence = crate::lease::Fence { epoch: 0, ..fence() };
         assert_eq!(desk.bench.refused(ExpireOrder { fence, order }).code, Code::StaleEpoch);
     }
 }

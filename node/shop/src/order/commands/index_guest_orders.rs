@@ -1,9 +1,9 @@
 use serde::{Deserialize, Serialize};
 use storage::{Read, Span};
 
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::lease::Fence;
 use crate::order::guest_orders::{listed_under, relist};
 use crate::order::{GuestOrdersIndexed, Orders};
 use crate::outcome::Outcome;

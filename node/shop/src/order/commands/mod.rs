@@ -1,17 +1,30 @@
 //! The commands of orders.
 
-crate::commands! { "order":
-    "place" => place::PlaceOrder,
-    "cancel" => cancel::CancelOrder,
-    "fulfil" => fulfil::FulfilOrder,
-    "deliver" => deliver::DeliverFulfilment,
-    "expire" => expire::ExpireOrder,
-    "erase" => erase::EraseOrders,
-    "cancel_units" => cancel_units::CancelUnits since 8,
-    "claim" => claim::ClaimOrder since 8,
-    "index_guest_orders" => index_guest_orders::IndexGuestOrders since 8,
-    "claim_by_postal_code" => claim_by_postal_code::ClaimByPostalCode since 8,
-    "update_details" => update_details::UpdateDetails since 8,
+mod cancel;
+mod cancel_units;
+mod claim;
+mod claim_by_postal_code;
+mod deliver;
+mod erase;
+mod expire;
+mod fulfil;
+mod index_guest_orders;
+mod place;
+mod update_details;
+
+crate::commands! {
+    "order":
+    "place" => place::PlaceOrder { adds_data: true, audited: false },
+    "cancel" => cancel::CancelOrder { adds_data: false, audited: true },
+    "fulfil" => fulfil::FulfilOrder { adds_data: false, audited: true },
+    "deliver" => deliver::DeliverFulfilment { adds_data: false, audited: true },
+    "expire" => expire::ExpireOrder { adds_data: false, audited: false },
+    "erase" => erase::EraseOrders { adds_data: false, audited: true },
+    "cancel_units" => cancel_units::CancelUnits { adds_data: false, audited: true, since: 8 },
+    "claim" => claim::ClaimOrder { adds_data: false, audited: false, since: 8 },
+    "index_guest_orders" => index_guest_orders::IndexGuestOrders { adds_data: false, audited: false, since: 8 },
+    "claim_by_postal_code" => claim_by_postal_code::ClaimByPostalCode { adds_data: false, audited: false, since: 8 },
+    "update_details" => update_details::UpdateDetails { adds_data: true, audited: true, since: 8 },
 }
 
 #[cfg(test)]

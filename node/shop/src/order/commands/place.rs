@@ -1,7 +1,6 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::broker::settings;
 use crate::cart::{self, Carts};
 use crate::catalog::{Backorder, Sku, SkuRecord, Skus};
 use crate::codes::Code;
@@ -26,6 +25,7 @@ use crate::pricing::tax::transactions;
 use crate::pricing::{self, Area, Checkout, Occasion, Priced, PricedLine, Proof, Rules, Shopper};
 use crate::private::Private;
 use crate::rejection::{At, Halt, Rejection};
+use crate::settings::settings;
 use crate::tables::Present;
 
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,

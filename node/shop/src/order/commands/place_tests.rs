@@ -1,7 +1,7 @@
 //! Tests of placing an order: the precedence of its rejections, the last units in stock, and the keys that it
 //! writes.
 
-use storage::Span;
+use storage::{Read, Span};
 
 use crate::cart::{AddItem, Carts, CreateCart};
 use crate::catalog::{Backorder, Skus};
@@ -9,7 +9,6 @@ use crate::codes::Code;
 use crate::command::Dedupe;
 use crate::ids::{ClientId, CustomerId};
 use crate::inventory::{CreateLocation, Levels, SetStock, queries as stock};
-use crate::level::LEVELS;
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, card, lines, sku};
 use crate::order::{LineRequest, Order, Orders, OrdersByCustomer, PlaceOrder, Status, Wanted};
@@ -17,7 +16,7 @@ use crate::outcome::Outcome;
 use crate::payment::{CaptureMode, Choice, PaymentsByState, Provider};
 use crate::rejection::Rejection;
 use crate::user::Customer;
-use storage::Read;
+use crate::version::LEVELS;
 
 fn pointers(rejection: &Rejection) -> Vec<&str> {
     rejection.errors.iter().map(|at| at.pointer.as_str()).collect()

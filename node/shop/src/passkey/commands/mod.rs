@@ -1,11 +1,16 @@
 //! The commands of passkeys, one file each.
 
+mod add;
+mod remove;
+mod rename;
+mod sign_in;
+
 crate::commands! {
     "passkey":
-    "add" => add::AddPasskey since 8,
-    "rename" => rename::RenamePasskey since 8,
-    "remove" => remove::RemovePasskey since 8,
-    "sign_in" => sign_in::SignInWithPasskey since 8,
+    "add" => add::AddPasskey { adds_data: true, audited: true, since: 8 },
+    "rename" => rename::RenamePasskey { adds_data: false, audited: true, since: 8 },
+    "remove" => remove::RemovePasskey { adds_data: false, audited: true, since: 8 },
+    "sign_in" => sign_in::SignInWithPasskey { adds_data: true, audited: false, since: 8 },
 }
 
 #[cfg(test)]

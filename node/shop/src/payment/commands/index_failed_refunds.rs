@@ -1,9 +1,9 @@
 use serde::{Deserialize, Serialize};
 use storage::{Read, Span};
 
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::lease::Fence;
 use crate::order::Orders;
 use crate::outcome::Outcome;
 use crate::payment::{FailedRefunds, FailedRefundsIndexed, IndexProgress, has_failed_refund};

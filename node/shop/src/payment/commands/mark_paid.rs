@@ -1,6 +1,5 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::settings;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -13,6 +12,7 @@ use crate::outcome::Outcome;
 use crate::payment::settle::{in_progress, settle};
 use crate::payment::{self, CaptureMode, Choice, MAX_ATTEMPTS, Provider, State};
 use crate::rejection::{Halt, Rejection};
+use crate::settings::settings;
 
 /// Records that an order was paid outside the shop, in cash or by bank transfer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

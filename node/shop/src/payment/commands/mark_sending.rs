@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
+use crate::lease::Fence;
 use crate::money::MAX_AMOUNT_MINOR;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;

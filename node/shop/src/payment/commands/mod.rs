@@ -1,30 +1,52 @@
 //! The commands of payments: first those of shoppers and staff, then those of workers and webhooks.
 
+mod disable_gift_card;
+mod give_back_within_limit;
+mod index_failed_refunds;
+mod index_states;
+mod issue_gift_card;
+mod mark_paid;
+mod mark_refund_sent;
+mod mark_sending;
+mod observe;
+mod observe_dispute;
 mod of_call;
+mod open_attempt;
 mod quarantine;
+mod refund_order;
+mod renew_gift_card;
+mod report_absent;
+mod report_kept_error;
+mod report_no_answer;
+mod report_refused;
+mod request_capture;
+mod request_refund;
+mod request_void;
+mod resolve_unmatched;
 
-crate::commands! { "payment":
-    "open_attempt" => open_attempt::OpenAttempt,
-    "request_capture" => request_capture::RequestCapture,
-    "request_void" => request_void::RequestVoid,
-    "request_refund" => request_refund::RequestRefund,
-    "mark_paid" => mark_paid::MarkPaid,
-    "resolve_unmatched" => resolve_unmatched::ResolveUnmatched,
-    "mark_sending" => mark_sending::MarkSending,
-    "observe" => observe::Observe,
-    "report_no_answer" => report_no_answer::ReportNoAnswer,
-    "report_refused" => report_refused::ReportRefused,
-    "report_absent" => report_absent::ReportAbsent,
-    "index_states" => index_states::IndexStates,
-    "report_kept_error" => report_kept_error::ReportKeptError since 8,
-    "index_failed_refunds" => index_failed_refunds::IndexFailedRefunds since 8,
-    "give_back_within_limit" => give_back_within_limit::GiveBackWithinLimit since 8,
-    "issue_gift_card" => issue_gift_card::IssueGiftCard since 8,
-    "disable_gift_card" => disable_gift_card::DisableGiftCard since 8,
-    "renew_gift_card" => renew_gift_card::RenewGiftCard since 8,
-    "refund_order" => refund_order::RefundOrder since 8,
-    "mark_refund_sent" => mark_refund_sent::MarkRefundSent since 9,
-    "observe_dispute" => observe_dispute::ObserveDispute since 9,
+crate::commands! {
+    "payment":
+    "open_attempt" => open_attempt::OpenAttempt { adds_data: false, audited: false },
+    "request_capture" => request_capture::RequestCapture { adds_data: false, audited: true },
+    "request_void" => request_void::RequestVoid { adds_data: false, audited: true },
+    "request_refund" => request_refund::RequestRefund { adds_data: false, audited: true },
+    "mark_paid" => mark_paid::MarkPaid { adds_data: false, audited: true },
+    "resolve_unmatched" => resolve_unmatched::ResolveUnmatched { adds_data: false, audited: true },
+    "mark_sending" => mark_sending::MarkSending { adds_data: false, audited: false },
+    "observe" => observe::Observe { adds_data: false, audited: false },
+    "report_no_answer" => report_no_answer::ReportNoAnswer { adds_data: false, audited: false },
+    "report_refused" => report_refused::ReportRefused { adds_data: false, audited: false },
+    "report_absent" => report_absent::ReportAbsent { adds_data: false, audited: false },
+    "index_states" => index_states::IndexStates { adds_data: false, audited: false },
+    "report_kept_error" => report_kept_error::ReportKeptError { adds_data: false, audited: false, since: 8 },
+    "index_failed_refunds" => index_failed_refunds::IndexFailedRefunds { adds_data: false, audited: false, since: 8 },
+    "give_back_within_limit" => give_back_within_limit::GiveBackWithinLimit { adds_data: false, audited: true, since: 8 },
+    "issue_gift_card" => issue_gift_card::IssueGiftCard { adds_data: true, audited: true, since: 8 },
+    "disable_gift_card" => disable_gift_card::DisableGiftCard { adds_data: false, audited: true, since: 8 },
+    "renew_gift_card" => renew_gift_card::RenewGiftCard { adds_data: false, audited: true, since: 8 },
+    "refund_order" => refund_order::RefundOrder { adds_data: false, audited: true, since: 8 },
+    "mark_refund_sent" => mark_refund_sent::MarkRefundSent { adds_data: false, audited: true, since: 9 },
+    "observe_dispute" => observe_dispute::ObserveDispute { adds_data: false, audited: false, since: 9 },
 }
 
 pub use give_back_within_limit::GivesBack;

@@ -2,11 +2,11 @@ use serde::{Deserialize, Serialize};
 
 use super::of_call::touch;
 use super::quarantine::{Stranger, quarantine};
-use crate::broker::{Fence, settings};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{PaymentId, RefundId};
+use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
@@ -17,6 +17,7 @@ use crate::payment::{
     RefundReport, RefundState, Report, Sent, Source, State,
 };
 use crate::rejection::Halt;
+use crate::settings::settings;
 use crate::time::Timestamp;
 
 /// Reports the state of a provider's object, from a response, a webhook or a look-up. The report is merged

@@ -1,7 +1,6 @@
 use serde::{Deserialize, Serialize};
 
 use crate::actor::Caller;
-use crate::broker::settings;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -12,6 +11,7 @@ use crate::outcome::Outcome;
 use crate::payment::settle::in_progress;
 use crate::payment::{self, Choice, MAX_ATTEMPTS, Provider, gift_card, pay_later};
 use crate::rejection::{Halt, Rejection};
+use crate::settings::settings;
 
 /// Opens another attempt to pay an unpaid order. Rejected with `payment_in_progress`, which names the
 /// payment, while an attempt is not final. A payment by hand confirms the order at once, as it does when the

@@ -21,6 +21,10 @@ impl Execute for RenewGiftCard {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let card = gift_card::get(&*ctx.tx, self.id)?;
         let expires_at = self.expires_at.or(card.expires_at);
-        store_with_new_code(ctx, self.id, GiftCard { code: self.code.clone(), expires_at, is_disabled: false, ..card })
+        store_with_new_code(
+            ctx,
+            self.id,
+            GiftCard { code: self.code.clone(), expires_at, is_disabled: false, ..card },
+        )
     }
 }

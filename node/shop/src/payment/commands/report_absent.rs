@@ -1,11 +1,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::of_call::{Target, touch};
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::RefundId;
+use crate::lease::Fence;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
@@ -66,7 +66,12 @@ impl Execute for ReportAbsent {
                 attempt.failure = Some(code.clone());
                 attempt.updated_at = now;
                 let operation = self.call.operation;
-                ctx.emit(Event::Payment(payment::Event::Failed { order_id: id, payment_id, operation, code }));
+                ctx.emit(Event::Payment(payment::Event::Failed {
+                    order_id: id,
+                    payment_id,
+                    operation,
+                    code,
+                }));
                 settle(ctx, &mut draft, usize::from(payment_id.ordinal()) - 1, 0)?;
             }
             Target::Refund(refund) => {

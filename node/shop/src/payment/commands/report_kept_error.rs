@@ -1,9 +1,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::report_no_answer::leave_open;
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::lease::Fence;
 use crate::outcome::Outcome;
 use crate::payment::{Answer, Call};
 use crate::rejection::Halt;

@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::of_call::{OfAttempt, Target, touch};
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
+use crate::lease::Fence;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;

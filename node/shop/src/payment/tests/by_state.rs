@@ -3,9 +3,9 @@
 use storage::{Read, Span};
 
 use super::{authorized, ordered};
-use crate::broker::Fence;
 use crate::codes::Code;
 use crate::ids::OrderId;
+use crate::lease::Fence;
 use crate::order::testing::{Desk, QUEUE, fence, lines};
 use crate::order::{EraseOrders, ExpireOrder, Orders, Status};
 use crate::outcome::Outcome;

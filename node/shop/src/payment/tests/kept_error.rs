@@ -4,7 +4,6 @@
 use super::{authorized, next, ordered, state};
 use crate::codes::Code;
 use crate::ids::{OrderId, PaymentId, RefundId};
-use crate::level::LEVELS;
 use crate::order::testing::{Desk, fence};
 use crate::order::{CancelOrder, Status};
 use crate::payment::{
@@ -12,6 +11,7 @@ use crate::payment::{
     RefundStatus, ReportAbsent, ReportKeptError, RequestCapture, RequestRefund, RequestVoid, Source, State,
     Step, next_step,
 };
+use crate::version::LEVELS;
 
 fn desk() -> Desk {
     let mut desk = Desk::new();

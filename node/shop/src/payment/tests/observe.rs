@@ -108,7 +108,7 @@ fn only_the_next_call_may_be_sent_and_only_by_the_lease_s_holder() {
         assert_eq!(desk.bench.refused(command).code, Code::Conflict);
     }
     let stale = MarkSending {
-        fence: crate::broker::Fence { epoch: 7, ..fence() },
+        fence: crate::lease::Fence { epoch: 7, ..fence() },
         call: call(Operation::Authorize, 1),
     };
     assert_eq!(desk.bench.refused(stale).code, Code::StaleEpoch);

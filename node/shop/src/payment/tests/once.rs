@@ -14,7 +14,6 @@ use proptest::prelude::{Just, Strategy, prop_oneof};
 
 use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
-use crate::level::LEVELS;
 use crate::order::testing::{Desk, card, fence, lines, refund_report};
 use crate::order::{CancelOrder, ExpireOrder, Status};
 use crate::payment::{
@@ -22,6 +21,7 @@ use crate::payment::{
     ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, Source, Step, is_wanted, next_step,
 };
 use crate::time::Timestamp;
+use crate::version::LEVELS;
 
 const TOTAL: i64 = 1998;
 /// Longer than a payment that fails under each of its keys, plus its hold. Also longer than a refund with as

@@ -1,16 +1,25 @@
 //! The commands that change the merchant's rules, and those that report what tax services said.
 
+mod delete_promotion;
+mod put_promotion;
+mod report_tax_call;
+mod report_tax_problem;
+mod set_prices;
+mod set_shipping;
+mod set_tax;
+
 use crate::codes::Code;
 use crate::rejection::Rejection;
 
-crate::commands! { "pricing":
-    "put_promotion" => put_promotion::PutPromotion since 8,
-    "delete_promotion" => delete_promotion::DeletePromotion since 8,
-    "set_tax" => set_tax::SetTax since 8,
-    "set_shipping" => set_shipping::SetShipping since 8,
-    "set_prices" => set_prices::SetPrices since 8,
-    "report_tax_call" => report_tax_call::ReportTaxCall since 9,
-    "report_tax_problem" => report_tax_problem::ReportTaxProblem since 9,
+crate::commands! {
+    "pricing":
+    "put_promotion" => put_promotion::PutPromotion { adds_data: true, audited: true, since: 8 },
+    "delete_promotion" => delete_promotion::DeletePromotion { adds_data: false, audited: true, since: 8 },
+    "set_tax" => set_tax::SetTax { adds_data: true, audited: true, since: 8 },
+    "set_shipping" => set_shipping::SetShipping { adds_data: true, audited: true, since: 8 },
+    "set_prices" => set_prices::SetPrices { adds_data: true, audited: true, since: 8 },
+    "report_tax_call" => report_tax_call::ReportTaxCall { adds_data: false, audited: false, since: 9 },
+    "report_tax_problem" => report_tax_problem::ReportTaxProblem { adds_data: false, audited: false, since: 9 },
 }
 
 /// Returns a table's next revision. Rejects a change that was made to another one than the current.

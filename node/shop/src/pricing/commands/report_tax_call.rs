@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
+use crate::lease::Fence;
 use crate::order::Orders;
 use crate::outcome::Outcome;
 use crate::pricing::tax::problems::{self, TaxProblemKind};

@@ -39,9 +39,8 @@ pub struct PromotionName(pub Slug);
 storage::versioned!(PromotionName, 1);
 
 /// A discount and its conditions, all of which must be met. Amounts include tax if the shop's prices do.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Promotion {
     /// Identifies the promotion and its uses.
     pub name: Slug,
@@ -107,17 +106,16 @@ pub struct Promotion {
 
 storage::versioned!(Promotion, 1);
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema), schema(as = PromotionGuests))]
+#[schema(as = PromotionGuests)]
 pub enum Guests {
     Allowed,
     Refused,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum PromotionKind {
     /// Each unit costs at most `amounts`.
     ProductPrice,
@@ -137,18 +135,16 @@ pub enum PromotionKind {
     FreeShipping,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum PromotionClass {
     Product,
     Order,
     Shipping,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct QuantityTier {
     /// The minimum quantity.
     pub from: u32,
@@ -156,9 +152,8 @@ pub struct QuantityTier {
 }
 
 /// Products that match any of these SKUs, categories or tags.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Selection {
     pub skus: BTreeSet<Sku>,
     pub categories: BTreeSet<Slug>,
@@ -166,8 +161,7 @@ pub struct Selection {
 }
 
 /// The effect of a promotion on a cart.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PromotionResult {
     pub name: Slug,
     pub title: Option<String>,
@@ -178,9 +172,8 @@ pub struct PromotionResult {
 }
 
 /// Whether a promotion applies, or why it does not. New releases may add values.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum PromotionStatus {
     Applied,
     /// The promotion cannot be combined with another offer that is at least as good.

@@ -23,8 +23,7 @@ table!(
     PromotionUses, PROMOTION_USES, Counter => Uses
 );
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Uses {
     /// Uses reserved by unpaid orders.
     pub held: u64,

@@ -15,9 +15,8 @@ table!(
 );
 
 /// The shop's shipping configuration. If it has no methods, shipping is free to any destination.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingTable {
     /// Incremented on every change. An update that specifies a revision is rejected unless it matches the
     /// current one.
@@ -34,9 +33,8 @@ storage::versioned!(ShippingTable, 1);
 
 /// A shipping method for one zone and one currency. Methods for other zones or currencies can have the same
 /// name.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingMethod {
     pub name: Slug,
     /// The title displayed to shoppers.
@@ -64,9 +62,8 @@ pub struct ShippingMethod {
     pub tax_category: Option<Slug>,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum ShippingBasis {
     #[default]
     Flat,
@@ -78,17 +75,15 @@ pub enum ShippingBasis {
     Units,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct ShippingTier {
     pub from: i64,
     pub price: Money,
 }
 
 /// A shipping method available for a cart, with its price before promotions.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ShippingOption {
     pub method: Slug,
     pub title: Option<String>,
@@ -100,8 +95,7 @@ pub struct ShippingOption {
 }
 
 /// The shipping cost, in minor units.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ShippingCharge {
     pub method: Slug,
     pub title: Option<String>,

@@ -15,9 +15,8 @@ table!(
 );
 
 /// Where the shop charges tax, and how much.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct TaxTable {
     /// Incremented on every change. An update that specifies a revision is rejected unless it matches the
     /// current one.
@@ -60,9 +59,8 @@ pub struct TaxTable {
 storage::versioned!(TaxTable, 1);
 
 /// The VAT territory of the EU.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct VatTerritory {
     pub members: Vec<Area>,
     /// Parts of member states that are outside the territory.
@@ -72,9 +70,8 @@ pub struct VatTerritory {
 }
 
 /// Who calculates the tax.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum TaxProvider {
     /// The shop, using its own rates.
     #[default]
@@ -85,9 +82,8 @@ pub enum TaxProvider {
     OutsideOrOwn,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Registration {
     pub area: Area,
     pub number: Option<String>,
@@ -95,9 +91,8 @@ pub struct Registration {
 }
 
 /// A tax rate. The most specific area applies. Rates with different names in that area are all charged.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct TaxRate {
     pub area: Area,
     /// The product tax category. Null for the standard rate, which also applies to categories that have no
@@ -116,9 +111,8 @@ pub struct TaxRate {
     pub regional: bool,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum ShippingTax {
     /// Shipping is allocated to the goods in proportion to their value, and taxed at their rates.
     #[default]
@@ -129,9 +123,8 @@ pub enum ShippingTax {
 }
 
 /// A customer's tax exemption.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub struct Exemption {
     pub area: Area,
     pub certificate: Option<String>,
@@ -139,8 +132,7 @@ pub struct Exemption {
 }
 
 /// The result of checking the buyer's VAT id with VIES. Tax is charged unless the id is valid.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct VatCheck {
     /// The country that issued the id (ISO 3166-1).
     pub country: String,
@@ -150,9 +142,8 @@ pub struct VatCheck {
     pub consultation_number: Option<String>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum VatResult {
     Valid,
     Invalid,
@@ -161,8 +152,7 @@ pub enum VatResult {
 }
 
 /// The tax at one rate, in minor units.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct TaxLine {
     pub name: String,
     pub percent: Percent,
@@ -174,9 +164,8 @@ pub struct TaxLine {
 }
 
 /// The reason for a line's tax treatment. New releases may add values.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "http", derive(utoipa::ToSchema))]
 pub enum TaxReason {
     /// At the rate of the place of delivery.
     Destination,

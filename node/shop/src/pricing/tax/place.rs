@@ -2,11 +2,17 @@
 
 use super::{TaxRate, TaxReason, TaxTable, VatResult};
 use crate::catalog::Slug;
-use crate::level::LEVELS;
 use crate::pricing::place::{Missing, Place};
 use crate::pricing::{Area, Basket};
+use crate::version::LEVELS;
 
 impl TaxTable {
+    /// Returns whether a standard rate covers the area.
+    pub fn has_standard_rate(&self, area: &Area, active_version: u32) -> bool {
+        let place = self.locate(area, active_version);
+        self.rates.iter().any(|rate| rate.category.is_none() && place.fit(&rate.area).is_some())
+    }
+
     /// Returns a place as VAT sees it.
     pub(in crate::pricing) fn locate<'a>(&self, area: &'a Area, active_version: u32) -> Place<'a> {
         Place::new(area, active_version).for_tax(|| self.charges_swiss_vat())

@@ -2,8 +2,8 @@ use serde::{Deserialize, Serialize};
 use storage::Read;
 
 use super::change;
-use crate::broker::Fence;
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::sms::{self, Messages, State};
 use crate::{Ctx, Halt, Outcome};
 

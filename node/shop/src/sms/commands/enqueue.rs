@@ -1,9 +1,9 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ids::OrderId;
+use crate::lease::Fence;
 use crate::sms::{Cursor, Kind, Message, Position, State};
 use crate::{Ctx, Halt, Outcome};
 

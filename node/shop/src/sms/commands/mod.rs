@@ -1,3 +1,9 @@
+mod begin;
+mod enqueue;
+mod report;
+mod retry;
+mod trim;
+
 use storage::Fault;
 
 use super::{Message, Messages, MessagesByStatus, MessagesDue, State};
@@ -6,11 +12,11 @@ use crate::tables::Present;
 
 crate::commands! {
     "sms":
-    "enqueue" => enqueue::EnqueueMessages,
-    "begin" => begin::BeginMessages,
-    "report" => report::ReportMessages,
-    "retry" => retry::RetryMessage,
-    "trim" => trim::TrimMessages,
+    "enqueue" => enqueue::EnqueueMessages { adds_data: false, audited: false },
+    "begin" => begin::BeginMessages { adds_data: false, audited: false },
+    "report" => report::ReportMessages { adds_data: false, audited: false },
+    "retry" => retry::RetryMessage { adds_data: false, audited: true },
+    "trim" => trim::TrimMessages { adds_data: false, audited: false },
 }
 
 pub use begin::MAX_BEGUN;

@@ -2,8 +2,8 @@ use serde::{Deserialize, Serialize};
 use storage::Read;
 
 use super::change;
-use crate::broker::Fence;
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::sms::{Event, Message, Messages, State};
 use crate::time::Timestamp;
 use crate::{Ctx, Event as ShopEvent, Halt, Outcome};

@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::broker::Fence;
 use crate::command::Execute;
+use crate::lease::Fence;
 use crate::sms::Messages;
 use crate::time::Timestamp;
 use crate::{Ctx, Halt, Outcome};

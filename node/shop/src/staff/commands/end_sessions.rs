@@ -40,8 +40,8 @@ impl Execute for EndSessions {
 #[cfg(test)]
 mod tests {
     use super::{EndSessions, WhichSessions};
-    use crate::grant::commands::fixtures::{code, create_app, web_app};
-    use crate::grant::{Person, grants_of};
+    use crate::oauth::commands::fixtures::{code, create_app, web_app};
+    use crate::oauth::{Person, grants_of};
     use crate::staff::commands::fixtures::{bench, joined, session_of, sign_in};
     use crate::staff::sessions_of;
 

@@ -53,8 +53,8 @@ impl Execute for ResetMember {
 #[cfg(test)]
 mod tests {
     use super::ResetMember;
-    use crate::grant::commands::fixtures::{code, create_app, web_app};
-    use crate::grant::{Person, grants_of};
+    use crate::oauth::commands::fixtures::{code, create_app, web_app};
+    use crate::oauth::{Person, grants_of};
     use crate::passkey::{AddPasskey, Owner, passkeys_of};
     use crate::private::Private;
     use crate::staff::commands::fixtures::{accept, bench, joined, manager, session_of, sign_in};

@@ -3,8 +3,8 @@ use storage::Read;
 
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::grant::{Person, end_all_grants};
 use crate::ids::{CustomerId, SessionId};
+use crate::oauth::{Person, end_all_grants};
 use crate::rejection::Halt;
 use crate::user::SessionsByCustomer;
 use crate::user::sign_in::{end_other_sessions, end_session};
@@ -73,7 +73,8 @@ mod tests {
     fn no_session_outlives_the_address_that_it_was_opened_with() {
         let mut bench = sign_in_bench();
         let (id, _) = signed_in(&mut bench, 1);
-        let update = |if_revision, email| UpdateCustomer { id, client: None, if_revision, personal: personal(email) };
+        let update =
+            |if_revision, email| UpdateCustomer { id, client: None, if_revision, personal: personal(email) };
         bench.ok(update(1, "1@example.com"));
         assert_eq!(open(&bench, id).len(), 1, "a new name ends nothing");
         bench.ok(update(2, "other@example.com"));

@@ -3,8 +3,8 @@ use storage::{Read, Span};
 
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::grant::{Person, end_all_grants};
 use crate::ids::{ClientId, CustomerId, OrderId};
+use crate::oauth::{Person, end_all_grants};
 use crate::order::{self, OrdersByCustomer};
 use crate::rejection::Halt;
 use crate::user::commands::update_customer::owned;
@@ -84,8 +84,8 @@ mod tests {
     use storage::{Read, ReadBytes, Span};
 
     use super::EraseCustomer;
-    use crate::grant::commands::fixtures::{code, create_app, web_app};
-    use crate::grant::{Person, apps_of};
+    use crate::oauth::commands::fixtures::{code, create_app, web_app};
+    use crate::oauth::{Person, apps_of};
     use crate::passkey::{AddPasskey, Owner, passkeys_of};
     use crate::private::Private;
     use crate::testing::Bench;

@@ -1,5 +1,7 @@
 //! Customers and clients that tests begin with.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
+
 use crate::ids::{ApiKeyId, ClientId, CustomerId, SessionId};
 use crate::private::Private;
 use crate::testing::Bench;

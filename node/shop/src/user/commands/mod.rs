@@ -1,30 +1,50 @@
 //! The commands of users, one file each.
 
-#[cfg(test)]
-pub(crate) mod fixtures;
+mod add_signing_key;
+mod change_email;
+mod create_api_key;
+mod create_client;
+mod create_customer;
+mod end_sessions;
+mod erase_customer;
+#[cfg(any(test, feature = "testing"))]
+pub mod fixtures;
+mod link_account;
+mod remove_signing_key;
+mod report_account_mails;
+mod request_sign_in_code;
+mod retire_signing_key;
+mod revoke_api_key;
+mod revoke_client;
+mod sign_in;
+mod sign_in_with_account;
+mod trim_accounts;
+mod undo_email_change;
+mod unlink_account;
+mod update_customer;
 
 crate::commands! {
     "user":
-    "create_customer" => create_customer::CreateCustomer,
-    "update_customer" => update_customer::UpdateCustomer,
-    "erase_customer" => erase_customer::EraseCustomer,
-    "create_client" => create_client::CreateClient,
-    "revoke_client" => revoke_client::RevokeClient,
-    "create_api_key" => create_api_key::CreateApiKey,
-    "revoke_api_key" => revoke_api_key::RevokeApiKey,
-    "add_signing_key" => add_signing_key::AddSigningKey,
-    "retire_signing_key" => retire_signing_key::RetireSigningKey,
-    "request_sign_in_code" => request_sign_in_code::RequestSignInCode since 8,
-    "report_account_mails" => report_account_mails::ReportAccountMails since 8,
-    "sign_in" => sign_in::SignIn since 8,
-    "end_sessions" => end_sessions::EndSessions since 8,
-    "change_email" => change_email::ChangeEmail since 8,
-    "undo_email_change" => undo_email_change::UndoEmailChange since 8,
-    "trim_accounts" => trim_accounts::TrimAccounts since 8,
-    "link_account" => link_account::LinkAccount since 8,
-    "unlink_account" => unlink_account::UnlinkAccount since 8,
-    "sign_in_with_account" => sign_in_with_account::SignInWithAccount since 8,
-    "remove_signing_key" => remove_signing_key::RemoveSigningKey since 8,
+    "create_customer" => create_customer::CreateCustomer { adds_data: true, audited: true },
+    "update_customer" => update_customer::UpdateCustomer { adds_data: true, audited: true },
+    "erase_customer" => erase_customer::EraseCustomer { adds_data: false, audited: true },
+    "create_client" => create_client::CreateClient { adds_data: true, audited: true },
+    "revoke_client" => revoke_client::RevokeClient { adds_data: false, audited: true },
+    "create_api_key" => create_api_key::CreateApiKey { adds_data: true, audited: true },
+    "revoke_api_key" => revoke_api_key::RevokeApiKey { adds_data: false, audited: true },
+    "add_signing_key" => add_signing_key::AddSigningKey { adds_data: false, audited: true },
+    "retire_signing_key" => retire_signing_key::RetireSigningKey { adds_data: false, audited: true },
+    "request_sign_in_code" => request_sign_in_code::RequestSignInCode { adds_data: true, audited: false, since: 8 },
+    "report_account_mails" => report_account_mails::ReportAccountMails { adds_data: false, audited: false, since: 8 },
+    "sign_in" => sign_in::SignIn { adds_data: true, audited: false, since: 8 },
+    "end_sessions" => end_sessions::EndSessions { adds_data: false, audited: true, since: 8 },
+    "change_email" => change_email::ChangeEmail { adds_data: true, audited: false, since: 8 },
+    "undo_email_change" => undo_email_change::UndoEmailChange { adds_data: false, audited: false, since: 8 },
+    "trim_accounts" => trim_accounts::TrimAccounts { adds_data: false, audited: false, since: 8 },
+    "link_account" => link_account::LinkAccount { adds_data: true, audited: false, since: 8 },
+    "unlink_account" => unlink_account::UnlinkAccount { adds_data: false, audited: false, since: 8 },
+    "sign_in_with_account" => sign_in_with_account::SignInWithAccount { adds_data: true, audited: false, since: 8 },
+    "remove_signing_key" => remove_signing_key::RemoveSigningKey { adds_data: false, audited: true, since: 8 },
 }
 
 pub use end_sessions::WhichSessions;

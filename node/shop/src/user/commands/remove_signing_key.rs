@@ -4,7 +4,7 @@ use storage::Read;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::grant::IdTokenKeys;
+use crate::oauth::IdTokenKeys;
 use crate::rejection::{Halt, Rejection};
 use crate::user::SigningKeys;
 

@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
 
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::grant::MisuseNotices;
 use crate::ids::AccountMailId;
+use crate::lease::Fence;
+use crate::oauth::MisuseNotices;
 use crate::rejection::Halt;
 use crate::user::AccountMails;
 
@@ -30,8 +30,8 @@ impl Execute for ReportAccountMails {
 #[cfg(test)]
 mod tests {
     use super::ReportAccountMails;
-    use crate::broker::Fence;
-    use crate::notification::QUEUE;
+    use crate::email::QUEUE;
+    use crate::lease::Fence;
     use crate::user::account_mails;
     use crate::user::commands::fixtures::{request_code, sign_in, sign_in_bench};
 

@@ -16,7 +16,9 @@ pub struct RetireSigningKey {
 impl Execute for RetireSigningKey {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let Some(mut key) = ctx.tx.get::<SigningKeys>(&self.key_id)? else {
-            return Err(Rejection::new(Code::NotFound, format!("there is no signing key {}", self.key_id)).into());
+            return Err(
+                Rejection::new(Code::NotFound, format!("there is no signing key {}", self.key_id)).into()
+            );
         };
         if key.retired_at.is_none() {
             key.retired_at = Some(ctx.now);

@@ -1,9 +1,9 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read};
 
-use crate::broker::Fence;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::lease::Fence;
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 use crate::user::email_change::{old_changes, remove_change};
@@ -46,7 +46,7 @@ mod tests {
     use storage::{Read, Span};
 
     use super::{TrimAccounts, accounts_need_trimming};
-    use crate::broker::Fence;
+    use crate::lease::Fence;
     use crate::testing::Bench;
     use crate::user::commands::fixtures::{change_email, request_code, sign_in_bench, signed_in};
     use crate::user::sign_in::SESSION_MILLIS;

@@ -1,0 +1,61 @@
+//! `shopctl authority`: the certificate authorities that nodes trust, and their replacement.
+
+mod view;
+
+use shopnode_api_types::cluster::{AuthoritiesView, AuthorityView, RetireAuthorityInput};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+
+const AUTHORITIES: [&str; 4] = ["admin", "v1", "cluster", "authorities"];
+
+/// List, rotate and retire the cluster's certificate authorities (CAs)
+///
+/// After `rotate`, the new CA signs certificates and both CAs are trusted. Nodes renew their certificates
+/// automatically. Once `list` shows no node on the old CA, `retire` it.
+#[derive(Debug, clap::Subcommand)]
+pub enum Authority {
+    /// List CAs and the nodes that use each
+    List,
+    /// Create a CA that signs all new certificates. Fails if a node is unreachable. Existing join tokens
+    /// become invalid
+    Rotate,
+    /// Retire a CA permanently. Fails if a node still has a certificate from it
+    Retire {
+        /// Fingerprint of the CA, as shown by `list`
+        fingerprint: String,
+        /// Retire even if nodes are unreachable. Nodes that still use this CA are locked out permanently
+        #[arg(long)]
+        ignore_silent: bool,
+    },
+}
+
+impl Authority {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let [admin, version, cluster, authorities] = AUTHORITIES;
+        match self {
+            Self::List => {
+                let answer = context.client.get(&AUTHORITIES, &()).await?;
+                context.output.answer(&answer.body, |all: &AuthoritiesView| view::all(all))
+            }
+            Self::Rotate => {
+                let answer = context.client.post(&AUTHORITIES, &(), Payload::Nothing).await?;
+                context.changed(&answer, |made: &AuthorityView| {
+                    (
+                        format!("CA {} now signs new certificates", made.fingerprint),
+                        vec![view::list(std::slice::from_ref(made))],
+                    )
+                })
+            }
+            Self::Retire { fingerprint, ignore_silent } => {
+                let path = [admin, version, cluster, authorities, fingerprint.as_str(), "retire"];
+                let body = Payload::json(&RetireAuthorityInput { ignore_silent })?;
+                let answer = context.client.post(&path, &(), body).await?;
+                context.changed(&answer, |gone: &AuthorityView| {
+                    (format!("retired CA {}", gone.fingerprint), vec![view::list(std::slice::from_ref(gone))])
+                })
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! `shopctl backup`: encrypted copies of the shop's state at one moment, stored by a node.
+
+mod view;
+
+use std::time::Duration;
+
+use shop::job::JobStatus;
+use shopnode_api_types::backup::BackupsQuery;
+use shopnode_api_types::job::{JobAccepted, JobView};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::interrupt::Meaning;
+use crate::output;
+use crate::paging::{self, Paging};
+use crate::subcommands::job::{view as job_view, watch};
+
+const BACKUPS: [&str; 3] = ["admin", "v1", "backups"];
+
+/// Create, list and verify backups
+///
+/// The node that receives the request stores the backups, in a directory or a bucket. Select the node with
+/// --server. The [backup] section of its configuration sets the location and the encryption.
+#[derive(Debug, clap::Subcommand)]
+pub enum Backup {
+    /// Back up the current state while the shop stays online
+    Create {
+        #[command(flatten)]
+        waiting: Waiting,
+    },
+    /// List the node's backups, newest first
+    List {
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Read a whole backup and recompute the digest of every table
+    Verify {
+        /// Name of the backup, as shown by `list`
+        name: String,
+        #[command(flatten)]
+        waiting: Waiting,
+    },
+}
+
+/// How long to wait.
+#[derive(Debug, clap::Args)]
+pub struct Waiting {
+    /// How long to wait for the job, in seconds (0: print the job id and exit immediately)
+    #[arg(long, value_name = "SECONDS", default_value_t = 3600, value_parser = clap::value_parser!(u64).range(0..=86_400))]
+    wait: u64,
+}
+
+impl Backup {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::Create { waiting } => waiting.begin(context, &BACKUPS, "the backup").await,
+            Self::List { paging } => {
+                let query = |limit, cursor| BackupsQuery { limit, cursor };
+                paging::list(context, &BACKUPS, paging, query, view::list).await
+            }
+            Self::Verify { name, waiting } => {
+                let [admin, version, backups] = BACKUPS;
+                let path = [admin, version, backups, name.as_str(), "verify"];
+                waiting.begin(context, &path, "the verification").await
+            }
+        }
+    }
+}
+
+impl Waiting {
+    /// Starts a job and waits for its end.
+    async fn begin(self, context: &Context, path: &[&str], what: &str) -> Result<(), Failure> {
+        let answer = context.client.post(path, &(), Payload::Nothing).await?;
+        let JobAccepted { id } = output::read(&answer.body)?;
+        if self.wait == 0 {
+            return context.changed(&answer, |job: &JobAccepted| {
+                (format!("started {what} as job {}", job.id), Vec::new())
+            });
+        }
+        let later = format!("{what} is still running: `shopctl job get {id}`");
+        context.interrupt.means(Meaning::GoesOn(later.clone()));
+        let Some(answer) = watch(context, id, "records", Duration::from_secs(self.wait)).await? else {
+            return Err(Failure::Failed(format!("the job did not finish within {} s; {later}", self.wait)));
+        };
+        context.output.answer(&answer.body, |job: &JobView| job_view::one(job))?;
+        let job: JobView = output::read(&answer.body)?;
+        let why = job.detail.as_deref().unwrap_or("no reason was reported");
+        match job.status {
+            JobStatus::Completed => Ok(()),
+            _ => Err(Failure::Failed(format!("{what} failed: {why}"))),
+        }
+    }
+}

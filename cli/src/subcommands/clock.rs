@@ -1,0 +1,126 @@
+//! `shopctl clock`: compares the nodes' clocks, and confirms one of them.
+
+use serde::Deserialize;
+use shopnode_api_types::Reference;
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::table::{Cell, Table, Tone};
+
+/// Compare the nodes' clocks, and confirm one if the cluster cannot tell which is correct
+#[derive(Debug, clap::Subcommand)]
+pub enum Clock {
+    /// Show each node's clock next to the shop's time
+    List,
+    /// Confirm that a node's clock is correct, and make that node the leader. Use this when the cluster
+    /// returns `clock_ahead`. The shop's time can never go back before this clock's time
+    Confirm {
+        /// The node's id or name
+        node: Reference<u64>,
+    },
+}
+
+#[derive(Debug, Deserialize)]
+struct Clocks {
+    shop_time: String,
+    leader: Option<u64>,
+    clocks: Vec<NodeClock>,
+}
+
+#[derive(Debug, Deserialize)]
+struct NodeClock {
+    node: u64,
+    votes: bool,
+    time: Option<String>,
+    ahead_ms: Option<i64>,
+    agreed: Option<bool>,
+}
+
+impl Clock {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List => {
+                let answer = context.client.get(&["admin", "v1", "cluster", "clocks"], &()).await?;
+                context.output.answer(&answer.body, tables)
+            }
+            Self::Confirm { node } => {
+                let id = node.to_string();
+                let path = ["admin", "v1", "cluster", "nodes", &id, "confirm-clock"];
+                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                context.changed(&answer, |clocks: &Clocks| {
+                    (format!("the shop now uses the clock of node {node}"), tables(clocks))
+                })
+            }
+        }
+    }
+}
+
+fn tables(clocks: &Clocks) -> Vec<Table> {
+    let mut table = Table::new(&["NODE", "ROLE", "CLOCK", "AHEAD OF THE SHOP", "MAJORITY AGREES"]);
+    for clock in &clocks.clocks {
+        let role = match (clock.votes, clocks.leader == Some(clock.node)) {
+            (true, true) => "voter, leader",
+            (true, false) => "voter",
+            (false, _) => "learner",
+        };
+        let agreed = match clock.agreed {
+            Some(true) => Cell::text("yes").tone(Tone::Good),
+            Some(false) => Cell::text("no").tone(Tone::Bad),
+            None => Cell::text("-"),
+        };
+        table.row(vec![
+            Cell::number(clock.node),
+            Cell::text(role),
+            Cell::text(clock.time.as_deref().unwrap_or("does not answer")),
+            Cell::text(clock.ahead_ms.map_or_else(|| "-".to_owned(), span)),
+            agreed,
+        ]);
+    }
+    vec![Table::details([("shop's time", Cell::text(&clocks.shop_time))]), table]
+}
+
+/// Returns a signed length of time, in the largest unit that is precise enough.
+fn span(ahead_ms: i64) -> String {
+    let sign = if ahead_ms < 0 { "-" } else { "" };
+    let seconds = ahead_ms.unsigned_abs() / 1_000;
+    let (count, unit) = match seconds {
+        0..=119 => (seconds, "s"),
+        120..=7_199 => (seconds / 60, "min"),
+        7_200..=172_799 => (seconds / 3_600, "h"),
+        _ => (seconds / 86_400, "days"),
+    };
+    format!("{sign}{count} {unit}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Clocks, span, tables};
+
+    #[test]
+    fn who_is_alone_with_a_time_is_seen() {
+        let clocks: Clocks = serde_json::from_value(serde_json::json!({
+            "shop_time": "2026-01-01T00:00:00.000Z", "leader": 1, "clocks": [
+                {"node": 1, "votes": true, "time": "2028-01-01T00:00:00.000Z", "ahead_ms": 63_072_000_000i64, "agreed": false},
+                {"node": 2, "votes": true, "time": null, "ahead_ms": null, "agreed": false},
+            ]
+        }))
+        .unwrap();
+        let text: String = tables(&clocks).iter().map(|table| table.render(None, false)).collect();
+        for part in ["2026-01-01", "voter, leader", "730 days", "does not answer"] {
+            assert!(text.contains(part), "{part} in {text}");
+        }
+        let alone = text.lines().find(|line| line.contains("730 days")).unwrap();
+        assert!(alone.trim_end().ends_with(" no"), "{text}");
+    }
+
+    #[test]
+    fn spans_are_short() {
+        let check = |ahead_ms, expect: &str| assert_eq!(span(ahead_ms), expect);
+        check(0, "0 s");
+        check(-1_500, "-1 s");
+        check(180_000, "3 min");
+        check(7_200_000, "2 h");
+        check(-2_592_000_000, "-30 days");
+    }
+}

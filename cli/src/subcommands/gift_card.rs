@@ -1,0 +1,120 @@
+//! `shopctl gift-card`: issues, lists, disables and renews gift cards.
+
+use shop::ids::GiftCardId;
+use shop::money::Money;
+use shop::time::Timestamp;
+use shopnode_api_types::payment::gift_card::{GiftCardInput, GiftCardView, RenewalInput};
+use shopnode_api_types::pricing::{RulesQuery, sheet};
+
+use super::payment::amount;
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::paging::{self, Paging};
+use crate::table::{Cell, Table, format_money};
+
+const GIFT_CARDS: [&str; 3] = ["admin", "v1", "gift-cards"];
+
+/// Issue, list, disable and renew gift cards
+#[derive(Debug, clap::Subcommand)]
+pub enum GiftCard {
+    /// Issue a gift card. Its code is shown only once
+    Issue {
+        /// Value with currency, e.g. 50EUR
+        #[arg(value_name = "MONEY", value_parser = amount::parse)]
+        amount: Money,
+        /// Expiry time, e.g. 2030-01-01 (00:00 UTC) or 2030-01-01T09:00:00+01:00 (default: never)
+        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        expires: Option<Timestamp>,
+    },
+    /// List gift cards with their balances, oldest first
+    List(Paging),
+    /// Show a gift card and the orders paid with it
+    Get {
+        /// Gift card id, e.g. gft_…
+        id: GiftCardId,
+    },
+    /// Disable a gift card until it is renewed
+    Disable {
+        /// Gift card id, e.g. gft_…
+        id: GiftCardId,
+    },
+    /// Give a lost, disabled or expired gift card a new code, shown only once. The balance is unchanged
+    Renew {
+        /// Gift card id, e.g. gft_…
+        id: GiftCardId,
+        /// New expiry time, e.g. 2030-01-01 (00:00 UTC)
+        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        expires: Option<Timestamp>,
+    },
+}
+
+impl GiftCard {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::Issue { amount, expires } => {
+                let body = Payload::json(&GiftCardInput { amount, expires_at: expires })?;
+                let answer = context.client.post(&GIFT_CARDS, &(), body).await?;
+                context
+                    .changed(&answer, |view| ("issued; the code cannot be shown again".to_owned(), one(view)))
+            }
+            Self::Renew { id, expires } => {
+                let (id, body) = (id.to_string(), Payload::json(&RenewalInput { expires_at: expires })?);
+                let answer =
+                    context.client.post(&[&GIFT_CARDS[..], &[&id, "renew"]].concat(), &(), body).await?;
+                context.changed(&answer, |view| {
+                    ("renewed; the old code is no longer valid".to_owned(), one(view))
+                })
+            }
+            Self::List(paging) => {
+                paging::list(context, &GIFT_CARDS, paging, |limit, cursor| RulesQuery { limit, cursor }, list)
+                    .await
+            }
+            Self::Get { id } => {
+                let answer = context.client.get(&[&GIFT_CARDS[..], &[&id.to_string()]].concat(), &()).await?;
+                context.output.answer(&answer.body, one)
+            }
+            Self::Disable { id } => {
+                let id = id.to_string();
+                let path = [&GIFT_CARDS[..], &[&id, "disable"]].concat();
+                context.changed(
+                    &context.client.post(&path, &(), Payload::Nothing).await?,
+                    |view: &GiftCardView| {
+                        (format!("disabled with {} left", format_money(view.balance)), one(view))
+                    },
+                )
+            }
+        }
+    }
+}
+
+fn list(views: &[GiftCardView]) -> Table {
+    let mut table = Table::new(&["ID", "ENDING", "BALANCE", "AMOUNT", "DISABLED", "EXPIRES"]);
+    for card in views {
+        table.row(vec![
+            Cell::of(card.id),
+            Cell::text(&card.ending),
+            Cell::money(card.balance),
+            Cell::money(card.amount),
+            Cell::maybe(card.is_disabled.then_some("yes")),
+            Cell::maybe(card.expires_at),
+        ]);
+    }
+    table
+}
+
+fn one(card: &GiftCardView) -> Vec<Table> {
+    let code = card.code.as_ref().map_or_else(|| format!("…{}", card.ending), |code| code.reveal().clone());
+    let details = [
+        ("id", Cell::of(card.id)),
+        ("code", Cell::text(code)),
+        ("balance", Cell::text(format_money(card.balance))),
+        ("amount", Cell::text(format_money(card.amount))),
+        ("issued", Cell::of(card.created_at)),
+        ("expires", Cell::maybe(card.expires_at)),
+        ("disabled", Cell::maybe(card.is_disabled.then_some("yes"))),
+    ];
+    vec![Table::details(
+        details.into_iter().chain(card.orders.iter().map(|order| ("order", Cell::of(order)))),
+    )]
+}

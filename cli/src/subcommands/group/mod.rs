@@ -1,0 +1,67 @@
+//! `shopctl group`: consumer groups, and their positions in the feed.
+
+mod view;
+
+use shopnode_api_types::broker::{EpochView, GroupView, GroupsQuery, PositionInput};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::paging::{self, Paging};
+
+const GROUPS: [&str; 3] = ["admin", "v1", "groups"];
+
+/// Show consumer groups and reset their offsets
+#[derive(Debug, clap::Subcommand)]
+pub enum Group {
+    /// List consumer groups
+    List {
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Show a group's members and its offset in each partition
+    Get {
+        /// Group name, as shown by `list`
+        group: String,
+    },
+    /// Set a group's offset in a partition, forwards or backwards
+    ///
+    /// Work that the group's members have in flight is fenced off. They are notified on their next heartbeat.
+    Reset {
+        /// Group name, as shown by `list`
+        group: String,
+        /// Topic name, e.g. orders
+        topic: String,
+        /// Partition number, starting at 0
+        #[arg(long, value_name = "N")]
+        partition: u16,
+        /// Last sequence number that counts as processed (0: start at the oldest retained event)
+        #[arg(long, value_name = "SEQ")]
+        to: u64,
+    },
+}
+
+impl Group {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let [admin, version, groups] = GROUPS;
+        match self {
+            Self::List { paging } => {
+                let query = |limit, cursor| GroupsQuery { limit, cursor };
+                paging::list(context, &GROUPS, paging, query, view::list).await
+            }
+            Self::Get { group } => {
+                let answer = context.client.get(&[admin, version, groups, &group], &()).await?;
+                context.output.answer(&answer.body, |group: &GroupView| view::one(group))
+            }
+            Self::Reset { group, topic, partition, to } => {
+                let path = [admin, version, groups, &group, "offsets", "reset"];
+                let sentence = format!("{group} resumes partition {partition} of {topic} after {to}");
+                let body = Payload::json(&PositionInput { topic, partition, seq: to })?;
+                let answer = context.client.post(&path, &(), body).await?;
+                context.changed(&answer, |now: &EpochView| {
+                    (format!("{sentence}; epoch {}", now.epoch), Vec::new())
+                })
+            }
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Jobs as tables.
+
+use shop::job::{JobError, JobKind, JobStatus};
+use shopnode_api_types::job::JobView;
+
+use crate::table::{Cell, Table, Tone, format_time};
+
+/// Makes a table with one line for each job.
+pub fn list(jobs: &[JobView]) -> Table {
+    let mut table = Table::new(&["ID", "KIND", "STATUS", "DONE", "TOTAL", "ERRORS", "CREATED"]);
+    for job in jobs {
+        table.row(vec![
+            Cell::of(job.id),
+            Cell::word(&job.kind),
+            Cell::word(&job.status),
+            Cell::number(job.progress.done),
+            Cell::number(job.progress.total),
+            errors_told(job.progress.failed),
+            Cell::time(job.created_at),
+        ]);
+    }
+    table
+}
+
+/// Makes the tables of one job, with its errors by row and column.
+pub fn one(job: &JobView) -> Vec<Table> {
+    let progress = job.progress;
+    let counted = |what: &str| Cell::text(format!("{} of {} {what}", progress.done, progress.total));
+    let mut lines =
+        vec![("job", Cell::of(job.id)), ("kind", Cell::word(&job.kind)), ("status", Cell::word(&job.status))];
+    match job.kind {
+        JobKind::ProductImport => lines.extend([
+            ("dry run", Cell::text(if job.dry_run { "yes: nothing was written" } else { "no" })),
+            ("done", counted("products and rows of stock")),
+            (if job.dry_run { "to create" } else { "created" }, Cell::number(progress.created)),
+            (if job.dry_run { "to update" } else { "updated" }, Cell::number(progress.updated)),
+            ("unchanged", Cell::number(progress.unchanged)),
+            ("errors", errors_told(progress.failed)),
+        ]),
+        JobKind::Backup | JobKind::BackupVerification => lines.push(("done", counted("records"))),
+    }
+    let detail = if job.status == JobStatus::Completed { "result" } else { "why" };
+    lines.extend([
+        (detail, Cell::maybe(job.detail.as_ref())),
+        ("started", Cell::time(job.created_at)),
+        ("finished", Cell::maybe(job.finished_at.map(format_time))),
+    ]);
+    let details = Table::details(lines);
+    let told = [places("WHAT IS WRONG", &job.errors), places("WARNING", &job.warnings)];
+    std::iter::once(details).chain(told.into_iter().filter(|table| !table.is_empty())).collect()
+}
+
+/// Makes the table of errors or warnings, by their places in the file.
+fn places(what: &'static str, told: &[JobError]) -> Table {
+    let mut table = Table::new(&["ROW", "COLUMN", what]);
+    for JobError { row, column, detail } in told {
+        let row = if *row == 0 { Cell::text("-") } else { Cell::number(*row) };
+        let column = if column.is_empty() { "(the whole row)" } else { column };
+        table.row(vec![row, Cell::text(column), Cell::text(detail)]);
+    }
+    table
+}
+
+fn errors_told(count: u32) -> Cell {
+    let cell = Cell::number(count);
+    if count == 0 { cell } else { cell.tone(Tone::Bad) }
+}

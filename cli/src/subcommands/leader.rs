@@ -1,0 +1,63 @@
+//! `shopctl leader`: shows the leader, and transfers leadership.
+
+use serde::{Deserialize, Serialize};
+use shopnode_api_types::Reference;
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::table::{Cell, Table, Tone};
+
+/// Show the leader, or transfer leadership to another node
+#[derive(Debug, clap::Subcommand)]
+pub enum Leader {
+    /// Show the current leader
+    Show,
+    /// Transfer leadership, and wait until the other node is the leader
+    Transfer {
+        /// Id or name of the new leader (default: the best candidate)
+        #[arg(long, value_name = "NODE")]
+        to: Option<Reference<u64>>,
+    },
+}
+
+/// The leader, as the cluster and transfer endpoints return it.
+#[derive(Debug, Deserialize)]
+struct Lead {
+    leader: Option<u64>,
+    term: u64,
+}
+
+/// The body of a transfer.
+#[derive(Debug, Serialize)]
+struct Transfer {
+    to: Option<Reference<u64>>,
+}
+
+impl Leader {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::Show => {
+                let answer = context.client.get(&["admin", "v1", "cluster"], &()).await?;
+                context.output.answer(&answer.body, |lead: &Lead| vec![table(lead)])
+            }
+            Self::Transfer { to } => {
+                let path = ["admin", "v1", "cluster", "leader", "transfer"];
+                let answer = context.client.post(&path, &(), Payload::json(&Transfer { to })?).await?;
+                context.changed(&answer, |lead: &Lead| {
+                    let who =
+                        lead.leader.map_or_else(|| "another node".to_owned(), |id| format!("node {id}"));
+                    (format!("{who} is the leader"), vec![table(lead)])
+                })
+            }
+        }
+    }
+}
+
+fn table(lead: &Lead) -> Table {
+    let leader = match lead.leader {
+        Some(leader) => Cell::text(format!("node {leader}")),
+        None => Cell::text("none").tone(Tone::Bad),
+    };
+    Table::details([("leader", leader), ("term", Cell::number(lead.term))])
+}

@@ -1,0 +1,38 @@
+//! `shopctl node`: takes a node out of service, and brings it back.
+
+use shopnode_api_types::Reference;
+
+use super::member::order;
+use crate::context::Context;
+use crate::failure::Failure;
+
+/// Drain, undrain or compact a node
+#[derive(Debug, clap::Subcommand)]
+pub enum Node {
+    /// Take a node out of service: it hands over leadership and background work, and tells load balancers to
+    /// send no new requests
+    Drain {
+        /// The node's id or name
+        node: Reference<u64>,
+    },
+    /// Return a drained node to service
+    Undrain {
+        /// The node's id or name
+        node: Reference<u64>,
+    },
+    /// Schedule a compaction, which rewrites a node's state into smaller files. Nodes compact in turn
+    Compact {
+        /// The node's id or name
+        node: Reference<u64>,
+    },
+}
+
+impl Node {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::Drain { node } => order(context, node, "drain", "is draining").await,
+            Self::Undrain { node } => order(context, node, "undrain", "is back in service").await,
+            Self::Compact { node } => order(context, node, "compact", "is scheduled for compaction").await,
+        }
+    }
+}

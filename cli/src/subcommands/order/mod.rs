@@ -1,0 +1,265 @@
+//! `shopctl order`: lists, shows, cancels, ships and erases orders.
+
+mod ship;
+mod timeline;
+mod view;
+mod warnings;
+
+use std::fmt::Display;
+
+use shop::ids::OrderId;
+use shop::money::Money;
+use shop::order::Status;
+use shop::time::Timestamp;
+use shopnode_api_types::Reference;
+use shopnode_api_types::order::{
+    CancelInput, FulfilmentLineInput, OrderView, OrdersQuery, RefundFilter, TimelineStepView,
+};
+use shopnode_api_types::payment::{AttemptView, OrderRefundInput, RefundView};
+use shopnode_api_types::pricing::sheet;
+
+pub use self::warnings::Confirm;
+use super::payment::{self, amount};
+use super::words::word;
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::paging::{self, Paging};
+use crate::table::{format_money, word_of};
+
+const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
+
+/// List, show, cancel, refund, ship and erase orders
+#[derive(Debug, clap::Subcommand)]
+pub enum Order {
+    /// List orders, newest first
+    List {
+        /// Filter by status: pending_payment, open, completed, canceled or expired
+        #[arg(long, value_parser = word::<Status>)]
+        status: Option<Status>,
+        /// Only orders that are still owed money because a refund failed
+        #[arg(long)]
+        refund_failed: bool,
+        /// Only orders with a refund that staff must send, because the payment was manual
+        #[arg(long, conflicts_with = "refund_failed")]
+        refund_to_send: bool,
+        /// Only orders placed at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
+        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        from: Option<Timestamp>,
+        /// Only orders placed before this time
+        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        until: Option<Timestamp>,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Show one order with its lines, payments and shipments
+    Get {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
+    /// Cancel an order, release its stock, and void or refund its payment
+    ///
+    /// If a payment is in progress, the order is canceled when that payment finishes. If part of the order
+    /// has shipped, only the rest can be canceled: the order continues without those units, and they are
+    /// refunded.
+    Cancel {
+        /// Order number or id
+        id: Reference<OrderId>,
+        /// Cancel only the units that have not shipped
+        #[arg(long, conflicts_with = "lines")]
+        rest: bool,
+        /// Cancel only these units, e.g. 0=2: the line number from `order get`, and the quantity
+        #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
+        lines: Vec<FulfilmentLineInput>,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+    /// Record that an order was paid outside the shop, by bank transfer or in cash
+    MarkPaid {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
+    /// Refund an order across all its payments. Gift cards are refunded last
+    ///
+    /// Without --line, --shipping and --amount, everything is refunded. To refund units that have not
+    /// shipped, cancel them.
+    Refund {
+        /// Order number or id
+        id: Reference<OrderId>,
+        /// Shipped units to refund, e.g. 0=2: the line number from `order get`, and the quantity
+        #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
+        lines: Vec<FulfilmentLineInput>,
+        /// Shipping amount to refund, including tax, e.g. 4.90EUR
+        #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
+        shipping: Option<Money>,
+        /// Total amount to refund, e.g. 12.50EUR. Any part that --line and --shipping do not cover counts as
+        /// goodwill
+        #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
+        amount: Option<Money>,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+    Ship(ship::Ship),
+    /// Show each step of an order with the index of its log entry
+    Timeline {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
+    /// Erase the customer's details and address from an order, and keep the order
+    ///
+    /// For guest orders. This cannot be undone, and unshipped units can no longer be delivered.
+    Erase {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
+}
+
+impl Order {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List { status, refund_failed, refund_to_send, from, until, paging } => {
+                let refund = refund_failed
+                    .then_some(RefundFilter::Failed)
+                    .or(refund_to_send.then_some(RefundFilter::ToSend));
+                let query =
+                    |limit, cursor| OrdersQuery { limit, cursor, status, refund, from, until, sort: None };
+                paging::list(context, &ORDERS, paging, query, view::list).await
+            }
+            Self::Get { id } => {
+                let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;
+                let mut to_do = Vec::new();
+                context.output.answer(&answer.body, |order: &OrderView| {
+                    to_do = open_refunds(order);
+                    view::one(order)
+                })?;
+                if !context.output.is_json() {
+                    to_do.extend(warnings::sentences(&answer.body, |_| true));
+                }
+                to_do.iter().for_each(|sentence| context.output.say(sentence));
+                Ok(())
+            }
+            Self::MarkPaid { id } => {
+                let answer =
+                    context.client.post(&of(&id.to_string(), &["mark-paid"]), &(), Payload::Nothing).await?;
+                context.changed(&answer, |order: &OrderView| {
+                    (format!("order {} is marked as paid", order.number), view::changed(order))
+                })
+            }
+            Self::Refund { id, lines, shipping, amount, confirm } => {
+                confirm.despite_disputes(context, &id.to_string(), "Refund it anyway?").await?;
+                let lines = (!lines.is_empty()).then_some(lines);
+                let body = Payload::json(&OrderRefundInput { amount, lines, shipping })?;
+                let answer = context.client.post(&of(&id.to_string(), &["refunds"]), &(), body).await?;
+                context.changed(&answer, |order: &OrderView| {
+                    let sentence = format!("order {} now has these refunds", order.number);
+                    (with_open_refunds(sentence, order), vec![payment::view::refunds(&order.refunds)])
+                })
+            }
+            Self::Cancel { id, rest, lines, confirm } => {
+                confirm.despite_disputes(context, &id.to_string(), "Cancel it anyway?").await?;
+                let is_whole = !rest && lines.is_empty();
+                let input = CancelInput { lines: (!lines.is_empty()).then_some(lines), rest };
+                let body = if is_whole { Payload::Nothing } else { Payload::json(&input)? };
+                let answer = context.client.post(&of(&id.to_string(), &["cancel"]), &(), body).await?;
+                context.changed(&answer, |order: &OrderView| {
+                    if is_whole || order.status == Status::Canceled {
+                        (canceled(order), view::changed(order))
+                    } else {
+                        (partly_canceled(order), view::with_lines(order))
+                    }
+                })
+            }
+            Self::Ship(verb) => verb.run(context).await,
+            Self::Timeline { id } => {
+                let answer = context.client.get(&of(&id.to_string(), &["timeline"]), &()).await?;
+                context
+                    .output
+                    .answer(&answer.body, |page: &shopnode_api_types::Page<TimelineStepView>| {
+                        vec![timeline::steps(&page.data)]
+                    })?;
+                if context.output.lively {
+                    context.output.say(&format!(
+                        "`shopctl trace {id}` shows which node did what, and how long it took"
+                    ));
+                }
+                Ok(())
+            }
+            Self::Erase { id } => {
+                let answer =
+                    context.client.post(&of(&id.to_string(), &["erase"]), &(), Payload::Nothing).await?;
+                context.ended(&answer, &format!("erased the personal data of order {id}"))
+            }
+        }
+    }
+}
+
+fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
+    [&ORDERS[..], &[id], rest].concat()
+}
+
+/// Reads the order beside a change. If that fails, the change is still made, because some keys may only
+/// change orders.
+pub async fn read_order(context: &Context, id: impl Display) -> Option<OrderView> {
+    let answer = context.client.get(&of(&id.to_string(), &[]), &()).await.ok()?;
+    output::read(&answer.body).ok()
+}
+
+/// Returns whether the order was paid, and the whole amount was or will be refunded.
+pub fn is_fully_refunded(order: &OrderView) -> bool {
+    let sum = |amount: fn(&AttemptView) -> i64| order.payment_attempts.iter().map(amount).sum::<i64>();
+    let captured = sum(|attempt| attempt.captured.amount);
+    captured > 0 && sum(|attempt| attempt.refunded.amount) == captured
+}
+
+fn canceled(order: &OrderView) -> String {
+    let sentence = if order.cancel_requested {
+        format!("order {} will be canceled when its pending payment finishes", order.number)
+    } else {
+        format!("order {} is {}", order.number, word_of(&order.status))
+    };
+    with_open_refunds(sentence, order)
+}
+
+fn partly_canceled(order: &OrderView) -> String {
+    // The refunds of this cancellation were created by the same command that updated the order.
+    let is_new = |refund: &&RefundView| refund.created_at == order.updated_at;
+    let amount = order.refunds.iter().filter(is_new).map(|refund| refund.amount.amount).sum();
+    let money = if amount == 0 {
+        "nothing is refunded".to_owned()
+    } else {
+        let is_open = order.refunds.iter().filter(is_new).any(|refund| refund.to_send);
+        let verb = if is_open { "is to be refunded" } else { "is refunded" };
+        format!("{} {verb}", format_money(Money::new(amount, order.currency)))
+    };
+    let sentence = format!(
+        "part of order {} is canceled, and {money}; the order is {}",
+        order.number,
+        word_of(&order.status)
+    );
+    with_open_refunds(sentence, order)
+}
+
+fn with_open_refunds(sentence: String, order: &OrderView) -> String {
+    [vec![sentence], open_refunds(order)].concat().join("\n")
+}
+
+/// Returns what staff have to do about each refund: send it, or repeat a failed one that no later one covers.
+fn open_refunds(order: &OrderView) -> Vec<String> {
+    let of_attempt = |attempt: &AttemptView| {
+        let failed = attempt.refund_failed?;
+        let is_all = failed.amount == attempt.captured.amount - attempt.refunded.amount;
+        let part = if is_all {
+            String::new()
+        } else {
+            format!(" --amount {}", format_money(failed).replace(' ', ""))
+        };
+        Some(format!(
+            "a refund of {} failed: `shopctl payment refund {}{part}` retries it",
+            format_money(failed),
+            attempt.id
+        ))
+    };
+    let to_send = order.refunds.iter().filter_map(payment::to_send);
+    order.payment_attempts.iter().filter_map(of_attempt).chain(to_send).collect()
+}

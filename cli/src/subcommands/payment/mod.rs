@@ -1,0 +1,192 @@
+//! `shopctl payment`: lists, shows, captures, voids and refunds payments.
+
+pub mod amount;
+mod pay_later;
+pub mod view;
+
+use serde::Serialize;
+use shop::ids::{OrderId, PaymentId, RefundId};
+use shop::money::Money;
+use shop::order::{FulfilmentStatus, Status};
+use shop::payment::State;
+use shopnode_api_types::payment::{AttemptView, CaptureInput, RefundInput, RefundView};
+use shopnode_api_types::{Cursor, Limit, Reference};
+
+use super::order::{Confirm, is_fully_refunded, read_order};
+use super::words::word;
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::paging::{self, Paging};
+use crate::table::{Table, format_money, word_of};
+
+const PAYMENTS: [&str; 3] = ["admin", "v1", "payments"];
+
+/// List, show, capture, void and refund payments
+#[derive(Debug, clap::Subcommand)]
+pub enum Payment {
+    /// List payments, newest order first
+    List {
+        /// Filter by status: created, sending, requires_action, authorized, capturing, captured, voiding,
+        /// voided, canceling, canceled, declined or unknown
+        #[arg(long, value_parser = word::<State>)]
+        status: Option<State>,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// List payments at providers that match no order
+    Unmatched {
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Show one payment
+    Get {
+        /// Payment id or order number
+        id: Reference<PaymentId>,
+    },
+    /// Capture an authorized payment
+    Capture {
+        /// Payment id or order number
+        id: Reference<PaymentId>,
+        #[command(flatten)]
+        part: Part,
+    },
+    /// Void an authorized payment
+    Void {
+        /// Payment id or order number
+        id: Reference<PaymentId>,
+    },
+    /// Refund a payment
+    ///
+    /// The refund is complete when the provider confirms it. `payment get` and `order get` show its status.
+    Refund {
+        /// Payment id or order number
+        id: Reference<PaymentId>,
+        #[command(flatten)]
+        part: Part,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+    /// Record that you have sent the refund of a manual payment
+    ///
+    /// The customer then receives the refund email.
+    MarkRefunded {
+        /// Refund id or order number
+        id: Reference<RefundId>,
+    },
+    PayLater(pay_later::PayLater),
+}
+
+/// The query of both lists.
+#[derive(Serialize)]
+struct ListQuery {
+    limit: Option<Limit>,
+    cursor: Option<Cursor>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<State>,
+}
+
+/// How much.
+#[derive(Debug, clap::Args)]
+pub struct Part {
+    /// Amount with currency, e.g. 12.50EUR (default: the full amount)
+    #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
+    pub amount: Option<Money>,
+}
+
+impl Payment {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List { status, paging } => {
+                let query = |limit, cursor| ListQuery { limit, cursor, status };
+                paging::list(context, &PAYMENTS, paging, query, view::attempts).await
+            }
+            Self::Unmatched { paging } => {
+                let query = |limit, cursor| ListQuery { limit, cursor, status: None };
+                paging::list(context, &of("unmatched", &[]), paging, query, view::unmatched).await
+            }
+            Self::Get { id } => {
+                let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;
+                context.output.answer(&answer.body, |attempt: &AttemptView| view::one(attempt))
+            }
+            Self::Capture { id, part } => {
+                let body = Payload::json(&CaptureInput { amount: part.amount })?;
+                change(context, id, "capture", body).await
+            }
+            Self::Void { id } => change(context, id, "void", Payload::Nothing).await,
+            Self::PayLater(verb) => verb.run(context).await,
+            Self::Refund { id, part, confirm } => {
+                let order = match &id {
+                    Reference::Id(payment) => payment.order().to_string(),
+                    Reference::Name(number) => number.clone(),
+                };
+                confirm.despite_disputes(context, &order, "Refund it anyway?").await?;
+                let body = Payload::json(&RefundInput { amount: part.amount })?;
+                let answer = context.client.post(&of(&id.to_string(), &["refunds"]), &(), body).await?;
+                context.changed(&answer, refund_changed)?;
+                if let Ok(refund) = output::read::<RefundView>(&answer.body) {
+                    say_what_is_held(context, refund.order_id).await;
+                }
+                Ok(())
+            }
+            Self::MarkRefunded { id } => {
+                let path = ["admin", "v1", "refunds", &id.to_string(), "mark-sent"];
+                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                context.changed(&answer, |refund: &RefundView| {
+                    let sentence = format!("refund of {} is recorded as sent", format_money(refund.amount));
+                    (sentence, vec![view::refunds(std::slice::from_ref(refund))])
+                })
+            }
+        }
+    }
+}
+
+fn refund_changed(refund: &RefundView) -> (String, Vec<Table>) {
+    let state = || format!("refund of {} is {}", format_money(refund.amount), word_of(&refund.status));
+    (to_send(refund).unwrap_or_else(state), vec![view::refunds(std::slice::from_ref(refund))])
+}
+
+/// Returns what staff have to do about the refund of a manual payment.
+pub fn to_send(refund: &RefundView) -> Option<String> {
+    refund.to_send.then(|| {
+        let (amount, id) = (format_money(refund.amount), refund.id);
+        format!("send {amount} to the customer yourself, then run `shopctl payment mark-refunded {id}`")
+    })
+}
+
+/// Warns that a refunded order still holds its stock, because a refund does not cancel it. The warning names
+/// the command that releases the stock.
+async fn say_what_is_held(context: &Context, id: OrderId) {
+    if context.output.is_json() {
+        return;
+    }
+    if let Some(order) = read_order(context, id).await
+        && order.status == Status::Open
+        && order.fulfilment_status == FulfilmentStatus::Unfulfilled
+        && !order.cancel_requested
+        && is_fully_refunded(&order)
+    {
+        context.output.say(&format!(
+            "order {} is still open and holds its stock: `shopctl order cancel {id}` releases it",
+            order.number
+        ));
+    }
+}
+
+async fn change(
+    context: &Context,
+    id: Reference<PaymentId>,
+    verb: &str,
+    body: Payload,
+) -> Result<(), Failure> {
+    let answer = context.client.post(&of(&id.to_string(), &[verb]), &(), body).await?;
+    context.changed(&answer, |attempt: &AttemptView| {
+        let sentence = format!("payment {} is {}", attempt.id, word_of(&attempt.status));
+        (sentence, vec![view::attempts(std::slice::from_ref(attempt))])
+    })
+}
+
+fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
+    [&PAYMENTS[..], &[id], rest].concat()
+}

@@ -1,0 +1,82 @@
+//! Reads and writes rules as spreadsheets.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::PathBuf;
+
+use shopnode_api_types::pricing::sheet::{self, DateOrder, Hints, Row};
+use shopnode_api_types::spreadsheet::Encoding;
+
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::subcommands::words::word;
+
+const MAX_BYTES: u64 = 64 << 20;
+const MAX_NAMED: usize = 10;
+
+#[derive(Debug, clap::Args)]
+pub struct Sheet {
+    /// CSV or .xlsx file with some of the columns that `export` writes (`-` for stdin)
+    file: PathBuf,
+    /// File encoding, e.g. windows-1250 (default: detected)
+    #[arg(long, value_name = "NAME")]
+    encoding: Option<Encoding>,
+    /// How to read dates such as 01/02/2027 if the file is ambiguous: day-first or month-first
+    #[arg(long, value_name = "ORDER", value_parser = word::<DateOrder>)]
+    date_order: Option<DateOrder>,
+}
+
+impl Sheet {
+    /// Returns the file's records. What it has no column for comes from `stored`.
+    pub fn rows<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<T>, Failure> {
+        Ok(self.numbered(context, stored)?.into_iter().map(|(_, row)| row).collect())
+    }
+
+    /// As [`Sheet::rows`], with the number of each row.
+    pub fn numbered<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
+        Ok(self.read(context, stored)?.rows)
+    }
+
+    /// Like [`Sheet::numbered`], for a file that replaces all of `stored`. Warns about the rows it removes.
+    pub fn replacing<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
+        let sheet = self.read(context, stored)?;
+        if !sheet.unlisted.is_empty() {
+            context.output.say(&format!(
+                "warning: the file replaces all rows, which removes {}",
+                some(&sheet.unlisted)
+            ));
+        }
+        Ok(sheet.rows)
+    }
+
+    fn read<T: Row>(&self, context: &Context, stored: &[T]) -> Result<sheet::Sheet<T>, Failure> {
+        let refuse = |reason: &str| Failure::Usage(format!("{}: {reason}", self.file.display()));
+        let mut bytes = Vec::new();
+        let read = if self.file.as_os_str() == "-" {
+            io::stdin().take(MAX_BYTES + 1).read_to_end(&mut bytes)
+        } else {
+            File::open(&self.file).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
+        };
+        if read.map_err(|error| refuse(&error.to_string()))? as u64 > MAX_BYTES {
+            return Err(refuse("the file is larger than 64 MiB: split it"));
+        }
+        let hints = Hints { encoding: self.encoding, date_order: self.date_order };
+        let sheet = sheet::read(&bytes, hints, stored)
+            .map_err(|errors| refuse(&format!("nothing was changed\n{}", errors.join("\n"))))?;
+        sheet.notes.iter().for_each(|note| context.output.say(note));
+        Ok(sheet)
+    }
+}
+
+/// Lists the first names.
+pub fn some(names: &[String]) -> String {
+    match names.split_at_checked(MAX_NAMED) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}
+
+pub fn export<T: Row>(context: &Context, rows: &[T]) -> Result<(), Failure> {
+    let text = sheet::write(rows).map_err(|error| Failure::Failed(error.to_string()))?;
+    context.output.line(text.trim_end_matches('\n'))
+}

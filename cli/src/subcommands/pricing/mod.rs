@@ -1,0 +1,58 @@
+//! `shopctl price`, `promotion`, `tax` and `shipping`: the rules by which orders are priced.
+
+mod file;
+mod idle;
+mod price;
+mod promotion;
+mod shipping;
+mod simulate;
+mod tax;
+mod view;
+
+use serde::de::DeserializeOwned;
+use shopnode_api_types::pricing::RulesQuery;
+use shopnode_api_types::{Limit, Page};
+
+pub use self::price::Price;
+pub use self::promotion::Promotion;
+pub use self::shipping::Shipping;
+pub use self::tax::Tax;
+pub use self::view::breakdown;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+
+/// The maximum number of requests for one export or simulation.
+const MAX_PAGES: usize = 100_000;
+
+/// Reads a list that a verb can do without; `None` if the user may not read it.
+async fn all_if_allowed<T: DeserializeOwned>(
+    context: &Context,
+    path: &[&str],
+) -> Result<Option<Vec<T>>, Failure> {
+    match all(context, path).await {
+        Err(Failure::Refused(refusal)) if refusal.status == 403 => {
+            let list = path.last().unwrap_or(&"");
+            context.output.say(&format!(
+                "warning: the file was not checked against the shop's {list}: you lack permission to read them"
+            ));
+            Ok(None)
+        }
+        read => read.map(Some),
+    }
+}
+
+/// Reads a list to its end.
+async fn all<T: DeserializeOwned>(context: &Context, path: &[&str]) -> Result<Vec<T>, Failure> {
+    let (mut all, mut cursor) = (Vec::new(), None);
+    for _ in 0..MAX_PAGES {
+        let answer = context.client.get(path, &RulesQuery { limit: Limit::new(100), cursor }).await?;
+        let page: Page<T> = output::read(&answer.body)?;
+        all.extend(page.data);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(all);
+        }
+    }
+    Err(Failure::Failed(format!("the list has more than {MAX_PAGES} pages")))
+}

@@ -1,0 +1,159 @@
+//! `shopctl price`.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+use shop::Currency;
+use shop::catalog::{Sku, Slug};
+use shop::pricing::{Area, PriceRule};
+use shopnode_api_types::pricing::sheet::PriceRow;
+use shopnode_api_types::pricing::{PricesInput, QuoteView, RulesQuery, VariantPrices};
+
+use super::file::{Sheet, export};
+use super::{idle, view};
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::paging::{self, Paging};
+use crate::table::{Cell, Table};
+
+const PRICES: [&str; 3] = ["admin", "v1", "prices"];
+/// So many variants fit into one command, also with all the rules that they may have.
+const VARIANTS_AT_ONCE: usize = 25;
+
+/// Manage sales, quantity prices and price lists, and quote orders
+#[derive(Debug, clap::Subcommand)]
+pub enum Price {
+    /// List the price rules
+    List(Paging),
+    /// Import price rules. Replaces the rules of the file's variants in the file's price lists, and keeps all
+    /// others
+    Import(Sheet),
+    /// Export all price rules as CSV
+    Export,
+    /// Delete a price list or a sale
+    Delete {
+        list: Slug,
+        /// Only for this variant
+        #[arg(long)]
+        sku: Option<Sku>,
+    },
+    /// Show what an order would cost now, with a breakdown
+    Quote(Quote),
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Quote {
+    /// Order lines, e.g. TEA-1 or TEA-1=3
+    #[arg(required = true, value_name = "SKU[=UNITS]")]
+    lines: Vec<String>,
+    #[arg(long, default_value = "EUR")]
+    currency: Currency,
+    /// Shipping destination, e.g. FR or US-TX/78701
+    #[arg(long, value_name = "PLACE")]
+    to: Option<Area>,
+    /// Promotion code. Can be repeated
+    #[arg(long)]
+    code: Vec<String>,
+    /// Shipping method (default: the cheapest)
+    #[arg(long)]
+    method: Option<Slug>,
+}
+
+impl Price {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List(paging) => {
+                paging::list(
+                    context,
+                    &PRICES,
+                    paging,
+                    |limit, cursor| RulesQuery { limit, cursor },
+                    |found| view::rules(&rows(found)),
+                )
+                .await
+            }
+            Self::Export => export(context, &rows(&super::all(context, &PRICES).await?)),
+            Self::Import(sheet) => {
+                let rules = sheet.numbered(context, &rows(&super::all(context, &PRICES).await?))?;
+                idle::prices(context, &rules).await?;
+                let mut lists = BTreeMap::<Slug, BTreeMap<Sku, Vec<PriceRule>>>::new();
+                for (_, PriceRow { sku, rule }) in rules {
+                    lists.entry(rule.list.clone()).or_default().entry(sku).or_default().push(rule);
+                }
+                for (list, variants) in lists {
+                    replace(context, &list, variants).await?;
+                }
+                Ok(())
+            }
+            Self::Delete { list, sku } => {
+                let mut found = rows(&super::all(context, &PRICES).await?);
+                found.retain(|row| row.rule.list == list && sku.as_ref().is_none_or(|sku| row.sku == *sku));
+                if found.is_empty() {
+                    return Err(Failure::Failed(format!(
+                        "the list {list} has no such prices: see `shopctl price list`"
+                    )));
+                }
+                replace(context, &list, found.into_iter().map(|row| (row.sku, Vec::new())).collect()).await
+            }
+            Self::Quote(quote) => quote.run(context).await,
+        }
+    }
+}
+
+fn rows(variants: &[VariantPrices]) -> Vec<PriceRow> {
+    let rules = variants.iter().flat_map(|variant| variant.rules.iter().map(|rule| (&variant.sku, rule)));
+    rules.map(|(sku, rule)| PriceRow { sku: sku.clone(), rule: rule.clone() }).collect()
+}
+
+async fn replace(
+    context: &Context,
+    list: &Slug,
+    variants: BTreeMap<Sku, Vec<PriceRule>>,
+) -> Result<(), Failure> {
+    let variants: Vec<_> = variants.into_iter().map(|(sku, rules)| VariantPrices { sku, rules }).collect();
+    for (step, part) in variants.chunks(VARIANTS_AT_ONCE).enumerate() {
+        let body = Payload::json(&PricesInput { list: Some(list.clone()), variants: part.to_vec() })?;
+        let done = step * VARIANTS_AT_ONCE;
+        let put = context.client.put(&PRICES, body).await;
+        put.inspect_err(|_| {
+            context
+                .output
+                .say(&format!("stopped in the list {list} after {done} variants; it is safe to retry"))
+        })?;
+    }
+    context.output.say(&format!("variants changed in the list {list}: {}", variants.len()));
+    Ok(())
+}
+
+impl Quote {
+    async fn run(self, context: &Context) -> Result<(), Failure> {
+        let lines = self.lines.iter().map(|line| line.rsplit_once('=').unwrap_or((line, "1")));
+        let lines: Vec<_> = lines.map(|(sku, quantity)| json!({"sku": sku, "quantity": quantity})).collect();
+        let to = self.to.map(
+            |to| json!({"country": to.country(), "region": to.region(), "postal_code": to.postal_code()}),
+        );
+        let body = json!({
+            "currency": self.currency, "lines": lines, "shipping_address": to, "codes": self.code, "shipping_method": self.method,
+        });
+        let answer = context.client.post(&["store", "v1", "quotes"], &(), Payload::json(&body)?).await?;
+        context.output.answer(&answer.body, |quote: &QuoteView| {
+            let sums = [
+                ("subtotal", quote.subtotal),
+                ("discount", quote.discount),
+                ("shipping", quote.shipping),
+                ("tax", quote.tax),
+                ("tax in prices", quote.tax_in_prices),
+                ("total", quote.total),
+            ];
+            let obstacles = quote.obstacles.iter().map(|obstacle| ("obstacle", Cell::text(&obstacle.detail)));
+            let sums = Table::details(
+                sums.into_iter().map(|(name, money)| (name, Cell::money(money))).chain(obstacles),
+            );
+            [sums, view::breakdown(&quote.pricing, self.currency)]
+                .into_iter()
+                .filter(|table| !table.is_empty())
+                .collect()
+        })
+    }
+}

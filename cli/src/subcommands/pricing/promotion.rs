@@ -1,0 +1,141 @@
+//! `shopctl promotion`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use shop::pricing::promotion::Promotion as Rule;
+use shopnode_api_types::pricing::sheet::{Row, cells};
+use shopnode_api_types::pricing::{PromotionView, RulesQuery, SimulationInput};
+
+use super::file::{Sheet, export};
+use super::idle;
+use super::simulate::Simulate;
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::paging::{self, Paging};
+use crate::table::{Cell, Table};
+
+const PROMOTIONS: [&str; 3] = ["admin", "v1", "promotions"];
+
+/// Manage discount codes and automatic discounts
+#[derive(Debug, clap::Subcommand)]
+pub enum Promotion {
+    /// List promotions with their usage counts
+    List(Paging),
+    /// Show a promotion with all its conditions
+    Show { name: String },
+    /// Create promotions, or update those with the same names. Other promotions are kept
+    Import(Sheet),
+    /// Export all promotions as CSV
+    Export,
+    /// Show how the promotions in a file would have changed past orders
+    Simulate(Simulate),
+    /// Pause a promotion without deleting it
+    Pause { name: String },
+    /// Resume a paused promotion
+    Resume { name: String },
+    /// Delete a promotion. Existing orders keep their discounts
+    Delete { name: String },
+}
+
+impl Promotion {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List(paging) => {
+                paging::list(context, &PROMOTIONS, paging, |limit, cursor| RulesQuery { limit, cursor }, list)
+                    .await
+            }
+            Self::Show { name } => {
+                context.output.answer(&context.client.get(&of(&name), &()).await?.body, one)
+            }
+            Self::Import(sheet) => import(context, &sheet).await,
+            Self::Export => export(context, &rules(super::all(context, &PROMOTIONS).await?)),
+            Self::Simulate(simulate) => {
+                let stored = rules(super::all_if_allowed(context, &PROMOTIONS).await?.unwrap_or_default());
+                let promotions = simulate.draft.rows(context, &stored)?;
+                simulate.run(context, SimulationInput { promotions, ..SimulationInput::default() }).await
+            }
+            Self::Pause { name } => pause(context, &name, true).await,
+            Self::Resume { name } => pause(context, &name, false).await,
+            Self::Delete { name } => context
+                .ended(&context.client.delete(&of(&name)).await?, &format!("deleted the promotion {name}")),
+        }
+    }
+}
+
+fn of(name: &str) -> Vec<&str> {
+    [&PROMOTIONS[..], &[name]].concat()
+}
+
+fn rules(views: Vec<PromotionView>) -> Vec<Rule> {
+    views.into_iter().map(|view| view.promotion).collect()
+}
+
+async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
+    let stored = rules(super::all(context, &PROMOTIONS).await?);
+    let rules = sheet.numbered(context, &stored)?;
+    let (mut names, mut codes) = (BTreeSet::new(), BTreeSet::new());
+    if let Some((_, twice)) = rules.iter().find(|(_, rule)| {
+        !names.insert(&rule.name) || rule.code.as_ref().is_some_and(|code| !codes.insert(code))
+    }) {
+        return Err(Failure::Usage(format!(
+            "the name or code of {} appears twice in the file: nothing was changed",
+            twice.name
+        )));
+    }
+    // The shop imports promotions one by one, and would reject such a row after accepting those above it.
+    let mut owners: BTreeMap<_, _> =
+        stored.iter().filter_map(|rule| Some((rule.code.as_ref()?, &rule.name))).collect();
+    let codes_before: BTreeMap<_, _> = owners.iter().map(|(code, name)| (*name, *code)).collect();
+    for (row, rule) in &rules {
+        if let Some(code) = codes_before.get(&rule.name) {
+            owners.remove(code);
+        }
+        if let Some((code, owner)) = rule.code.as_ref().and_then(|code| owners.get_key_value(code)) {
+            return Err(Failure::Failed(format!(
+                "nothing was changed\nrow {row}: promotion {owner} already uses the code {code}"
+            )));
+        }
+    }
+    idle::promotions(context, &rules).await?;
+    for (done, (_, rule)) in rules.iter().enumerate() {
+        let put = context.client.put(&of(rule.name.as_str()), Payload::json(rule)?).await;
+        put.inspect_err(|_| {
+            context
+                .output
+                .say(&format!("stopped at {} after {done} promotions; it is safe to import again", rule.name))
+        })?;
+    }
+    context.output.say(&format!("promotions imported: {}", rules.len()));
+    Ok(())
+}
+
+async fn pause(context: &Context, name: &str, paused: bool) -> Result<(), Failure> {
+    let view: PromotionView = output::read(&context.client.get(&of(name), &()).await?.body)?;
+    let answer = context.client.put(&of(name), Payload::json(&Rule { paused, ..view.promotion })?).await?;
+    context.ended(&answer, &format!("the promotion {name} is {}", if paused { "paused" } else { "on" }))
+}
+
+fn list(views: &[PromotionView]) -> Table {
+    let mut table = Table::new(&["NAME", "CODE", "KIND", "PAUSED", "USED", "HELD", "LIMIT", "UNTIL"]);
+    for PromotionView { promotion, uses } in views {
+        table.row(vec![
+            Cell::of(&promotion.name),
+            Cell::maybe(promotion.code.as_ref()),
+            Cell::word(&promotion.kind),
+            Cell::maybe(promotion.paused.then_some("yes")),
+            Cell::number(uses.used),
+            Cell::number(uses.held),
+            Cell::maybe(promotion.max_uses),
+            Cell::maybe(promotion.until),
+        ]);
+    }
+    table
+}
+
+fn one(view: &PromotionView) -> Vec<Table> {
+    let given = Rule::COLUMNS.iter().zip(cells(&view.promotion)).filter(|(_, text)| !text.is_empty());
+    let uses = [("used", Cell::of(view.uses.used)), ("held", Cell::of(view.uses.held))];
+    vec![Table::details(given.map(|(column, text)| (column.0, Cell::text(text))).chain(uses))]
+}

@@ -1,0 +1,207 @@
+//! `shopctl tax`.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+use shop::pricing::Area;
+use shop::pricing::tax::{Correction, Registration, TaxProvider, TaxRate, TaxTable};
+use shop::{Currency, Timestamp};
+use shopnode_api_types::pricing::{SimulationInput, sheet};
+use shopnode_api_types::{from_value, merge_patch};
+
+use super::file::{Sheet, export};
+use super::simulate::Simulate;
+use super::view;
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::subcommands::words::word;
+use crate::table::{Cell, Table};
+
+const TAX: [&str; 3] = ["admin", "v1", "tax"];
+
+/// Manage tax settings, registrations and rates
+#[derive(Debug, clap::Subcommand)]
+pub enum Tax {
+    /// Show settings, registrations and rates
+    Show,
+    /// Set up tax with the standard rates of the EU, GB, CH, CA and JP, or change settings
+    Set(Settings),
+    /// Replace all rates with those in a file, and optionally change settings
+    Import {
+        #[command(flatten)]
+        rates: Sheet,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Correct the rates of regions such as Madeira, Jungholz and the Greek islands
+    Correct {
+        /// List the corrections without applying them
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Export all rates as CSV
+    Export,
+    /// Show how the rates in a file, and the given settings, would have changed past orders
+    Simulate {
+        #[command(flatten)]
+        simulate: Simulate,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Charge tax in another country or state
+    Register {
+        /// Country or state, e.g. GB or US-TX
+        area: Area,
+        /// The shop's tax number in that area
+        #[arg(long)]
+        number: Option<String>,
+        /// Date or time when the registration takes effect
+        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        from: Option<Timestamp>,
+    },
+    /// Remove a registration
+    Unregister { area: Area },
+    /// Delete all rates and settings, so that the shop charges no tax
+    Delete,
+}
+
+#[derive(Debug, Serialize, clap::Args)]
+pub struct Settings {
+    /// The shop's location, e.g. DE or US-TX
+    #[arg(long, value_name = "PLACE")]
+    home: Option<Area>,
+    /// Whether prices include tax
+    #[arg(long, value_name = "BOOL")]
+    prices_include_tax: Option<bool>,
+    /// Whether consumers in other EU member states pay their own country's rate
+    #[arg(long, value_name = "BOOL")]
+    one_stop_shop: Option<bool>,
+    /// Whether the net price stays the same, so that the gross price varies with the destination's rate
+    #[arg(long, value_name = "BOOL")]
+    same_net: Option<bool>,
+    /// Whether shipping prices exclude tax even though product prices include it
+    #[arg(long, value_name = "BOOL")]
+    net_shipping: Option<bool>,
+    /// Whether tax is rounded per line instead of per rate
+    #[arg(long, value_name = "BOOL")]
+    round_per_line: Option<bool>,
+    /// Currencies whose prices exclude tax even though other prices include it
+    #[arg(long, value_name = "CODES", value_delimiter = ',', num_args = 0..=1)]
+    net_currencies: Option<Vec<Currency>>,
+    /// The shop's own VAT id
+    #[arg(long, value_name = "ID")]
+    vat_id: Option<String>,
+    /// Who calculates tax: own, outside (Stripe Tax) or outside_or_own
+    #[arg(long, value_parser = word::<TaxProvider>)]
+    provider: Option<TaxProvider>,
+}
+
+impl Tax {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let body = context.client.get(&TAX, &()).await?.body;
+        let current: Option<TaxTable> = if body.is_empty() { None } else { Some(output::read(&body)?) };
+        let table = match (self, current) {
+            (Self::Delete, _) => {
+                return context.ended(&context.client.delete(&TAX).await?, "the shop charges no tax");
+            }
+            (Self::Set(settings), current) => settings.change(current)?,
+            (Self::Import { rates, settings }, current) => {
+                let rows = rates.replacing(context, stored_rates(current.as_ref()))?;
+                TaxTable {
+                    rates: rows.into_iter().map(|(_, rate)| rate).collect(),
+                    ..settings.change(current)?
+                }
+            }
+            (Self::Simulate { simulate, settings }, current) => {
+                let rates = simulate.draft.rows(context, stored_rates(current.as_ref()))?;
+                let tax = Some(TaxTable { rates, ..settings.change(current)? });
+                return simulate.run(context, SimulationInput { tax, ..SimulationInput::default() }).await;
+            }
+            (Self::Export, current) => {
+                return export(context, &current.map(|table| table.rates).unwrap_or_default());
+            }
+            (_, None) => {
+                return Err(Failure::Failed("the shop charges no tax: run `shopctl tax set` first".into()));
+            }
+            (Self::Show, Some(_)) => return context.output.answer(&body, show),
+            (Self::Correct { dry_run }, Some(mut table)) => {
+                let corrections = table.corrections();
+                if corrections.is_empty() {
+                    context.output.say("the rates need no correction");
+                    return Ok(());
+                }
+                corrections.iter().for_each(|correction| context.output.say(&describe(correction)));
+                if dry_run {
+                    return Ok(());
+                }
+                context.doubt("these rates apply to new orders", "Apply them?").await?;
+                table.correct();
+                table
+            }
+            (Self::Register { area, number, from }, Some(mut table)) => {
+                table.registrations.retain(|known| known.area != area);
+                table.registrations.push(Registration { area, number, from });
+                table
+            }
+            (Self::Unregister { area }, Some(mut table)) => {
+                let at = table.registrations.iter().position(|known| known.area == area);
+                table.registrations.remove(
+                    at.ok_or_else(|| Failure::Failed(format!("there is no registration in {area}")))?,
+                );
+                table
+            }
+        };
+        let answer = context.client.put(&TAX, Payload::json(&table)?).await?;
+        view::warn_of_impossible(context, table.rates.iter().map(|rate| &rate.area));
+        if !table.urgent_corrections().is_empty() {
+            context
+                .output
+                .say("warning: some regions need different rates: see `shopctl tax correct --dry-run`");
+        }
+        context.ended(
+            &answer,
+            &format!("updated tax for a shop in {}; rates: {}", table.home, table.rates.len()),
+        )
+    }
+}
+
+fn stored_rates(table: Option<&TaxTable>) -> &[TaxRate] {
+    table.map_or(&[], |table| &table.rates)
+}
+
+impl Settings {
+    fn change(&self, current: Option<TaxTable>) -> Result<TaxTable, Failure> {
+        if current.is_none() && (self.home.is_none() || self.prices_include_tax.is_none()) {
+            return Err(Failure::Usage(
+                "the initial tax setup requires --home and --prices-include-tax".into(),
+            ));
+        }
+        // Merged into nothing, the settings lose the nulls of those that were not given.
+        let given = merge_patch(Value::Null, json!(self));
+        from_value(merge_patch(json!(current), given)).map_err(|rejection| Failure::Usage(rejection.detail))
+    }
+}
+
+fn describe(correction: &Correction) -> String {
+    let verb = if matches!(correction, Correction::Add(_)) { "add" } else { "remove" };
+    let rate = correction.rate();
+    let category = rate.category.as_ref().map_or("standard", |category| category.as_str());
+    format!("{verb} {}: {} {} % ({category})", rate.area, rate.name, rate.percent)
+}
+
+fn show(table: &TaxTable) -> Vec<Table> {
+    let settings = [
+        ("home", Cell::of(&table.home)),
+        ("VAT id", Cell::maybe(table.vat_id.as_ref())),
+        ("prices include tax", Cell::of(table.prices_include_tax)),
+        ("one-stop shop", Cell::of(table.one_stop_shop)),
+        ("same net", Cell::of(table.same_net)),
+        ("net shipping", Cell::of(table.net_shipping)),
+        ("round per line", Cell::of(table.round_per_line)),
+        ("provider", Cell::word(&table.provider)),
+    ];
+    let net = table.net_currencies.iter().map(|currency| ("net prices in", Cell::of(currency)));
+    let registered = table.registrations.iter().map(|at| ("registered in", Cell::of(&at.area)));
+    vec![Table::details(settings.into_iter().chain(net).chain(registered)), view::rules(&table.rates)]
+}

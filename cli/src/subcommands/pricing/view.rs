@@ -1,0 +1,55 @@
+//! Rules and prices as tables.
+
+use shop::pricing::{Area, Breakdown};
+use shop::{Currency, Money};
+use shopnode_api_types::pricing::sheet::{Row, cells};
+
+use crate::context::Context;
+use crate::table::{Cell, Table};
+
+/// Shows rules with the columns of their file, without the empty ones.
+pub fn rules<T: Row>(rows: &[T]) -> Table {
+    let rows: Vec<Vec<String>> = rows.iter().map(cells).collect();
+    let used: Vec<usize> =
+        (0..T::COLUMNS.len()).filter(|at| *at == 0 || rows.iter().any(|row| !row[*at].is_empty())).collect();
+    let mut table = Table::new(&used.iter().map(|at| T::COLUMNS[*at].0).collect::<Vec<_>>());
+    for row in &rows {
+        table.row(
+            used.iter().map(|at| Cell::maybe(Some(&row[*at]).filter(|text| !text.is_empty()))).collect(),
+        );
+    }
+    table
+}
+
+/// Warns of areas that no address is in.
+pub fn warn_of_impossible<'a>(context: &Context, areas: impl Iterator<Item = &'a Area>) {
+    for area in areas.filter(|area| area.is_impossible()) {
+        context
+            .output
+            .say(&format!("warning: {area} matches no address: no postal code there has this prefix"));
+    }
+}
+
+/// Shows how a total came about.
+pub fn breakdown(pricing: &Breakdown, currency: Currency) -> Table {
+    let mut table = Table::new(&["RULE", "NAME", "RESULT", "AMOUNT"]);
+    let mut row = |rule, name: &str, result, amount| {
+        table.row(vec![Cell::text(rule), Cell::text(name), result, Cell::money(Money::new(amount, currency))])
+    };
+    for promotion in &pricing.promotions {
+        row("promotion", promotion.name.as_str(), Cell::word(&promotion.status), -promotion.amount);
+    }
+    if let Some(charge) = &pricing.shipping {
+        row(
+            "shipping",
+            charge.method.as_str(),
+            Cell::text(if charge.is_pickup { "pickup" } else { "delivery" }),
+            charge.price,
+        );
+    }
+    for tax in &pricing.taxes {
+        let result = format!("{} % of {}", tax.percent, Money::new(tax.net, currency));
+        row("tax", &format!("{} {}", tax.name, tax.area), Cell::text(result), tax.amount);
+    }
+    table
+}

@@ -1,0 +1,62 @@
+//! `shopctl role`: the permissions of staff members.
+
+use shopnode_api_types::Page;
+use shopnode_api_types::staff::{RoleScopes, RoleView};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::subcommands::client::Grant;
+use crate::table::{Cell, Table};
+
+const ROLES: [&str; 3] = ["admin", "v1", "roles"];
+
+/// Create, list and delete staff roles
+#[derive(Debug, clap::Subcommand)]
+pub enum Role {
+    /// List built-in and custom roles
+    List,
+    /// Create a role, or change its scopes. Changes take effect immediately
+    Create {
+        /// Role name: lowercase letters, digits and -, e.g. night-shift
+        name: String,
+        #[command(flatten)]
+        grant: Grant,
+    },
+    /// Delete a role that is not assigned to anyone
+    Delete { name: String },
+}
+
+impl Role {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List => {
+                let answer = context.client.get(&ROLES, &()).await?;
+                context.output.answer(&answer.body, |page: &Page<RoleView>| vec![table(&page.data)])
+            }
+            Self::Create { name, grant } => {
+                let body = Payload::json(&RoleScopes { scopes: grant.scopes()? })?;
+                let answer = context.client.put(&of(&name), body).await?;
+                context.ended(&answer, &format!("saved the role {name}"))
+            }
+            Self::Delete { name } => {
+                let answer = context.client.delete(&of(&name)).await?;
+                context.ended(&answer, &format!("deleted the role {name}"))
+            }
+        }
+    }
+}
+
+fn of(name: &str) -> [&str; 4] {
+    let [admin, version, roles] = ROLES;
+    [admin, version, roles, name]
+}
+
+fn table(roles: &[RoleView]) -> Table {
+    let mut table = Table::new(&["NAME", "MADE BY", "SCOPES"]);
+    for role in roles {
+        let maker = if role.is_built_in { "shopnode" } else { "the shop" };
+        table.row(vec![Cell::text(&role.name), Cell::text(maker), Cell::of(role.scopes)]);
+    }
+    table
+}

@@ -1,0 +1,366 @@
+//! The audit trail in the HTTP API.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use shop::actor::Actor;
+use shop::audit::kept::key_of;
+use shop::audit::queries::Filter;
+use shop::audit::{Change, Entry, Kept};
+use shop::ids::RequestId;
+use shop::inventory::StockLevel;
+use shop::pricing::{promotion, shipping, tax};
+use shop::rejection::Rejection;
+use shop::time::Timestamp;
+use shop::{
+    broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, tables, user,
+};
+use storage::{Fault, Read, Table, Value as _};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{Cursor, Limit, item, member};
+
+/// Fields that are not compared: those that every write changes, copies of other fields, and those that the
+/// audit trail has cleared.
+const LEFT_OUT: [&str; 10] = [
+    "updated_at",
+    "revision",
+    "payment_attempt",
+    "key_sha256",
+    "certificate_der",
+    "sealed_key",
+    "public_key",
+    "sealed_private_key",
+    "user_agent",
+    "image_srcsets",
+];
+
+/// The query of `GET /admin/v1/audit`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct AuditQuery {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<Cursor>,
+    /// Only changes by this staff member, client or API key, specified by id, email address or name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// Only changes to this object: an id, an order number, or a path under `/admin/v1` such as
+    /// `products/green-tea`, `stock/TEA-1` or `settings`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object: Option<String>,
+    /// Only this command, such as `catalog.update_product`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+    /// Only changes at this time or later.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Timestamp>,
+    /// Only changes before this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub until: Option<Timestamp>,
+}
+
+impl AuditQuery {
+    /// Returns the arguments of [`list`](shop::audit::queries::list): filter, `before`, limit.
+    pub fn read(self) -> Result<(Filter, Option<u64>, usize), Rejection> {
+        let Self { limit, cursor, actor, object, command, since, until } = self;
+        let before = cursor.as_ref().map(Cursor::key).transpose()?;
+        Ok((Filter { actor, object, command, since, until }, before, limit.unwrap_or_default().get()))
+    }
+}
+
+/// The changes that one request made with one type of command.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditEntryView {
+    /// The entry's id: the index of the change in the log, as in `Shopnode-Index`.
+    pub index: u64,
+    pub at: Timestamp,
+    /// When the last command of the request was executed. Imports can take a while.
+    pub until: Timestamp,
+    /// The id of the staff member, client or API key.
+    #[schema(example = "key_01kcy5b8m8e2r9r8rj6e4x1t2v")]
+    pub actor: String,
+    /// The current name of the client or API key.
+    pub actor_name: Option<String>,
+    /// The IP address that the request came from. Null after 90 days.
+    pub address: Option<String>,
+    pub request_id: RequestId,
+    /// The trace id of the request, in hexadecimal.
+    pub trace_id: Option<String>,
+    #[schema(example = "catalog.update_product")]
+    pub command: String,
+    /// The number of commands.
+    pub commands: u32,
+    /// The number of changed records.
+    pub records: u32,
+    /// The objects of the first 10 changed records, as ids or as paths under `/admin/v1`.
+    pub objects: Vec<String>,
+}
+
+impl AuditEntryView {
+    /// Makes the view of an entry. It reads the name of the actor.
+    pub fn of(read: &impl Read, index: u64, entry: &Entry) -> Result<Self, Fault> {
+        let hexadecimal = |id: [u8; 16]| id.iter().map(|byte| format!("{byte:02x}")).collect();
+        Ok(Self {
+            index,
+            at: entry.at,
+            until: entry.until,
+            actor: entry.actor.to_string(),
+            actor_name: name_of(read, entry.actor)?,
+            address: entry.address.map(|address| address.to_string()),
+            request_id: entry.request,
+            trace_id: entry.trace.map(hexadecimal),
+            command: entry.command.clone(),
+            commands: entry.commands,
+            records: entry.records,
+            objects: entry.objects.clone(),
+        })
+    }
+}
+
+fn name_of(read: &impl Read, actor: Actor) -> Result<Option<String>, Fault> {
+    Ok(match actor {
+        Actor::Client(id) => user::client(read, id)?.map(|client| client.name),
+        Actor::ApiKey(id) => user::api_key(read, id)?.map(|key| key.name),
+        Actor::Staff(id) => staff::member(read, id)?.and_then(|member| member.personal.into_inner().name),
+        _ => None,
+    })
+}
+
+/// An audit entry with its changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditEntryDetail {
+    #[serde(flatten)]
+    pub entry: AuditEntryView,
+    /// The first 10 changed records.
+    pub changes: Vec<AuditChangeView>,
+}
+
+/// What happened to a record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AuditAction {
+    Created,
+    Changed,
+    Deleted,
+}
+
+/// A changed record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditChangeView {
+    /// An id, or a path under `/admin/v1`.
+    #[schema(example = "prd_01kcy5b8m8e2r9r8rj6e4x1t2v")]
+    pub object: String,
+    pub action: AuditAction,
+    /// Whether the record is too large for the audit trail. If so, `members` is empty.
+    pub omitted: bool,
+    pub members: Vec<AuditMemberView>,
+}
+
+/// A changed field.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditMemberView {
+    /// A JSON Pointer (RFC 6901) to the field in the object's API representation.
+    #[schema(example = "/variants/0/prices/0/amount")]
+    pub pointer: String,
+    /// The old value. Null if the field was absent.
+    pub before: Value,
+    /// The new value. Null if the field was removed.
+    pub after: Value,
+    /// Whether the field is personal data. The audit trail does not store such values.
+    pub private: bool,
+}
+
+impl AuditChangeView {
+    /// Makes the view of a changed record.
+    pub fn of(change: &Change) -> Result<Self, Fault> {
+        let action = match (&change.before, &change.after) {
+            (Kept::Absent, _) => AuditAction::Created,
+            (_, Kept::Absent) => AuditAction::Deleted,
+            _ => AuditAction::Changed,
+        };
+        let omitted = [&change.before, &change.after].contains(&&Kept::Omitted);
+        let mut members = Vec::new();
+        if !omitted {
+            differences("", &shown(change, &change.before)?, &shown(change, &change.after)?, &mut members);
+        }
+        members.extend(change.private.iter().map(|name| AuditMemberView {
+            pointer: member("", name),
+            before: Value::Null,
+            after: Value::Null,
+            private: true,
+        }));
+        Ok(Self { object: shop::audit::kept::object(change.table, &change.key)?, action, omitted, members })
+    }
+}
+
+/// Adds the fields in which two values differ.
+fn differences(pointer: &str, before: &Value, after: &Value, found: &mut Vec<AuditMemberView>) {
+    match (before, after) {
+        (before, after) if before == after => {}
+        (Value::Object(old), Value::Object(new)) => {
+            let added = new.keys().filter(|name| !old.contains_key(*name));
+            let names = old.keys().chain(added).filter(|name| !LEFT_OUT.contains(&name.as_str()));
+            for name in names {
+                let of =
+                    |object: &serde_json::Map<String, Value>| object.get(name).cloned().unwrap_or_default();
+                differences(&member(pointer, name), &of(old), &of(new), found);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+            for (place, (old, new)) in old.iter().zip(new).enumerate() {
+                differences(&item(pointer, place), old, new, found);
+            }
+        }
+        (before, after) => found.push(AuditMemberView {
+            pointer: pointer.to_owned(),
+            before: before.clone(),
+            after: after.clone(),
+            private: false,
+        }),
+    }
+}
+
+/// Returns a record as the API shows it.
+fn shown(change: &Change, kept: &Kept) -> Result<Value, Fault> {
+    match kept {
+        Kept::Absent | Kept::Omitted => Ok(Value::Object(serde_json::Map::new())),
+        Kept::Record(bytes) => view(change.table, &change.key, bytes),
+    }
+}
+
+fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
+    match table {
+        tables::ORDERS => {
+            of::<order::Orders, _>(key, bytes, |id, order| crate::order::OrderView::of(id, &order))
+        }
+        tables::CUSTOMERS => {
+            of::<user::Customers, _>(key, bytes, |id, customer| crate::user::CustomerView::of(id, &customer))
+        }
+        tables::PRODUCTS => of::<catalog::Products, _>(key, bytes, |id, product| {
+            crate::catalog::ProductView::of(id, &product)
+        }),
+        tables::CATEGORIES => of::<catalog::Categories, _>(key, bytes, |slug, category| {
+            crate::catalog::CategoryView::of(slug, &category)
+        }),
+        // The client's keys are records of their own.
+        tables::CLIENTS => of::<user::Clients, _>(key, bytes, |id, client| {
+            crate::user::ClientView::of(id, &client, &[], None)
+        }),
+        tables::API_KEYS => {
+            of::<user::ApiKeys, _>(key, bytes, |id, key| crate::user::ApiKeyView::of(id, &key))
+        }
+        tables::SIGNING_KEYS => of::<user::SigningKeys, _>(key, bytes, |_, key| key),
+        tables::LOCATIONS => of::<inventory::Locations, _>(key, bytes, |(), book| book),
+        tables::STOCK => of::<inventory::Stock, _>(key, bytes, |(sku, location), row| {
+            crate::inventory::StockView::from(&StockLevel { sku, location, row })
+        }),
+        tables::UNMATCHED => of::<payment::UnmatchedObjects, _>(key, bytes, |id, unmatched| {
+            crate::payment::UnmatchedView::of(id, &unmatched)
+        }),
+        tables::SETTINGS => of::<shop::settings::SettingsTable, _>(key, bytes, |(), settings| {
+            crate::settings::SettingsView::from(&settings)
+        }),
+        tables::TOPICS => {
+            of::<broker::Topics, _>(key, bytes, |name, topic| crate::broker::TopicView::of(&name, &topic))
+        }
+        tables::OFFSETS => of::<broker::Offsets, _>(key, bytes, |(_, topic, partition), offset| {
+            crate::broker::PositionInput { topic, partition, seq: offset.seq }
+        }),
+        tables::JOBS => of::<shop::job::Jobs, _>(key, bytes, crate::job::JobView::of),
+        tables::NOTIFICATIONS => of::<email::Notifications, _>(key, bytes, |seq, mail| {
+            crate::email::NotificationView::from((seq, &mail))
+        }),
+        tables::SMS => {
+            of::<sms::Messages, _>(key, bytes, |seq, message| crate::sms::SmsView::from((seq, &message)))
+        }
+        tables::NODES => of::<cluster::Nodes, _>(key, bytes, |_, node| node),
+        tables::JOIN_TOKENS => of::<cluster::JoinTokens, _>(key, bytes, |id, token| {
+            crate::cluster::JoinTokenView::of(id, &token, token.created_at)
+        }),
+        tables::AUTHORITIES => of::<cluster::Authorities, _>(key, bytes, |_, authority| authority),
+        tables::CLUSTER_SETTINGS => {
+            of::<cluster::ClusterSettingsTable, _>(key, bytes, |(), settings| settings.autopilot)
+        }
+        tables::RAISES => of::<cluster::Raises, _>(
+            key,
+            bytes,
+            |active_version, raise| serde_json::json!({ "active_version": active_version, "program": raise.program }),
+        ),
+        tables::AUDIT_RETENTION => of::<shop::audit::RetentionTable, _>(key, bytes, |(), retention| {
+            AuditRetention { days: retention.days }
+        }),
+        tables::SESSIONS => of::<user::Sessions, _>(key, bytes, |_, session| session),
+        tables::STAFF => of::<staff::Members, _>(key, bytes, |_, member| {
+            serde_json::json!({
+                "role": member.role, "invited_at": member.invited_at, "joined_at": member.joined_at,
+                "disabled_at": member.disabled_at,
+            })
+        }),
+        tables::STAFF_ROLES => {
+            of::<staff::Roles, _>(key, bytes, |_, role| serde_json::json!({ "scopes": role.scopes }))
+        }
+        tables::STAFF_SETTINGS => of::<staff::SettingsTable, _>(key, bytes, |(), settings| settings),
+        tables::STAFF_SESSIONS => of::<staff::Sessions, _>(key, bytes, |_, session| session),
+        tables::APPS => of::<oauth::Apps, _>(key, bytes, |_, app| app),
+        tables::ID_TOKEN_KEYS => of::<oauth::IdTokenKeys, _>(
+            key,
+            bytes,
+            |_, key| serde_json::json!({ "created_at": key.created_at, "retired_at": key.retired_at }),
+        ),
+        tables::PASSKEYS => of::<passkey::Passkeys, _>(
+            key,
+            bytes,
+            |_, passkey| serde_json::json!({ "party": passkey.party, "is_backed_up": passkey.is_backed_up }),
+        ),
+        tables::GUARD => of::<shop::guard::GuardTable, _>(key, bytes, |(), guard| guard),
+        tables::PROMOTIONS => of::<promotion::Promotions, _>(key, bytes, |_, promotion| promotion),
+        tables::GIFT_CARDS => of::<shop::payment::gift_card::GiftCards, _>(
+            key,
+            bytes,
+            crate::payment::gift_card::GiftCardView::of,
+        ),
+        tables::TAX => of::<tax::Tax, _>(key, bytes, |(), table| table),
+        tables::SHIPPING => of::<shipping::Shipping, _>(key, bytes, |(), table| table),
+        _ => Ok(Value::Object(serde_json::Map::new())),
+    }
+}
+
+fn of<T: Table, V: Serialize>(
+    key: &[u8],
+    bytes: &[u8],
+    view: impl FnOnce(T::Key, T::Value) -> V,
+) -> Result<Value, Fault> {
+    let view = view(key_of::<T>(key)?, T::Value::decode(bytes)?);
+    serde_json::to_value(view).map_err(|error| Fault::corrupt(T::NAME, error.to_string()))
+}
+
+/// The retention period of the audit trail.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AuditRetention {
+    #[schema(minimum = 90, maximum = 3650, default = 730)]
+    pub days: u32,
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::audit::Changes;
+    use shop::audit::testing::replay_golden_logs;
+    use storage::{Read, Span};
+
+    use super::AuditChangeView;
+
+    #[test]
+    fn every_recorded_change_has_a_view() {
+        let mut count = 0;
+        replay_golden_logs(|bench, _| {
+            for row in bench.view().scan::<Changes>(Span::all()) {
+                AuditChangeView::of(&row.unwrap().1).unwrap();
+                count += 1;
+            }
+        });
+        assert!(count > 100, "{count}");
+    }
+}

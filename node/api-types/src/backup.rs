@@ -1,0 +1,45 @@
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{Cursor, Limit};
+
+/// A backup stored on a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct BackupView {
+    pub name: String,
+    /// The node that stores the backup, which is the node that served this request.
+    pub node: u64,
+    pub bytes: u64,
+    /// The manifest in the backup file, or null if it cannot be read. Verify the backup to confirm that the
+    /// manifest is correct.
+    pub manifest: Option<BackupManifest>,
+}
+
+/// The metadata that a backup file contains.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct BackupManifest {
+    pub cluster: String,
+    /// The cluster id, in hexadecimal.
+    pub cluster_id: String,
+    /// The log index at which the state was copied.
+    pub index: u64,
+    /// The number of records in all tables.
+    pub records: u64,
+    /// The digest of all tables: 128 bits in hexadecimal.
+    pub digest: String,
+    /// The time of the backup, by the clock of the node that wrote it (RFC 3339).
+    pub created_at: String,
+    /// The release of `shopnode` that wrote the backup.
+    pub shopnode: String,
+}
+
+/// The query of `GET /admin/v1/backups`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct BackupsQuery {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<Cursor>,
+}

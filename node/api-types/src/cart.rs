@@ -1,0 +1,278 @@
+//! Carts in the HTTP API.
+
+use serde::{Deserialize, Serialize};
+use shop::actor::Caller;
+use shop::cart::queries::Offer;
+use shop::cart::{AddItem, Cart, ChangeItem, CreateCart, Item, ReplaceItems, State};
+use shop::catalog::{Backorder, Sku};
+use shop::ids::{CartId, CartItemId, ClientId, OrderId};
+use shop::money::{Currency, Money};
+use shop::order::totals;
+use shop::pricing::public_price;
+use shop::private::Private;
+use shop::rejection::Rejection;
+use shop::time::Timestamp;
+use utoipa::ToSchema;
+
+use crate::Checks;
+use crate::order::LineInput;
+use crate::pricing::QuoteView;
+
+/// The body of `POST /store/v1/carts`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CartInput {
+    pub currency: Currency,
+    #[serde(default)]
+    #[schema(max_items = 100)]
+    pub items: Vec<LineInput>,
+}
+
+impl CartInput {
+    /// Returns the command that creates the cart. `owner` is the calling client, or `None` for a guest.
+    pub fn command(self, owner: Option<ClientId>) -> Result<CreateCart, Rejection> {
+        let mut checks = Checks::new();
+        let items = LineInput::all(&mut checks, "/items", self.items, 0);
+        checks.finish()?;
+        Ok(CreateCart { owner, currency: self.currency, items })
+    }
+}
+
+/// The body of `PATCH /store/v1/carts/{id}` (a merge patch, RFC 7396). It replaces all items.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CartPatch {
+    #[schema(max_items = 100)]
+    pub items: Vec<LineInput>,
+}
+
+impl CartPatch {
+    /// Returns the command that replaces the items. `revision` comes from `If-Match`.
+    pub fn command(
+        self,
+        cart: CartId,
+        caller: Caller,
+        revision: Option<u64>,
+    ) -> Result<ReplaceItems, Rejection> {
+        let mut checks = Checks::new();
+        let items = LineInput::all(&mut checks, "/items", self.items, 0);
+        checks.finish()?;
+        Ok(ReplaceItems { cart, caller, revision, items })
+    }
+}
+
+/// Returns the command for the body of `POST /store/v1/carts/{id}/items`, a [`LineInput`]. It adds to what is
+/// in the cart.
+pub fn add_item(
+    input: LineInput,
+    cart: CartId,
+    caller: Caller,
+    revision: Option<u64>,
+) -> Result<AddItem, Rejection> {
+    let mut checks = Checks::new();
+    input.check(&mut checks, "");
+    checks.finish()?;
+    Ok(AddItem { cart, caller, revision, item: input.request() })
+}
+
+/// The body of `PATCH /store/v1/carts/{id}/items/{item}`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ItemPatch {
+    #[serde(deserialize_with = "shop::input::whole")]
+    #[schema(minimum = 1, maximum = 10000)]
+    pub quantity: u32,
+}
+
+impl ItemPatch {
+    /// Returns the command that changes the item. `revision` comes from `If-Match`. Apply checks the bounds
+    /// of the quantity.
+    pub fn command(
+        self,
+        cart: CartId,
+        item: CartItemId,
+        caller: Caller,
+        revision: Option<u64>,
+    ) -> ChangeItem {
+        ChangeItem { cart, caller, revision, item, quantity: self.quantity }
+    }
+}
+
+/// A cart with current prices.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CartView {
+    pub id: CartId,
+    pub status: CartStatus,
+    /// The order that was placed from the cart.
+    pub order_id: Option<OrderId>,
+    pub currency: Currency,
+    pub items: Vec<ItemView>,
+    /// The total of the sellable items, including discounts, shipping and tax. Null if it is out of range.
+    pub total: Option<Money>,
+    /// The breakdown of `total`. Its lines are the sellable items.
+    pub quote: Option<QuoteView>,
+    pub client_id: Option<ClientId>,
+    /// The token for all later requests to this cart. Returned only in the response to a guest's
+    /// `POST /store/v1/carts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub cart_token: Option<Private<String>>,
+    pub created_at: Timestamp,
+    pub updated_at: Timestamp,
+    /// The cart's revision, which is also its ETag.
+    pub revision: u64,
+}
+
+/// The status of a cart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CartStatus {
+    Open,
+    Placed,
+}
+
+/// A cart item: a quantity of one SKU.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ItemView {
+    pub id: CartItemId,
+    pub sku: Sku,
+    pub quantity: u32,
+    /// Whether the item can be bought now in the cart's currency: it is for sale and in stock.
+    pub sellable: bool,
+    pub title: Option<String>,
+    pub unit_price: Option<Money>,
+    pub subtotal: Option<Money>,
+    /// Changes since the item was added to the cart, and what the shopper can do about them. Empty if nothing
+    /// has changed.
+    pub problems: Vec<ItemProblem>,
+}
+
+/// A change that the shopper should see before placing the order.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ItemProblem {
+    pub code: ItemProblemCode,
+    /// A human-readable description of the change, and what the shopper can do.
+    #[schema(example = "Only 3 are left: reduce the quantity.")]
+    pub detail: String,
+    /// For `fewer_left`: the number of units left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left: Option<i64>,
+    /// For `price_changed`: the unit price when the item was added to the cart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<Money>,
+    /// For `price_changed`: the current unit price.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub now: Option<Money>,
+}
+
+/// The type of change. Future releases may add values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ItemProblemCode {
+    /// The item is sold out. An order with it is rejected with `out_of_stock`.
+    SoldOut,
+    /// Fewer units are left than the cart contains. An order for the full quantity is rejected with
+    /// `out_of_stock`.
+    FewerLeft,
+    PriceChanged,
+    /// The item is no longer for sale. An order with it is rejected with `sku_not_sellable`.
+    NotSoldAnyMore,
+}
+
+impl CartView {
+    /// Returns the items that can be bought now.
+    pub fn sellable(&self) -> Vec<LineInput> {
+        let sellable = self.items.iter().filter(|item| item.sellable);
+        sellable.map(|item| LineInput { sku: item.sku.clone(), quantity: item.quantity }).collect()
+    }
+
+    /// Shows the prices of a quote for [`CartView::sellable`].
+    pub fn show(&mut self, quote: Option<QuoteView>) {
+        let lines = quote.iter().flat_map(|quote| &quote.pricing.lines);
+        for (item, line) in self.items.iter_mut().filter(|item| item.sellable).zip(lines) {
+            item.unit_price = Some(Money::new(line.unit_price, self.currency));
+            item.subtotal = Some(Money::new(line.subtotal, self.currency));
+        }
+        self.total = quote.as_ref().map(|quote| quote.total);
+        self.quote = quote;
+    }
+
+    /// Makes the view of a cart, without a token. `offers` comes from
+    /// [`queries::offers`](shop::cart::queries::offers).
+    pub fn of(id: CartId, cart: &Cart, offers: &[Offer], now: Timestamp) -> Self {
+        let items = cart.items.iter().zip(offers);
+        let items: Vec<ItemView> =
+            items.map(|(item, offer)| ItemView::of(item, offer, cart.currency, now)).collect();
+        let mut sums = items.iter().filter(|item| item.sellable).map(|item| item.subtotal);
+        let total = sums.try_fold(0, |sum, part| totals::sum(sum, part?.amount));
+        let (status, order_id) = match cart.state {
+            State::Open => (CartStatus::Open, None),
+            State::Placed { order, .. } => (CartStatus::Placed, Some(order)),
+        };
+        Self {
+            id,
+            status,
+            order_id,
+            currency: cart.currency,
+            items,
+            total: total.map(|total| Money::new(total, cart.currency)),
+            client_id: cart.owner,
+            quote: None,
+            cart_token: None,
+            created_at: cart.created_at,
+            updated_at: cart.updated_at,
+            revision: cart.revision,
+        }
+    }
+}
+
+impl ItemView {
+    fn of(item: &Item, offer: &Offer, currency: Currency, now: Timestamp) -> Self {
+        let sku = offer.sku.as_ref();
+        let unit_price =
+            sku.and_then(|sku| public_price(sku, currency, now)).map(|price| Money::new(price, currency));
+        let subtotal = unit_price.and_then(|price| totals::subtotal(price.amount, item.quantity));
+        let problems = problems(item, offer, unit_price, currency);
+        let is_barred = |problem: &ItemProblem| {
+            matches!(problem.code, ItemProblemCode::SoldOut | ItemProblemCode::NotSoldAnyMore)
+        };
+        Self {
+            id: item.id,
+            sku: item.sku.clone(),
+            quantity: item.quantity,
+            sellable: !problems.iter().any(is_barred),
+            title: sku.map(|sku| sku.title.clone()),
+            unit_price,
+            subtotal: subtotal.map(|amount| Money::new(amount, currency)),
+            problems,
+        }
+    }
+}
+
+fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency) -> Vec<ItemProblem> {
+    let problem = |code, detail: String| ItemProblem { code, detail, left: None, before: None, now: None };
+    let (Some(availability), Some(price)) = (offer.availability, price) else {
+        let detail = "This item is no longer for sale. Remove it from the cart.".to_owned();
+        return vec![problem(ItemProblemCode::NotSoldAnyMore, detail)];
+    };
+    let mut problems = Vec::new();
+    let has_no_end = offer.sku.as_ref().is_some_and(|sku| sku.backorder == Backorder::Allow);
+    if !availability.orderable {
+        problems.push(problem(
+            ItemProblemCode::SoldOut,
+            "This item is sold out. Remove it from the cart, or try again later.".to_owned(),
+        ));
+    } else if !has_no_end && availability.units < i64::from(item.quantity) {
+        let detail = format!("Only {} are left: reduce the quantity.", availability.units);
+        let left = Some(availability.units);
+        problems.push(ItemProblem { left, ..problem(ItemProblemCode::FewerLeft, detail) });
+    }
+    if let Some(then) = offer.price_then.filter(|then| *then != price.amount) {
+        let before = Money::new(then, currency);
+        let detail =
+            format!("The unit price has changed from {before} to {price} since you added this item.");
+        let (before, now) = (Some(before), Some(price));
+        problems.push(ItemProblem { before, now, ..problem(ItemProblemCode::PriceChanged, detail) });
+    }
+    problems
+}

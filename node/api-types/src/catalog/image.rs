@@ -1,0 +1,105 @@
+use serde::{Deserialize, Serialize};
+use shop::catalog::{ImageType, image_in, image_url};
+use storage::BlobHash;
+use utoipa::{IntoParams, ToSchema};
+
+/// The raw bytes of an image.
+#[derive(Debug, ToSchema)]
+#[schema(value_type = String, format = Binary)]
+pub struct ImageBytes(pub Vec<u8>);
+
+/// An image that the shop stores.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImageView {
+    /// The SHA-256 hash of the file as uploaded.
+    #[schema(pattern = "^[0-9a-f]{64}$")]
+    pub hash: String,
+    /// The image's URL, valid on every node of this shop. Use it in a product's `images`. The hash in the URL
+    /// can differ from `hash`, because photos are served without their metadata.
+    pub url: String,
+    #[schema(example = "image/png")]
+    pub content_type: String,
+    pub bytes: u64,
+}
+
+impl ImageView {
+    pub fn of(hash: BlobHash, format: ImageType, bytes: u64) -> Self {
+        let content_type = format.as_str().to_owned();
+        Self { hash: hash.to_string(), url: image_url(hash), content_type, bytes }
+    }
+}
+
+/// The query of `GET /store/v1/images/{hash}`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct ImageQuery {
+    /// The width in pixels. If set, the image is rotated upright and its metadata is removed. Images are
+    /// never enlarged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub width: Option<ImageWidth>,
+}
+
+/// The supported image widths. The set is small, so that resized copies cannot fill the disks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub enum ImageWidth {
+    #[serde(rename = "160")]
+    Px160,
+    #[serde(rename = "320")]
+    Px320,
+    #[serde(rename = "640")]
+    Px640,
+    #[serde(rename = "960")]
+    Px960,
+    #[serde(rename = "1280")]
+    Px1280,
+    #[serde(rename = "1920")]
+    Px1920,
+}
+
+impl ImageWidth {
+    pub const ALL: [Self; 6] =
+        [Self::Px160, Self::Px320, Self::Px640, Self::Px960, Self::Px1280, Self::Px1920];
+
+    pub const fn pixels(self) -> u32 {
+        match self {
+            Self::Px160 => 160,
+            Self::Px320 => 320,
+            Self::Px640 => 640,
+            Self::Px960 => 960,
+            Self::Px1280 => 1_280,
+            Self::Px1920 => 1_920,
+        }
+    }
+}
+
+/// Returns the value of `srcset` (HTML, section 4.8.4.2.1) for an image of this shop; an empty text for other URLs.
+pub(super) fn image_srcset(url: &str) -> String {
+    let Some(Ok(hash)) = image_in(url) else { return String::new() };
+    let url = image_url(hash);
+    let sources = ImageWidth::ALL.map(|width| format!("{url}?width={0} {0}w", width.pixels()));
+    sources.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use shop::catalog::image_url;
+    use storage::BlobHash;
+
+    use super::{ImageWidth, image_srcset};
+
+    #[test]
+    fn browsers_choose_among_all_widths() {
+        let url = image_url(BlobHash([0xab; 32]));
+        let srcset = image_srcset(&url);
+        assert!(srcset.starts_with(&format!("{url}?width=160 160w, {url}?width=320 320w, ")), "{srcset}");
+        assert_eq!(srcset.split(", ").count(), ImageWidth::ALL.len());
+        assert_eq!(image_srcset("https://x.example/1.jpg"), "");
+        // The query has the number that the URL promises.
+        for width in ImageWidth::ALL {
+            assert_eq!(json!(width), json!(width.pixels().to_string()));
+        }
+    }
+}

@@ -1,0 +1,120 @@
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use shop::catalog::{Backorder, Product, ProductDetails, Sku, Slug, Status, Variant, VariantDetails};
+use shop::ids::{ProductId, VariantId};
+use shop::money::Money;
+use shop::pricing::history::{self, CurrentPrice};
+use shop::time::Timestamp;
+use storage::{Fault, Read};
+use utoipa::ToSchema;
+
+use super::image::image_srcset;
+
+/// A product as the API shows it. Its entity tag is its revision.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ProductView {
+    pub id: ProductId,
+    pub title: String,
+    pub slug: Slug,
+    pub description: String,
+    pub status: Status,
+    pub category: Option<Slug>,
+    pub vendor: Option<String>,
+    pub tags: Vec<String>,
+    /// The names of the product's options, in display order.
+    pub options: Vec<String>,
+    pub variants: Vec<VariantView>,
+    /// Image URLs.
+    pub images: Vec<String>,
+    /// The value of the HTML `srcset` attribute for each entry in `images`. Empty for images that the shop
+    /// does not store.
+    #[serde(default)]
+    pub image_srcsets: Vec<String>,
+    pub created_at: Timestamp,
+    pub updated_at: Timestamp,
+    pub revision: u64,
+    /// Omitted if the product has no details.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub details: ProductDetails,
+}
+
+/// A variant as the API shows it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct VariantView {
+    pub id: VariantId,
+    pub sku: Sku,
+    pub options: BTreeMap<String, String>,
+    pub prices: Vec<Money>,
+    pub backorder: Backorder,
+    /// Omitted if all details have their default values.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub details: VariantDetails,
+    /// The current public prices. Returned only by the store API, for variants with price rules or compare-at
+    /// prices.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub current_prices: Vec<CurrentPrice>,
+}
+
+impl ProductView {
+    /// Makes the view for shoppers, and returns the next time at which it changes by itself.
+    pub fn public(
+        read: &impl Read,
+        id: ProductId,
+        product: &Product,
+        now: Timestamp,
+    ) -> Result<(Self, Option<Timestamp>), Fault> {
+        let mut view = Self::of(id, product).without_secrets(now);
+        for (shown, variant) in view.variants.iter_mut().zip(&product.variants) {
+            if !variant.details.price_rules.is_empty() || !variant.details.compare_at.is_empty() {
+                let record = product.sku_record(id, variant);
+                shown.current_prices =
+                    history::current(read, &variant.sku, &record, product.created_at, now)?;
+            }
+        }
+        let rules = product.variants.iter().flat_map(|variant| &variant.details.price_rules);
+        Ok((view, rules.flat_map(|rule| [rule.from, rule.until]).flatten().filter(|at| now < *at).min()))
+    }
+
+    /// Removes costs, customer group prices, and prices that do not currently apply.
+    pub fn without_secrets(mut self, now: Timestamp) -> Self {
+        for VariantView { details, .. } in &mut self.variants {
+            details.cost = None;
+            details
+                .price_rules
+                .retain(|rule| rule.group.is_none() && rule.is_current(rule.price.currency, now));
+        }
+        self
+    }
+
+    /// Makes the view of a product.
+    pub fn of(id: ProductId, product: &Product) -> Self {
+        let variant = |variant: &Variant| VariantView {
+            id: variant.id,
+            sku: variant.sku.clone(),
+            options: product.options.iter().cloned().zip(variant.options.iter().cloned()).collect(),
+            prices: variant.prices.clone(),
+            backorder: variant.backorder,
+            details: variant.details.clone(),
+            current_prices: Vec::new(),
+        };
+        Self {
+            id,
+            title: product.title.clone(),
+            slug: product.slug.clone(),
+            description: product.description.clone(),
+            status: product.status,
+            category: product.category.clone(),
+            vendor: product.vendor.clone(),
+            tags: product.tags.clone(),
+            options: product.options.clone(),
+            variants: product.variants.iter().map(variant).collect(),
+            images: product.images.clone(),
+            image_srcsets: product.images.iter().map(|url| image_srcset(url)).collect(),
+            created_at: product.created_at,
+            updated_at: product.updated_at,
+            revision: product.revision,
+            details: product.details.clone(),
+        }
+    }
+}

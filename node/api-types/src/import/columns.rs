@@ -1,0 +1,202 @@
+use csv::StringRecord;
+use shop::input;
+
+macro_rules! columns {
+    ($($column:ident: $($name:literal),+;)*) => {
+        /// The columns that the import reads. It ignores all others, and names them in a warning.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub(super) enum Column { $($column,)* }
+
+        impl Column {
+            pub(super) const ALL: &'static [Column] = &[$(Column::$column,)*];
+
+            /// The names of the column in headers, in upper or lower case.
+            const fn names(self) -> &'static [&'static str] { match self { $(Column::$column => &[$($name),+],)* } }
+        }
+    };
+}
+
+// The first name is from Shopify's exports until 2026, the second from those since.
+columns! {
+    Handle: "Handle", "URL handle";
+    Title: "Title";
+    Body: "Body (HTML)", "Description";
+    Vendor: "Vendor";
+    Type: "Type";
+    Tags: "Tags";
+    Published: "Published", "Published on online store";
+    Option1Name: "Option1 Name";
+    Option1Value: "Option1 Value";
+    Option2Name: "Option2 Name";
+    Option2Value: "Option2 Value";
+    Option3Name: "Option3 Name";
+    Option3Value: "Option3 Value";
+    VariantSku: "Variant SKU", "SKU";
+    VariantPrice: "Variant Price", "Price";
+    VariantInventoryTracker: "Variant Inventory Tracker", "Inventory tracker";
+    VariantInventoryQty: "Variant Inventory Qty", "Inventory quantity";
+    VariantInventoryPolicy: "Variant Inventory Policy", "Continue selling when out of stock";
+    ImageSrc: "Image Src", "Product image URL";
+    Status: "Status";
+    Grams: "Variant Grams", "Weight value (grams)";
+    Barcode: "Variant Barcode", "Barcode";
+    CompareAt: "Variant Compare At Price", "Compare-at price";
+    Cost: "Cost per item";
+    RequiresShipping: "Variant Requires Shipping", "Requires shipping";
+    Taxable: "Variant Taxable", "Charge tax";
+    GiftCard: "Gift Card";
+    Location: "Location";
+    OnHandNew: "On hand (new)";
+    OnHand: "On hand", "On hand (current)";
+    Available: "Available", "Available (not editable)";
+    Committed: "Committed", "Committed (not editable)";
+    Unavailable: "Unavailable", "Unavailable (not editable)";
+}
+
+/// The columns that only an inventory export has.
+const INVENTORY: [Column; 6] = [
+    Column::Location,
+    Column::OnHandNew,
+    Column::OnHand,
+    Column::Available,
+    Column::Committed,
+    Column::Unavailable,
+];
+
+/// The columns by which an inventory export names a variant, besides those of options.
+const NAMING: [Column; 4] = [Column::Handle, Column::Title, Column::VariantSku, Column::Barcode];
+
+/// The columns with the name and the value of each of the three options.
+pub(super) const OPTIONS: [(Column, Column); 3] = [
+    (Column::Option1Name, Column::Option1Value),
+    (Column::Option2Name, Column::Option2Value),
+    (Column::Option3Name, Column::Option3Value),
+];
+
+/// The place and the name of each column in this file.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Columns {
+    places: Vec<Option<(usize, &'static str)>>,
+    count: usize,
+    /// The names of columns that the import does not read.
+    unused: Vec<String>,
+    /// Whether the file is an inventory export. It has stock alone, and of any part of a product's variants.
+    pub(super) is_inventory: bool,
+    /// In an inventory export with a column for each location: their places and names.
+    pub(super) locations: Vec<(usize, String)>,
+}
+
+impl Columns {
+    pub(super) fn of(header: &StringRecord) -> Self {
+        let fields: Vec<String> = header.iter().map(input::line).collect();
+        let find = |name: &str| fields.iter().position(|field| field.eq_ignore_ascii_case(name));
+        let place = |column: &Column| column.names().iter().find_map(|name| Some((find(name)?, *name)));
+        let places = Column::ALL.iter().map(place).collect();
+        let mut columns = Self { count: fields.len(), places, ..Self::default() };
+
+        let is_option = |column: &Column| OPTIONS.iter().any(|(name, value)| [name, value].contains(&column));
+        let is_of_inventory =
+            |column: &Column| INVENTORY.contains(column) || NAMING.contains(column) || is_option(column);
+        let has_states = INVENTORY.iter().any(|column| columns.has(*column));
+        // The export of available units alone names each location in a column after the country of origin.
+        let origin = find("COO").filter(|_| !has_states);
+        columns.is_inventory = (has_states || origin.is_some())
+            && Column::ALL.iter().all(|column| is_of_inventory(column) || !columns.has(*column));
+        let ignored: &[Column] = if columns.is_inventory { &[Column::Barcode] } else { &INVENTORY };
+        ignored.iter().for_each(|column| columns.places[*column as usize] = None);
+
+        for (at, name) in fields.into_iter().enumerate().filter(|(_, name)| !name.is_empty()) {
+            if columns.places.iter().flatten().any(|(place, _)| *place == at) {
+                continue;
+            }
+            let is_location = columns.is_inventory && origin.is_some_and(|origin| at > origin);
+            if is_location && !name.starts_with("Variant ") {
+                columns.locations.push((at, name));
+            } else {
+                columns.unused.push(name);
+            }
+        }
+        columns
+    }
+
+    /// Returns the columns without which the file is no export.
+    pub(super) fn missing(&self) -> Vec<Column> {
+        let has_units = [Column::OnHandNew, Column::Available].iter().any(|column| self.has(*column));
+        let required: &[Column] = match self.is_inventory {
+            false => &[Column::Handle, Column::Title],
+            true if has_units || !self.locations.is_empty() => &[Column::Handle],
+            true => &[Column::Handle, Column::OnHand],
+        };
+        required.iter().copied().filter(|column| !self.has(*column)).collect()
+    }
+
+    pub(super) fn has(&self, column: Column) -> bool {
+        self.place(column).is_some()
+    }
+
+    /// Returns the number of known columns.
+    pub(super) fn known(&self) -> usize {
+        self.places.iter().flatten().count()
+    }
+
+    /// Returns the file's name for a column, or its oldest name if the file does not have it.
+    pub(super) fn name(&self, column: Column) -> &'static str {
+        self.place(column).map_or(column.names()[0], |(_, name)| name)
+    }
+
+    /// Returns the names of the columns that the import does not read.
+    pub(super) fn unused(&self) -> &[String] {
+        &self.unused
+    }
+
+    /// Returns the place and the name of a column.
+    pub(super) fn place(&self, column: Column) -> Option<(usize, &'static str)> {
+        self.places.get(column as usize).copied().flatten()
+    }
+}
+
+/// One row, by column.
+#[derive(Debug)]
+pub(super) struct Row<'a> {
+    pub(super) columns: &'a Columns,
+    record: &'a StringRecord,
+    /// The line of the file on which it begins, from 1.
+    pub(super) line: u32,
+}
+
+impl<'a> Row<'a> {
+    pub(super) fn of(columns: &'a Columns, record: &'a StringRecord, line: u32) -> Self {
+        Self { columns, record, line }
+    }
+
+    /// Returns a column's field. It is empty if the file has no such column.
+    pub(super) fn text(&self, column: Column) -> &'a str {
+        self.columns.place(column).map_or("", |(at, _)| self.field(at))
+    }
+
+    /// Returns a field without spaces around it, and without the apostrophe by which spreadsheets mark a text.
+    pub(super) fn field(&self, at: usize) -> &'a str {
+        let text = self.record.get(at).unwrap_or_default().trim();
+        match text.strip_prefix('\'') {
+            Some(rest) if rest.starts_with(['=', '+', '-', '@']) => rest,
+            _ => text,
+        }
+    }
+
+    /// Returns the SKU as it is written. Spreadsheets write an apostrophe before a number that is meant as text.
+    pub(super) fn sku(&self) -> &'a str {
+        let text = self.text(Column::VariantSku);
+        text.strip_prefix('\'').unwrap_or(text)
+    }
+
+    /// Returns whether the row repeats the header, as in files that were joined.
+    pub(super) fn is_header(&self) -> bool {
+        let mut known = self.columns.places.iter().flatten().take(2);
+        known.all(|(at, name)| self.field(*at).trim_start_matches('\u{feff}').eq_ignore_ascii_case(name))
+    }
+
+    /// Returns whether the row has more fields than the header.
+    pub(super) fn is_too_long(&self) -> bool {
+        self.record.iter().skip(self.columns.count).any(|field| !field.is_empty())
+    }
+}

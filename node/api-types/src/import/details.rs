@@ -1,0 +1,84 @@
+//! The columns with details of a variant. An unreadable cell causes a warning, and the product is still
+//! imported.
+
+use shop::catalog::VariantDetails;
+use shop::money::{Currency, Money};
+
+use super::amount::{ROUNDED, is_rounded, minor_units, whole_part};
+use super::columns::{Column, Columns};
+use super::group::Numbers;
+use super::truth;
+
+pub(super) const COLUMNS: [Column; 6] = [
+    Column::Grams,
+    Column::Barcode,
+    Column::CompareAt,
+    Column::Cost,
+    Column::RequiresShipping,
+    Column::Taxable,
+];
+
+const EXEMPT: &str = "exempt";
+
+/// Reads a cell that is not empty.
+pub(super) fn read(
+    details: &mut VariantDetails,
+    column: Column,
+    text: &str,
+    numbers: Numbers,
+) -> Result<(), String> {
+    let money = || {
+        minor_units(text, numbers.currency, numbers.decimal)
+            .map(|amount| Money::new(amount, numbers.currency))
+    };
+    let is_true = || truth(text).ok_or("expected TRUE or FALSE");
+    match column {
+        Column::Grams => {
+            // Weights that were entered in ounces are exported with many decimals.
+            let grams = whole_part(text, numbers.decimal).and_then(|grams| grams.parse().ok());
+            details.weight_grams = Some(grams.ok_or("expected grams, like 250")?);
+        }
+        Column::Barcode if is_rounded(text) => return Err(ROUNDED.to_owned()),
+        Column::Barcode if text.len() > 64 || text.contains(char::is_control) => {
+            return Err("expected one line of up to 64 characters".to_owned());
+        }
+        Column::Barcode => {
+            details.barcode = Some(text.trim_start_matches('\'').to_owned()).filter(|code| !code.is_empty())
+        }
+        Column::CompareAt => details.compare_at = vec![money()?],
+        Column::Cost => details.cost = Some(money()?),
+        Column::RequiresShipping => details.needs_shipping = is_true()?,
+        Column::Taxable if !is_true()? => details.tax_category = EXEMPT.parse().ok(),
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Returns the shop's details with what the file says. An empty cell ends a compare-at price, and keeps weight, barcode
+/// and cost.
+pub(super) fn merge(
+    columns: &Columns,
+    known: &VariantDetails,
+    said: &VariantDetails,
+    currency: Currency,
+) -> VariantDetails {
+    let mut merged = known.clone();
+    merged.weight_grams = said.weight_grams.or(known.weight_grams);
+    merged.barcode = said.barcode.clone().or(merged.barcode);
+    merged.cost = said.cost.or(known.cost);
+    if columns.has(Column::CompareAt) && said.compare_at_in(currency) != known.compare_at_in(currency) {
+        merged.compare_at.retain(|price| price.currency != currency);
+        merged.compare_at.extend(&said.compare_at);
+    }
+    if columns.has(Column::VariantInventoryTracker) {
+        merged.tracks_stock = said.tracks_stock;
+    }
+    if columns.has(Column::RequiresShipping) {
+        merged.needs_shipping = said.needs_shipping;
+    }
+    if columns.has(Column::Taxable) {
+        merged.tax_category =
+            said.tax_category.clone().or(merged.tax_category.filter(|category| category.as_str() != EXEMPT));
+    }
+    merged
+}

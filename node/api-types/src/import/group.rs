@@ -1,0 +1,390 @@
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use shop::catalog::{
+    Backorder, Content, MAX_IMAGES, MAX_SKU_LEN, MAX_VARIANTS, Sku, Slug, Status, VariantContent,
+    VariantDetails,
+};
+use shop::input::code;
+use shop::money::{Currency, Money};
+
+use super::amount::{Decimal, clipped, minor_units, units};
+use super::columns::{Column, Columns, OPTIONS, Row};
+use super::fit::Cell;
+use super::handle::Handle;
+use super::inventory::{self, Level};
+use super::notes::Notes;
+use super::origin::RowSku;
+use super::places::Places;
+use super::rows::hashed;
+use super::sku::{derive_sku, read_sku, unique_sku};
+use super::{Counted, Found, Inventory, Origin, Part, details, truth};
+use crate::Checks;
+use crate::catalog::check_content;
+
+/// The rows of one product, as far as they were read.
+#[derive(Debug)]
+pub(super) struct Group {
+    handle: Handle,
+    columns: Arc<Columns>,
+    numbers: Numbers,
+    /// The line of its first row.
+    line: u32,
+    title: String,
+    description: String,
+    vendor: String,
+    kind: String,
+    tags: String,
+    published: String,
+    status: String,
+    gift_card: String,
+    options: Vec<String>,
+    variants: Vec<VariantRow>,
+    images: Vec<String>,
+    /// In place of variants, if the file is an inventory export.
+    levels: Vec<Level>,
+    /// Rows with a quantity, as [`Survey::items`](super::Survey::items) counts them.
+    quantities: u32,
+    notes: Notes,
+}
+
+/// A row with a variant.
+#[derive(Debug)]
+struct VariantRow {
+    line: u32,
+    sku: String,
+    values: Vec<String>,
+    price: String,
+    quantity: String,
+    policy: String,
+    is_tracked: bool,
+    details: Vec<(Column, String)>,
+}
+
+/// How the file's numbers are to be read.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Numbers {
+    pub currency: Currency,
+    pub decimal: Option<Decimal>,
+}
+
+impl Group {
+    /// Begins a product with its first row.
+    pub(super) fn begin(handle: Handle, columns: Arc<Columns>, numbers: Numbers, row: &Row<'_>) -> Self {
+        let text = |column| row.text(column).to_owned();
+        let names = OPTIONS.iter().map(|(name, _)| text(*name)).take_while(|name| !name.is_empty());
+        let mut options: Vec<String> = names.collect();
+        // Shopify writes a product without options in this way.
+        if options == ["Title"] && row.text(Column::Option1Value) == "Default Title" {
+            options.clear();
+        }
+        Self {
+            handle,
+            columns,
+            numbers,
+            line: row.line,
+            title: text(Column::Title),
+            description: text(Column::Body),
+            vendor: text(Column::Vendor),
+            kind: text(Column::Type),
+            tags: text(Column::Tags),
+            published: text(Column::Published),
+            status: text(Column::Status),
+            gift_card: text(Column::GiftCard),
+            options,
+            variants: Vec::new(),
+            images: Vec::new(),
+            levels: Vec::new(),
+            quantities: 0,
+            notes: Notes::default(),
+        }
+    }
+
+    /// Adds a row to the product, including the first one.
+    pub(super) fn add(&mut self, row: &Row<'_>) {
+        let quantity = row.text(Column::VariantInventoryQty);
+        self.quantities += u32::from(!quantity.is_empty());
+        if row.is_too_long() {
+            let detail = "the row has more fields than the header: check for an unquoted comma";
+            return self.notes.fail(row.line, "", detail);
+        }
+        if self.columns.is_inventory {
+            return inventory::read(row, self.numbers.decimal, &mut self.levels, &mut self.notes);
+        }
+        let image = row.text(Column::ImageSrc);
+        // One image more than allowed is kept, so that the excess is reported.
+        if !image.is_empty()
+            && self.images.len() <= MAX_IMAGES
+            && !self.images.iter().any(|known| known == image)
+        {
+            self.images.push(image.to_owned());
+        }
+        let speaks = [Column::Option1Value, Column::VariantSku, Column::VariantPrice];
+        let has_variant = row.line == self.line || speaks.iter().any(|column| !row.text(*column).is_empty());
+        if has_variant && self.variants.len() <= MAX_VARIANTS {
+            let value = |(_, value): &(Column, Column)| row.text(*value).to_owned();
+            let tracker = Column::VariantInventoryTracker;
+            self.variants.push(VariantRow {
+                line: row.line,
+                sku: row.sku().to_owned(),
+                values: OPTIONS.iter().take(self.options.len()).map(value).collect(),
+                price: code(row.text(Column::VariantPrice)),
+                quantity: code(quantity),
+                details: details::COLUMNS
+                    .into_iter()
+                    .map(|column| (column, code(row.text(column))))
+                    .filter(|(_, text)| !text.is_empty())
+                    .collect(),
+                policy: row.text(Column::VariantInventoryPolicy).to_owned(),
+                is_tracked: !self.columns.has(tracker) || !row.text(tracker).is_empty(),
+            });
+        }
+    }
+
+    /// Leaves the product out, because its rows are too far apart to be kept in memory.
+    pub(super) fn give_up(&mut self) {
+        if self.notes.error_count == 0 {
+            let detail = "too many products have non-consecutive rows: sort the file by handle";
+            self.notes.fail(self.line, self.columns.name(Column::Handle), detail);
+        }
+        (self.description, self.variants, self.images, self.levels) = Default::default();
+    }
+
+    /// Leaves the product out, because a row after it has no handle. It may belong to it, and the import
+    /// would delete variants that it does not find in the file.
+    pub(super) fn break_off(&mut self) {
+        let detail =
+            "the row after this product has no handle and may belong to this product: add its handle";
+        self.notes.fail(self.line, "", detail);
+    }
+
+    /// Returns an estimate of the memory that the product takes.
+    pub(super) fn bytes(&self) -> usize {
+        let images: usize = self.images.iter().map(String::len).sum();
+        self.description.len() + images + 600 * (self.variants.len() + self.levels.len()) + 500
+    }
+
+    /// Returns the product or its inventory, unless it has errors. `repeated` has the hashes of the SKUs that the file
+    /// has more than once, and `seen` those of the products before this one.
+    pub(super) fn finish(mut self, repeated: &BTreeSet<u64>, seen: &mut BTreeSet<u64>) -> Part {
+        let mut part = Part { items: 1 + self.quantities, ..Part::default() };
+        // The errors of the rows themselves are reported already.
+        if self.notes.error_count == 0 {
+            if self.columns.is_inventory {
+                let Self { handle, columns, line, title, levels, .. } = self;
+                part.inventory = Some(Inventory { handle, columns, line, title, levels });
+            } else {
+                part.product = self.product(repeated, seen);
+            }
+        }
+        Part { notes: self.notes, ..part }
+    }
+
+    fn product(&mut self, repeated: &BTreeSet<u64>, seen: &mut BTreeSet<u64>) -> Option<Found> {
+        let rows = std::mem::take(&mut self.variants);
+        let lines = rows.iter().map(|row| row.line).collect();
+        let places = Places { line: self.line, variants: lines, columns: Arc::clone(&self.columns) };
+        let (mut variants, mut skus, mut stock) = (Vec::with_capacity(rows.len()), Vec::new(), Vec::new());
+        let mut own = BTreeMap::new();
+        for (number, row) in rows.iter().enumerate() {
+            let Some(mut variant) = self.variant(row) else { continue };
+            let key = hashed(variant.sku.as_str());
+            // A row that repeats another one's options too is an error, and no further variant.
+            let is_taken = *own.entry(key).or_insert(&row.values) != &row.values || seen.contains(&key);
+            let is_shared = is_taken || repeated.contains(&hashed(&row.sku));
+            skus.push(RowSku { sku: variant.sku.clone(), is_given: !row.sku.is_empty(), is_shared });
+            if is_taken {
+                variant.sku = unique_sku(&variant.sku, &self.handle, &variant.options);
+            }
+            if let Some(on_hand) = self.on_hand(row) {
+                stock.push(Counted { variant: number, sku: variant.sku.clone(), location: None, on_hand });
+            }
+            variants.push(variant);
+        }
+        let is_gift_card = self.is_gift_card();
+        let status = match self.status() {
+            Status::Published if is_gift_card => Status::Draft,
+            status => status,
+        };
+        let content = self.content(status, variants);
+        // Variants with errors are missing here: their errors are reported already.
+        if content.variants.len() == rows.len() {
+            self.check(&content, &places);
+        }
+        if self.notes.error_count > 0 {
+            return None;
+        }
+        seen.extend(content.variants.iter().map(|variant| hashed(variant.sku.as_str())));
+        Some(Found {
+            content,
+            stock,
+            places,
+            origin: Origin { handle: self.handle.clone(), skus, is_gift_card },
+        })
+    }
+
+    fn sku(&mut self, row: &VariantRow) -> Option<Sku> {
+        if row.sku.is_empty() {
+            return derive_sku(self.handle.slug.as_str(), &row.values);
+        }
+        let column = self.columns.name(Column::VariantSku);
+        let (sku, is_changed) =
+            read_sku(&row.sku).map_err(|detail| self.notes.fail(row.line, column, detail)).ok()?;
+        if is_changed {
+            let detail = format!(
+                "a SKU is limited to {MAX_SKU_LEN} printable characters: this SKU is imported as {sku}"
+            );
+            self.notes.warn(row.line, column, detail);
+        }
+        Some(sku)
+    }
+
+    fn variant(&mut self, row: &VariantRow) -> Option<VariantContent> {
+        let (before, numbers) = (self.notes.error_count, self.numbers);
+        let sku = self.sku(row);
+        let values = row.values.iter().zip(OPTIONS);
+        let options = values
+            .map(|(value, (_, column))| {
+                Cell::at(&mut self.notes, &self.columns, row.line, column).line(value, 255)
+            })
+            .collect();
+        let mut fail = |column, detail| self.notes.fail(row.line, self.columns.name(column), detail);
+        for (value, (_, column)) in row.values.iter().zip(OPTIONS) {
+            if value.is_empty() {
+                fail(column, "each variant must have a value for each option".to_owned());
+            }
+        }
+        let mut prices = Vec::new();
+        if !row.price.is_empty() {
+            match minor_units(&row.price, numbers.currency, numbers.decimal) {
+                Ok(amount) => prices.push(Money::new(amount, numbers.currency)),
+                Err(detail) => fail(Column::VariantPrice, detail),
+            }
+        }
+        let backorder = match row.policy.to_ascii_lowercase().as_str() {
+            // Stock that is not counted cannot run out.
+            _ if !row.is_tracked => Backorder::Allow,
+            "" | "deny" => Backorder::Refuse,
+            "continue" => Backorder::Allow,
+            text => match truth(text) {
+                Some(true) => Backorder::Allow,
+                Some(false) => Backorder::Refuse,
+                None => {
+                    fail(Column::VariantInventoryPolicy, "expected deny or continue".to_owned());
+                    Backorder::Refuse
+                }
+            },
+        };
+        let sku = sku.filter(|_| self.notes.error_count == before)?;
+        let mut details = VariantDetails { tracks_stock: row.is_tracked, ..VariantDetails::default() };
+        for (column, text) in &row.details {
+            if let Err(reason) = details::read(&mut details, *column, text, numbers) {
+                self.notes.warn(
+                    row.line,
+                    self.columns.name(*column),
+                    format!("this cell is treated as empty: {reason}"),
+                );
+            }
+        }
+        Some(VariantContent { sku, options, prices, backorder, details })
+    }
+
+    /// Returns the units on hand that a row names.
+    fn on_hand(&mut self, row: &VariantRow) -> Option<i64> {
+        if row.quantity.is_empty() || !row.is_tracked {
+            return None;
+        }
+        let column = self.columns.name(Column::VariantInventoryQty);
+        match units(&row.quantity, self.numbers.decimal) {
+            Ok(units) if units < 0 => {
+                let detail = format!("{} is imported as 0: the variant was oversold", clipped(&row.quantity));
+                self.notes.warn(row.line, column, detail);
+                Some(0)
+            }
+            Ok(units) => Some(units),
+            Err(detail) => {
+                self.notes.fail(row.line, column, detail);
+                None
+            }
+        }
+    }
+
+    fn is_gift_card(&mut self) -> bool {
+        let column = self.columns.name(Column::GiftCard);
+        let is_one = if self.gift_card.is_empty() { Some(false) } else { truth(&self.gift_card) };
+        match is_one {
+            Some(true) => {
+                let detail = "this gift card product is not for sale, because buying a product does not issue a gift card";
+                self.notes.warn(self.line, column, detail);
+            }
+            Some(false) => {}
+            None => self.notes.fail(self.line, column, "expected TRUE or FALSE"),
+        }
+        is_one == Some(true)
+    }
+
+    fn status(&mut self) -> Status {
+        let mut fail = |column, detail: &str| self.notes.fail(self.line, self.columns.name(column), detail);
+        let published = match self.published.as_str() {
+            "" => true,
+            text => truth(text).unwrap_or_else(|| {
+                fail(Column::Published, "expected TRUE or FALSE");
+                false
+            }),
+        };
+        match self.status.to_ascii_lowercase().as_str() {
+            "" | "active" if published => Status::Published,
+            "" | "active" | "draft" => Status::Draft,
+            "archived" => Status::Archived,
+            "unlisted" => {
+                let detail = "unlisted products are imported as drafts: they cannot be bought until they are published";
+                self.notes.warn(self.line, self.columns.name(Column::Status), detail);
+                Status::Draft
+            }
+            _ => {
+                fail(Column::Status, "expected active, draft or archived");
+                Status::Draft
+            }
+        }
+    }
+
+    fn content(&mut self, status: Status, variants: Vec<VariantContent>) -> Content {
+        let (notes, columns, line) = (&mut self.notes, &*self.columns, self.line);
+        let mut text =
+            |column, text: &str, max_chars| Cell::at(notes, columns, line, column).line(text, max_chars);
+        let title = text(Column::Title, &self.title, 255);
+        let vendor = Some(text(Column::Vendor, &self.vendor, 255)).filter(|vendor| !vendor.is_empty());
+        let kind = text(Column::Type, &self.kind, 100);
+        let options =
+            self.options.iter().zip(OPTIONS).map(|(name, (column, _))| text(column, name, 100)).collect();
+        let category = Slug::derive(&kind);
+        Content {
+            title,
+            slug: self.handle.slug.clone(),
+            description: Cell::at(notes, columns, line, Column::Body).description(&self.description),
+            status,
+            category_title: category.as_ref().map(|_| kind),
+            category,
+            vendor,
+            tags: Cell::at(notes, columns, line, Column::Tags).tags(&self.tags),
+            options,
+            variants,
+            images: Cell::at(notes, columns, line, Column::ImageSrc).list(self.images.clone(), MAX_IMAGES),
+            details: Default::default(),
+        }
+    }
+
+    /// Checks the bounds that all products have, and reports errors by row and column.
+    fn check(&mut self, content: &Content, places: &Places) {
+        let mut checks = Checks::new();
+        check_content(content, &mut checks);
+        let Err(rejection) = checks.finish() else { return };
+        // A file without option columns leaves variants with the shop's own options. These are checked when
+        // they are known.
+        let is_open = |pointer: &str| self.columns.lacks_options() && pointer.ends_with("/options");
+        for at in rejection.errors.into_iter().filter(|at| !is_open(&at.pointer)) {
+            let (line, column) = places.at(&at.pointer);
+            self.notes.fail(line, column, at.detail);
+        }
+    }
+}

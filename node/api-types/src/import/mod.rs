@@ -1,0 +1,73 @@
+//! Reads the product and inventory files that Shopify exports, as a pure function. It returns products, stock and
+//! errors by row and column, one product after the other.
+//!
+//! A file is read twice. [`Survey`] finds out whether it can be read to its end, its decimal sign, and which
+//! handles and SKUs it repeats. [`Products`] then reads product by product, so memory does not grow with the
+//! file.
+//!
+//! A product has several rows with the same handle. The first row has the product's own data: title,
+//! description, vendor, type, tags, status. Each row with an option value, a SKU or a price has a variant.
+//! Other rows have only a further image. A product with an error is left out whole, and the others are
+//! imported. Data without a column in the file stays as it is.
+
+pub(crate) mod amount;
+mod columns;
+mod details;
+mod fit;
+mod group;
+mod handle;
+mod inventory;
+mod notes;
+mod origin;
+mod places;
+mod products;
+mod rows;
+mod sku;
+mod survey;
+#[cfg(test)]
+mod tests;
+mod unsaid;
+
+pub use amount::Decimal;
+pub use inventory::Inventory;
+pub use notes::Notes;
+pub use origin::Origin;
+pub use places::Places;
+pub use products::{Part, Products};
+use shop::catalog::{Content, Sku};
+use shop::ids::LocationId;
+pub use survey::{Hints, Survey};
+
+/// The largest file: 256 MiB.
+pub const MAX_FILE_BYTES: u64 = 256 * 1024 * 1024;
+/// The maximum number of rows in a file.
+pub const MAX_ROWS: u32 = 500_000;
+
+/// A product of the file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Found {
+    pub content: Content,
+    pub stock: Vec<Counted>,
+    pub places: Places,
+    pub origin: Origin,
+}
+
+/// The counted units of a variant.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Counted {
+    /// The variant's position in its product.
+    pub variant: usize,
+    pub sku: Sku,
+    /// `None`: the default location.
+    pub location: Option<LocationId>,
+    pub on_hand: i64,
+}
+
+/// Reads truth values as Shopify writes them, and as spreadsheets in other languages save them.
+pub(crate) fn truth(text: &str) -> Option<bool> {
+    match text.to_lowercase().as_str() {
+        "true" | "yes" | "1" | "wahr" | "vrai" | "verdadero" | "vero" | "waar" | "verdadeiro" => Some(true),
+        "false" | "no" | "0" | "falsch" | "faux" | "falso" | "onwaar" => Some(false),
+        _ => None,
+    }
+}

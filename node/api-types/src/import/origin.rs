@@ -1,0 +1,100 @@
+//! Matches a product of the file with the shop's, so that slugs and SKUs stay where earlier imports put them.
+
+use std::collections::BTreeSet;
+
+use shop::catalog::{self, Content, Sku, Slug, VariantContent};
+use storage::{Fault, Read};
+
+use super::columns::Column;
+use super::handle::Handle;
+use super::sku::{came_from, unique_sku};
+use super::{Found, Notes};
+
+/// What the file says about a product, besides its content.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Origin {
+    pub(super) handle: Handle,
+    /// One for each variant.
+    pub(super) skus: Vec<RowSku>,
+    pub(super) is_gift_card: bool,
+}
+
+/// A row's SKU before it is made unique.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct RowSku {
+    pub sku: Sku,
+    /// Whether the row has it. Otherwise it is made from handle and options.
+    pub is_given: bool,
+    /// Whether another row of the file has it too.
+    pub is_shared: bool,
+}
+
+impl Found {
+    /// Returns the shop's product, and gives this one its slug and SKUs. `claimed` is kept from one product of the file
+    /// to the next.
+    pub fn identify(
+        &mut self,
+        read: &impl Read,
+        claimed: &mut BTreeSet<Slug>,
+        notes: &mut Notes,
+    ) -> Result<Option<Content>, Fault> {
+        let Origin { handle, skus, .. } = &self.origin;
+        let given = skus.iter().filter(|row| row.is_given).map(|row| &row.sku).collect();
+        let known = handle.product(read, &self.content.title, &given, claimed)?;
+        match &known {
+            Some(known) => self.content.slug = known.slug.clone(),
+            None if handle.has_hash() => {
+                let detail =
+                    format!("this handle is not a valid slug: the product gets the slug {}", handle.slug);
+                notes.warn(self.places.line, self.places.columns.name(Column::Handle), detail);
+            }
+            None => {}
+        }
+        self.settle_skus(read, known.as_ref(), notes)?;
+        Ok(known)
+    }
+
+    /// A variant of the shop keeps its SKU, and so its stock, in whatever order the rows that share a SKU come.
+    fn settle_skus(
+        &mut self,
+        read: &impl Read,
+        known: Option<&Content>,
+        notes: &mut Notes,
+    ) -> Result<(), Fault> {
+        let Origin { handle, skus, .. } = &self.origin;
+        let stored = known.map_or(&[][..], |known| &known.variants);
+        let (lacks_options, has_other_slug) =
+            (self.places.columns.lacks_options(), self.content.slug != handle.slug);
+        let earlier = |(variant, row): (&VariantContent, &RowSku)| {
+            let mut alike = stored.iter().filter(|known| lacks_options || known.options == variant.options);
+            let found =
+                alike.find(|known| came_from(known, &row.sku, handle) || (has_other_slug && !row.is_given));
+            found.map(|known| &known.sku)
+        };
+        let kept: Vec<Option<&Sku>> = self.content.variants.iter().zip(skus).map(earlier).collect();
+        for (at, (variant, row)) in self.content.variants.iter_mut().zip(skus).enumerate() {
+            if let Some(sku) = kept[at] {
+                variant.sku = sku.clone();
+            } else if row.is_shared {
+                let is_own = stored.iter().any(|known| known.sku == row.sku);
+                if kept.contains(&Some(&row.sku)) || (!is_own && catalog::sku(read, &row.sku)?.is_some()) {
+                    variant.sku = unique_sku(&row.sku, handle, &variant.options);
+                }
+            }
+            if row.is_given && variant.sku != row.sku {
+                let (line, column) = self.places.of_sku(at);
+                notes.warn(
+                    line,
+                    column,
+                    format!("SKU {} is not unique: this variant gets {}", row.sku, variant.sku),
+                );
+            }
+        }
+        for counted in &mut self.stock {
+            if let Some(variant) = self.content.variants.get(counted.variant) {
+                counted.sku = variant.sku.clone();
+            }
+        }
+        Ok(())
+    }
+}

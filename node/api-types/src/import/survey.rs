@@ -1,0 +1,133 @@
+//! Reads a whole file once, to learn what the import must know before it reads product by product.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read, Seek};
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use shop::job::JobError;
+
+use super::amount::Decimal;
+use super::columns::{Column, Columns};
+use super::handle::Clashes;
+use super::rows::{Next, Rows, hashed};
+use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable};
+
+/// How to read the file where it does not say so itself.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Hints {
+    /// The user's choice; `None`: it is detected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encoding: Option<Encoding>,
+    /// The `charset` of the media type.
+    pub charset: Option<Encoding>,
+    pub decimal: Option<Decimal>,
+}
+
+/// The results of the first pass through a file.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Survey {
+    pub(super) sheet: Spreadsheet,
+    pub(super) columns: Arc<Columns>,
+    /// The decimal sign of its numbers, if a number shows it clearly.
+    pub(super) decimal: Option<Decimal>,
+    /// Products with non-consecutive rows: the number of runs of rows, by the key of the handle.
+    pub(super) scattered: BTreeMap<u64, u32>,
+    pub(super) clashes: Clashes,
+    /// The hashes of the SKUs that several rows have.
+    pub(super) repeated_skus: BTreeSet<u64>,
+    /// The number of products and of rows with stock.
+    pub items: u32,
+    /// The reasons why the file is no export, or cannot be read to its end. With any, nothing of it is imported.
+    pub errors: Vec<JobError>,
+}
+
+impl Survey {
+    /// Reads a file once.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn of(file: impl Read + Seek, hints: Hints) -> io::Result<Self> {
+        let mut survey = Self::default();
+        if let Err(error) = survey.read(file, hints) {
+            let Unreadable { row, detail } = error.downcast::<Unreadable>()?;
+            (survey.items, survey.errors) = (0, vec![JobError { row, column: String::new(), detail }]);
+        }
+        Ok(survey)
+    }
+
+    fn read(&mut self, mut file: impl Read + Seek, hints: Hints) -> io::Result<()> {
+        self.sheet = Spreadsheet::open(&mut file, hints.encoding, hints.charset, |header| {
+            let columns = Columns::of(header);
+            (columns.missing().is_empty(), columns.known())
+        })?;
+        self.columns = Arc::new(Columns::of(&self.sheet.header));
+        let mut rows = Rows::of(file, &self.sheet, Arc::clone(&self.columns))?;
+        for column in self.columns.missing() {
+            self.errors.push(JobError {
+                row: if self.columns.known() == 0 { 1 } else { rows.line() },
+                column: self.columns.name(column).to_owned(),
+                detail: "this required column is missing: check that the file is a product export".to_owned(),
+            });
+        }
+        if !self.errors.is_empty() {
+            return Ok(());
+        }
+        let (mut runs, mut skus, mut signs) = (Vec::new(), Vec::new(), [false; 2]);
+        loop {
+            match rows.next()? {
+                Next::Row { row, handle, begins } => {
+                    runs.extend(begins.then(|| (handle.plain_key(), handle.key())));
+                    skus.extend(Some(row.sku()).filter(|sku| !sku.is_empty()).map(hashed));
+                    let quantity = row.text(Column::VariantInventoryQty);
+                    self.items = self.items.saturating_add(u32::from(!quantity.is_empty()));
+                    for text in [row.text(Column::VariantPrice), quantity] {
+                        if let Some(sign) = Decimal::of(text) {
+                            signs[sign as usize] = true;
+                        }
+                    }
+                }
+                Next::Nameless { .. } => {}
+                Next::End => break,
+            }
+        }
+        self.decimal = match signs {
+            _ if self.sheet.is_workbook() => Some(Decimal::Point),
+            _ if hints.decimal.is_some() => hints.decimal,
+            [true, false] => Some(Decimal::Point),
+            [false, true] => Some(Decimal::Comma),
+            _ => None,
+        };
+        skus.sort_unstable();
+        self.repeated_skus = skus.windows(2).filter(|two| two[0] == two[1]).map(|two| two[0]).collect();
+        self.count_products(runs);
+        Ok(())
+    }
+
+    /// `runs` has the keys of the plain slug and of the handle, for each run of a product's rows.
+    fn count_products(&mut self, mut runs: Vec<(u64, u64)>) {
+        runs.sort_unstable_by_key(|(_, key)| *key);
+        for product in runs.chunk_by(|one, other| one.1 == other.1) {
+            self.items = self.items.saturating_add(1);
+            if let [(_, key), _, ..] = product {
+                self.scattered.insert(*key, product.len() as u32);
+            }
+        }
+        runs.sort_unstable();
+        runs.dedup();
+        for handles in runs.chunk_by(|one, other| one.0 == other.0).filter(|handles| handles.len() > 1) {
+            self.clashes.insert(handles[0].0, handles.iter().any(|(plain, key)| plain == key));
+        }
+    }
+
+    /// Returns the names of the columns that the import does not read.
+    pub fn unused(&self) -> &[String] {
+        self.columns.unused()
+    }
+
+    /// Returns how the file was read, unless it is CSV in UTF-8.
+    pub fn read_as(&self) -> Option<&str> {
+        self.sheet.read_as.as_deref()
+    }
+}

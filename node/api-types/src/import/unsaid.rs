@@ -1,0 +1,131 @@
+//! Keeps the shop's data for which a file has no column. A list of prices changes prices only, and a list of
+//! stock changes stock only.
+
+use shop::catalog::{Backorder, Content, VariantContent};
+use shop::money::Currency;
+
+use super::Found;
+use super::columns::{Column, Columns};
+use super::survey::Survey;
+
+impl Survey {
+    /// Copies into the found product what the file does not say. The file has prices in `currency` only, so
+    /// prices in other currencies stay.
+    pub fn keep_unsaid(&self, found: &mut Found, product: &Content, currency: Currency) {
+        let (columns, content) = (&*self.columns, &mut found.content);
+        let lacks = |column| !columns.has(column);
+        content.details.clone_from(&product.details);
+        if lacks(Column::Body) {
+            content.description.clone_from(&product.description);
+        }
+        if lacks(Column::Vendor) {
+            content.vendor.clone_from(&product.vendor);
+        }
+        if lacks(Column::Type) {
+            (content.category, content.category_title) = (product.category.clone(), None);
+        }
+        if lacks(Column::Tags) {
+            content.tags.clone_from(&product.tags);
+        }
+        if lacks(Column::ImageSrc) {
+            content.images.clone_from(&product.images);
+        }
+        if lacks(Column::Published) && lacks(Column::Status) && !found.origin.is_gift_card {
+            content.status = product.status;
+        }
+        let lacks_options = self.lacks_options();
+        if lacks_options {
+            content.options.clone_from(&product.options);
+        }
+        for variant in &mut content.variants {
+            let Some(known) = known(columns, variant, product) else { continue };
+            if lacks(Column::VariantSku) {
+                variant.sku = known.sku.clone();
+            }
+            if lacks_options {
+                variant.options.clone_from(&known.options);
+            }
+            // A row whose stock is not tracked allows backorders itself.
+            let is_said = !lacks(Column::VariantInventoryTracker) && variant.backorder == Backorder::Allow;
+            if lacks(Column::VariantInventoryPolicy) && !is_said {
+                variant.backorder = known.backorder;
+            }
+            let details = known.details.after_backorder(known.backorder, variant.backorder);
+            variant.details = super::details::merge(columns, &details, &variant.details, currency);
+            let is_unsaid = |currency_of| lacks(Column::VariantPrice) || currency_of != currency;
+            let unsaid = known.prices.iter().filter(|price| is_unsaid(price.currency));
+            let mut prices: Vec<_> = unsaid.copied().chain(variant.prices.iter().copied()).collect();
+            // Prices keep the product's order, so that a file without changes causes no change.
+            let place = |currency| known.prices.iter().position(|price| price.currency == currency);
+            prices.sort_by_key(|price| place(price.currency).unwrap_or(usize::MAX));
+            variant.prices = prices;
+        }
+        for counted in &mut found.stock {
+            if let Some(variant) = content.variants.get(counted.variant) {
+                counted.sku = variant.sku.clone();
+            }
+        }
+        if lacks_options {
+            keep_variants(found, product);
+        }
+    }
+
+    /// Returns whether the file has no option columns. Variants of an existing product are then recognised by
+    /// their SKUs.
+    pub fn lacks_options(&self) -> bool {
+        self.columns.lacks_options()
+    }
+}
+
+impl Columns {
+    pub(super) fn lacks_options(&self) -> bool {
+        !self.has(Column::Option1Name) && !self.has(Column::Option1Value)
+    }
+}
+
+/// Returns the product's variant that a row describes.
+fn known<'a>(
+    columns: &Columns,
+    variant: &VariantContent,
+    product: &'a Content,
+) -> Option<&'a VariantContent> {
+    if columns.has(Column::VariantSku) {
+        return product.variants.iter().find(|known| known.sku == variant.sku);
+    }
+    match product.variants.as_slice() {
+        [only] if columns.lacks_options() => Some(only),
+        variants => variants.iter().find(|known| known.options == variant.options),
+    }
+}
+
+/// Keeps the variants that the file does not list. A file without option columns lists only some of them, so
+/// each other variant stays in its place.
+fn keep_variants(found: &mut Found, product: &Content) {
+    let mut given: Vec<_> = std::mem::take(&mut found.content.variants).into_iter().enumerate().collect();
+    let lines = std::mem::take(&mut found.places.variants);
+    // The current place of each of the file's variants.
+    let mut places = vec![0; given.len()];
+    let mut put = |from: Option<usize>, variant: VariantContent| {
+        if let Some(place) = from.and_then(|from| places.get_mut(from)) {
+            *place = found.content.variants.len();
+        }
+        let line = from.and_then(|from| lines.get(from)).copied().unwrap_or(found.places.line);
+        found.places.variants.push(line);
+        found.content.variants.push(variant);
+    };
+    for known in &product.variants {
+        match given.iter().position(|(_, given)| given.sku == known.sku) {
+            Some(at) => {
+                let (from, variant) = given.remove(at);
+                put(Some(from), variant);
+            }
+            None => put(None, known.clone()),
+        }
+    }
+    for (from, variant) in given {
+        put(Some(from), variant);
+    }
+    for counted in &mut found.stock {
+        counted.variant = places.get(counted.variant).copied().unwrap_or_default();
+    }
+}

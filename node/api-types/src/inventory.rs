@@ -1,0 +1,307 @@
+//! Stock and locations in the HTTP API.
+
+use serde::{Deserialize, Serialize};
+use shop::broker::queries::Recorded;
+use shop::catalog::Sku;
+use shop::ids::{LocationId, OrderId};
+use shop::inventory::queries::Availability;
+use shop::inventory::{
+    AdjustStock, CreateLocation, Levels, Location, LocationBook, MAX_UNITS, Movement, Reason, SetStock,
+    SetThresholds, StockLevel, TransferStock,
+};
+use shop::rejection::Rejection;
+use shop::time::Timestamp;
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{Checks, Cursor, Limit, Reference};
+
+/// The body of `POST /admin/v1/stock/set`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SetStockInput {
+    pub sku: Sku,
+    /// The id or name of the location. If omitted, the default location is used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub location_id: Option<Reference<LocationId>>,
+    #[serde(deserialize_with = "shop::input::whole")]
+    #[schema(minimum = 0, maximum = 1000000000)]
+    pub on_hand: i64,
+    /// The expected number of units on hand. If the actual number differs, the request is rejected with
+    /// `stock_changed`.
+    #[serde(
+        default,
+        deserialize_with = "shop::input::optional_whole",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub if_on_hand: Option<i64>,
+}
+
+impl SetStockInput {
+    pub fn command(self, location: Option<LocationId>) -> Result<SetStock, Rejection> {
+        let mut checks = Checks::new();
+        check_units(&mut checks, "/on_hand", self.on_hand, 0);
+        checks.finish()?;
+        let Self { sku, location_id: _, on_hand, if_on_hand } = self;
+        Ok(SetStock { sku, location, on_hand, if_on_hand })
+    }
+}
+
+/// The body of `POST /admin/v1/stock/adjust`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AdjustStockInput {
+    pub sku: Sku,
+    /// The id or name of the location. If omitted, the default location is used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub location_id: Option<Reference<LocationId>>,
+    #[serde(deserialize_with = "shop::input::whole")]
+    #[schema(minimum = -1000000000, maximum = 1000000000, example = -3)]
+    pub by: i64,
+    /// A short reason for the adjustment. It appears in events, so it must not contain personal data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 64, example = "damaged")]
+    pub reason: Option<String>,
+}
+
+impl AdjustStockInput {
+    pub fn command(self, location: Option<LocationId>) -> Result<AdjustStock, Rejection> {
+        let mut checks = Checks::new();
+        check_units(&mut checks, "/by", self.by, -MAX_UNITS);
+        checks.optional_line("/reason", self.reason.as_deref(), 1..=64);
+        checks.finish()?;
+        let Self { sku, location_id: _, by, reason } = self;
+        Ok(AdjustStock { sku, location, by, reason })
+    }
+}
+
+/// The body of `POST /admin/v1/stock/transfer`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TransferStockInput {
+    pub sku: Sku,
+    /// The id or name of the source location.
+    #[schema(value_type = String)]
+    pub from_location_id: Reference<LocationId>,
+    /// The id or name of the destination location.
+    #[schema(value_type = String)]
+    pub to_location_id: Reference<LocationId>,
+    #[serde(deserialize_with = "shop::input::whole")]
+    #[schema(minimum = 1, maximum = 1000000000)]
+    pub quantity: i64,
+}
+
+impl TransferStockInput {
+    pub fn command(self, from: LocationId, to: LocationId) -> Result<TransferStock, Rejection> {
+        let mut checks = Checks::new();
+        check_units(&mut checks, "/quantity", self.quantity, 1);
+        if from == to {
+            checks.fail("/to_location_id", "the source and destination locations are the same");
+        }
+        checks.finish()?;
+        Ok(TransferStock { sku: self.sku, from, to, quantity: self.quantity })
+    }
+}
+
+/// The body of `POST /admin/v1/stock/thresholds`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ThresholdsInput {
+    pub sku: Sku,
+    /// The id or name of the location. If omitted, the default location is used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub location_id: Option<Reference<LocationId>>,
+    /// The safety stock: units withheld from sale.
+    #[serde(
+        default,
+        deserialize_with = "shop::input::optional_whole",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(minimum = 0, maximum = 1000000000)]
+    pub safety: Option<i64>,
+    /// The shop emits `stock.low` when the available units fall to this number or below.
+    #[serde(
+        default,
+        deserialize_with = "shop::input::optional_whole",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(minimum = 0, maximum = 1000000000)]
+    pub low_at: Option<i64>,
+}
+
+impl ThresholdsInput {
+    pub fn command(self, location: Option<LocationId>) -> Result<SetThresholds, Rejection> {
+        let mut checks = Checks::new();
+        for (pointer, units) in [("/safety", self.safety), ("/low_at", self.low_at)] {
+            if let Some(units) = units {
+                check_units(&mut checks, pointer, units, 0);
+            }
+        }
+        checks.finish()?;
+        let Self { sku, location_id: _, safety, low_at } = self;
+        Ok(SetThresholds { sku, location, safety, low_at })
+    }
+}
+
+/// The body of `POST /admin/v1/locations`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LocationInput {
+    #[schema(min_length = 1, max_length = 100, example = "Berlin")]
+    pub name: String,
+}
+
+impl LocationInput {
+    pub fn command(self) -> Result<CreateLocation, Rejection> {
+        let mut checks = Checks::new();
+        checks.line("/name", &self.name, 1..=100);
+        checks.finish()?;
+        Ok(CreateLocation { name: self.name })
+    }
+}
+
+fn check_units(checks: &mut Checks, pointer: &str, units: i64, least: i64) {
+    if !(least..=MAX_UNITS).contains(&units) {
+        checks.fail(pointer, format!("{least} to {MAX_UNITS} units are allowed"));
+    }
+}
+
+/// A location that holds stock.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LocationView {
+    pub id: LocationId,
+    pub name: String,
+    /// Whether this location is used when a request specifies none.
+    pub is_default: bool,
+    pub created_at: Timestamp,
+}
+
+impl LocationView {
+    pub fn of(location: &Location, default: Option<LocationId>) -> Self {
+        let is_default = default == Some(location.id);
+        Self { id: location.id, name: location.name.clone(), is_default, created_at: location.created_at }
+    }
+
+    /// Returns all locations, the default one first. They are few, so the list is one page.
+    pub fn all(book: &LocationBook) -> Vec<Self> {
+        let default = book.default_location();
+        book.locations.iter().map(|location| Self::of(location, default)).collect()
+    }
+}
+
+/// The stock of a SKU at a location.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StockView {
+    pub sku: Sku,
+    pub location_id: LocationId,
+    pub on_hand: i64,
+    pub held: i64,
+    pub committed: i64,
+    pub safety: i64,
+    pub low_at: i64,
+    /// `on_hand − held − committed − safety`. The safety stock alone does not make it negative.
+    pub available: i64,
+}
+
+impl From<&StockLevel> for StockView {
+    fn from(level: &StockLevel) -> Self {
+        let Levels { on_hand, held, committed } = level.row.levels;
+        Self {
+            sku: level.sku.clone(),
+            location_id: level.location,
+            on_hand,
+            held,
+            committed,
+            safety: level.row.safety,
+            low_at: level.row.low_at,
+            available: level.row.available(),
+        }
+    }
+}
+
+/// The response to `GET /store/v1/availability`: how much of a SKU customers can order.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AvailabilityView {
+    pub sku: Sku,
+    /// The available units across all locations. Never negative.
+    pub available: i64,
+    /// Whether a customer can order a unit now, from stock or as a backorder.
+    pub orderable: bool,
+}
+
+impl AvailabilityView {
+    pub fn of(sku: Sku, availability: Availability) -> Self {
+        Self { sku, available: availability.units.max(0), orderable: availability.orderable }
+    }
+}
+
+/// A change to the stock of a SKU at a location.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MovementView {
+    /// The sequence number of the movement's event.
+    pub seq: u64,
+    /// The index of the log entry that caused the movement.
+    pub index: u64,
+    pub at: Timestamp,
+    /// The principal: `system`, `guest`, `worker`, `provider`, or the id of a client, an API key or a customer.
+    pub actor: String,
+    pub sku: Sku,
+    pub location_id: LocationId,
+    pub reason: Reason,
+    pub order_id: Option<OrderId>,
+    pub note: Option<String>,
+    pub change: Levels,
+    pub after: Levels,
+}
+
+impl From<&(Recorded, Movement)> for MovementView {
+    fn from((recorded, movement): &(Recorded, Movement)) -> Self {
+        Self {
+            seq: recorded.seq,
+            index: recorded.index,
+            at: recorded.at,
+            actor: recorded.actor.to_string(),
+            sku: movement.sku.clone(),
+            location_id: movement.location_id,
+            reason: movement.reason,
+            order_id: movement.order_id,
+            note: movement.note.clone(),
+            change: movement.change,
+            after: movement.after,
+        }
+    }
+}
+
+/// The query of `GET /admin/v1/stock`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct StockQuery {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<Cursor>,
+    /// Only the stock of this SKU.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sku: Option<Sku>,
+}
+
+/// The query of `GET /admin/v1/stock/movements`, which lists the movements of one SKU at one location, newest
+/// first.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct MovementsQuery {
+    pub sku: Sku,
+    /// The id or name of the location. If omitted, the default location is used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    #[param(value_type = Option<String>)]
+    pub location_id: Option<Reference<LocationId>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<Cursor>,
+}

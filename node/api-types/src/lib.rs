@@ -1,0 +1,50 @@
+//! The types of the HTTP API: request bodies that become commands, views of records, lists and errors; and the readers of
+//! spreadsheets and import files. The node serves them, and `shopctl` reads them.
+//!
+//! Whatever depends on a library's tables (case folding, phone numbers, encodings) is computed here, before a command is
+//! proposed, because replicas with different libraries would disagree.
+
+pub mod audit;
+pub mod backup;
+mod body;
+pub mod broker;
+pub mod cart;
+pub mod catalog;
+mod checks;
+mod cloud_event;
+pub mod cluster;
+pub mod email;
+mod etag;
+mod event_data;
+pub mod explain;
+pub mod guard;
+pub mod import;
+pub mod inventory;
+pub mod job;
+mod list;
+mod merge_patch;
+pub mod oauth;
+mod objects;
+pub mod order;
+pub mod passkey;
+pub mod payment;
+mod phone;
+pub mod pricing;
+mod problem;
+mod reference;
+pub mod settings;
+pub mod sms;
+pub mod spreadsheet;
+pub mod staff;
+pub mod user;
+
+pub use body::{from_value, misread, without_content};
+pub use checks::{Checks, item, member};
+pub use cloud_event::CloudEvent;
+pub use etag::{IfMatch, entity_tags, etag, if_match};
+pub use list::{Cursor, DEFAULT_LIMIT, Limit, Page, Sort};
+pub use merge_patch::merge_patch;
+pub use objects::ObjectsOnly;
+pub use phone::{Phone, phone};
+pub use problem::{Problem, ProblemAt};
+pub use reference::Reference;

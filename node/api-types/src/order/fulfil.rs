@@ -1,0 +1,67 @@
+use serde::{Deserialize, Serialize};
+use shop::ids::OrderId;
+use shop::order::{FulfilOrder, MAX_LINES, MAX_QUANTITY, Tracking};
+use shop::rejection::Rejection;
+use utoipa::ToSchema;
+
+use crate::{Checks, item};
+
+/// The body of `POST /admin/v1/orders/{id}/fulfilments`: the units of one shipment.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FulfilmentInput {
+    /// The units to ship. Defaults to all unshipped units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 100)]
+    pub lines: Option<Vec<FulfilmentLineInput>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tracking: Option<Tracking>,
+}
+
+/// A quantity of one order line.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FulfilmentLineInput {
+    /// The zero-based index of the line in the order.
+    #[schema(maximum = 99)]
+    pub line: u8,
+    #[serde(deserialize_with = "shop::input::whole")]
+    #[schema(minimum = 1, maximum = 10000)]
+    pub quantity: u32,
+}
+
+impl FulfilmentInput {
+    /// Returns the command that ships the units.
+    pub fn command(self, order: OrderId) -> Result<FulfilOrder, Rejection> {
+        let mut checks = Checks::new();
+        if let Some(lines) = &self.lines {
+            check_lines(&mut checks, lines);
+        }
+        if let Some(tracking) = &self.tracking {
+            checks.line("/tracking/carrier", &tracking.carrier, 1..=64);
+            checks.line("/tracking/number", &tracking.number, 1..=128);
+            checks.optional_line("/tracking/url", tracking.url.as_deref(), 1..=512);
+            let url = tracking.url.as_deref().unwrap_or("https://");
+            if !url.starts_with("https://") && !url.starts_with("http://") {
+                checks.fail("/tracking/url", "expected a URL that starts with https://");
+            }
+        }
+        checks.finish()?;
+        Ok(FulfilOrder { order, lines: positions(self.lines), tracking: self.tracking })
+    }
+}
+
+pub(crate) fn check_lines(checks: &mut Checks, lines: &[FulfilmentLineInput]) {
+    checks.length("/lines", lines.len(), 1..=MAX_LINES, "lines");
+    for (position, line) in lines.iter().enumerate().take(MAX_LINES) {
+        if !(1..=MAX_QUANTITY).contains(&line.quantity) {
+            let pointer = format!("{}/quantity", item("/lines", position));
+            checks.fail(pointer, format!("1 to {MAX_QUANTITY} units are allowed"));
+        }
+    }
+}
+
+/// Returns the lines as commands have them: an empty list stands for all units that are left.
+pub(crate) fn positions(lines: Option<Vec<FulfilmentLineInput>>) -> Vec<(u8, u32)> {
+    lines.unwrap_or_default().into_iter().map(|line| (line.line, line.quantity)).collect()
+}

@@ -1,0 +1,311 @@
+use serde::{Deserialize, Serialize};
+use shop::catalog::{Sku, Slug};
+use shop::codes::Code;
+use shop::ids::{CartId, ClientId, CustomerId};
+use shop::money::{Currency, Money};
+use shop::order::{LineRequest, MAX_LINES, MAX_QUANTITY, Personal, PlaceOrder, Wanted};
+use shop::payment::Choice;
+use shop::private::Private;
+use shop::rejection::Rejection;
+use shop::user::{Address, BuyerDetails};
+use utoipa::ToSchema;
+
+use crate::payment::{PaymentInput, Providers};
+use crate::pricing::read_checkout;
+use crate::user::read_buyer_details;
+use crate::user::{read_address, read_email, read_phone};
+use crate::{Checks, item};
+
+/// Facts about the caller that are not in the body.
+#[derive(Debug, Clone, Copy)]
+pub struct Placing {
+    /// The calling client, or `None` for a guest or staff.
+    pub owner: Option<ClientId>,
+    /// Whether the caller is a guest. A guest cannot prove a right to any customer, not even to one that a
+    /// guest has created.
+    pub is_guest: bool,
+    /// The customer who is signed in. The order belongs to this customer.
+    pub customer: Option<CustomerId>,
+    pub providers: Providers,
+}
+
+impl Placing {
+    /// Returns how the caller pays. When a payment is captured is the shop's decision, so a shopper's wish is ignored.
+    pub fn choice(&self, payment: PaymentInput, pointer: &str) -> Result<Choice, Rejection> {
+        let is_shopper = self.is_guest || self.customer.is_some();
+        let capture = payment.capture.filter(|_| !is_shopper);
+        PaymentInput { capture, ..payment }.choice(pointer, self.providers)
+    }
+
+    /// Returns the customer that an order is for, if the caller may name this one.
+    pub(crate) fn customer_for(&self, named: Option<CustomerId>) -> Result<Option<CustomerId>, Rejection> {
+        let is_foreign = |id: &CustomerId| self.is_guest || self.customer.is_some_and(|own| own != *id);
+        if let Some(id) = named.filter(is_foreign) {
+            return Err(Rejection::at(Code::NotFound, "/customer_id", format!("there is no customer {id}")));
+        }
+        Ok(self.customer.or(named))
+    }
+}
+
+/// A quantity of one SKU.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LineInput {
+    pub sku: Sku,
+    #[serde(deserialize_with = "shop::input::whole")]
+    #[schema(minimum = 1, maximum = 10000, example = 2)]
+    pub quantity: u32,
+}
+
+impl LineInput {
+    /// Checks the lines' bounds, and returns them for the command.
+    pub fn all(checks: &mut Checks, pointer: &str, lines: Vec<Self>, least: usize) -> Vec<LineRequest> {
+        checks.length(pointer, lines.len(), least..=MAX_LINES, "lines");
+        for (position, line) in lines.iter().enumerate().take(MAX_LINES) {
+            line.check(checks, &item(pointer, position));
+        }
+        lines.into_iter().map(Self::request).collect()
+    }
+
+    pub(crate) fn check(&self, checks: &mut Checks, pointer: &str) {
+        if !(1..=MAX_QUANTITY).contains(&self.quantity) {
+            checks.fail(format!("{pointer}/quantity"), format!("1 to {MAX_QUANTITY} units are allowed"));
+        }
+    }
+
+    pub(crate) fn request(self) -> LineRequest {
+        LineRequest { sku: self.sku, quantity: self.quantity }
+    }
+}
+
+/// The body of `POST /store/v1/orders`, which places an order in one request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PlaceOrderInput {
+    pub currency: Currency,
+    #[schema(min_items = 1, max_items = 100)]
+    pub lines: Vec<LineInput>,
+    #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
+    pub email: Private<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Address>)]
+    pub shipping_address: Option<Private<Address>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Address>)]
+    pub billing_address: Option<Private<Address>>,
+    /// The customer that the order is for. The customer must belong to the calling client. Guests cannot
+    /// specify a customer. An order placed by a signed-in customer always belongs to that customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_id: Option<CustomerId>,
+    /// The total that was shown to the customer. If the actual total differs, the order is rejected with
+    /// `total_changed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<Money>,
+    /// How the order is paid. If omitted, the order waits for `POST /store/v1/orders/{id}/payment-attempts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<PaymentInput>,
+    /// Promotion codes (case-insensitive).
+    #[schema(max_items = 5)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub codes: Vec<String>,
+    /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub shipping_method: Option<Slug>,
+    /// The buyer's own phone number. SMS messages are sent to the phone number in the address instead.
+    #[schema(value_type = Option<String>, max_length = 32)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub phone: Option<Private<String>>,
+    #[schema(value_type = BuyerDetails)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub details: Private<BuyerDetails>,
+}
+
+impl PlaceOrderInput {
+    /// Returns the command that places the order.
+    pub fn command(self, placing: Placing) -> Result<PlaceOrder, Rejection> {
+        let mut checks = Checks::new();
+        let lines = LineInput::all(&mut checks, "/lines", self.lines, 1);
+        let wanted = Wanted::Lines { currency: self.currency, lines };
+        let buyer = Buyer {
+            email: self.email,
+            shipping_address: self.shipping_address,
+            billing_address: self.billing_address,
+            customer_id: self.customer_id,
+            expected_total: self.expected_total,
+            payment: self.payment,
+            codes: self.codes,
+            shipping_method: self.shipping_method,
+            phone: self.phone,
+            details: self.details,
+        };
+        buyer.command(checks, wanted, placing)
+    }
+}
+
+/// The body of `POST /store/v1/carts/{id}/place`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PlaceCartInput {
+    #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
+    pub email: Private<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Address>)]
+    pub shipping_address: Option<Private<Address>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Address>)]
+    pub billing_address: Option<Private<Address>>,
+    /// The customer that the order is for. The customer must belong to the calling client. Guests cannot
+    /// specify a customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_id: Option<CustomerId>,
+    /// The total that was shown to the customer. If the actual total differs, the order is rejected with
+    /// `total_changed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<Money>,
+    /// How the order is paid. If omitted, the order waits for `POST /store/v1/orders/{id}/payment-attempts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<PaymentInput>,
+    /// Promotion codes (case-insensitive).
+    #[schema(max_items = 5)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub codes: Vec<String>,
+    /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub shipping_method: Option<Slug>,
+    /// The buyer's own phone number. SMS messages are sent to the phone number in the address instead.
+    #[schema(value_type = Option<String>, max_length = 32)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub phone: Option<Private<String>>,
+    #[schema(value_type = BuyerDetails)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub details: Private<BuyerDetails>,
+}
+
+impl PlaceCartInput {
+    /// Returns the command that places the cart. `revision` comes from `If-Match`, if it was sent.
+    pub fn command(
+        self,
+        cart: CartId,
+        revision: Option<u64>,
+        placing: Placing,
+    ) -> Result<PlaceOrder, Rejection> {
+        let buyer = Buyer {
+            email: self.email,
+            shipping_address: self.shipping_address,
+            billing_address: self.billing_address,
+            customer_id: self.customer_id,
+            expected_total: self.expected_total,
+            payment: self.payment,
+            codes: self.codes,
+            shipping_method: self.shipping_method,
+            phone: self.phone,
+            details: self.details,
+        };
+        buyer.command(Checks::new(), Wanted::Cart { cart, revision }, placing)
+    }
+}
+
+/// The fields that both ways of placing an order share.
+struct Buyer {
+    email: Private<String>,
+    shipping_address: Option<Private<Address>>,
+    billing_address: Option<Private<Address>>,
+    customer_id: Option<CustomerId>,
+    expected_total: Option<Money>,
+    payment: Option<PaymentInput>,
+    codes: Vec<String>,
+    shipping_method: Option<Slug>,
+    phone: Option<Private<String>>,
+    details: Private<BuyerDetails>,
+}
+
+impl Buyer {
+    fn command(self, mut checks: Checks, wanted: Wanted, placing: Placing) -> Result<PlaceOrder, Rejection> {
+        let email = read_email(&mut checks, "/email", self.email.reveal());
+        let [shipping_address, billing_address] =
+            [("/shipping_address", self.shipping_address), ("/billing_address", self.billing_address)].map(
+                |(pointer, typed)| typed.map(|typed| read_address(&mut checks, pointer, typed.reveal())),
+            );
+        if let Some(total) = self.expected_total {
+            checks.money("/expected_total", total);
+        }
+        let country =
+            billing_address.as_ref().or(shipping_address.as_ref()).map(|address| address.country.as_str());
+        let phone = self.phone.map(|typed| read_phone(&mut checks, "/phone", typed.reveal(), country));
+        let details = read_buyer_details(self.details.into_inner(), &mut checks);
+        let checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
+        checks.finish()?;
+        let customer = placing.customer_for(self.customer_id)?;
+        let payment = self.payment.map(|payment| placing.choice(payment, "/payment")).transpose()?;
+        Ok(PlaceOrder {
+            wanted,
+            owner: placing.owner,
+            customer,
+            checkout,
+            personal: Private(Personal {
+                email,
+                shipping_address,
+                billing_address,
+                phone,
+                details,
+                internal: Default::default(),
+            }),
+            expected_total: self.expected_total,
+            payment,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{PlaceOrderInput, Placing};
+    use crate::from_value;
+    use crate::payment::Providers;
+
+    fn pointers(body: serde_json::Value) -> Vec<String> {
+        let placing = Placing {
+            owner: None,
+            is_guest: true,
+            customer: None,
+            providers: Providers { sandbox: true, stripe: false },
+        };
+        let command = from_value::<PlaceOrderInput>(body).and_then(|input| input.command(placing));
+        command.err().map_or_else(Vec::new, |rejection| {
+            rejection.errors.into_iter().map(|error| error.pointer).collect()
+        })
+    }
+
+    fn body() -> serde_json::Value {
+        serde_json::json!({
+            "currency": "EUR", "email": "ada@example.com", "lines": [{"sku": "TEA-1", "quantity": 2}],
+            "shipping_address": {"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115",
+                                 "country": "DE"},
+            "expected_total": {"amount": 1998, "currency": "EUR"},
+            "payment": {"provider": "sandbox", "method": "card_ok"},
+        })
+    }
+
+    #[test]
+    fn the_documented_body_is_taken() {
+        assert_eq!(pointers(body()), Vec::<String>::new());
+    }
+
+    #[test]
+    fn each_trouble_has_its_place() {
+        let check = |pointer: &str, value: serde_json::Value, expect: &str| {
+            let mut body = body();
+            *body.pointer_mut(pointer).unwrap() = value;
+            assert_eq!(pointers(body), [expect], "{pointer}");
+        };
+        check("/lines/0/quantity", 0.into(), "/lines/0/quantity");
+        check("/lines/0/quantity", 10_001.into(), "/lines/0/quantity");
+        check("/lines/0/quantity", (-1).into(), "/lines/0/quantity");
+        check("/lines/0/sku", "".into(), "/lines/0/sku");
+        check("/lines", serde_json::json!([]), "/lines");
+        check("/currency", "XXX".into(), "/currency");
+        check("/email", "ada".into(), "/email");
+        check("/expected_total/amount", (-1).into(), "/expected_total/amount");
+        check("/shipping_address/country", "Germany".into(), "/shipping_address/country");
+        check("/payment/method", "".into(), "/payment/method");
+    }
+}

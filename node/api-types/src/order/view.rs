@@ -1,0 +1,259 @@
+use serde::{Deserialize, Serialize};
+use shop::catalog::Sku;
+use shop::ids::{CartId, ClientId, CustomerId, FulfilmentId, OrderId, ProductId, VariantId};
+use shop::money::{Currency, Money};
+use shop::order::{
+    Fulfilment, FulfilmentStatus, Hold, Line, Order, PaymentStatus, ReturnStatus, Status, Tracking,
+};
+use shop::pricing::Breakdown;
+use shop::private::Private;
+use shop::time::Timestamp;
+use shop::user::{Address, BuyerDetails, InternalDetails};
+use utoipa::ToSchema;
+
+use crate::payment::{AttemptView, RefundView, WarningView};
+
+/// An order. `email`, `phone`, `details` and the addresses are empty after an erasure, and in responses to
+/// write requests.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OrderView {
+    pub id: OrderId,
+    /// The human-readable order number. Numbers are sequential and have no gaps.
+    #[schema(example = 1001)]
+    pub number: u64,
+    pub status: Status,
+    pub payment_status: PaymentStatus,
+    pub fulfilment_status: FulfilmentStatus,
+    pub return_status: ReturnStatus,
+    /// Whether the order will be canceled as soon as the payment in flight finishes.
+    pub cancel_requested: bool,
+    pub currency: Currency,
+    pub lines: Vec<LineView>,
+    pub subtotal: Money,
+    pub discount: Money,
+    pub tax: Money,
+    /// The shipping cost, after shipping discounts.
+    pub shipping: Money,
+    /// `subtotal − discount + shipping + tax − tax_in_prices`.
+    pub total: Money,
+    /// The tax included in gross prices. It equals `tax` unless the buyer owes a different tax. Omitted for
+    /// net prices.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub tax_in_prices: Option<Money>,
+    /// The refund due to an EU consumer who withdraws from the whole order: the total minus the surcharge for
+    /// a more expensive delivery method. Omitted if it equals the total.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub withdrawal_value: Option<Money>,
+    /// The price breakdown. Omitted if the total is the sum of base prices.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub pricing: Option<Box<Breakdown>>,
+    /// The latest payment attempt.
+    pub payment_attempt: Option<AttemptView>,
+    pub payment_attempts: Vec<AttemptView>,
+    pub refunds: Vec<RefundView>,
+    pub fulfilments: Vec<FulfilmentView>,
+    /// When the stock hold expires. Set only while the order is unpaid and no payment is in flight.
+    pub held_until: Option<Timestamp>,
+    /// When the order will be canceled if it is still unpaid. Set only for orders with the provider `manual`
+    /// of which nothing has shipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pay_by: Option<Timestamp>,
+    /// Reasons why the shop might not receive or keep the payment. Check them before you ship or refund,
+    /// because warnings block neither.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<WarningView>,
+    pub client_id: Option<ClientId>,
+    pub customer_id: Option<CustomerId>,
+    pub cart_id: Option<CartId>,
+    #[schema(value_type = Option<String>)]
+    pub email: Option<Private<String>>,
+    #[schema(value_type = Option<Address>)]
+    pub shipping_address: Option<Private<Address>>,
+    #[schema(value_type = Option<Address>)]
+    pub billing_address: Option<Private<Address>>,
+    /// The token for reading and paying the order. Returned only when a guest places the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub order_token: Option<Private<String>>,
+    pub created_at: Timestamp,
+    pub updated_at: Timestamp,
+    pub revision: u64,
+    #[schema(value_type = Option<String>)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub phone: Option<Private<String>>,
+    #[schema(value_type = BuyerDetails)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub details: Private<BuyerDetails>,
+    #[schema(value_type = InternalDetails)]
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub internal: Private<InternalDetails>,
+}
+
+impl OrderView {
+    /// Makes the view for staff, which has the internal details.
+    pub fn for_staff(id: OrderId, order: &Order) -> Self {
+        let internal = order.personal.as_ref().map(|personal| personal.reveal().internal.clone());
+        Self { internal: Private(internal.unwrap_or_default()), ..Self::of(id, order) }
+    }
+
+    /// Makes the view that the order's customer may see, without a token.
+    pub fn of(id: OrderId, order: &Order) -> Self {
+        let money = |amount| Money::new(amount, order.currency);
+        let surcharge =
+            order.pricing.as_ref().and_then(|pricing| Some(pricing.shipping.as_ref()?.surcharge()));
+        let attempts = AttemptView::all(id, order);
+        let personal = order.personal.as_ref().map(Private::reveal);
+        let address = |address: Option<&Option<Address>>| address.cloned().flatten().map(Private);
+        Self {
+            id,
+            number: order.number,
+            status: order.status,
+            payment_status: order.payment_status(),
+            fulfilment_status: order.fulfilment_status(),
+            return_status: order.return_status(),
+            cancel_requested: order.cancel_wanted && order.status != Status::Canceled,
+            currency: order.currency,
+            lines: order.lines.iter().enumerate().map(|(at, line)| LineView::of(at, line, order)).collect(),
+            subtotal: money(order.totals.subtotal),
+            discount: money(order.totals.discount),
+            tax: money(order.totals.tax),
+            shipping: money(order.totals.shipping),
+            total: order.total(),
+            tax_in_prices: Some(order.totals.tax_in_prices()).filter(|tax| *tax != 0).map(money),
+            withdrawal_value: surcharge
+                .filter(|extra| *extra > 0)
+                .map(|extra| money(order.totals.total - extra)),
+            pricing: order.pricing.clone(),
+            phone: personal.and_then(|personal| personal.phone.clone()).map(Private),
+            details: Private(personal.map(|personal| personal.details.clone()).unwrap_or_default()),
+            internal: Private::default(),
+            payment_attempt: attempts.last().cloned(),
+            payment_attempts: attempts,
+            refunds: RefundView::all(id, order),
+            fulfilments: FulfilmentView::all(id, order),
+            held_until: match order.hold {
+                Hold::Active { expires_at } if !order.is_pinned() => Some(expires_at),
+                Hold::Active { .. } | Hold::Committed | Hold::Released | Hold::Expired => None,
+            },
+            pay_by: order.pay_by(),
+            warnings: WarningView::all(id, order),
+            client_id: order.owner,
+            customer_id: order.customer,
+            cart_id: order.cart,
+            email: personal.map(|personal| Private(personal.email.clone())),
+            shipping_address: address(personal.map(|personal| &personal.shipping_address)),
+            billing_address: address(personal.map(|personal| &personal.billing_address)),
+            order_token: None,
+            created_at: order.created_at,
+            updated_at: order.updated_at,
+            revision: order.revision,
+        }
+    }
+}
+
+/// An order line, as it was when the order was placed. After a partial cancellation, its subtotal, discount,
+/// tax and total exclude the canceled units.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LineView {
+    /// The zero-based index of the line in the order.
+    pub line: u8,
+    pub sku: Sku,
+    pub product_id: ProductId,
+    pub variant_id: VariantId,
+    pub title: String,
+    /// The variant's option values; null if it has none.
+    pub options: Option<String>,
+    pub quantity: u32,
+    /// The number of units that were shipped.
+    pub shipped: u32,
+    /// The number of units that were canceled, with the order or separately. Nodes that run older releases
+    /// omit this field.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub canceled: u32,
+    pub unit_price: Money,
+    pub subtotal: Money,
+    pub discount: Money,
+    pub tax: Money,
+    pub total: Money,
+}
+
+impl LineView {
+    fn of(position: usize, line: &Line, order: &Order) -> Self {
+        let money = |amount| Money::new(amount, order.currency);
+        Self {
+            line: u8::try_from(position).unwrap_or(u8::MAX),
+            sku: line.sku.clone(),
+            product_id: line.product,
+            variant_id: line.variant,
+            title: line.title.clone(),
+            options: (!line.options.is_empty()).then(|| line.options.clone()),
+            quantity: line.quantity,
+            shipped: line.shipped(),
+            canceled: order.canceled_units(line),
+            unit_price: money(line.unit_price),
+            subtotal: money(line.subtotal),
+            discount: money(line.discount),
+            tax: money(line.tax),
+            total: money(line.total),
+        }
+    }
+}
+
+/// A shipment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FulfilmentView {
+    pub id: FulfilmentId,
+    pub lines: Vec<FulfilmentLineView>,
+    pub tracking: Option<Tracking>,
+    pub shipped_at: Timestamp,
+    pub delivered_at: Option<Timestamp>,
+}
+
+/// The quantity of one order line in a shipment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FulfilmentLineView {
+    /// The zero-based index of the line in the order.
+    pub line: u8,
+    pub sku: Sku,
+    pub quantity: u32,
+}
+
+impl FulfilmentView {
+    fn all(id: OrderId, order: &Order) -> Vec<Self> {
+        let ordinals = (1..=u8::MAX).zip(&order.fulfilments);
+        ordinals.map(|(ordinal, found)| Self::of(FulfilmentId::of(id, ordinal), found, order)).collect()
+    }
+
+    fn of(id: FulfilmentId, fulfilment: &Fulfilment, order: &Order) -> Self {
+        let lines = fulfilment.lines.iter().filter_map(|(line, quantity)| {
+            let sku = order.lines.get(usize::from(*line))?.sku.clone();
+            Some(FulfilmentLineView { line: *line, sku, quantity: *quantity })
+        });
+        Self {
+            id,
+            lines: lines.collect(),
+            tracking: fulfilment.tracking.clone(),
+            shipped_at: fulfilment.shipped_at,
+            delivered_at: fulfilment.delivered_at,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use shop::order::testing::{Desk, lines};
+
+    use super::OrderView;
+
+    #[test]
+    fn an_order_has_four_statuses() {
+        let mut desk = Desk::new();
+        let id = desk.place(lines(&[("TEA-1", 1)]));
+        let body = serde_json::to_value(OrderView::of(id, &desk.order(id))).unwrap();
+        let statuses = ["status", "payment_status", "fulfilment_status", "return_status"];
+        let said = statuses.map(|name| body[name].clone());
+        assert_eq!(said, ["pending_payment", "processing", "unfulfilled", "none"].map(|word| json!(word)));
+    }
+}

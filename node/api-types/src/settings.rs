@@ -1,0 +1,187 @@
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use shop::catalog::Slug;
+use shop::money::Currency;
+use shop::payment::ManualPayers;
+use shop::rejection::Rejection;
+use shop::settings::{Settings, UpdateSettings};
+use shop::time::Timestamp;
+use utoipa::ToSchema;
+
+use crate::{Checks, from_value, merge_patch};
+
+/// The settings that a merge patch may change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SettingsInput {
+    #[schema(min_length = 1, max_length = 100)]
+    pub store_name: String,
+    pub currency: Currency,
+    /// How long stock is held for an unpaid order.
+    #[schema(minimum = 1, maximum = 10080)]
+    pub hold_minutes: u32,
+    /// How long a payment may wait for the customer before it is canceled.
+    #[schema(minimum = 1, maximum = 10080)]
+    pub payment_deadline_minutes: u32,
+    pub automatic_capture: bool,
+    /// Whether orders may be paid outside the shop, with the provider `manual`.
+    pub manual_payments: bool,
+    /// Who may use the provider `manual`. Null means everyone. Requires active version 9, as do
+    /// `manual_payment_groups` and `manual_payment_days`.
+    #[serde(default)]
+    pub manual_payments_for: Option<ManualPayers>,
+    /// If `manual_payments_for` is `customers`, restricts manual payments to these customer groups. Empty
+    /// means all customers.
+    #[serde(default)]
+    #[schema(max_items = 20)]
+    pub manual_payment_groups: Vec<Slug>,
+    /// The number of days after which a new order with the provider `manual` is canceled if it is neither
+    /// paid nor shipped. Null means never.
+    #[serde(default)]
+    #[schema(minimum = 1, maximum = 365)]
+    pub manual_payment_days: Option<u32>,
+    #[schema(minimum = 1, maximum = 365)]
+    pub cart_days: u32,
+    #[schema(minimum = 1, maximum = 3650)]
+    pub event_days: u32,
+    /// Plain-text instructions for manual payments, such as the shop's bank details. Emails and the account
+    /// page show them while payment is due. Requires active version 9.
+    #[schema(max_length = 2000)]
+    #[serde(default)]
+    pub payment_instructions: Option<String>,
+}
+
+impl SettingsInput {
+    fn of(settings: &Settings) -> Self {
+        Self {
+            store_name: settings.store_name.clone(),
+            currency: settings.currency,
+            hold_minutes: settings.hold_minutes,
+            payment_deadline_minutes: settings.payment_deadline_minutes,
+            automatic_capture: settings.automatic_capture,
+            manual_payments: settings.manual_payments,
+            manual_payments_for: settings.manual_payments_for,
+            manual_payment_groups: settings.manual_payment_groups.clone(),
+            manual_payment_days: settings.manual_payment_days,
+            cart_days: settings.cart_days,
+            event_days: settings.event_days,
+            payment_instructions: settings.payment_instructions.clone(),
+        }
+    }
+
+    /// Returns the command that sets all of them.
+    pub fn command(self, if_revision: Option<u64>) -> Result<UpdateSettings, Rejection> {
+        let mut checks = Checks::new();
+        checks.line("/store_name", &self.store_name, 1..=100);
+        checks.length("/hold_minutes", self.hold_minutes as usize, 1..=10_080, "minutes");
+        checks.length(
+            "/payment_deadline_minutes",
+            self.payment_deadline_minutes as usize,
+            1..=10_080,
+            "minutes",
+        );
+        checks.length("/cart_days", self.cart_days as usize, 1..=365, "days");
+        checks.length("/event_days", self.event_days as usize, 1..=3_650, "days");
+        let instructions = self.payment_instructions.as_deref().unwrap_or_default().trim();
+        checks.prose("/payment_instructions", instructions, 2_000);
+        if let Some(days) = self.manual_payment_days {
+            checks.length("/manual_payment_days", days as usize, 1..=365, "days");
+        }
+        checks.length("/manual_payment_groups", self.manual_payment_groups.len(), 0..=20, "groups");
+        if !self.manual_payment_groups.is_empty() && self.manual_payments_for != Some(ManualPayers::Customers)
+        {
+            checks.fail(
+                "/manual_payment_groups",
+                "`manual_payment_groups` requires `manual_payments_for` to be `customers`",
+            );
+        }
+        checks.finish()?;
+        let settings = Settings {
+            store_name: self.store_name,
+            currency: self.currency,
+            hold_minutes: self.hold_minutes,
+            payment_deadline_minutes: self.payment_deadline_minutes,
+            automatic_capture: self.automatic_capture,
+            manual_payments: self.manual_payments,
+            manual_payments_for: self.manual_payments_for,
+            manual_payment_groups: self.manual_payment_groups,
+            manual_payment_days: self.manual_payment_days,
+            cart_days: self.cart_days,
+            event_days: self.event_days,
+            payment_instructions: (!instructions.is_empty()).then(|| instructions.to_owned()),
+            ..Settings::default()
+        };
+        Ok(UpdateSettings { if_revision, settings })
+    }
+}
+
+/// Returns the command for a merge patch (RFC 7396) of the settings as they were read.
+pub fn patch_settings(current: &Settings, patch: Value) -> Result<UpdateSettings, Rejection> {
+    let target = serde_json::to_value(SettingsInput::of(current)).unwrap_or(Value::Null);
+    let patched: SettingsInput = from_value(merge_patch(target, patch))?;
+    patched.command(Some(current.revision))
+}
+
+/// The settings as the API shows them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SettingsView {
+    pub store_name: String,
+    pub currency: Currency,
+    pub hold_minutes: u32,
+    pub payment_deadline_minutes: u32,
+    pub automatic_capture: bool,
+    pub manual_payments: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manual_payments_for: Option<ManualPayers>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub manual_payment_groups: Vec<Slug>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manual_payment_days: Option<u32>,
+    pub cart_days: u32,
+    pub event_days: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment_instructions: Option<String>,
+    pub updated_at: Timestamp,
+    pub revision: u64,
+}
+
+impl From<&Settings> for SettingsView {
+    fn from(settings: &Settings) -> Self {
+        Self {
+            store_name: settings.store_name.clone(),
+            currency: settings.currency,
+            hold_minutes: settings.hold_minutes,
+            payment_deadline_minutes: settings.payment_deadline_minutes,
+            automatic_capture: settings.automatic_capture,
+            manual_payments: settings.manual_payments,
+            manual_payments_for: settings.manual_payments_for,
+            manual_payment_groups: settings.manual_payment_groups.clone(),
+            manual_payment_days: settings.manual_payment_days,
+            cart_days: settings.cart_days,
+            event_days: settings.event_days,
+            payment_instructions: settings.payment_instructions.clone(),
+            updated_at: settings.updated_at,
+            revision: settings.revision,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use shop::settings::Settings;
+
+    use super::patch_settings;
+
+    #[test]
+    fn a_patch_changes_what_it_names() {
+        let before = Settings { revision: 4, ..Settings::default() };
+        let command = patch_settings(&before, json!({"hold_minutes": 45, "currency": "USD"})).unwrap();
+        assert_eq!((command.if_revision, command.settings.hold_minutes), (Some(4), 45));
+        assert_eq!(command.settings.currency.as_str(), "USD");
+        for bad in [json!({"hold_minutes": 0}), json!({"revision": 5}), json!({"store_name": null}), json!(1)]
+        {
+            assert!(patch_settings(&before, bad.clone()).is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Runs a backup job on a blocking thread and reports its progress.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use shop::Actor;
+use shop::broker::Outcome;
+use shop::job::{CreateJob, FinishJob, JobKind, JobStatus, Progress};
+use shopnode_backup::{BackupError, Name};
+use shopnode_gateway::{App, Problem, unexpected};
+use tokio::runtime::Handle;
+
+use crate::jobs::{JobResult, RunningJob};
+
+/// How often the task reports progress.
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+/// The deadline for recording a backup that could not begin.
+const RECORD_WITHIN: Duration = Duration::from_secs(10);
+
+/// The work of a job.
+#[derive(Debug)]
+pub(super) enum Work {
+    Create,
+    Verify(Name),
+}
+
+/// State that the working thread shares with the task that reports progress. Both numbers count records.
+#[derive(Debug, Default)]
+struct Shared {
+    done: AtomicU64,
+    total: AtomicU64,
+    stop: AtomicBool,
+}
+
+impl Shared {
+    fn progress(&self) -> Progress {
+        let count = |number: &AtomicU64| u32::try_from(number.load(Ordering::Relaxed)).unwrap_or(u32::MAX);
+        Progress { total: count(&self.total), done: count(&self.done), ..Progress::default() }
+    }
+}
+
+/// Stops the working thread when the task that watches it ends for any reason.
+struct StopsWork(Arc<Shared>);
+
+impl Drop for StopsWork {
+    fn drop(&mut self) {
+        self.0.stop.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Checks whether a backup can start. If not, records a failed job, which findings report like any other failed backup.
+/// A node that is not configured for backups records no failure.
+pub(super) async fn check(app: App) -> Result<(), BackupError> {
+    let backups = app.backups.clone();
+    let checked =
+        tokio::task::spawn_blocking(move || backups.check()).await.unwrap_or(Err(BackupError::Stopped));
+    if let Err(error) = &checked
+        && !matches!(error, BackupError::NotConfigured(_))
+        && let Err(problem) = record_failure(&app, detail(error)).await
+    {
+        tracing::warn!(code = problem.code().as_str(), "failed to record a backup failure");
+    }
+    checked
+}
+
+async fn record_failure(app: &App, detail: String) -> Result<(), Problem> {
+    let (request, deadline) = (app.fresh_request()?, Instant::now() + RECORD_WITHIN);
+    let create = CreateJob { kind: JobKind::Backup, node: app.node, dry_run: false, total: 0 };
+    let id = match app.submit_as(Actor::System, request, create, deadline).await?.result? {
+        shop::Outcome::Broker(Outcome::Job { id }) => id,
+        other => return Err(unexpected(&other)),
+    };
+    let finish = FinishJob { id, status: JobStatus::Failed, detail: Some(detail) };
+    app.submit_as(Actor::System, request, finish, deadline).await?.result?;
+    Ok(())
+}
+
+fn detail(error: &BackupError) -> String {
+    format!("{}: {error}", error.code())
+}
+
+/// Runs the job and returns its result as a sentence.
+pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
+    let shared = Arc::new(Shared::default());
+    let _stops = StopsWork(shared.clone());
+    let (app, reported) = (job.app.clone(), shared.clone());
+    let mut working = tokio::task::spawn_blocking(move || run_blocking(&app, &work, &reported));
+    let done = loop {
+        tokio::select! {
+            done = &mut working => break done.unwrap_or(Err(BackupError::Stopped)),
+            () = tokio::time::sleep(REPORT_EVERY) => job.report_once(shared.progress()).await,
+        }
+    };
+    if job.report(shared.progress(), Vec::new()).await.is_err() {
+        tracing::warn!("failed to store the progress of a backup job");
+    }
+    done.map(Some).map_err(|error| {
+        tracing::error!(code = error.code(), %error, "backup job failed");
+        detail(&error)
+    })
+}
+
+fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, BackupError> {
+    let report = |done: u64, total: u64| {
+        shared.total.store(total, Ordering::Relaxed);
+        shared.done.store(done, Ordering::Relaxed);
+        !shared.stop.load(Ordering::Relaxed)
+    };
+    match work {
+        Work::Create => {
+            let index = |view: &storage::View<'_>| app.core.applied_index(view);
+            let version = app.health.active_version();
+            let images = || {
+                Handle::current().block_on(app.images.gather());
+                app.images.blobs().clone()
+            };
+            let now = app.clock.now();
+            let (name, manifest) =
+                app.backups.create(app.core.store(), images, index, version, now, report)?;
+            tracing::info!(%name, index = manifest.index, records = manifest.records, "backup created");
+            let (index, digest) = (manifest.index, manifest.digest);
+            Ok(format!("backup {name} created at index {index}, digest {digest}"))
+        }
+        Work::Verify(name) => {
+            let manifest = app.backups.verify(name, report)?;
+            let (index, digest) = (manifest.index, manifest.digest);
+            Ok(format!("backup {name} is intact: index {index}, digest {digest}"))
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! Routes for images that the shop hosts. An image's URL contains the hash of its content, so responses can be cached
+//! indefinitely and uploads are idempotent.
+
+use std::collections::BTreeSet;
+use std::io::SeekFrom;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::{FromRequest, Request};
+use axum::response::Response;
+use bytes::Bytes;
+use http::header::{
+    ACCEPT_RANGES, CACHE_CONTROL, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, HeaderValue, LOCATION,
+    X_CONTENT_TYPE_OPTIONS,
+};
+use http::{Method, StatusCode};
+use shop::catalog::{Content, ImageType, image_url};
+use shop::rejection::At;
+use shop::user::Scope;
+use shop::{Code, Rejection};
+use shopnode_api_types::catalog::{ImageBytes, ImageQuery, ImageView, ImageWidth};
+use shopnode_api_types::item;
+use shopnode_base::unavailable::Unavailable;
+use shopnode_cluster::replica::images::Image;
+use shopnode_gateway::{
+    Call, ClientAddress, Media, PathId, Policy, Problem, Query, Raw, Routes, json, media_type, tagged,
+    wanted_bytes,
+};
+use shopnode_images::{Rendition, accept};
+use storage::{BlobHash, Fault, MAX_BLOB_BYTES};
+use tokio::io::{AsyncReadExt, AsyncSeekExt};
+use tokio::task::spawn_blocking;
+use tokio_util::io::ReaderStream;
+use utoipa_axum::routes;
+
+/// How long an upload waits for a free slot. Uploads are held in memory.
+const TURN_LIMIT: Duration = Duration::from_secs(2);
+/// The bytes of a file that are in memory at once while it is sent.
+const PIECE_BYTES: usize = 64 * 1024;
+/// The cache header of an image: the bytes of a hash never change.
+const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
+/// The cache header of an uploaded image in place of a smaller one that this node could not make now.
+const FOR_NOW: HeaderValue = HeaderValue::from_static("no-store");
+
+pub fn routes(routes: Routes) -> Routes {
+    let upload = Policy::only(Scope::CatalogWrite).stateless();
+    routes
+        .add(routes!(create), upload.reads(Media::Image, Some(MAX_BLOB_BYTES)))
+        .add(routes!(get), Policy::open().stateless())
+}
+
+/// Uploads an image: PNG, JPEG, WebP, GIF or AVIF.
+///
+/// The image is stored on a majority of the nodes before the response is sent. Metadata, such as the location of a
+/// photo, is stripped from JPEG and PNG files; pixels, colours and orientation are preserved. `url` serves the stripped
+/// image. The original file is also stored, and is served under its `hash`.
+#[utoipa::path(
+    post, path = "/admin/v1/images", tag = "catalog", operation_id = "upload_image",
+    request_body(description = "At most 5 MiB, in the format specified by Content-Type", content(
+        (ImageBytes = "image/png"), (ImageBytes = "image/jpeg"), (ImageBytes = "image/webp"), (ImageBytes = "image/gif"), (ImageBytes = "image/avif")
+    )),
+    responses((status = 201, description = "The image, even if it was already uploaded", body = ImageView))
+)]
+async fn create(call: Call, request: Request) -> Result<Response, Problem> {
+    let turn = tokio::time::timeout(TURN_LIMIT, call.app.uploads.acquire()).await;
+    let _turn =
+        turn.map_err(|_| Problem::new(Code::Overloaded, "too many concurrent image uploads").retry_after(1))?;
+    let said = ImageType::parse(&media_type(request.headers()));
+    let Raw(uploaded) = Raw::from_request(request, &call.app).await?;
+    let format = ImageType::of(&uploaded).filter(|format| said == Some(*format)).ok_or_else(|| {
+        Problem::new(
+            Code::InvalidValue,
+            "the request body is not an image in the format specified by Content-Type",
+        )
+    })?;
+    // An image is not a command, so the log does not reject it when a disk is full.
+    if call.app.health.refuses_data() {
+        return Err(Unavailable::DiskFull.into());
+    }
+    let (sent, length) = (uploaded.clone(), uploaded.len() as u64);
+    let accepted = spawn_blocking(move || accept(uploaded)).await;
+    let bytes = accepted
+        .map_err(|_| Problem::new(Code::Internal, "the image could not be read"))?
+        .map_err(|why| Problem::new(Code::InvalidValue, why))?;
+    let is_as_sent = bytes == sent;
+    let shown = call.app.images.keep(bytes).await?;
+    // A client may make the address of its file itself, or compare the hash.
+    let hash = if is_as_sent { shown } else { call.app.images.keep(sent).await? };
+    let view = ImageView { url: image_url(shown), ..ImageView::of(hash, format, length) };
+    let mut response = json(StatusCode::CREATED, &view, None)?;
+    if let Ok(location) = HeaderValue::from_str(&view.url) {
+        response.headers_mut().insert(LOCATION, location);
+    }
+    Ok(response)
+}
+
+/// Returns an image by the SHA-256 hash of its content, which never changes.
+///
+/// With `width`, JPEG and PNG images are scaled down. Other formats, animations and smaller images are returned as uploaded.
+#[utoipa::path(
+    get, path = "/store/v1/images/{hash}", tag = "store", operation_id = "get_store_image",
+    params(("hash" = String, Path, description = "The SHA-256 hash from the upload response"), ImageQuery),
+    responses(
+        (status = 200, description = "The image", content(
+            (ImageBytes = "image/png"), (ImageBytes = "image/jpeg"), (ImageBytes = "image/webp"), (ImageBytes = "image/gif"), (ImageBytes = "image/avif")
+        )),
+        (status = 206, description = "The byte range requested with `Range`"),
+        (status = 304, description = "Not modified")
+    )
+)]
+async fn get(
+    call: Call,
+    PathId(hash): PathId<BlobHash>,
+    Query(query): Query<ImageQuery>,
+) -> Result<Response, Problem> {
+    let Some(width) = query.width.map(ImageWidth::pixels) else {
+        return send_uploaded(&call, hash, find(&call, hash).await?, FOR_EVER).await;
+    };
+    let rendition = match call.app.scaled_images.find(hash, width).await {
+        Some(rendition) => Some(rendition),
+        None => scale(&call, hash, width).await?,
+    };
+    match rendition {
+        Some(Rendition::Scaled { bytes, hash: scaled, format }) => {
+            let length = bytes.len() as u64;
+            // So a slow client needs no memory for the whole image.
+            let file = call.app.scaled_images.open(hash, width, scaled).await;
+            let source = file.map_or(Source::Memory(bytes), Source::File);
+            send(&call, scaled, format, source, length, FOR_EVER).await
+        }
+        Some(Rendition::Uploaded) => send_uploaded(&call, hash, find(&call, hash).await?, FOR_EVER).await,
+        // A large image is better than a missing one.
+        None => send_uploaded(&call, hash, find(&call, hash).await?, FOR_NOW).await,
+    }
+}
+
+/// Scales an image. Returns `None` if this node has too many to scale, for this client or for all.
+async fn scale(call: &Call, hash: BlobHash, width: u32) -> Result<Option<Rendition>, Problem> {
+    let image = find(call, hash).await?;
+    if !matches!(image.format, Some(ImageType::Jpeg | ImageType::Png)) {
+        return Ok(Some(Rendition::Uploaded));
+    }
+    if !call.app.rate_limits.charge_image(ClientAddress(call.address)) {
+        return Ok(None);
+    }
+    let keeps = !call.app.health.refuses_data();
+    Ok(call.app.scaled_images.make(hash, width, image.file, keeps).await)
+}
+
+async fn find(call: &Call, hash: BlobHash) -> Result<Image, Problem> {
+    call.app.images.find(hash).await?.ok_or_else(missing)
+}
+
+/// Where the bytes of a response come from.
+enum Source {
+    /// The operating system keeps files that are read often in memory, so the node's cache does not.
+    File(std::fs::File),
+    Memory(Bytes),
+}
+
+async fn send_uploaded(
+    call: &Call,
+    hash: BlobHash,
+    image: Image,
+    cache: HeaderValue,
+) -> Result<Response, Problem> {
+    let format = image.format.ok_or_else(missing)?;
+    send(call, hash, format, Source::File(image.file), image.bytes, cache).await
+}
+
+fn missing() -> Problem {
+    Problem::new(Code::NotFound, "image not found")
+}
+
+/// Responds with an image, or with the requested range of it. `hash` is the hash of the bytes.
+async fn send(
+    call: &Call,
+    hash: BlobHash,
+    format: ImageType,
+    source: Source,
+    length: u64,
+    cache: HeaderValue,
+) -> Result<Response, Problem> {
+    let tag = format!("\"{hash}\"");
+    // The field is for GET alone (RFC 9110, section 14.2).
+    let part = wanted_bytes(&call.headers, &tag, length).filter(|_| call.method == Method::GET);
+    let sent = part.clone().unwrap_or(0..length);
+    let body = match source {
+        // Both ends are within the bytes, whose length is a `usize`.
+        Source::Memory(bytes) => Body::from(bytes.slice(sent.start as usize..sent.end as usize)),
+        Source::File(file) => {
+            let mut file = tokio::fs::File::from_std(file);
+            if sent.start > 0 {
+                let found = file.seek(SeekFrom::Start(sent.start)).await;
+                found.map_err(|error| Fault::io("read", "an image", error))?;
+            }
+            Body::from_stream(ReaderStream::with_capacity(file.take(sent.end - sent.start), PIECE_BYTES))
+        }
+    };
+    let mut response = Response::new(body);
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(format.as_str()));
+    headers.insert(CONTENT_LENGTH, HeaderValue::from(sent.end - sent.start));
+    headers.insert(ACCEPT_RANGES, HeaderValue::from_static("bytes"));
+    headers.insert(CACHE_CONTROL, cache);
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    let mut response = tagged(response, &tag, &call.headers)?;
+    if let Some(part) = part.filter(|_| response.status() == StatusCode::OK) {
+        *response.status_mut() = StatusCode::PARTIAL_CONTENT;
+        let range = format!("bytes {}-{}/{}", part.start, part.end - 1, length);
+        if let Ok(range) = HeaderValue::try_from(range) {
+            response.headers_mut().insert(CONTENT_RANGE, range);
+        }
+    }
+    Ok(response)
+}
+
+/// Makes sure that a majority of the voters stores each image of this shop that a product names.
+///
+/// # Errors
+/// `invalid_value` with the position of each missing image; `no_quorum`.
+pub(super) async fn confirm(call: &Call, content: &Content) -> Result<(), Problem> {
+    let named: Vec<(usize, BlobHash)> = content.own_images().collect();
+    if named.is_empty() {
+        return Ok(());
+    }
+    let hashes: BTreeSet<BlobHash> = named.iter().map(|(_, hash)| *hash).collect();
+    let missing = call.app.images.confirm(hashes.into_iter().collect()).await?;
+    let errors = named.iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| no_image(*at));
+    match Rejection::of_all(Code::InvalidValue, "an image does not exist", errors.collect()) {
+        Some(rejection) => Err(rejection.into()),
+        None => Ok(()),
+    }
+}
+
+/// Returns the error for a product that names a missing image.
+pub fn no_image(at: usize) -> At {
+    let detail = "image not found: upload it first".to_owned();
+    At { pointer: item("/images", at), code: Code::InvalidValue, detail }
+}

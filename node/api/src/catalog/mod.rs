@@ -1,0 +1,17 @@
+//! Routes for the catalogue, for shoppers and for staff.
+
+mod categories;
+mod images;
+pub(super) mod products;
+mod store;
+
+pub use images::no_image;
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    let routes = store::routes(routes);
+    let routes = products::routes(routes);
+    let routes = images::routes(routes);
+    categories::routes(routes)
+}

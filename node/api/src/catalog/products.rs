@@ -1,0 +1,127 @@
+//! Routes for products, for staff.
+
+use axum::response::Response;
+use http::StatusCode;
+use serde_json::Value;
+use shop::Code;
+use shop::catalog::{DeleteProduct, Outcome, Product, product, products};
+use shop::ids::ProductId;
+use shop::user::Scope;
+use shopnode_api_types::Page;
+use shopnode_api_types::catalog::{ProductInput, ProductView, ProductsQuery, patch_product};
+use shopnode_gateway::{
+    Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
+};
+use utoipa_axum::routes;
+
+use super::images::confirm;
+use crate::names::Named;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .add(routes!(list), Policy::only(Scope::CatalogRead))
+        .add(routes!(create), Policy::only(Scope::CatalogWrite))
+        .add(routes!(get), Policy::only(Scope::CatalogRead))
+        .add(routes!(patch), Policy::only(Scope::CatalogWrite).conditional())
+        .add(routes!(delete), Policy::only(Scope::CatalogWrite).conditional())
+}
+
+pub(super) fn missing() -> Problem {
+    Problem::new(Code::NotFound, "product not found")
+}
+
+/// Lists all products, including drafts.
+#[utoipa::path(
+    get, path = "/admin/v1/products", tag = "catalog", operation_id = "list_products",
+    params(ProductsQuery),
+    responses((status = 200, description = "Products", body = Page<ProductView>))
+)]
+async fn list(call: Call, Query(query): Query<ProductsQuery>) -> Result<Response, Problem> {
+    let (filter, after, limit) = query.read()?;
+    let show = shown_to(&call);
+    let seen = call.read(move |view| {
+        Ok(Page::of(products(view, &filter, after, limit)?, |(id, product)| show(id, &product)))
+    });
+    seen.await?.answer()
+}
+
+/// Creates a product with its variants.
+#[utoipa::path(
+    post, path = "/admin/v1/products", tag = "catalog", operation_id = "create_product",
+    request_body = ProductInput,
+    responses((status = 201, description = "The product", body = ProductView))
+)]
+async fn create(call: Call, body: Json<ProductInput>) -> Result<Response, Problem> {
+    let command = body.value.command()?;
+    confirm(&call, &command.content).await?;
+    let done = call.execute(command, body.fingerprint).await?;
+    let view = view_of(&done)?;
+    done.created(&format!("/admin/v1/products/{}", view.id), &view)?.tagged(view.revision)
+}
+
+/// Returns a product.
+#[utoipa::path(
+    get, path = "/admin/v1/products/{id}", tag = "catalog", operation_id = "get_product",
+    params(Named<ProductId>),
+    responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not modified"))
+)]
+async fn get(call: Call, Named(id): Named<ProductId>) -> Result<Response, Problem> {
+    let show = shown_to(&call);
+    let seen = call.read(move |view| {
+        let product = product(view, id)?.ok_or_else(missing)?;
+        Ok(show(id, &product))
+    });
+    let seen = seen.await?;
+    seen.answer_revision(seen.value.revision, &call)
+}
+
+/// Updates a product with a JSON merge patch (RFC 7396).
+#[utoipa::path(
+    patch, path = "/admin/v1/products/{id}", tag = "catalog", operation_id = "patch_product",
+    params(Named<ProductId>),
+    request_body(content = ProductInput, content_type = "application/merge-patch+json", description = "The fields to update; null removes a field"),
+    responses((status = 200, description = "The updated product", body = ProductView))
+)]
+async fn patch(call: Call, Named(id): Named<ProductId>, body: Json<Value>) -> Result<Response, Problem> {
+    let expected = expected_revision(&call.headers)?;
+    let current = call.read(move |view| product(view, id)?.ok_or_else(missing)).await?;
+    let mut command = patch_product(id, &current.value, body.value)?;
+    confirm(&call, &command.content).await?;
+    // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
+    // revision is now.
+    command.if_revision = expected.revision(command.if_revision);
+    let done = call.execute(command, body.fingerprint).await?;
+    let view = view_of(&done)?;
+    done.answer(StatusCode::OK, &view)?.tagged(view.revision)
+}
+
+/// Deletes a product and its variants.
+#[utoipa::path(
+    delete, path = "/admin/v1/products/{id}", tag = "catalog", operation_id = "delete_product",
+    params(Named<ProductId>),
+    responses((status = 204, description = "The product was deleted"))
+)]
+async fn delete(call: Call, Named(id): Named<ProductId>) -> Result<Response, Problem> {
+    let expected = expected_revision(&call.headers)?;
+    let command = DeleteProduct { id, if_revision: None };
+    let done = call
+        .carry_out_if(expected, command, call.no_body(), |command, revision| command.if_revision = revision);
+    Ok(done.await?.no_content())
+}
+
+fn view_of(done: &CommandResult) -> Result<ProductView, Problem> {
+    match &done.outcome {
+        shop::Outcome::Catalog(Outcome::Product { id, product }) => Ok(ProductView::of(*id, product)),
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Returns how the caller sees products. A client that only reads the catalogue learns no costs.
+pub(crate) fn shown_to(call: &Call) -> impl Fn(ProductId, &Product) -> ProductView + use<> {
+    let (sees_all, now) =
+        (call.principal.is_staff() || call.principal.has(Scope::CatalogWrite), call.app.clock.now());
+    move |id, product| {
+        let view = ProductView::of(id, product);
+        if sees_all { view } else { view.without_secrets(now) }
+    }
+}

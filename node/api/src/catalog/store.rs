@@ -1,0 +1,91 @@
+//! Public routes for the published catalogue, served from this node's state. The node caches the responses and
+//! invalidates them when their data changes. They have strong entity tags, so other caches can revalidate them.
+
+use axum::response::Response;
+use serde::Serialize;
+use shop::Timestamp;
+use shop::catalog::{Slug, Status, categories, product, product_id, products};
+use shop::ids::ProductId;
+use shopnode_api_types::Page;
+use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductView, StoreProductsQuery};
+use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
+use shopnode_gateway::{Call, GoodUntil, PathId, Policy, Problem, Query, ReadResult, Routes};
+use utoipa_axum::routes;
+
+use super::products::missing;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .add(routes!(list_products), Policy::open().same_for_all())
+        .add(routes!(get_product), Policy::open().same_for_all())
+        .add(routes!(list_categories), Policy::open().same_for_all())
+}
+
+/// Lists the published products.
+#[utoipa::path(
+    get, path = "/store/v1/products", tag = "store", operation_id = "list_store_products",
+    params(StoreProductsQuery),
+    responses((status = 200, description = "Products", body = Page<ProductView>), (status = 304, description = "Not modified"))
+)]
+async fn list_products(call: Call, Query(query): Query<StoreProductsQuery>) -> Result<Response, Problem> {
+    let (filter, after, limit) = query.read()?;
+    let now = call.app.clock.now();
+    let seen = call.read(move |view| {
+        let found = products(view, &filter, after, limit)?
+            .try_map(|(id, product)| ProductView::public(view, id, &product, now))?;
+        let until = found.items.iter().filter_map(|(_, until)| *until).min();
+        Ok((Page::of(found, |(product, _)| product), until))
+    });
+    answer(&call, seen.await?, PRODUCTS)
+}
+
+/// Returns a published product, by id or slug.
+#[utoipa::path(
+    get, path = "/store/v1/products/{id_or_slug}", tag = "store", operation_id = "get_store_product",
+    params(("id_or_slug" = String, Path, description = "The product's id or slug", example = "green-tea")),
+    responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not modified"))
+)]
+async fn get_product(call: Call, PathId(name): PathId<String>) -> Result<Response, Problem> {
+    let seen = call.read_records(|view| {
+        let id = match (name.parse::<ProductId>(), name.parse::<Slug>()) {
+            (Ok(id), _) => Some(id),
+            (_, Ok(slug)) => product_id(view, &slug)?,
+            _ => None,
+        };
+        let id = id.ok_or_else(missing)?;
+        let product = product(view, id)?.filter(|product| product.status == Status::Published);
+        Ok(ProductView::public(view, id, &product.ok_or_else(missing)?, call.app.clock.now())?)
+    });
+    let seen = seen.await?;
+    let shows = seen.value.0.id.to_string();
+    answer(&call, seen, &shows)
+}
+
+/// Responds with products, and tells the cache when the next scheduled price starts or ends.
+fn answer(
+    call: &Call,
+    seen: ReadResult<(impl Serialize, Option<Timestamp>)>,
+    shows: &str,
+) -> Result<Response, Problem> {
+    let ReadResult { value: (value, until), index } = seen;
+    let mut response = ReadResult { value, index }.answer_public(call, shows)?;
+    if let Some(until) = until {
+        response.extensions_mut().insert(GoodUntil(until));
+        call.app.response_cache.outside.end_in(until.since(call.app.clock.now()), response.headers_mut());
+    }
+    Ok(response)
+}
+
+/// Lists the categories.
+#[utoipa::path(
+    get, path = "/store/v1/categories", tag = "store", operation_id = "list_store_categories",
+    params(CategoriesQuery),
+    responses((status = 200, description = "Categories", body = Page<CategoryView>), (status = 304, description = "Not modified"))
+)]
+async fn list_categories(call: Call, Query(query): Query<CategoriesQuery>) -> Result<Response, Problem> {
+    let (after, limit) = query.read()?;
+    let seen = call.read(move |view| {
+        Ok(Page::of(categories(view, after, limit)?, |(slug, category)| CategoryView::of(slug, &category)))
+    });
+    seen.await?.answer_public(&call, CATEGORIES)
+}

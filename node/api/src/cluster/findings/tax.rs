@@ -1,0 +1,76 @@
+//! Findings about Stripe Tax and VIES.
+
+use shop::Timestamp;
+use shop::order::Orders;
+use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
+use shop::pricing::tax::transactions::TaxCalls;
+use shopnode_cluster::view::FindingView;
+use storage::{Fault, Read, Span};
+
+use super::rules::{finding, in_log};
+
+/// A call that is outstanding for longer is not getting through.
+const DUE_MS: u64 = 10 * 60_000;
+const MAX_COUNTED: usize = 500;
+
+pub fn find(read: &impl Read, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
+    Ok(problems::recent(read, now)?.iter().map(problem).chain(waiting(read, now)?).collect())
+}
+
+fn problem(problem: &TaxProblem) -> FindingView {
+    let TaxProblem { count, detail, last_at, .. } = problem;
+    let orders = Vec::from_iter(problem.orders.iter().map(u64::to_string)).join(", ");
+    let orders = format!("orders affected: {count}, most recently {orders}");
+    let (code, cause, command) = match problem.kind {
+        TaxProblemKind::Fallback => (
+            "tax_fallback",
+            format!(
+                "the shop's own rates were used instead of Stripe Tax, so these sales are missing from its reports; {orders}"
+            ),
+            in_log("Stripe"),
+        ),
+        TaxProblemKind::CalculationRefused => (
+            "tax_calculation_refused",
+            format!(
+                "Stripe Tax rejected a cart, most recently at {last_at}, so the cart cannot be ordered: {detail}"
+            ),
+            in_log("tax"),
+        ),
+        TaxProblemKind::TransactionFailed => (
+            "tax_transaction_failed",
+            format!(
+                "the shop stopped retrying to record sales or refunds in Stripe Tax ({detail}); {orders}"
+            ),
+            in_log("Stripe"),
+        ),
+        TaxProblemKind::RequesterInvalid => (
+            "vies_requester_invalid",
+            format!(
+                "VIES did not recognize the shop's VAT id {detail}, most recently at {last_at}, so checks have no consultation number"
+            ),
+            "shopctl tax show".to_owned(),
+        ),
+        TaxProblemKind::ViesBlocked => (
+            "vies_blocked",
+            format!(
+                "VIES blocked the shop, most recently at {last_at}, so business customers are charged tax: {detail}"
+            ),
+            in_log("tax"),
+        ),
+    };
+    FindingView { since: Some(problem.since), ..finding(code, None, cause, command) }
+}
+
+fn waiting(read: &impl Read, now: Timestamp) -> Result<Option<FindingView>, Fault> {
+    let mut calls = read.scan::<TaxCalls>(Span::all()).take(MAX_COUNTED).collect::<Result<Vec<_>, _>>()?;
+    calls.retain(|(_, call)| now.since(call.created_at) > DUE_MS);
+    let Some((id, oldest)) = calls.iter().min_by_key(|(_, call)| call.created_at) else { return Ok(None) };
+    let cause = format!(
+        "sales or refunds have not been recorded in Stripe Tax; orders affected: at least {}, the oldest is {}: {}",
+        calls.len(),
+        read.get::<Orders>(id)?.map_or(0, |order| order.number),
+        oldest.last_error.as_deref().unwrap_or("not attempted yet"),
+    );
+    let found = finding("tax_transactions_wait", None, cause, in_log("Stripe"));
+    Ok(Some(FindingView { since: Some(oldest.created_at), ..found }))
+}

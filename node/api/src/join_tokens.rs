@@ -1,0 +1,84 @@
+//! Routes for join tokens. Each token lets one machine join the cluster. Only the response that creates a token contains
+//! its text. The client gets it again if it repeats that request with the same `Idempotency-Key`.
+
+use axum::response::Response;
+use net::{Pin, cluster_of_authority};
+use shop::Code;
+use shop::cluster::{Outcome, RevokeJoinToken, join_tokens, trusted_authorities};
+use shop::ids::JoinTokenId;
+use shop::user::Scope;
+use shopnode_api_types::Page;
+use shopnode_api_types::cluster::{JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery};
+use shopnode_cluster::enrolment::{JoinSecret, JoinTokenText};
+use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, unexpected};
+use storage::View;
+use utoipa_axum::routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .add(routes!(list), Policy::staff(Scope::ClusterRead))
+        .add(routes!(create), Policy::staff(Scope::ClusterWrite).recent())
+        .add(routes!(revoke), Policy::staff(Scope::ClusterWrite).recent())
+}
+
+/// Lists the join tokens.
+///
+/// Used, revoked and expired tokens remain in the list for a week.
+#[utoipa::path(
+    get, path = "/admin/v1/cluster/tokens", tag = "cluster", operation_id = "list_join_tokens",
+    params(JoinTokensQuery),
+    responses((status = 200, description = "Join tokens, oldest first", body = Page<JoinTokenView>))
+)]
+async fn list(call: Call, Query(query): Query<JoinTokensQuery>) -> Result<Response, Problem> {
+    let (after, limit) = query.read()?;
+    let now = call.app.clock.now();
+    let seen = call.read(move |view| {
+        let found = join_tokens(view, after, limit)?;
+        Ok(Page::of(found, |(id, token)| JoinTokenView::of(id, &token, now)))
+    });
+    seen.await?.answer()
+}
+
+/// Creates a token that lets one machine join the cluster.
+///
+/// The token is returned only in this response.
+#[utoipa::path(
+    post, path = "/admin/v1/cluster/tokens", tag = "cluster", operation_id = "create_join_token",
+    request_body = JoinTokenInput,
+    responses((status = 201, description = "The token", body = JoinTokenCreated))
+)]
+async fn create(call: Call, body: Json<JoinTokenInput>) -> Result<Response, Problem> {
+    let pin = call.app.read_local(pin).await?.value;
+    let minted = call.app.keys.derived_secrets.secret(&call.dedupe(body.fingerprint)).map_err(|error| {
+        tracing::error!(%error, "failed to generate a secret");
+        Problem::new(Code::Internal, "failed to generate a secret")
+    })?;
+    let secret = JoinSecret(minted);
+    let done = call.execute(body.value.command(secret.hash())?, body.fingerprint).await?;
+    match &done.outcome {
+        shop::Outcome::Cluster(Outcome::Token { id, expires_at, .. }) => {
+            let token = JoinTokenText { id: *id, secret, pin }.text();
+            let created = JoinTokenCreated { id: *id, token, expires_at: *expires_at };
+            done.created(&format!("/admin/v1/cluster/tokens/{id}"), &created)
+        }
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Revokes an unused join token immediately.
+#[utoipa::path(
+    delete, path = "/admin/v1/cluster/tokens/{id}", tag = "cluster", operation_id = "revoke_join_token",
+    params(("id" = JoinTokenId, Path)),
+    responses((status = 204, description = "The token was revoked"))
+)]
+async fn revoke(call: Call, PathId(id): PathId<JoinTokenId>) -> Result<Response, Problem> {
+    Ok(call.execute(RevokeJoinToken { id }, call.no_body()).await?.no_content())
+}
+
+/// Returns the fingerprint that a token pins: that of the signing authority.
+fn pin(view: &View<'_>) -> Result<Pin, Problem> {
+    let none = || Problem::new(Code::NotReady, "this node has no certificate authority yet").retry_after(1);
+    let (authority_sha256, authority) = trusted_authorities(view)?.pop().ok_or_else(none)?;
+    let cluster = cluster_of_authority(&authority.certificate_der).ok_or_else(none)?;
+    Ok(Pin { authority_sha256, cluster })
+}

@@ -1,0 +1,97 @@
+//! The HTTP routes of the JSON API, one module for each area. A handler parses the request, submits commands and
+//! renders the response.
+//!
+//! These modules also contain use cases, many of which the pages call too: sign-in, passkeys, invitations, calls to tax
+//! services, imports, jobs and the health rules. They make the decisions that the state machine cannot, such as
+//! verifying credentials, as well as checking that the caller owns an object.
+
+mod audit;
+mod backups;
+mod broker;
+mod carts;
+mod catalog;
+pub mod cluster;
+mod errors;
+mod grafana;
+mod imports;
+mod jobs;
+mod join_tokens;
+mod metadata;
+mod names;
+mod notifications;
+pub mod oauth;
+mod openapi;
+mod orders;
+pub mod outside;
+pub mod passkeys;
+mod payments;
+mod pricing;
+mod probes;
+mod sms;
+pub mod staff;
+mod stock;
+pub mod telemetry;
+#[cfg(test)]
+mod testing;
+pub mod users;
+mod waiting_room;
+
+pub use broker::may_see_job;
+pub use jobs::resume_jobs;
+pub use probes::backlog;
+
+use shop::Code;
+use shopnode_gateway::{App, Problem, Routes, document, upstream};
+
+/// Adds the routes of all slices.
+fn all(app: &App) -> Routes {
+    let routes = Routes::new(app, document(app));
+    let routes = probes::routes(routes);
+    let routes = errors::routes(routes);
+    let routes = openapi::routes(routes);
+    let routes = oauth::routes(routes);
+    let routes = catalog::routes(routes);
+    let routes = imports::routes(routes);
+    let routes = users::routes(routes);
+    let routes = staff::routes(routes);
+    let routes = stock::routes(routes);
+    let routes = carts::routes(routes);
+    let routes = pricing::routes(routes);
+    let routes = orders::routes(routes);
+    let routes = metadata::routes(routes);
+    let routes = payments::routes(routes);
+    let routes = notifications::routes(routes);
+    let routes = sms::routes(routes);
+    let routes = broker::routes(routes);
+    let routes = backups::routes(routes);
+    let routes = join_tokens::routes(routes);
+    let routes = audit::routes(routes);
+    let routes = waiting_room::routes(routes);
+    let routes = telemetry::routes(routes);
+    let routes = grafana::routes(routes);
+    cluster::routes(routes)
+}
+
+/// Returns the router of all routes, and their OpenAPI document. `pages` adds the routes that are not in the document.
+pub fn router_with(
+    app: &App,
+    pages: impl FnOnce(Routes) -> Routes,
+) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
+    let (router, document) = pages(all(app)).split();
+    let text = openapi::text(&document);
+    let router = router.layer(axum::Extension(text)).fallback(upstream::answer).method_not_allowed_fallback(
+        async || Problem::new(Code::MethodNotAllowed, "this path does not support this method"),
+    );
+    (router, document)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::Bench;
+
+    #[test]
+    fn no_two_types_are_documented_under_one_name() {
+        let routes = super::all(&Bench::new().app);
+        assert!(routes.clashes().is_empty(), "{:?}", routes.clashes());
+    }
+}

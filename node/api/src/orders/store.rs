@@ -1,0 +1,140 @@
+//! Routes for a client's or guest's own orders.
+
+use axum::response::Response;
+use http::StatusCode;
+use shop::actor::Caller;
+use shop::ids::OrderId;
+use shop::order::CancelOrder;
+use shop::order::queries::{self, OwnedKey};
+use shop::payment::{GivesBack, OpenAttempt};
+use shop::user::Scope;
+use shop::{Code, Outcome, payment};
+use shopnode_api_types::order::{OrderView, OwnOrdersQuery, PlaceOrderInput};
+use shopnode_api_types::payment::{AttemptView, PaymentInput};
+use shopnode_api_types::{Cursor, Page, Sort};
+use shopnode_gateway::{
+    Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
+};
+use utoipa_axum::routes;
+
+use super::{caller, client_library, missing, order_of, placed, placing};
+use crate::pricing::ask_tax_services;
+use crate::staff::give_back;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .add(routes!(place), Policy::guest_or(Scope::OrdersPlace).key_required())
+        .add(routes!(list), Policy::only(Scope::OrdersPlace))
+        .add(routes!(get), Policy::guest_or(Scope::OrdersPlace).looks_at(&[Field::OrderToken]))
+        .add(routes!(pay), Policy::guest_or(Scope::OrdersPlace).key_required().looks_at(&[Field::OrderToken]))
+        .add(
+            routes!(cancel),
+            Policy::guest_or(Scope::OrdersPlace).key_required().looks_at(&[Field::OrderToken]),
+        )
+}
+
+/// Places an order in a single request, with its lines, address and payment.
+#[utoipa::path(
+    post, path = "/store/v1/orders", tag = "store", operation_id = "place_order",
+    request_body = PlaceOrderInput,
+    responses((status = 201, description = "The order, with an `order_token` for guests", body = OrderView))
+)]
+async fn place(call: Call, body: Json<PlaceOrderInput>) -> Result<Response, Problem> {
+    let mut command = body.value.command(placing(&call))?;
+    ask_tax_services(&call, &mut command).await?;
+    placed(&call, &call.execute(command, body.fingerprint).await?)
+}
+
+/// Lists the client's own orders.
+///
+/// Staff also need the scope `orders:read`.
+#[utoipa::path(
+    get, path = "/store/v1/orders", tag = "store", operation_id = "list_own_orders",
+    params(OwnOrdersQuery),
+    responses((status = 200, description = "Orders", body = Page<OrderView>))
+)]
+async fn list(call: Call, Query(query): Query<OwnOrdersQuery>) -> Result<Response, Problem> {
+    let owner = call.principal.client();
+    // Without a client, the list has the orders of all customers.
+    if owner.is_none() && !call.principal.has(Scope::OrdersRead) {
+        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope orders:read"));
+    }
+    let newest_first = query.sort.unwrap_or_default() == Sort::NewestFirst;
+    let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = query.limit.unwrap_or_default().get();
+    if after.is_some_and(|(of, _, _)| of != owner) {
+        return Err(Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list"));
+    }
+    let seen = call.read(move |view| {
+        let found = queries::list_of_owner(view, owner, query.customer_id, newest_first, after, limit)?;
+        Ok(Page::of(found, |(id, order)| OrderView::of(id, &order)))
+    });
+    seen.await?.answer()
+}
+
+/// Returns one of the caller's own orders.
+#[utoipa::path(
+    get, path = "/store/v1/orders/{id}", tag = "store", operation_id = "get_own_order",
+    params(("id" = OrderId, Path)),
+    responses((status = 200, description = "The order", body = OrderView), (status = 304, description = "Not modified"))
+)]
+async fn get(call: Call, PathId(id): PathId<OrderId>) -> Result<Response, Problem> {
+    let caller = caller(&call, id, Scope::OrdersRead).await?;
+    let mut seen = call.read_records(|view| visible(view, id, caller)).await?;
+    if matches!(caller, Caller::Shopper(_)) && client_library::is_awaited(&seen.value) {
+        client_library::add_client_secret(&call, &mut seen.value).await;
+        // The response has no entity tag: the client secret is not part of the order's revision.
+        return seen.answer();
+    }
+    seen.answer_revision(seen.value.revision, &call)
+}
+
+fn visible(view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<OrderView, Problem> {
+    let order = queries::get(view, id)?.filter(|order| caller.may_touch(order.owner)).ok_or_else(missing)?;
+    Ok(OrderView::of(id, &order))
+}
+
+/// Starts a new payment for an unpaid order.
+#[utoipa::path(
+    post, path = "/store/v1/orders/{id}/payment-attempts", tag = "store", operation_id = "pay_order",
+    params(("id" = OrderId, Path)),
+    request_body = PaymentInput,
+    responses((status = 201, description = "The attempt", body = AttemptView))
+)]
+async fn pay(
+    call: Call,
+    PathId(order): PathId<OrderId>,
+    body: Json<PaymentInput>,
+) -> Result<Response, Problem> {
+    let caller = caller(&call, order, Scope::OrdersWrite).await?;
+    let choice = placing(&call).choice(body.value, "")?;
+    let done = call.execute(OpenAttempt { order, caller, choice }, body.fingerprint).await?;
+    match &done.outcome {
+        Outcome::Payment(payment::Outcome::Attempt(id, order)) => {
+            let view = AttemptView::of(*id, order).ok_or_else(|| unexpected(&done.outcome))?;
+            done.created(&format!("/store/v1/orders/{}", id.order()), &view)
+        }
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Cancels one of the caller's own orders, if nothing has shipped.
+///
+/// Any amount paid is refunded.
+#[utoipa::path(
+    post, path = "/store/v1/orders/{id}/cancel", tag = "store", operation_id = "cancel_own_order",
+    params(("id" = OrderId, Path)),
+    request_body = Option<Empty>,
+    responses((status = 200, description = "The updated order", body = OrderView))
+)]
+async fn cancel(
+    call: Call,
+    PathId(order): PathId<OrderId>,
+    body: MaybeJson<Empty>,
+) -> Result<Response, Problem> {
+    let caller = caller(&call, order, Scope::OrdersWrite).await?;
+    let change = GivesBack::Cancel(CancelOrder { order, caller });
+    let done = give_back(&call, change, body.fingerprint).await?;
+    let (id, order) = order_of(&done)?;
+    done.answer(StatusCode::OK, &OrderView::of(id, order))
+}

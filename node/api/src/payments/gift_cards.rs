@@ -1,0 +1,162 @@
+//! Routes for gift cards. Shoppers pay with them as with any other provider.
+
+use axum::response::Response;
+use http::StatusCode;
+use shop::ids::GiftCardId;
+use shop::pagination::Found;
+use shop::payment::gift_card::{self, GiftCards, GiftCode};
+use shop::payment::{self, DisableGiftCard, RenewGiftCard, gift_card_limit};
+use shop::private::Private;
+use shop::user::Scope;
+use shop::{Code, Money, Outcome};
+use shopnode_api_types::payment::gift_card::{
+    GiftBalanceView, GiftCardInput, GiftCardView, GiftCodeInput, RenewalInput, code_of, hash_of,
+};
+use shopnode_api_types::{Cursor, Page};
+use shopnode_gateway::{
+    Call, CommandResult, Empty, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
+};
+use storage::{Read, Span};
+use utoipa_axum::routes;
+
+use super::admin::PageQuery;
+
+pub fn routes(routes: Routes) -> Routes {
+    let shows_a_code = Policy::only(Scope::PaymentsWrite).key_required().recent();
+    routes
+        .add(routes!(issue), shows_a_code)
+        .add(routes!(renew), shows_a_code)
+        .add(routes!(list), Policy::only(Scope::PaymentsRead))
+        .add(routes!(get), Policy::only(Scope::PaymentsRead))
+        .add(routes!(disable), Policy::only(Scope::PaymentsWrite))
+        .add(routes!(balance), Policy::guest_or(Scope::OrdersPlace))
+}
+
+/// Issues a gift card. Its code is returned only in this response.
+///
+/// A staff member without `staff:write` can issue and renew cards up to a total of `refund_limit_minor` in 24 hours.
+#[utoipa::path(
+    post, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "issue_gift_card",
+    request_body = GiftCardInput,
+    responses((status = 201, description = "The card with its code", body = GiftCardView))
+)]
+async fn issue(call: Call, body: Json<GiftCardInput>) -> Result<Response, Problem> {
+    let (code, kept) = new_code(&call, body.fingerprint)?;
+    let command = body.value.command(kept)?;
+    check_limit_before_upgrade(&call, command.amount).await?;
+    let done = call.execute(command, body.fingerprint).await?;
+    let view = GiftCardView { code: Some(code), ..view_of(&done)? };
+    done.created(&format!("/admin/v1/gift-cards/{}", view.id), &view)
+}
+
+/// Gives a gift card a new code and re-enables it.
+///
+/// The new code is returned only in this response. The old code becomes invalid.
+#[utoipa::path(
+    post, path = "/admin/v1/gift-cards/{id}/renew", tag = "payments", operation_id = "renew_gift_card",
+    params(("id" = GiftCardId, Path)),
+    request_body = Option<RenewalInput>,
+    responses((status = 200, description = "The card with its new code", body = GiftCardView))
+)]
+async fn renew(
+    call: Call,
+    PathId(id): PathId<GiftCardId>,
+    body: MaybeJson<RenewalInput>,
+) -> Result<Response, Problem> {
+    let (code, kept) = new_code(&call, body.fingerprint)?;
+    let card = call.read(move |view| Ok(gift_card::get(view, id)?)).await?.value;
+    check_limit_before_upgrade(&call, card.amount).await?;
+    let command = RenewGiftCard { id, code: kept, expires_at: body.value.unwrap_or_default().expires_at };
+    let done = call.execute(command, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &GiftCardView { code: Some(code), ..view_of(&done)? })
+}
+
+/// Lists the gift cards, oldest first.
+#[utoipa::path(
+    get, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "list_gift_cards",
+    params(PageQuery),
+    responses((status = 200, description = "Gift cards", body = Page<GiftCardView>))
+)]
+async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Response, Problem> {
+    let after: Option<GiftCardId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let seen = call.read(move |view| {
+        let cards = view.scan::<GiftCards>(after.as_ref().map_or_else(Span::all, Span::after));
+        Ok(Page::of(Found::of(cards, query.limit.unwrap_or_default().get())?, |(id, card)| {
+            GiftCardView::of(id, card)
+        }))
+    });
+    seen.await?.answer()
+}
+
+/// Returns a gift card.
+#[utoipa::path(
+    get, path = "/admin/v1/gift-cards/{id}", tag = "payments", operation_id = "get_gift_card",
+    params(("id" = GiftCardId, Path)),
+    responses((status = 200, description = "The card", body = GiftCardView))
+)]
+async fn get(call: Call, PathId(id): PathId<GiftCardId>) -> Result<Response, Problem> {
+    call.read_records(|view| Ok(GiftCardView::of(id, gift_card::get(view, id)?))).await?.answer()
+}
+
+/// Disables a gift card until it is renewed.
+#[utoipa::path(
+    post, path = "/admin/v1/gift-cards/{id}/disable", tag = "payments", operation_id = "disable_gift_card",
+    params(("id" = GiftCardId, Path)),
+    request_body = Option<Empty>,
+    responses((status = 200, description = "The card with its remaining balance", body = GiftCardView))
+)]
+async fn disable(
+    call: Call,
+    PathId(id): PathId<GiftCardId>,
+    body: MaybeJson<Empty>,
+) -> Result<Response, Problem> {
+    let done = call.execute(DisableGiftCard { id }, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view_of(&done)?)
+}
+
+/// Returns the balance of a gift card.
+///
+/// The request is read-only. The code is sent in the body to keep it out of logs.
+#[utoipa::path(
+    post, path = "/store/v1/gift-cards/balance", tag = "store", operation_id = "get_gift_card_balance",
+    request_body = GiftCodeInput,
+    responses((status = 200, description = "The balance", body = GiftBalanceView))
+)]
+async fn balance(call: Call, body: Json<GiftCodeInput>) -> Result<Response, Problem> {
+    let (hash, now) = (hash_of(body.value.code.reveal(), "/code")?, call.app.clock.now());
+    let seen = call.read_records(|view| {
+        let (id, card) = gift_card::by_code(view, &hash, "/code")?;
+        Ok(GiftBalanceView {
+            id,
+            balance: card.balance,
+            expires_at: card.expires_at,
+            obstacle: card.obstacle(now),
+        })
+    });
+    seen.await?.answer()
+}
+
+/// Holds each single card to the member's limit, as long as apply does not add them up.
+async fn check_limit_before_upgrade(call: &Call, card: Money) -> Result<(), Problem> {
+    if call.app.health.active_version() < gift_card_limit::SINCE {
+        let (actor, now) = (call.principal.actor(), call.app.clock.now());
+        call.read(move |view| Ok(gift_card_limit::check(view, actor, card, now)?)).await?;
+    }
+    Ok(())
+}
+
+fn view_of(done: &CommandResult) -> Result<GiftCardView, Problem> {
+    match &done.outcome {
+        Outcome::Payment(payment::Outcome::GiftCard(id, card)) => Ok(GiftCardView::of(*id, card.clone())),
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Makes a code. A repeated request gets the same one.
+fn new_code(call: &Call, fingerprint: [u8; 32]) -> Result<(Private<String>, GiftCode), Problem> {
+    let secret = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
+    })?;
+    Ok(code_of(&secret)?)
+}

@@ -1,0 +1,16 @@
+//! Routes for quotes, and for the merchant's prices, promotions, tax and shipping.
+
+mod promotions;
+mod quotes;
+mod simulations;
+mod tables;
+mod tax_services;
+
+pub(super) use quotes::quote;
+pub(super) use tax_services::ask_tax_services;
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    simulations::routes(tables::routes(promotions::routes(quotes::routes(routes))))
+}

@@ -1,0 +1,182 @@
+//! Routes for managing staff: members, their roles, and invitations.
+
+use axum::response::Response;
+use http::StatusCode;
+use shop::ids::StaffId;
+use shop::private::Private;
+use shop::staff::{
+    AssignRole, InviteMember, Outcome, RemoveMember, ResetMember, SetStanding, by_email, member, members,
+    ways,
+};
+use shop::user::Scope;
+use shopnode_api_types::Page;
+use shopnode_api_types::staff::{RoleInput, StaffInput, StaffInvited, StaffQuery, StaffView};
+use shopnode_auth::Message;
+use shopnode_gateway::{
+    Call, CommandResult, Empty, Json, MaybeJson, Policy, Problem, Query, Routes, unexpected,
+};
+use utoipa_axum::routes;
+
+use super::invitation::Secret;
+use super::missing;
+use crate::names::Named;
+use crate::users::session::sealed_mail;
+
+pub fn routes(routes: Routes) -> Routes {
+    let change = Policy::staff(Scope::StaffWrite).recent();
+    routes
+        .add(routes!(list), Policy::staff(Scope::StaffWrite))
+        .add(routes!(invite), change)
+        .add(routes!(get), Policy::staff(Scope::StaffWrite))
+        .add(routes!(remove), change)
+        .add(routes!(assign_role), change)
+        .add(routes!(disable), change)
+        .add(routes!(enable), change)
+        .add(routes!(reset), change)
+}
+
+/// Lists staff members, including disabled ones.
+#[utoipa::path(
+    get, path = "/admin/v1/staff", tag = "staff", operation_id = "list_staff",
+    params(StaffQuery),
+    responses((status = 200, description = "Staff members", body = Page<StaffView>))
+)]
+async fn list(call: Call, Query(query): Query<StaffQuery>) -> Result<Response, Problem> {
+    let (email, (after, limit)) = (query.email()?, query.read()?);
+    let seen = call.read(move |view| {
+        let Some(email) = email else {
+            return Ok(Page::of(members(view, after, limit)?, |(id, member)| StaffView::of(id, &member)));
+        };
+        let data = by_email(view, &email)?.map(|(id, member)| StaffView::of(id, &member));
+        Ok(Page { data: data.into_iter().collect(), next_cursor: None })
+    });
+    seen.await?.answer()
+}
+
+/// Invites a new staff member.
+///
+/// The link is returned only in this response. It can be used once and expires after 7 days.
+#[utoipa::path(
+    post, path = "/admin/v1/staff", tag = "staff", operation_id = "invite_staff",
+    request_body = StaffInput,
+    responses((status = 201, description = "The staff member and the invitation link", body = StaffInvited))
+)]
+async fn invite(call: Call, body: Json<StaffInput>) -> Result<Response, Problem> {
+    let (personal, secret) = (body.value.personal()?, Secret::new(&call, body.fingerprint)?);
+    let command = InviteMember {
+        by: call.principal.scopes(),
+        mail: mail(&call, &personal.email, &secret)?,
+        personal: Private(personal),
+        role: body.value.role,
+        secret_sha256: secret.sha256(),
+    };
+    let done = call.execute(command, body.fingerprint).await?;
+    invited(&call, &done, &secret)
+}
+
+/// Returns a staff member.
+#[utoipa::path(
+    get, path = "/admin/v1/staff/{id}", tag = "staff", operation_id = "get_staff",
+    params(Named<StaffId>),
+    responses((status = 200, description = "The staff member", body = StaffView))
+)]
+async fn get(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem> {
+    let seen = call.read(move |view| {
+        let member = member(view, id)?.ok_or_else(missing)?;
+        Ok(StaffView::whole(id, &member, ways(view, id, &member)?))
+    });
+    seen.await?.answer()
+}
+
+/// Removes a staff member and all their personal data.
+#[utoipa::path(
+    delete, path = "/admin/v1/staff/{id}", tag = "staff", operation_id = "remove_staff",
+    params(Named<StaffId>),
+    responses((status = 204, description = "The staff member was removed, and all their sessions were revoked"))
+)]
+async fn remove(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem> {
+    let command = RemoveMember { by: call.principal.scopes(), id };
+    Ok(call.execute(command, call.no_body()).await?.no_content())
+}
+
+/// Assigns a role to a staff member.
+///
+/// The role takes effect with the next request.
+#[utoipa::path(
+    put, path = "/admin/v1/staff/{id}/role", tag = "staff", operation_id = "assign_staff_role",
+    params(Named<StaffId>),
+    request_body = RoleInput,
+    responses((status = 204, description = "The role was assigned"))
+)]
+async fn assign_role(
+    call: Call,
+    Named(id): Named<StaffId>,
+    body: Json<RoleInput>,
+) -> Result<Response, Problem> {
+    let command = AssignRole { by: call.principal.scopes(), id, role: body.value.role };
+    Ok(call.execute(command, body.fingerprint).await?.no_content())
+}
+
+/// Disables a staff member, and revokes all their sessions on every node.
+#[utoipa::path(
+    post, path = "/admin/v1/staff/{id}/disable", tag = "staff", operation_id = "disable_staff",
+    params(Named<StaffId>),
+    request_body = Option<Empty>,
+    responses((status = 204, description = "The staff member can no longer sign in"))
+)]
+async fn disable(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
+    let command = SetStanding { by: call.principal.scopes(), id, is_disabled: true };
+    Ok(call.execute(command, body.fingerprint).await?.no_content())
+}
+
+/// Re-enables a staff member, who must then sign in again.
+#[utoipa::path(
+    post, path = "/admin/v1/staff/{id}/enable", tag = "staff", operation_id = "enable_staff",
+    params(Named<StaffId>),
+    request_body = Option<Empty>,
+    responses((status = 204, description = "The staff member can sign in"))
+)]
+async fn enable(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
+    let command = SetStanding { by: call.principal.scopes(), id, is_disabled: false };
+    Ok(call.execute(command, body.fingerprint).await?.no_content())
+}
+
+/// Re-invites a staff member who has lost their password, phone or invitation.
+///
+/// All their previous credentials become invalid.
+#[utoipa::path(
+    post, path = "/admin/v1/staff/{id}/reset", tag = "staff", operation_id = "reset_staff",
+    params(Named<StaffId>),
+    request_body = Option<Empty>,
+    responses((status = 201, description = "The invitation link, which is returned only in this response", body = StaffInvited))
+)]
+async fn reset(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
+    let secret = Secret::new(&call, body.fingerprint)?;
+    let found = call.read_records(|view| member(view, id)?.ok_or_else(missing)).await?.value;
+    let command = ResetMember {
+        by: call.principal.scopes(),
+        id,
+        secret_sha256: secret.sha256(),
+        mail: mail(&call, &found.personal.reveal().email, &secret)?,
+    };
+    let done = call.execute(command, body.fingerprint).await?;
+    invited(&call, &done, &secret)
+}
+
+/// Returns the email with the invitation, or `None` in a shop that sends none.
+fn mail(call: &Call, to: &str, secret: &Secret) -> Result<Option<Vec<u8>>, Problem> {
+    // Customers can sign in only where the shop sends email.
+    let sealed = || sealed_mail(call, to, Message::Invitation(secret.text()));
+    call.app.customers_sign_in.then(sealed).transpose()
+}
+
+fn invited(call: &Call, done: &CommandResult, secret: &Secret) -> Result<Response, Problem> {
+    match &done.outcome {
+        shop::Outcome::Staff(Outcome::Invited { id, expires_at }) => {
+            let url = secret.link(&call.app.public_base);
+            let view = StaffInvited { id: *id, url, expires_at: *expires_at };
+            done.answer(StatusCode::CREATED, &view)
+        }
+        other => Err(unexpected(other)),
+    }
+}

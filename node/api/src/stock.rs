@@ -1,0 +1,262 @@
+//! Routes for stock and locations: availability for shoppers, and stock for staff.
+
+use axum::response::Response;
+use http::StatusCode;
+use serde::{Deserialize, Serialize};
+use shop::catalog::{ParseSkuError, Sku};
+use shop::ids::LocationId;
+use shop::inventory::{self, StockLevel, queries};
+use shop::user::Scope;
+use shop::{Code, Command, Outcome, input};
+use shopnode_api_types::inventory::{
+    AdjustStockInput, AvailabilityView, LocationInput, LocationView, MovementView, MovementsQuery,
+    SetStockInput, StockQuery, StockView, ThresholdsInput, TransferStockInput,
+};
+use shopnode_api_types::{Cursor, Page, Reference};
+use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Query, Routes, unexpected};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use super::names::{Place, resolve};
+
+pub fn routes(routes: Routes) -> Routes {
+    let write = Policy::only(Scope::StockWrite);
+    routes
+        .add(routes!(availability), Policy::open())
+        .add(routes!(list), Policy::only(Scope::StockRead))
+        .add(routes!(movements), Policy::only(Scope::StockRead))
+        .add(routes!(set), write.key_required())
+        .add(routes!(adjust), write.key_required())
+        .add(routes!(transfer), write.key_required())
+        .add(routes!(thresholds), write.key_required())
+        .add(routes!(locations), Policy::only(Scope::StockRead))
+        .add(routes!(create_location), write)
+}
+
+/// The query of `GET /store/v1/availability`.
+#[derive(Debug, Clone, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct AvailabilityQuery {
+    /// 1 to 100 SKUs, separated by commas. A SKU that contains a comma must be requested on its own.
+    #[param(example = "TEA-1,TEA-2", min_length = 1, max_length = 6500)]
+    pub sku: String,
+}
+
+/// The number of SKUs that one request may name.
+const MOST_SKUS: usize = 100;
+
+/// Returns how many units of each SKU can be ordered now.
+///
+/// SKUs that are not for sale are omitted from the response.
+#[utoipa::path(
+    get, path = "/store/v1/availability", tag = "store", operation_id = "get_availability",
+    params(AvailabilityQuery),
+    responses((status = 200, description = "Available units across all locations", body = Page<AvailabilityView>))
+)]
+async fn availability(call: Call, Query(query): Query<AvailabilityQuery>) -> Result<Response, Problem> {
+    let invalid = |detail: String| Problem::new(Code::InvalidParameter, format!("sku: {detail}"));
+    let skus: Result<Vec<Sku>, _> = query.sku.split(',').take(MOST_SKUS + 1).map(str::parse).collect();
+    let whole = query.sku.parse::<Sku>().ok().filter(|_| query.sku.contains(','));
+    if skus.as_ref().is_ok_and(|skus| skus.len() > MOST_SKUS) {
+        return Err(invalid(format!("at most {MOST_SKUS} SKUs per request")));
+    }
+    let seen = call.read(move |view| {
+        let mut data = Vec::new();
+        if let Some(whole) = whole
+            && let Some(found) = available(view, whole)?
+        {
+            return Ok(Page { data: vec![found], next_cursor: None });
+        }
+        let skus = skus.map_err(|error: ParseSkuError| invalid(error.to_string()))?;
+        for sku in skus {
+            data.extend(available(view, sku)?);
+        }
+        Ok(Page { data, next_cursor: None })
+    });
+    seen.await?.answer()
+}
+
+fn available(view: &storage::View<'_>, typed: Sku) -> Result<Option<AvailabilityView>, storage::Fault> {
+    if let Some(found) = queries::availability(view, &typed)? {
+        return Ok(Some(AvailabilityView::of(typed, found)));
+    }
+    let Some(meant) = input::sku(view, &typed)?.filter(|meant| *meant != typed) else { return Ok(None) };
+    Ok(queries::availability(view, &meant)?.map(|found| AvailabilityView::of(meant, found)))
+}
+
+/// Returns the stock of a SKU at all locations, also if it is no longer for sale. A mistyped SKU finds the stock of the
+/// SKU that was meant.
+fn rows(view: &storage::View<'_>, typed: &Sku) -> Result<Vec<StockLevel>, storage::Fault> {
+    let rows = queries::stock_of(view, typed)?;
+    match input::sku(view, typed)? {
+        Some(meant) if rows.is_empty() => queries::stock_of(view, &meant),
+        _ => Ok(rows),
+    }
+}
+
+/// Lists stock by SKU and location.
+///
+/// With a SKU, the response contains all locations of that SKU.
+#[utoipa::path(
+    get, path = "/admin/v1/stock", tag = "stock", operation_id = "list_stock",
+    params(StockQuery),
+    responses((status = 200, description = "Stock levels", body = Page<StockView>))
+)]
+async fn list(call: Call, Query(query): Query<StockQuery>) -> Result<Response, Problem> {
+    let after: Option<(Sku, LocationId)> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = query.limit.unwrap_or_default().get();
+    let seen = call.read(move |view| match &query.sku {
+        // A SKU has at most one row for each location, and a shop has few locations.
+        Some(sku) => {
+            let data = rows(view, sku)?.iter().map(StockView::from).collect();
+            Ok(Page { data, next_cursor: None })
+        }
+        None => Ok(Page::of(queries::list(view, after, limit)?, |level| StockView::from(&level))),
+    });
+    seen.await?.answer()
+}
+
+/// Lists the stock movements of a SKU at a location, newest first.
+#[utoipa::path(
+    get, path = "/admin/v1/stock/movements", tag = "stock", operation_id = "list_movements",
+    params(MovementsQuery),
+    responses((status = 200, description = "Movements", body = Page<MovementView>))
+)]
+async fn movements(call: Call, Query(query): Query<MovementsQuery>) -> Result<Response, Problem> {
+    let from: Option<u64> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = query.limit.unwrap_or_default().get();
+    let location = match query.location_id {
+        Some(location) => Some(resolve(&call, location, Place::Query("location_id")).await?),
+        None => None,
+    };
+    let seen = call.read(move |view| {
+        let location = location.or(queries::locations(view)?.default_location());
+        let rows = rows(view, &query.sku)?;
+        let row = rows.iter().find(|level| Some(level.location) == location);
+        // A cursor is a position in the event feed. It is valid only for a movement of this row.
+        let from = match (row, from) {
+            (None, _) => 0,
+            (Some(row), None) => row.row.last_movement,
+            (Some(row), Some(from)) => checked(view, row, from)?,
+        };
+        Ok(Page::of(queries::movements(view, from, limit)?, |found| MovementView::from(&found)))
+    });
+    seen.await?.answer()
+}
+
+fn checked(view: &storage::View<'_>, row: &inventory::StockLevel, from: u64) -> Result<u64, Problem> {
+    let recorded = shop::broker::queries::event_at(view, from)?;
+    let of_row = recorded.is_none_or(|recorded| match recorded.event {
+        shop::Event::Inventory(inventory::Event::Moved(movement)) => {
+            movement.sku == row.sku && movement.location_id == row.location
+        }
+        _ => false,
+    });
+    let refuse = || Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
+    of_row.then_some(from).ok_or_else(refuse)
+}
+
+/// Sets the units on hand of a SKU.
+///
+/// With `if_on_hand`, the request succeeds only if the current quantity matches.
+#[utoipa::path(
+    post, path = "/admin/v1/stock/set", tag = "stock", operation_id = "set_stock",
+    request_body = SetStockInput,
+    responses((status = 200, description = "The updated stock level", body = StockView))
+)]
+async fn set(call: Call, body: Json<SetStockInput>) -> Result<Response, Problem> {
+    let location = location(&call, body.value.location_id.clone()).await?;
+    one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
+}
+
+/// Adds units to the stock of a SKU, or removes them.
+#[utoipa::path(
+    post, path = "/admin/v1/stock/adjust", tag = "stock", operation_id = "adjust_stock",
+    request_body = AdjustStockInput,
+    responses((status = 200, description = "The updated stock level", body = StockView))
+)]
+async fn adjust(call: Call, body: Json<AdjustStockInput>) -> Result<Response, Problem> {
+    let location = location(&call, body.value.location_id.clone()).await?;
+    one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
+}
+
+/// Moves units of a SKU from one location to another.
+#[utoipa::path(
+    post, path = "/admin/v1/stock/transfer", tag = "stock", operation_id = "transfer_stock",
+    request_body = TransferStockInput,
+    responses((status = 200, description = "Both updated stock levels", body = Page<StockView>))
+)]
+async fn transfer(call: Call, body: Json<TransferStockInput>) -> Result<Response, Problem> {
+    let from = resolve(&call, body.value.from_location_id.clone(), Place::Field("/from_location_id")).await?;
+    let to = resolve(&call, body.value.to_location_id.clone(), Place::Field("/to_location_id")).await?;
+    let done = call
+        .execute(body.value.command(from, to)?, body.fingerprint)
+        .await
+        .map_err(|problem| problem.renamed("/from", "/from_location_id").renamed("/to", "/to_location_id"))?;
+    done.answer(StatusCode::OK, &Page { data: rows_of(&done)?, next_cursor: None })
+}
+
+/// Sets a SKU's safety stock, which is withheld from sale, and its low-stock threshold.
+#[utoipa::path(
+    post, path = "/admin/v1/stock/thresholds", tag = "stock", operation_id = "set_stock_thresholds",
+    request_body = ThresholdsInput,
+    responses((status = 200, description = "The updated stock level", body = StockView))
+)]
+async fn thresholds(call: Call, body: Json<ThresholdsInput>) -> Result<Response, Problem> {
+    let location = location(&call, body.value.location_id.clone()).await?;
+    one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
+}
+
+/// Lists all locations, the default one first.
+#[utoipa::path(
+    get, path = "/admin/v1/locations", tag = "stock", operation_id = "list_locations",
+    responses((status = 200, description = "Locations", body = Page<LocationView>))
+)]
+async fn locations(call: Call) -> Result<Response, Problem> {
+    let seen =
+        call.read(|view| Ok(Page { data: LocationView::all(&queries::locations(view)?), next_cursor: None }));
+    seen.await?.answer()
+}
+
+/// Creates a location.
+#[utoipa::path(
+    post, path = "/admin/v1/locations", tag = "stock", operation_id = "create_location",
+    request_body = LocationInput,
+    responses((status = 201, description = "The location", body = LocationView))
+)]
+async fn create_location(call: Call, body: Json<LocationInput>) -> Result<Response, Problem> {
+    let done = call.execute(body.value.command()?, body.fingerprint).await?;
+    match &done.outcome {
+        Outcome::Inventory(inventory::Outcome::LocationCreated(location)) => {
+            // The first location is permanently the default, so a repeated request gets the same response.
+            let default =
+                call.read_after(done.index, |view| Ok(queries::locations(view)?.default_location()));
+            let view = LocationView::of(location, default.await?.value);
+            done.created("/admin/v1/locations", &view)
+        }
+        other => Err(unexpected(other)),
+    }
+}
+
+async fn location(call: &Call, field: Option<Reference<LocationId>>) -> Result<Option<LocationId>, Problem> {
+    match field {
+        Some(field) => resolve(call, field, Place::Field("/location_id")).await.map(Some),
+        None => Ok(None),
+    }
+}
+
+async fn one_row(call: &Call, command: Command, fingerprint: [u8; 32]) -> Result<Response, Problem> {
+    let done = call.execute(command, fingerprint).await?;
+    match rows_of(&done)?.first() {
+        Some(row) => done.answer(StatusCode::OK, row),
+        None => Err(unexpected(&done.outcome)),
+    }
+}
+
+fn rows_of(done: &CommandResult) -> Result<Vec<StockView>, Problem> {
+    match &done.outcome {
+        Outcome::Inventory(inventory::Outcome::Stock(rows)) => Ok(rows.iter().map(StockView::from).collect()),
+        other => Err(unexpected(other)),
+    }
+}

@@ -1,0 +1,24 @@
+//! Routes for customers, their sessions and passkeys, API clients and their keys.
+
+mod admin_customers;
+pub mod apps;
+mod clients;
+mod customers;
+pub mod email;
+pub mod me;
+pub mod outside;
+pub mod passkeys;
+pub mod session;
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    let routes = customers::routes(routes);
+    let routes = admin_customers::routes(routes);
+    let routes = session::routes(routes);
+    let routes = me::routes(routes);
+    let routes = email::routes(routes);
+    let routes = apps::routes(routes);
+    let routes = passkeys::routes(routes);
+    clients::routes(routes)
+}

@@ -1,0 +1,134 @@
+//! Writes a backup while the shop keeps running.
+
+use std::io::Write;
+use std::sync::Arc;
+use std::time::Instant;
+
+use shopnode_base::clock::random;
+use shopnode_base::secrets::SealKey;
+use shopnode_base::throttle::rest_after;
+use storage::{BlobStore, Export, Store, View};
+
+use super::cipher::{SealedWrite, Sealer};
+use super::error::BackupError;
+use super::head::Head;
+use super::images;
+use super::manifest::{Manifest, tables};
+use super::passphrase::{Passphrase, Strength};
+
+/// The versions of the plain text.
+pub(super) const WITHOUT_IMAGES: u8 = 1;
+pub(super) const WITH_IMAGES: u8 = 2;
+
+/// The fields of the manifest that do not come from the state.
+#[derive(Debug, Clone)]
+pub struct BackupOrigin {
+    pub cluster: String,
+    pub cluster_id: String,
+    pub node: u64,
+    pub active_version: u32,
+    pub created_at: String,
+}
+
+/// A consistent copy of the state to back up, with its index and images.
+pub struct CapturedState {
+    export: Export,
+    index: u64,
+    images: Option<Arc<BlobStore>>,
+}
+
+impl CapturedState {
+    /// Captures the current state. `index` reads the log index of a view.
+    ///
+    /// # Errors
+    /// When too many exports are open, or the state cannot be read.
+    pub fn of(
+        store: &Store,
+        index: impl FnOnce(&View<'_>) -> Result<u64, storage::Fault>,
+    ) -> Result<CapturedState, BackupError> {
+        let view = store.view();
+        Ok(CapturedState { index: index(&view)?, export: view.export()?, images: None })
+    }
+
+    /// Adds the images, if there are any. Images never change, and each is stored before the state names it.
+    #[must_use]
+    pub fn with(mut self, images: &Arc<BlobStore>) -> CapturedState {
+        self.images = (!images.list(None, 1).is_empty()).then(|| images.clone());
+        self
+    }
+
+    /// Returns the log index of the state.
+    pub fn index(&self) -> u64 {
+        self.index
+    }
+
+    /// Returns the number of records.
+    pub fn records(&self) -> u64 {
+        self.export.digests().count()
+    }
+
+    pub(super) fn manifest(&self, origin: &BackupOrigin) -> Manifest {
+        let digests = self.export.digests();
+        Manifest {
+            cluster: origin.cluster.clone(),
+            cluster_id: origin.cluster_id.clone(),
+            node: origin.node,
+            index: self.index,
+            active_version: origin.active_version,
+            records: digests.count(),
+            digest: digests.to_string(),
+            tables: tables(digests),
+            created_at: origin.created_at.clone(),
+            shopnode: env!("CARGO_PKG_VERSION").to_owned(),
+        }
+    }
+}
+
+/// Writes the whole backup to `out`, which `what` names in errors. `progress` gets the number of records
+/// written, and stops the backup by returning false. The call blocks on the disk, and on the processor while it
+/// derives the key.
+///
+/// # Errors
+/// Any [`BackupError`]. The bytes written until then are not a usable backup.
+pub fn create(
+    captured: &CapturedState,
+    origin: &BackupOrigin,
+    seal: &SealKey,
+    passphrase: &Passphrase,
+    strength: Strength,
+    out: &mut dyn Write,
+    what: &str,
+    mut progress: impl FnMut(u64) -> bool,
+) -> Result<Manifest, BackupError> {
+    let failed = |error: SealedWrite| match error {
+        SealedWrite::Io(source) => BackupError::io("write", what)(source),
+        SealedWrite::Backup(error) => error,
+    };
+    let salt = random()?;
+    let key = passphrase.key(&salt, strength)?;
+    let manifest = captured.manifest(origin);
+    let head = Head { manifest, strength, salt, nonce_prefix: random()?, key_check: key.check() };
+    let (bytes, hash) = head.encode()?;
+    out.write_all(&bytes).map_err(BackupError::io("write", what))?;
+    let mut sealer = Sealer::new(out, &key, &head, hash)?;
+    let version = if captured.images.is_some() { WITH_IMAGES } else { WITHOUT_IMAGES };
+    sealer.write(&[version]).map_err(failed)?;
+    sealer.write(seal.bytes()).map_err(failed)?;
+    if let Some(images) = &captured.images {
+        images::write(images, &mut sealer, failed, || progress(0))?;
+    }
+    let mut reader = captured.export.reader(&[])?;
+    loop {
+        let began = Instant::now();
+        let Some(frame) = reader.next_frame()? else { break };
+        sealer.write(&frame).map_err(failed)?;
+        if !progress(reader.records()) {
+            return Err(BackupError::Stopped);
+        }
+        if !captured.export.is_near_limit() {
+            std::thread::sleep(rest_after(began.elapsed()));
+        }
+    }
+    sealer.finish().map_err(failed)?;
+    Ok(head.manifest)
+}

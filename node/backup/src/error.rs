@@ -1,0 +1,95 @@
+//! Errors of creating and reading backups.
+
+use std::{fmt, io};
+
+use shopnode_base::clock::NoRandomness;
+use shopnode_base::config::SecretFileError;
+
+use super::bucket::BucketError;
+
+/// What went wrong, with which file, and what to try.
+#[derive(Debug, thiserror::Error)]
+pub enum BackupError {
+    #[error("{0} is not a shopnode backup")]
+    NotABackup(String),
+    #[error(
+        "{what} has format version {found}, but this binary supports {known}: use the release that wrote \
+         it, or a newer one"
+    )]
+    Version { what: String, found: u32, known: u32 },
+    #[error("wrong passphrase for {0}: the backup was created with a different passphrase")]
+    Passphrase(String),
+    #[error("{what} is damaged: {detail}; use another backup")]
+    Damaged { what: String, detail: String },
+    #[error(
+        "{0} is truncated: it was not completely written or copied; use another backup, or copy it again"
+    )]
+    Truncated(String),
+    #[error(
+        "the passphrase has {found} bytes, but needs at least {least}: shorter passphrases can be guessed"
+    )]
+    Weak { found: usize, least: usize },
+    #[error(transparent)]
+    Secret(#[from] SecretFileError),
+    #[error("cannot {action} {what}: {source}")]
+    Io { action: &'static str, what: String, source: io::Error },
+    #[error(transparent)]
+    Credentials(SecretFileError),
+    #[error(
+        "the credentials in {file} cannot be used: {detail}; expected aws_access_key_id = … and \
+         aws_secret_access_key = …"
+    )]
+    CredentialsShape { file: String, detail: &'static str },
+    #[error(transparent)]
+    Bucket(#[from] BucketError),
+    #[error("backups are not configured on this node: {0} is set")]
+    NotConfigured(&'static str),
+    #[error("backup {0} was not found on this node")]
+    Unknown(String),
+    #[error("this node's own state cannot be read: {0}")]
+    Storage(#[from] storage::Fault),
+    #[error("the key could not be derived from the passphrase, or a chunk could not be encrypted")]
+    Crypto,
+    #[error(transparent)]
+    Random(#[from] NoRandomness),
+    #[error("the job was stopped")]
+    Stopped,
+}
+
+impl BackupError {
+    /// Returns the stable code of this error.
+    pub fn code(&self) -> &'static str {
+        match self {
+            BackupError::NotABackup(_) => "backup_not_one",
+            BackupError::Version { .. } => "backup_version",
+            BackupError::Passphrase(_) => "backup_passphrase",
+            BackupError::Damaged { .. } => "backup_damaged",
+            BackupError::Truncated(_) => "backup_truncated",
+            BackupError::Weak { .. } => "backup_passphrase_weak",
+            BackupError::Secret(_) => "backup_passphrase_unreadable",
+            BackupError::Io { .. } => "backup_io",
+            BackupError::Credentials(_) | BackupError::CredentialsShape { .. } => {
+                "backup_credentials_unreadable"
+            }
+            BackupError::Bucket(error) => error.code(),
+            BackupError::NotConfigured(_) => "backup_not_configured",
+            BackupError::Unknown(_) => "backup_unknown",
+            BackupError::Storage(fault) => fault.code(),
+            BackupError::Crypto | BackupError::Random(_) => "backup_crypto",
+            BackupError::Stopped => "backup_stopped",
+        }
+    }
+
+    /// Returns the error for a `what` that could not be opened, read or written. An error of a bucket keeps its
+    /// own text.
+    pub(crate) fn io(action: &'static str, what: impl fmt::Display) -> impl FnOnce(io::Error) -> BackupError {
+        move |source| match source.downcast::<BucketError>() {
+            Ok(error) => BackupError::Bucket(error),
+            Err(source) => BackupError::Io { action, what: what.to_string(), source },
+        }
+    }
+
+    pub fn damaged(what: &str, detail: impl Into<String>) -> BackupError {
+        BackupError::Damaged { what: what.to_owned(), detail: detail.into() }
+    }
+}

@@ -1,0 +1,117 @@
+//! Opens a backup and reads it piece by piece.
+
+use std::io::{BufReader, Read};
+
+use storage::BlobHash;
+use zeroize::Zeroizing;
+
+use super::cipher::Opener;
+use super::create::{WITH_IMAGES, WITHOUT_IMAGES};
+use super::error::BackupError;
+use super::head::Head;
+use super::images;
+use super::manifest::Manifest;
+use super::passphrase::{KEY_BYTES, Passphrase};
+use super::store::Source;
+
+/// A backup whose passphrase was right.
+pub struct OpenBackup {
+    pub manifest: Manifest,
+    /// The seal key of the cluster.
+    pub seal_key: Zeroizing<[u8; KEY_BYTES]>,
+    opener: Opener<BufReader<Box<dyn Read + Send>>>,
+    /// Decrypted bytes that are not read yet.
+    rest: Zeroizing<Vec<u8>>,
+    /// Whether images come next, before the export.
+    pub has_images: bool,
+    what: String,
+}
+
+/// Reads the manifest of a backup.
+pub(crate) fn manifest_of(source: &Source) -> Result<Manifest, BackupError> {
+    manifest_in(source.open()?, &source.to_string())
+}
+
+/// Reads the manifest from the beginning of a file; `what` names the file in errors.
+pub(crate) fn manifest_in(input: impl Read, what: &str) -> Result<Manifest, BackupError> {
+    Ok(Head::read(&mut BufReader::new(input), what)?.0.manifest)
+}
+
+impl OpenBackup {
+    /// Reads the head and derives the key, which takes about a second.
+    pub fn open(source: &Source, passphrase: &Passphrase) -> Result<OpenBackup, BackupError> {
+        let what = source.to_string();
+        let mut input = BufReader::with_capacity(256 * 1024, source.open()?);
+        let (head, hash) = Head::read(&mut input, &what)?;
+        let mut key = passphrase.key(&head.salt, head.strength)?;
+        if key.check() != head.key_check {
+            key = passphrase.as_before().key(&head.salt, head.strength)?;
+        }
+        if key.check() != head.key_check {
+            return Err(BackupError::Passphrase(what));
+        }
+        let mut opener = Opener::new(input, &key, &head, hash, &what)?;
+        let piece = opener.next_piece()?.ok_or_else(|| BackupError::Truncated(what.clone()))?;
+        let (&version, rest) = piece.split_first().ok_or_else(|| BackupError::Truncated(what.clone()))?;
+        if ![WITHOUT_IMAGES, WITH_IMAGES].contains(&version) {
+            let (found, known) = (u32::from(version), u32::from(WITH_IMAGES));
+            return Err(BackupError::Version { what, found, known });
+        }
+        let split = rest.split_first_chunk::<KEY_BYTES>();
+        let (seal_key, rest) = split.ok_or_else(|| BackupError::Truncated(what.clone()))?;
+        let (seal_key, rest) = (Zeroizing::new(*seal_key), Zeroizing::new(rest.to_vec()));
+        let has_images = version == WITH_IMAGES;
+        Ok(OpenBackup { manifest: head.manifest, seal_key, opener, rest, has_images, what })
+    }
+
+    /// Returns the next image, after checking its hash; `None` after the last. Images come before the export.
+    pub fn next_image(&mut self) -> Result<Option<Vec<u8>>, BackupError> {
+        if !self.has_images {
+            return Ok(None);
+        }
+        let what = self.what.clone();
+        let damaged = |detail: &str| BackupError::damaged(&what, detail);
+        match self.take(1)?[..] {
+            [images::ONE] => {}
+            [images::END] => {
+                self.has_images = false;
+                return Ok(None);
+            }
+            _ => return Err(damaged("an expected image is missing")),
+        }
+        let head = images::parse(&self.take(images::HEAD_BYTES)?);
+        let (hash, length) = head.ok_or_else(|| damaged("an image is too large"))?;
+        let bytes = self.take(length)?;
+        if BlobHash::of(&bytes) != hash {
+            return Err(damaged("an image does not match its hash"));
+        }
+        Ok(Some(bytes))
+    }
+
+    /// Returns the next `length` bytes.
+    fn take(&mut self, length: usize) -> Result<Vec<u8>, BackupError> {
+        while self.rest.len() < length {
+            let piece = self.opener.next_piece()?.ok_or_else(|| BackupError::Truncated(self.what.clone()))?;
+            self.rest.extend_from_slice(&piece);
+        }
+        Ok(self.rest.drain(..length).collect())
+    }
+
+    /// Returns the next piece of the export's frames; `None` at the end.
+    pub fn next_piece(&mut self) -> Result<Option<Zeroizing<Vec<u8>>>, BackupError> {
+        match self.rest.is_empty() {
+            true => self.opener.next_piece(),
+            false => Ok(Some(std::mem::take(&mut self.rest))),
+        }
+    }
+}
+
+/// Turns a fault in the frames into an error about the file, because this node's storage is not at fault.
+pub fn frame_error(source: &Source) -> impl Fn(storage::Fault) -> BackupError {
+    let what = source.to_string();
+    move |fault| match fault {
+        storage::Fault::BadCopy { detail } => BackupError::damaged(&what, detail),
+        storage::Fault::Incomplete { .. } => BackupError::Truncated(what.clone()),
+        other => BackupError::Storage(other),
+    }
+}

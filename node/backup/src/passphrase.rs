@@ -1,0 +1,94 @@
+//! Derives the key of one file from a passphrase, with argon2id (RFC 9106), which makes guessing expensive.
+
+use argon2::{Algorithm, Argon2, Params, Version};
+use aws_lc_rs::hmac;
+use shopnode_base::config::SecretFile;
+use zeroize::Zeroizing;
+
+use super::error::BackupError;
+
+/// AES-256 takes 32 bytes.
+pub(crate) const KEY_BYTES: usize = 32;
+pub(crate) const SALT_BYTES: usize = 16;
+pub(crate) const CHECK_BYTES: usize = 16;
+/// The shortest passphrase. Shorter ones are guessed too quickly.
+const LEAST_BYTES: usize = 12;
+
+/// The cost of deriving a key, and so of every guess.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Strength {
+    /// The memory in KiB.
+    pub memory_kib: u32,
+    pub passes: u32,
+    pub lanes: u32,
+}
+
+impl Strength {
+    /// The second recommendation of RFC 9106, section 4: 64 MiB, 3 passes, 4 lanes.
+    pub const DEFAULT: Strength = Strength { memory_kib: 64 * 1024, passes: 3, lanes: 4 };
+
+    /// Returns whether a file may demand this cost. A forged head must not exhaust the machine.
+    pub(crate) fn is_bounded(self) -> bool {
+        (8..=1024 * 1024).contains(&self.memory_kib)
+            && (1..=64).contains(&self.passes)
+            && (1..=16).contains(&self.lanes)
+    }
+}
+
+/// The passphrase that opens backups. It is never shown.
+pub struct Passphrase(Zeroizing<String>);
+
+impl Passphrase {
+    /// Reads the passphrase from a file of one line.
+    ///
+    /// # Errors
+    /// When the file cannot be read, other users may read it, or the passphrase is shorter than 12 bytes.
+    pub fn read(file: &SecretFile) -> Result<Passphrase, BackupError> {
+        Passphrase::new(file.read_line()?)
+    }
+
+    pub fn new(text: Zeroizing<String>) -> Result<Passphrase, BackupError> {
+        if text.len() < LEAST_BYTES {
+            return Err(BackupError::Weak { found: text.len(), least: LEAST_BYTES });
+        }
+        Ok(Passphrase(text))
+    }
+
+    /// Returns the passphrase as earlier versions read it from a file with a byte-order mark: they included the
+    /// mark.
+    pub(crate) fn as_before(&self) -> Passphrase {
+        Passphrase(Zeroizing::new(format!("\u{feff}{}", self.0.as_str())))
+    }
+
+    /// Derives the key of the file with this salt. This takes about a second, and `strength.memory_kib` of
+    /// memory.
+    pub(crate) fn key(&self, salt: &[u8; SALT_BYTES], strength: Strength) -> Result<FileKey, BackupError> {
+        let refused = |_| BackupError::Crypto;
+        let Strength { memory_kib, passes, lanes } = strength;
+        let params = Params::new(memory_kib, passes, lanes, Some(KEY_BYTES)).map_err(refused)?;
+        let mut key = Zeroizing::new([0; KEY_BYTES]);
+        Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+            .hash_password_into(self.0.as_bytes(), salt, key.as_mut_slice())
+            .map_err(refused)?;
+        Ok(FileKey(key))
+    }
+}
+
+/// The key of one file.
+pub(crate) struct FileKey(Zeroizing<[u8; KEY_BYTES]>);
+
+impl FileKey {
+    pub(crate) fn bytes(&self) -> &[u8] {
+        self.0.as_slice()
+    }
+
+    /// Returns a value that distinguishes the right key from a wrong one before anything is decrypted. It
+    /// reveals nothing about the key. It also binds the file to one key, which AES-GCM alone does not do.
+    pub(crate) fn check(&self) -> [u8; CHECK_BYTES] {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, self.bytes());
+        let tag = hmac::sign(&key, b"shopnode backup key check 1");
+        let mut check = [0; CHECK_BYTES];
+        check.copy_from_slice(&tag.as_ref()[..CHECK_BYTES]);
+        check
+    }
+}

@@ -1,0 +1,176 @@
+//! The configuration: one TOML file, environment variables that override it, and secrets in separate files.
+//!
+//! The defaults in this module are the only source. From them follow the keys, types and values of
+//! `packaging/shopnode.toml`, the set of known keys, and how an environment variable is parsed.
+//!
+//! Settings that all nodes must share are not here but in the shop's replicated settings: retention, hold times,
+//! currency. Files could differ between nodes, and the state machine reads no files.
+
+mod acme;
+mod backup;
+mod balance;
+mod bucket_url;
+mod cache;
+mod cidr;
+mod commerce;
+mod document;
+mod engine;
+mod environment;
+mod error;
+pub mod nearest;
+mod problems;
+mod rate_limit;
+mod secret_file;
+mod server;
+mod shipped;
+mod sign_in;
+mod tax;
+mod telemetry;
+mod tls;
+mod unset;
+mod upstream;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use shop::input::saved_text;
+
+pub use acme::{Acme, ChallengeKind};
+pub use backup::{Backup, S3};
+pub use balance::Balance;
+pub use bucket_url::BucketUrl;
+pub use cache::Cache;
+pub use cidr::Cidr;
+pub use commerce::{Mail, MailOAuth, Payments, ProviderAccount, Sandbox, Sms, SmtpTls};
+pub use engine::{Raft, RaftProfile, Storage, Workers};
+pub use error::ConfigError;
+pub use rate_limit::{RateLimit, RateLimitClass};
+pub use secret_file::{SecretFile, SecretFileError};
+pub use server::{Cluster, Http, Node, is_loopback};
+pub use shipped::{SHIPPED, text_with};
+pub use sign_in::{SignIn, StaffSignIn};
+pub use tax::Tax;
+pub use telemetry::{LogFormat, Telemetry};
+pub use tls::Tls;
+pub use upstream::{Edge, Upstream};
+
+use document::Document;
+use problems::Problems;
+
+/// All settings of one node. The last word of a key is its unit.
+///
+/// Settings that every replica must share are in the replicated settings instead: retention, hold times, payment
+/// outside the shop. Files could differ between nodes.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Config {
+    pub node: Node,
+    pub http: Http,
+    pub cluster: Cluster,
+    pub storage: Storage,
+    pub backup: Backup,
+    pub balance: Balance,
+    pub raft: Raft,
+    pub rate_limit: RateLimit,
+    pub payments: Payments,
+    pub mail: Mail,
+    pub sms: Sms,
+    pub tax: Tax,
+    pub sign_in: SignIn,
+    pub staff_sign_in: StaffSignIn,
+    pub telemetry: Telemetry,
+    pub workers: Workers,
+    pub cache: Cache,
+    pub edge: Edge,
+}
+
+impl Config {
+    /// Reads `file`, applies the variables in `environment`, and checks all values.
+    ///
+    /// A missing file is an error, because the operator has named it.
+    ///
+    /// # Errors
+    /// All unknown keys, wrong types and values out of range together, each with its line or variable.
+    pub fn load(
+        file: &Path,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Config, ConfigError> {
+        let text =
+            read_text(file).map_err(|source| ConfigError::Unreadable { file: file.to_path_buf(), source })?;
+        Config::parse(&text, file, environment)
+    }
+
+    /// Does the same as [`Config::load`] with a text. `file` is only its name in errors.
+    ///
+    /// # Errors
+    /// As [`Config::load`].
+    pub fn parse(
+        text: &str,
+        file: &Path,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Config, ConfigError> {
+        let known = document::known_keys()?;
+        let mut document = Document::parse(text, file)?;
+        let mut problems = Problems::new(file);
+        document.refuse_unknown(&known, &mut problems);
+        environment::overlay(&mut document, &known, environment, &mut problems);
+        problems.refuse()?;
+
+        let config: Config = document.read(file)?;
+        let mut problems = Problems::with_origins(file, document.origins());
+        config.check(&mut problems);
+        problems.refuse()?;
+        Ok(config)
+    }
+
+    /// Returns whether customers can sign in: the shop mails them a code. Browsers keep the session cookie only for a shop with https. A shop with sandbox
+    /// payments is for trials on this machine, and needs no https.
+    pub fn customers_sign_in(&self) -> bool {
+        self.staff_sign_in() && self.mail.smtp_url.is_some()
+    }
+
+    /// Returns whether staff can sign in: as for customers, but without mail.
+    pub fn staff_sign_in(&self) -> bool {
+        let is_https = self.http.public_url.as_ref().is_some_and(|url| url.scheme() == "https");
+        is_https || self.payments.sandbox.enabled
+    }
+
+    fn check(&self, problems: &mut Problems<'_>) {
+        self.http.check(problems);
+        self.cluster.check(problems);
+        self.storage.check(problems);
+        self.backup.check(problems);
+        self.balance.check(problems);
+        self.rate_limit.check(problems);
+        self.payments.check(problems);
+        self.mail.check(problems);
+        self.sms.check(problems);
+        self.tax.check(problems);
+        self.sign_in.check(problems);
+        self.staff_sign_in.check(problems);
+        self.telemetry.check(problems);
+        self.workers.check(problems);
+        self.cache.check(problems);
+        self.edge.upstream.check(problems);
+    }
+}
+
+/// Returns the text of a file that an operator may have written, with any encoding and line ends that editors use.
+///
+/// # Errors
+/// When the file cannot be read, or is not text.
+pub fn read_text(file: &Path) -> io::Result<String> {
+    let bytes = std::fs::read(file)?;
+    let text = saved_text(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+    Ok(text.into_owned())
+}
+
+/// Returns the known key that is most similar to `key`.
+fn nearest_key<'a>(key: &str, known: &'a BTreeMap<String, toml::Value>) -> Option<&'a str> {
+    crate::config::nearest::nearest(key, known.keys().map(String::as_str))
+}
+
+#[cfg(test)]
+mod tests;

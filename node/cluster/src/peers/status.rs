@@ -1,0 +1,456 @@
+//! Asks a node for its status.
+//!
+//! ```text
+//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 4: answers of versions 2 to 5 are understood)
+//! answer    version u8 = 2 | the report, as the state's values are written (bincode, positional)
+//!                          | of the program: least level, most level, when it was started
+//!           version u8 = 3 | as version 2 | whether it charges cards, sends mails, sends text messages, orders certificates
+//!           version u8 = 4 | as version 3 | its disks, once it has measured them
+//!           version u8 = 5 | as version 4 | when its certificates expire
+//! ```
+//!
+//! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
+//! versions can ask each other. The tests below pin the bytes.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
+
+use bytes::Bytes;
+use net::{GroupId, NodeId, QuicTransport};
+use raft::Host;
+use serde::{Deserialize, Serialize};
+use shop::{LEVELS, Levels, Timestamp};
+use shopnode_base::disk_space::DiskSpace;
+use tokio::time::Instant;
+use utoipa::ToSchema;
+
+use super::{Peers, kind};
+
+const VERSION: u8 = 1;
+const WITH_PROGRAM: u8 = 2;
+const WITH_SERVICES: u8 = 3;
+const WITH_DISK: u8 = 4;
+const WITH_CERTIFICATES: u8 = 5;
+const DIGESTS_FLAG: u8 = 1;
+const PROGRAM_FLAG: u8 = 2;
+const SERVICES_FLAG: u8 = 4;
+const DISK_FLAG: u8 = 8;
+const CERTIFICATES_FLAG: u8 = 16;
+/// How long a node may take to report its status.
+const DEADLINE: Duration = Duration::from_millis(500);
+/// How long a report is reused for later requests.
+const FRESH: Duration = Duration::from_secs(1);
+/// The number of reasons in a report.
+const MAX_REASONS: usize = 8;
+
+/// The part of a node's status that only the node itself knows.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Condition {
+    /// The version of its program.
+    pub version: String,
+    /// The address at which it serves HTTP.
+    pub http: String,
+    /// Whether it finishes its current work and takes no new work.
+    pub draining: bool,
+    /// Whether it does background work.
+    pub works: bool,
+    /// The reasons why it cannot serve; empty when it can.
+    pub unready: Vec<String>,
+    /// Requests in flight in its gateway, in thousandths of its limit.
+    pub load_per_mille: u32,
+    /// Reported since version 3.
+    #[serde(skip)]
+    pub services: OutsideServices,
+    /// Reported since version 4. `None` if the node does not report it.
+    #[serde(skip)]
+    pub disk: Option<DiskSpace>,
+    /// Reported since version 5.
+    #[serde(skip)]
+    pub certificates: CertificateExpiry,
+}
+
+/// When a node's certificates expire; null for one that it lacks or does not report. Peers send it by position.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CertificateExpiry {
+    /// The certificate that identifies this node to the other nodes.
+    pub cluster: Option<Timestamp>,
+    /// The certificate that clients see.
+    pub https: Option<Timestamp>,
+}
+
+/// The outside services that a node is configured for. Other nodes do the work that needs a service which this node
+/// lacks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutsideServices {
+    pub cards: bool,
+    pub mail: bool,
+    pub sms: bool,
+    /// An ACME authority.
+    pub certificates: bool,
+}
+
+/// An outside service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum OutsideService {
+    Cards,
+    Mail,
+    Sms,
+    Certificates,
+}
+
+impl OutsideServices {
+    /// Returns the services that the node lacks.
+    pub fn lacking(self) -> impl Iterator<Item = OutsideService> {
+        [
+            (self.cards, OutsideService::Cards),
+            (self.mail, OutsideService::Mail),
+            (self.sms, OutsideService::Sms),
+            (self.certificates, OutsideService::Certificates),
+        ]
+        .into_iter()
+        .filter_map(|(has, service)| (!has).then_some(service))
+    }
+}
+
+impl Default for OutsideServices {
+    /// The services of a node that does not report them. It may have all of them, but its program orders no certificates.
+    fn default() -> OutsideServices {
+        OutsideServices { cards: true, mail: true, sms: true, certificates: false }
+    }
+}
+
+impl Condition {
+    /// Returns the condition of a node that has reported nothing yet.
+    pub fn starting() -> Condition {
+        Condition {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            http: String::new(),
+            draining: false,
+            works: false,
+            unready: vec!["this node is starting".to_owned()],
+            load_per_mille: 0,
+            services: OutsideServices::default(),
+            disk: None,
+            certificates: CertificateExpiry::default(),
+        }
+    }
+}
+
+/// A node's program: the levels that it supports, and its start.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Program {
+    pub levels: Levels,
+    /// When the program started, by the node's own clock.
+    pub started_ms: u64,
+}
+
+impl Program {
+    /// Returns this program.
+    pub fn current(started_ms: u64) -> Program {
+        Program { levels: LEVELS, started_ms }
+    }
+}
+
+impl Default for Program {
+    /// Returns the value that a report has until its end was read.
+    fn default() -> Program {
+        Program::current(0)
+    }
+}
+
+/// The digests of a node's state at one index.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DigestAt {
+    pub index: u64,
+    pub overall: u128,
+    /// The digest of each table, by the table's prefix.
+    pub tables: Vec<(u8, u128)>,
+}
+
+/// A node's report about itself. Append-only, with a new version for each change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Report {
+    pub condition: Condition,
+    pub term: u64,
+    pub leader: Option<NodeId>,
+    pub commit_index: u64,
+    pub applied_index: u64,
+    /// Milliseconds since a follower has heard the leader, or since the leader has heard a majority. `None` before the
+    /// first time.
+    pub silence_ms: Option<u64>,
+    /// The digests at the last checkpoints and now, oldest first. Empty unless requested.
+    pub digests: Vec<DigestAt>,
+    /// It follows the other fields on the wire.
+    #[serde(skip)]
+    pub program: Program,
+}
+
+impl Report {
+    pub(super) fn new(
+        host: &Host,
+        mut condition: Condition,
+        program: Program,
+        asked: StatusRequest,
+    ) -> Report {
+        let status = host.status();
+        condition.unready.truncate(MAX_REASONS);
+        let digests = if asked.with_digests { known_digests(host) } else { Vec::new() };
+        Report {
+            condition,
+            term: status.term,
+            leader: status.leader,
+            commit_index: status.commit_index,
+            applied_index: status.applied_index,
+            silence_ms: host.silence().map(|silence| silence.as_millis() as u64),
+            digests,
+            program,
+        }
+    }
+
+    /// Encodes the report in the newest version that the sender understands.
+    pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
+        let report = match asked.newest {
+            ..=WITH_PROGRAM => storage::encode(&(self, self.program)),
+            WITH_SERVICES => storage::encode(&(self, self.program, self.condition.services)),
+            WITH_DISK => storage::encode(&(self, self.program, self.condition.services, self.condition.disk)),
+            WITH_CERTIFICATES.. => {
+                let Condition { services, disk, certificates, .. } = &self.condition;
+                storage::encode(&(self, self.program, services, disk, certificates))
+            }
+        };
+        let mut bytes = vec![asked.newest.min(WITH_CERTIFICATES)];
+        bytes.extend(report.map_err(|fault| fault.to_string())?);
+        Ok(bytes.into())
+    }
+
+    fn decode(body: &[u8]) -> Result<Report, String> {
+        match body.split_first() {
+            Some((&WITH_PROGRAM, report)) => storage::decode(report)
+                .map(|(report, program)| Report { program, ..report })
+                .map_err(|fault| fault.to_string()),
+            Some((&WITH_SERVICES, report)) => storage::decode(report)
+                .map(|(report, program, services): (Report, _, _)| Report {
+                    program,
+                    condition: Condition { services, ..report.condition },
+                    ..report
+                })
+                .map_err(|fault| fault.to_string()),
+            Some((&WITH_DISK, report)) => storage::decode(report)
+                .map(|(report, program, services, disk): (Report, _, _, _)| Report {
+                    program,
+                    condition: Condition { services, disk, ..report.condition },
+                    ..report
+                })
+                .map_err(|fault| fault.to_string()),
+            Some((&WITH_CERTIFICATES, report)) => storage::decode(report)
+                .map(|(report, program, services, disk, certificates): (Report, _, _, _, _)| Report {
+                    program,
+                    condition: Condition { services, disk, certificates, ..report.condition },
+                    ..report
+                })
+                .map_err(|fault| fault.to_string()),
+            _ => Err("unknown version of a status report".to_owned()),
+        }
+    }
+}
+
+fn known_digests(host: &Host) -> Vec<DigestAt> {
+    let mut known = host.digests();
+    let view = host.view();
+    // Nodes that have just started may share no checkpoint, but may be at the same index now. A state that cannot be
+    // read has no digest.
+    if let Ok(index) = raft::applied_index(&view)
+        && known.last().is_none_or(|(last, _)| *last < index)
+    {
+        known.push((index, view.digests().clone()));
+    }
+    drop(view);
+    let told = known.into_iter().map(|(index, digests)| DigestAt {
+        index,
+        overall: digests.overall(),
+        tables: digests.tables().map(|(prefix, table)| (prefix, table.sum)).collect(),
+    });
+    told.collect()
+}
+
+/// The content of a status request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct StatusRequest {
+    pub with_digests: bool,
+    /// The newest version of an answer that the sender understands.
+    pub newest: u8,
+}
+
+impl StatusRequest {
+    /// Returns a request of this program.
+    pub(super) fn new(with_digests: bool) -> StatusRequest {
+        StatusRequest { with_digests, newest: WITH_CERTIFICATES }
+    }
+
+    fn encode(self) -> Bytes {
+        let flag = |set: bool, flag: u8| if set { flag } else { 0 };
+        let flags = flag(self.with_digests, DIGESTS_FLAG)
+            | PROGRAM_FLAG
+            | flag(self.newest >= WITH_SERVICES, SERVICES_FLAG)
+            | flag(self.newest >= WITH_DISK, DISK_FLAG)
+            | flag(self.newest >= WITH_CERTIFICATES, CERTIFICATES_FLAG);
+        Bytes::copy_from_slice(&[VERSION, flags])
+    }
+
+    pub(super) fn decode(body: &[u8]) -> Result<StatusRequest, String> {
+        match body {
+            [VERSION, flags] => {
+                let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG) {
+                    0 => WITH_PROGRAM,
+                    SERVICES_FLAG => WITH_SERVICES,
+                    known if known & CERTIFICATES_FLAG == 0 => WITH_DISK,
+                    _ => WITH_CERTIFICATES,
+                };
+                Ok(StatusRequest { with_digests: flags & DIGESTS_FLAG != 0, newest })
+            }
+            _ => Err(format!(
+                "unsupported status request version {}: this node supports {VERSION}",
+                body.first().unwrap_or(&0)
+            )),
+        }
+    }
+}
+
+/// Returns when the process at `address` that runs as this same node started, by its own clock. Returns `None` if there
+/// is no such process.
+pub async fn namesake(endpoint: &QuicTransport, address: &str) -> Option<u64> {
+    let route = (GroupId::NODE, kind::STATUS);
+    let answer = endpoint.call_self_at(address, route, StatusRequest::new(false).encode()).await.ok()?;
+    Report::decode(&answer).ok().map(|report| report.program.started_ms)
+}
+
+/// The reason why a node did not report its status.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Unanswered(pub String);
+
+/// The last answers, each with its time.
+type Answers = BTreeMap<NodeId, (Instant, Result<Report, Unanswered>)>;
+
+/// The answers of the last minute.
+#[derive(Default)]
+pub(super) struct Cache(Mutex<Answers>);
+
+impl Cache {
+    fn lock(&self) -> MutexGuard<'_, Answers> {
+        // Each lock protects one read or one insertion.
+        self.0.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+    }
+}
+
+impl Peers {
+    /// Returns the status of `node` with its digests. An answer of the last second is reused; otherwise the node has
+    /// 500 ms to answer.
+    ///
+    /// # Errors
+    /// [`Unanswered`] when the node does not answer. That too is reused for a second.
+    pub async fn status(&self, node: NodeId) -> Result<Report, Unanswered> {
+        let asked = StatusRequest::new(true);
+        if node == self.node() {
+            return Ok(self.0.report(asked));
+        }
+        if let Some((at, known)) = self.0.cache.lock().get(&node)
+            && at.elapsed() < FRESH
+        {
+            return known.clone();
+        }
+        let answer = self.ask(node, asked).await;
+        let mut cache = self.0.cache.lock();
+        // Members come and go, so entries that were not requested for a minute are removed.
+        cache.retain(|_, (at, _)| at.elapsed() < FRESH * 60);
+        cache.insert(node, (Instant::now(), answer.clone()));
+        answer
+    }
+
+    /// Returns the status of several nodes, which it asks at the same time.
+    pub async fn statuses(
+        &self,
+        nodes: impl IntoIterator<Item = NodeId>,
+    ) -> BTreeMap<NodeId, Result<Report, Unanswered>> {
+        let asked = nodes.into_iter().map(|node| async move { (node, self.status(node).await) });
+        futures::future::join_all(asked).await.into_iter().collect()
+    }
+
+    /// Asks `node` for its status, without the cache.
+    pub(super) async fn ask(&self, node: NodeId, asked: StatusRequest) -> Result<Report, Unanswered> {
+        let answer = self.call(node, kind::STATUS, asked.encode(), Instant::now() + DEADLINE).await;
+        let answer = answer.map_err(|error| Unanswered(error.to_string()))?;
+        Report::decode(&answer).map_err(Unanswered)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::{Levels, Timestamp};
+    use shopnode_base::disk_space::{DiskSpace, Room};
+
+    use super::{CertificateExpiry, Condition, DigestAt, OutsideServices, Program, Report, StatusRequest};
+
+    #[test]
+    fn the_bytes_are_pinned() {
+        let old = |with_digests| StatusRequest { with_digests, newest: 2 };
+        assert_eq!(old(true).encode().as_ref(), [1, 3]);
+        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 31]);
+        assert_eq!(StatusRequest::decode(&[1, 2]), Ok(old(false)));
+        assert_eq!(StatusRequest::decode(&[1, 6]), Ok(StatusRequest { with_digests: false, newest: 3 }));
+        assert_eq!(StatusRequest::decode(&[1, 14]), Ok(StatusRequest { with_digests: false, newest: 4 }));
+        assert_eq!(StatusRequest::decode(&[1, 30]), Ok(StatusRequest::new(false)));
+        assert_eq!(
+            StatusRequest::decode(&[1, 0xe0]),
+            Ok(old(false)),
+            "flags of newer programs are overlooked"
+        );
+        assert!(StatusRequest::decode(&[2, 0]).is_err() && StatusRequest::decode(&[]).is_err());
+
+        let report = Report {
+            condition: Condition {
+                version: "1".into(),
+                http: "h".into(),
+                draining: true,
+                works: false,
+                unready: vec!["u".into()],
+                load_per_mille: 3,
+                services: OutsideServices::default(),
+                disk: None,
+                certificates: CertificateExpiry::default(),
+            },
+            term: 4,
+            leader: Some(5),
+            commit_index: 6,
+            applied_index: 7,
+            silence_ms: Some(8),
+            digests: vec![DigestAt { index: 9, overall: 10, tables: vec![(0x20, 11)] }],
+            program: Program { levels: Levels { least: 2, most: 3 }, started_ms: 12 },
+        };
+        let bytes = report.encode(old(true)).unwrap();
+        let expect =
+            [2, 1, b'1', 1, b'h', 1, 0, 1, 1, b'u', 3, 4, 1, 5, 6, 7, 1, 8, 1, 9, 10, 1, 0x20, 11, 2, 3, 12];
+        assert_eq!(bytes.as_ref(), expect);
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+        assert!(Report::decode(&[6]).is_err() && Report::decode(&bytes[..9]).is_err());
+
+        let mut report = report;
+        report.condition.services =
+            OutsideServices { cards: true, mail: false, sms: true, certificates: true };
+        let bytes = report.encode(StatusRequest { with_digests: true, newest: 3 }).unwrap();
+        assert_eq!(bytes.as_ref(), [&[3][..], &expect[1..], &[1, 0, 1, 1]].concat());
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        report.condition.disk = Some(DiskSpace { free_bytes: 13, room: Room::Short, refuses: true });
+        let bytes = report.encode(StatusRequest { with_digests: true, newest: 4 }).unwrap();
+        assert_eq!(bytes.as_ref(), [&[4][..], &expect[1..], &[1, 0, 1, 1, 1, 13, 2, 1]].concat());
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        let https = Some(Timestamp::from_millis(14));
+        report.condition.certificates = CertificateExpiry { cluster: None, https };
+        let bytes = report.encode(StatusRequest::new(true)).unwrap();
+        assert_eq!(bytes.as_ref(), [&[5][..], &expect[1..], &[1, 0, 1, 1, 1, 13, 2, 1, 0, 1, 14]].concat());
+        assert_eq!(Report::decode(&bytes), Ok(report));
+    }
+}

@@ -1,0 +1,139 @@
+//! The traits through which the gateway uses the node, one for each topic. An order needs only [`Core`]. Tests
+//! implement the same traits with a shop in memory.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use shop::{Envelope, Reply};
+use shopnode_auth::CredentialCache;
+use shopnode_base::terms::Consistency;
+use shopnode_base::unavailable::Unavailable;
+use shopnode_telemetry::store::Query;
+use storage::{BlobHash, BlobStore, Fault, Store, View};
+
+use crate::peers::Searched;
+use crate::peers::membership::{ChangeRefused, MembershipChange};
+use crate::replica::changes::Changes;
+use crate::replica::images::Image;
+use crate::view::{ClocksView, ClusterView};
+
+/// Submits commands and reads the state.
+pub trait Core: Send + Sync + 'static {
+    /// Proposes a command and waits until it is applied.
+    fn submit<'a>(
+        &'a self,
+        envelope: &'a Envelope,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<Reply, Unavailable>>;
+
+    /// Waits until the state of this node is as fresh as asked, and has applied `min_index`.
+    fn barrier(
+        &self,
+        consistency: Consistency,
+        min_index: Option<u64>,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<(), Unavailable>>;
+
+    /// Returns the state.
+    fn store(&self) -> &Arc<Store>;
+
+    /// Returns the index that a view reflects. The view must be in the scope of the node's own records.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    fn applied_index(&self, view: &View<'_>) -> Result<u64, Fault>;
+
+    /// Returns the index up to which this node has applied the log.
+    fn applied(&self) -> u64;
+
+    /// Returns the cache of verified clients, keys and tokens. It is valid as of the last commit.
+    fn credentials(&self) -> &CredentialCache;
+
+    /// Returns the index at which each part of the catalogue last changed.
+    fn changes(&self) -> &Changes;
+
+    /// Returns whether this node may answer from its state. In quarantine it may not.
+    fn is_trusted(&self) -> bool;
+}
+
+/// Reports the condition of this node.
+pub trait Health: Send + Sync + 'static {
+    /// Returns the reasons why this node cannot serve; empty when it can.
+    fn unready(&self) -> Vec<String>;
+
+    /// Returns whether requests that add data are rejected because the disks of the nodes are nearly full.
+    fn refuses_data(&self) -> bool;
+
+    /// Returns the version of the rules by which commands are applied.
+    fn active_version(&self) -> u32;
+
+    /// Returns the time since this node last heard from its leader or, if it leads, from a majority. `None` before
+    /// the first contact.
+    fn silence(&self) -> Option<Duration>;
+
+    /// Returns all metrics of this node. Some are measured only when they are requested.
+    ///
+    /// # Errors
+    /// A metric cannot be written: a fault of this program.
+    fn metrics_text(&self) -> Result<String, prometheus::Error>;
+}
+
+/// Stores and finds images on this node and the others.
+pub trait Images: Send + Sync + 'static {
+    /// Returns the blobs of this node.
+    fn blobs(&self) -> &Arc<BlobStore>;
+
+    /// Stores an image on this node and on a majority of the voters.
+    fn keep(&self, bytes: Bytes) -> BoxFuture<'_, Result<BlobHash, Unavailable>>;
+
+    /// Finds an image on any node. Returns `None` if no node has it.
+    fn find(&self, hash: BlobHash) -> BoxFuture<'_, Result<Option<Image>, Unavailable>>;
+
+    /// Copies these images until a majority of the voters has them. Returns those that no node has.
+    fn confirm(&self, hashes: Vec<BlobHash>) -> BoxFuture<'_, Result<Vec<BlobHash>, Unavailable>>;
+
+    /// Fetches all images that the state names from the nodes that answer.
+    fn gather(&self) -> BoxFuture<'_, ()>;
+}
+
+/// Shows and changes the nodes of the cluster.
+pub trait Cluster: Send + Sync + 'static {
+    /// Returns the body of `GET /admin/v1/cluster`. It asks all members, and waits for half a second at most.
+    fn view(&self) -> BoxFuture<'_, ClusterView>;
+
+    /// Asks the leader to change the membership of the cluster.
+    fn change(&self, change: MembershipChange, deadline: Instant)
+    -> BoxFuture<'_, Result<(), ChangeRefused>>;
+
+    /// Asks a node to compact its state as soon as it can take the compaction lease.
+    fn compact(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>>;
+
+    /// Returns for each member the authority that signed its certificate, or `None` if the member does not answer.
+    fn signers(&self) -> BoxFuture<'_, BTreeMap<u64, Option<[u8; 32]>>>;
+
+    /// Makes a new authority for this cluster. Its key is sealed.
+    ///
+    /// # Errors
+    /// The authority cannot be made.
+    fn new_authority(&self) -> anyhow::Result<shop::cluster::AddAuthority>;
+
+    /// Searches the logs, spans or samples of a node.
+    fn search<'a>(&'a self, node: u64, query: &'a Query) -> BoxFuture<'a, Searched>;
+
+    /// Returns the clock of every node.
+    fn clocks(&self) -> BoxFuture<'_, ClocksView>;
+
+    /// Confirms for an operator that the clock of `node` is right. That node then takes the lead.
+    fn confirm_clock(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>>;
+
+    /// Tells the leader that a member of a consumer group is alive.
+    fn heartbeat<'a>(
+        &'a self,
+        group: &'a str,
+        member: &'a str,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<(), Unavailable>>;
+}

@@ -1,0 +1,135 @@
+//! The status of the cluster for its operators.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use shop::cluster::Standing;
+use shop::{Levels, Timestamp};
+use shopnode_base::disk_space::DiskSpace;
+use utoipa::ToSchema;
+
+use crate::peers::CertificateExpiry;
+
+/// The cluster, as this node sees it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ClusterView {
+    pub name: String,
+    /// The node id of the leader; null while there is none.
+    pub leader: Option<u64>,
+    pub term: u64,
+    pub commit_index: u64,
+    /// The version of the rules that every node supports.
+    pub active_version: u32,
+    pub nodes: Vec<NodeView>,
+}
+
+/// One node that belongs to the cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NodeView {
+    pub id: u64,
+    pub name: String,
+    pub role: NodeRole,
+    /// The administrative status, set by operators.
+    pub standing: Standing,
+    /// The state as this node sees it.
+    pub state: NodeState,
+    pub zone: String,
+    /// The address at which it serves HTTP.
+    pub http: String,
+    /// The address at which its peers reach it.
+    pub cluster: String,
+    pub version: String,
+    /// The active versions that its binary supports; null if the node does not respond.
+    pub levels: Option<Levels>,
+    /// When its process started, by its own clock; null when the node does not report it.
+    pub started_at: Option<Timestamp>,
+    pub applied_index: u64,
+    /// Committed entries that it has not applied, as far as this node knows.
+    pub lag: u64,
+    /// Requests in flight in its gateway, in thousandths of its limit; null when the node does not respond.
+    pub load_per_mille: Option<u32>,
+    /// The reasons why it cannot serve, as it reports them; empty when it can.
+    pub unready: Vec<String>,
+    /// The free space of its disks; null when the node does not report it.
+    pub disk: Option<DiskSpace>,
+    /// When its certificates expire.
+    pub certificates: CertificateExpiry,
+    /// The digest of its state, with the index.
+    pub digest: Option<DigestView>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum NodeRole {
+    Voter,
+    /// Receives the log and does not vote.
+    Learner,
+    /// Enrolled, but not yet a member of the Raft group.
+    Joining,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum NodeState {
+    Alive,
+    /// The node does not respond to this node, but other nodes have heard from it recently.
+    Suspect,
+    Down,
+    Draining,
+    Fenced,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DigestView {
+    pub index: u64,
+    /// 128 bits in hexadecimal. If two nodes differ at the same index, one of them is wrong.
+    pub value: String,
+    /// The digest of each table with records, by the table's prefix in hexadecimal. It shows which table differs.
+    /// Tables below 20 belong to the log; one of them is its clock, which changes with every entry, also with rejected
+    /// ones.
+    pub tables: BTreeMap<String, String>,
+}
+
+/// All clocks of the cluster at one moment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ClocksView {
+    /// The time of the last command. The shop's time is never earlier than this.
+    pub shop_time: Timestamp,
+    /// The node id of the leader, whose clock sets the shop's time; null while there is none.
+    pub leader: Option<u64>,
+    pub clocks: Vec<ClockView>,
+}
+
+/// The clock of one node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ClockView {
+    pub node: u64,
+    pub votes: bool,
+    /// The time that the clock shows; null when the node does not respond.
+    pub time: Option<Timestamp>,
+    /// How far the clock is ahead of `shop_time`, in milliseconds.
+    pub ahead_ms: Option<i64>,
+    /// Whether the clock agrees with those of a majority of the voters, within an hour; null if only one node votes.
+    pub agreed: Option<bool>,
+}
+
+/// A problem that needs an operator's attention.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FindingView {
+    /// A stable code, documented by `shopctl explain`.
+    #[schema(example = "node_unreachable")]
+    pub code: String,
+    /// The affected node; null if the finding concerns the whole cluster.
+    pub node: Option<u64>,
+    /// The affected consumer group or certificate, if a code and a node can have several findings.
+    #[serde(default)]
+    pub subject: Option<String>,
+    /// A human-readable description of the problem.
+    pub cause: String,
+    /// When the problem started; null if unknown.
+    pub since: Option<Timestamp>,
+    /// The command that fixes the problem or, if none can, shows its cause. Commands other than `shopctl` run on the
+    /// node's machine.
+    #[schema(example = "systemctl start shopnode")]
+    pub command: String,
+}

@@ -1,0 +1,159 @@
+//! Caches public responses until the underlying data changes.
+//!
+//! Apply writes the index of each change to [`Changes`](shopnode_cluster::replica::changes::Changes) before the change is visible.
+//! A hit compares these numbers with the index of its entry. So no response shows an older price than this node has
+//! applied, on no node, and nobody has to send word of a change. Only scheduled prices end by time. A node that is cut off
+//! from the others answers what it knows, and says since when in `Shopnode-Lag` and `Age`.
+//!
+//! - `entry.rs` has one answer, ready to be sent, also compressed.
+//! - `memory.rs` bounds the memory.
+//! - [`Builders`] lets one request build a response for all that wait for it.
+//! - `outside.rs` says what the caches of others may do.
+//!
+//! The step [`cache`](crate::steps::cache) asks it.
+
+mod entry;
+mod memory;
+mod outside;
+
+use std::sync::Arc;
+
+use http::HeaderMap;
+use http::header::ACCEPT_ENCODING;
+use serde::{Deserialize, Serialize};
+use shopnode_proxy::Builders;
+use tokio::sync::Semaphore;
+use utoipa::ToSchema;
+
+pub use entry::{CACHE_STATUS, Entry, GoodUntil, MadeAt, SURROGATE_KEY};
+
+use shopnode_base::clock::SystemClock;
+use shopnode_base::config;
+use shopnode_cluster::services::Core;
+use shopnode_telemetry::Metrics;
+
+use self::memory::Memory;
+use self::outside::Outside;
+
+/// The largest body that is kept. A page of products has at most some hundred kilobytes.
+pub const MOST_BODY_BYTES: u64 = 1 << 20;
+
+/// The cached responses of this node.
+#[derive(Debug)]
+pub struct Cache {
+    memory: Arc<Memory>,
+    pub builders: Builders,
+    pub outside: Outside,
+    /// Lets one answer be compressed at a time, so that most of the CPU is left for requests.
+    compressing: Arc<Semaphore>,
+    memory_bytes: usize,
+    metrics: Metrics,
+    clock: SystemClock,
+}
+
+/// An entry that is good now.
+#[derive(Debug, Clone)]
+pub struct Found {
+    pub entry: Arc<Entry>,
+    /// The index that the response reflects. The entry may be older: nothing that it shows has changed since.
+    pub index: u64,
+}
+
+/// Size and hit statistics of a node's response cache.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CacheView {
+    /// The node that served this request. Each node has its own cache.
+    pub node: u64,
+    pub entries: u64,
+    /// The memory in use, in bytes.
+    pub bytes: u64,
+    /// The memory limit, in bytes: `cache.memory_mb`.
+    pub limit_bytes: u64,
+    /// Requests served from the cache since the node started.
+    pub hits: u64,
+    /// Requests whose response had to be generated.
+    pub misses: u64,
+    /// Requests that waited for the response to a concurrent request.
+    pub collapsed: u64,
+    /// The cache for the merchant's own storefront; null without `[edge.upstream]`.
+    #[serde(default)]
+    pub storefront: Option<StorefrontCacheView>,
+}
+
+/// The part of a node's cache that holds storefront responses.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StorefrontCacheView {
+    /// The number of URLs with cached responses.
+    pub entries: u64,
+    pub bytes: u64,
+    /// `edge.upstream.cache_mb`.
+    pub limit_bytes: u64,
+    pub hits: u64,
+    pub misses: u64,
+}
+
+impl Cache {
+    pub fn new(settings: &config::Cache, clock: SystemClock, metrics: Metrics) -> Cache {
+        let memory_bytes = settings.memory_mb as usize * 1024 * 1024;
+        Cache {
+            memory: Arc::new(Memory::new(memory_bytes, metrics.clone())),
+            builders: Builders::default(),
+            clock,
+            outside: Outside::new(settings),
+            compressing: Arc::new(Semaphore::new(1)),
+            memory_bytes,
+            metrics,
+        }
+    }
+
+    /// Returns the response for a path and query, if it is good.
+    pub fn find(&self, core: &dyn Core, key: &str) -> Option<Found> {
+        // The index is read first. A later change may be seen too early, and never too late.
+        let index = core.applied();
+        let entry = self.memory.get(key)?;
+        let is_good = core.is_trusted()
+            && entry.is_good(core.changes())
+            && entry.made_at.until.is_none_or(|until| self.clock.now() < until.0);
+        is_good.then(|| Found { index: index.max(entry.made_at.index), entry })
+    }
+
+    /// Keeps a response, if there is room for it. Returns whether it is kept.
+    pub fn keep(&self, key: &str, entry: Arc<Entry>) -> bool {
+        self.memory.keep(key, entry)
+    }
+
+    /// Counts a hit. From the second hit on, the response is also kept compressed for clients that take it so.
+    pub fn hit(&self, key: &str, entry: &Arc<Entry>, request: &HeaderMap) {
+        self.metrics.cache.hits.inc();
+        if !entry.is_worth_compressing() || !request.contains_key(ACCEPT_ENCODING) {
+            return;
+        }
+        let Ok(turn) = self.compressing.clone().try_acquire_owned() else { return };
+        let (memory, key, entry) = (self.memory.clone(), Box::<str>::from(key), entry.clone());
+        tokio::task::spawn_blocking(move || {
+            let compressed = Arc::new(entry.compressed());
+            memory.replace(&key, &entry, compressed);
+            drop(turn);
+        });
+    }
+
+    /// Drops all responses.
+    pub fn empty(&self) {
+        self.memory.empty();
+    }
+
+    /// Returns what the cache of this node holds.
+    pub fn view(&self, node: u64, storefront: Option<StorefrontCacheView>) -> CacheView {
+        let metrics = &self.metrics.cache;
+        CacheView {
+            node,
+            entries: metrics.entries.get().try_into().unwrap_or(0),
+            bytes: metrics.bytes.get().try_into().unwrap_or(0),
+            limit_bytes: self.memory_bytes as u64,
+            hits: metrics.hits.get(),
+            misses: metrics.misses.get(),
+            collapsed: metrics.collapsed.get(),
+            storefront,
+        }
+    }
+}

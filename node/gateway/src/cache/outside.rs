@@ -1,0 +1,44 @@
+//! What caches between the shop and its customers may do with public responses. They are not invalidated, so by default they
+//! ask each time.
+
+use http::HeaderMap;
+use http::header::{CACHE_CONTROL, HeaderName, HeaderValue};
+use shopnode_base::config;
+
+/// For content delivery networks alone (RFC 9213).
+const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
+/// For how long such a network may show an old response while it fetches the new one, and while no node answers (RFC 5861).
+const STALE: &str = "stale-while-revalidate=60, stale-if-error=86400";
+
+#[derive(Debug)]
+pub struct Outside {
+    shared_s: u64,
+    cdn_s: u64,
+}
+
+impl Outside {
+    pub fn new(settings: &config::Cache) -> Outside {
+        Outside { shared_s: settings.shared_max_age_s.into(), cdn_s: settings.cdn_max_age_s.into() }
+    }
+
+    /// Adds the fields to a public answer.
+    pub fn add_to(&self, headers: &mut HeaderMap) {
+        self.end_in(u64::MAX, headers);
+    }
+
+    /// Sets the fields of a response that is right for so long. No event tells a merchant to purge it when a sale ends.
+    pub fn end_in(&self, millis: u64, headers: &mut HeaderMap) {
+        let value = |text: String| HeaderValue::try_from(text).ok();
+        // `s-maxage` forbids old answers after that time (RFC 9111, section 5.2.2.10), so `STALE` would say nothing here.
+        let shared = match self.shared_s.min(millis / 1_000) {
+            0 => None,
+            seconds => value(format!("public, max-age=0, s-maxage={seconds}")),
+        };
+        headers.insert(CACHE_CONTROL, shared.unwrap_or(HeaderValue::from_static("no-cache")));
+        if self.cdn_s > 0
+            && let Some(cdn) = value(format!("public, max-age={}, {STALE}", self.cdn_s.min(millis / 1_000)))
+        {
+            headers.insert(CDN_CACHE_CONTROL, cdn);
+        }
+    }
+}

@@ -1,0 +1,304 @@
+//! An authorized request, as its handler uses it: who sends it, what it asks for, and how to read the state and
+//! submit commands.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::extract::FromRequestParts;
+use futures::FutureExt;
+use http::request::Parts;
+use http::{HeaderMap, Method, StatusCode};
+use sha2::{Digest, Sha256};
+use shop::audit::{self, AUDITED_SINCE};
+use shop::command::Dedupe;
+use shop::ids::RequestId;
+use shop::input::{correct_skus, names_skus};
+use shop::{Actor, Code, Command, Envelope, Rejection, Reply};
+use shopnode_api_types::IfMatch;
+use shopnode_auth::Principal;
+use shopnode_base::terms::{Consistency, READ_TIMEOUT, STORE, SUBMIT_TIMEOUT};
+use shopnode_telemetry::{current_trace, tracestate_for_command};
+use storage::View;
+
+use super::policy::Policy;
+use super::problem::Problem;
+use super::read::run_query;
+use crate::handler::response::{CommandResult, ReadResult};
+use crate::state::app::App;
+use crate::steps::idempotency::dedupe;
+use crate::steps::observe::{record_order, record_wanted};
+
+/// An authorized request. Clones share the same data.
+#[derive(Debug, Clone)]
+pub struct Call(Arc<Authorized>);
+
+/// The data of an authorized request.
+#[derive(Debug)]
+pub struct Authorized {
+    pub app: App,
+    pub principal: Principal,
+    pub request: RequestId,
+    pub deadline: Instant,
+    pub method: Method,
+    pub path: String,
+    /// The address of the client.
+    pub address: IpAddr,
+    /// The header fields after [`hygiene`](crate::steps::hygiene).
+    pub headers: HeaderMap,
+    pub(crate) policy: Policy,
+    pub(crate) consistency: Consistency,
+    pub(crate) min_index: Option<u64>,
+    pub(crate) key: Option<String>,
+}
+
+impl From<Authorized> for Call {
+    fn from(authorized: Authorized) -> Self {
+        Call(Arc::new(authorized))
+    }
+}
+
+impl std::ops::Deref for Call {
+    type Target = Authorized;
+    fn deref(&self) -> &Authorized {
+        &self.0
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Call {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        let call = parts.extensions.get::<Call>().cloned();
+        call.ok_or_else(|| Problem::new(Code::Internal, "the route has no policy"))
+    }
+}
+
+impl Call {
+    /// Returns the policy of the route.
+    pub fn policy(&self) -> Policy {
+        self.policy
+    }
+
+    /// Runs one bounded query on a consistent view of the state, on a blocking thread. The view is as fresh as the
+    /// caller asked.
+    ///
+    /// # Errors
+    /// The errors of `query`. `index_not_reached`, `no_quorum` or `not_ready` when the state is not fresh enough in
+    /// time.
+    pub async fn read<T, Q>(&self, query: Q) -> Result<ReadResult<T>, Problem>
+    where
+        T: Send + 'static,
+        Q: FnOnce(&View<'_>) -> Result<T, Problem> + Send + 'static,
+    {
+        self.app.core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
+        self.app.read_local(query).await
+    }
+
+    /// As [`Call::read`], for a query that reads a few records by their keys. It runs on the calling thread:
+    /// switching threads costs more than the reads, which mostly hit the cache.
+    ///
+    /// # Errors
+    /// As [`Call::read`].
+    pub async fn read_records<T, Q>(&self, query: Q) -> Result<ReadResult<T>, Problem>
+    where
+        Q: FnOnce(&View<'_>) -> Result<T, Problem>,
+    {
+        self.app.core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
+        run_query(&*self.app.core, query)
+    }
+
+    /// As [`Call::read`], for data that a response shows besides the outcome. It waits until this node has applied
+    /// `index`, and reads its state.
+    ///
+    /// # Errors
+    /// As [`Call::read`].
+    pub async fn read_after<T, Q>(&self, index: u64, query: Q) -> Result<ReadResult<T>, Problem>
+    where
+        T: Send + 'static,
+        Q: FnOnce(&View<'_>) -> Result<T, Problem> + Send + 'static,
+    {
+        self.app.core.barrier(Consistency::Local, Some(index), self.read_deadline()).await?;
+        self.app.read_local(query).await
+    }
+
+    /// Returns how the log recognises a repetition of this request. `fingerprint` is the hash of its body.
+    pub fn dedupe(&self, fingerprint: [u8; 32]) -> Dedupe {
+        match &self.key {
+            Some(key) => dedupe(&self.principal, &self.method, &self.path, key, fingerprint),
+            None => Dedupe::Request,
+        }
+    }
+
+    /// Returns whether a request with this `Idempotency-Key` was carried out, so that `command` would change nothing.
+    ///
+    /// # Errors
+    /// As [`Call::read`].
+    pub async fn is_repeated(&self, command: impl Into<Command>) -> Result<bool, Problem> {
+        let envelope = self.envelope(self.dedupe(self.no_body()), command.into());
+        self.app.core.barrier(Consistency::Linearizable, None, self.read_deadline()).await?;
+        let now = self.app.clock.now();
+        Ok(self.app.read_now(|view| Ok(shop::apply::is_answered(view, &envelope, now)?))?.value)
+    }
+
+    /// Submits a command. `fingerprint` is the hash of the request's body. With an `Idempotency-Key` the command is
+    /// carried out at most once, and a repeated request gets the stored outcome. If the shop lacks a SKU, the command
+    /// is tried with the SKU that differs only in upper and lower case.
+    ///
+    /// # Errors
+    /// The reason why the command has no reply. A rejection is a reply.
+    pub fn submit(
+        &self,
+        command: impl Into<Command>,
+        fingerprint: [u8; 32],
+    ) -> impl Future<Output = Result<Reply, Problem>> {
+        // A command is large. In an `async fn`, each caller's future would hold a copy of it.
+        let envelope = Box::new(self.envelope(self.dedupe(fingerprint), command.into()));
+        async move {
+            let _running = self.app.in_flight.begin(&envelope.dedupe)?;
+            let reply = self.propose(&envelope).await?;
+            record_wanted(&envelope.command, &reply);
+            let lacks_sku =
+                |refused: &Rejection| matches!(refused.code, Code::SkuNotSellable | Code::NotFound);
+            if reply.result.as_ref().is_err_and(lacks_sku) && names_skus(&envelope.command) {
+                return Box::pin(self.submit_corrected(envelope, reply)).await;
+            }
+            Ok(reply)
+        }
+    }
+
+    /// The correction comes after the rejection, so that requests with exact SKUs do not wait for it, and a new SKU is never
+    /// replaced by an older one. A rejection is not stored, so the second command can use the same key.
+    async fn submit_corrected(&self, mut envelope: Box<Envelope>, rejected: Reply) -> Result<Reply, Problem> {
+        let corrected = self.read_after(rejected.index, move |view| {
+            Ok(correct_skus(view, &mut envelope.command)?.then_some(envelope))
+        });
+        // If this node is behind, the client gets the rejection.
+        match corrected.await.ok().and_then(|seen| seen.value) {
+            Some(envelope) => self.propose(&envelope).await,
+            None => Ok(rejected),
+        }
+    }
+
+    async fn propose(&self, envelope: &Envelope) -> Result<Reply, Problem> {
+        let is_public = matches!(envelope.command, Command::Catalog(_) | Command::Pricing(_));
+        let reply = self.app.core.submit(envelope, self.submit_deadline()).await?;
+        record_order(&reply);
+        if is_public {
+            // Another node may have carried it out. After the response, this node shows no old price either. If it stays
+            // behind, the change is made all the same.
+            let applied =
+                self.app.core.barrier(Consistency::Local, Some(reply.index), self.read_deadline()).await;
+            if applied.is_err() {
+                tracing::warn!(index = reply.index, "this node has not applied the change yet");
+            }
+        }
+        Ok(reply)
+    }
+
+    /// Returns the fingerprint of a body.
+    pub fn fingerprint(&self, body: &[u8]) -> [u8; 32] {
+        Sha256::digest(body).into()
+    }
+
+    /// Returns the fingerprint of a request without a body.
+    pub fn no_body(&self) -> [u8; 32] {
+        Sha256::digest([]).into()
+    }
+
+    /// As [`Call::submit`], but a rejection is an error.
+    ///
+    /// # Errors
+    /// As [`Call::submit`].
+    pub fn execute(
+        &self,
+        command: impl Into<Command>,
+        fingerprint: [u8; 32],
+    ) -> impl Future<Output = Result<CommandResult, Problem>> {
+        self.submit(command, fingerprint).map(|reply| CommandResult::of(reply?))
+    }
+
+    /// As [`Call::execute`], whatever `Idempotency-Key` the request has: each request is carried out.
+    ///
+    /// # Errors
+    /// As [`Call::submit`].
+    pub async fn execute_without_key(&self, command: impl Into<Command>) -> Result<CommandResult, Problem> {
+        CommandResult::of(self.propose(&self.envelope(Dedupe::Request, command.into())).await?)
+    }
+
+    /// Executes a command that compares the revision of a resource. `with` puts the expected revision into the
+    /// command. If `If-Match` lists several revisions, each is tried, the latest first, because a command holds only
+    /// one. A command with another revision than the current one changes nothing.
+    ///
+    /// # Errors
+    /// As [`Call::submit`]. `precondition_failed` when none of the revisions is the current one.
+    pub async fn carry_out_if<C: Into<Command> + Clone>(
+        &self,
+        expected: IfMatch,
+        command: C,
+        fingerprint: [u8; 32],
+        with: impl Fn(&mut C, Option<u64>),
+    ) -> Result<CommandResult, Problem> {
+        let revisions = match expected {
+            IfMatch::Any => vec![None],
+            IfMatch::OneOf(revisions) => revisions.into_iter().map(Some).collect(),
+        };
+        let mut refused = Problem::new(Code::PreconditionFailed, "If-Match specifies no revision");
+        for revision in revisions {
+            let mut command = command.clone();
+            with(&mut command, revision);
+            match self.execute(command, fingerprint).await {
+                Err(problem) if problem.status() == StatusCode::PRECONDITION_FAILED => refused = problem,
+                carried_out => return carried_out,
+            }
+        }
+        Err(refused)
+    }
+
+    /// Submits another command for the same request. The command must be safe to repeat.
+    ///
+    /// # Errors
+    /// As [`Call::submit`].
+    pub async fn carry_on(&self, command: impl Into<Command>) -> Result<CommandResult, Problem> {
+        self.carry_on_as(self.principal.actor(), command).await
+    }
+
+    /// As [`Call::carry_on`], for an actor that was authenticated in another way.
+    ///
+    /// # Errors
+    /// As [`Call::submit`].
+    pub async fn carry_on_as(
+        &self,
+        actor: Actor,
+        command: impl Into<Command>,
+    ) -> Result<CommandResult, Problem> {
+        let envelope = Envelope { actor, ..self.envelope(Dedupe::Idempotent, command.into()) };
+        CommandResult::of(self.app.core.submit(&envelope, self.submit_deadline()).await?)
+    }
+
+    fn envelope(&self, dedupe: Dedupe, command: Command) -> Envelope {
+        let actor = self.principal.actor();
+        // Older programs cannot read an envelope with an address. Below this version, one of them may still run.
+        let has_address =
+            audit::tells_of(actor, &command) && self.app.health.active_version() >= AUDITED_SINCE;
+        let trace = current_trace();
+        Envelope {
+            store: STORE.0,
+            request: self.request,
+            actor,
+            trace,
+            tracestate: tracestate_for_command(trace.as_ref(), || self.app.health.active_version()),
+            dedupe,
+            command,
+            address: has_address.then_some(self.address),
+        }
+    }
+
+    fn read_deadline(&self) -> Instant {
+        self.deadline.min(Instant::now() + READ_TIMEOUT)
+    }
+
+    fn submit_deadline(&self) -> Instant {
+        self.deadline.min(Instant::now() + SUBMIT_TIMEOUT)
+    }
+}

@@ -1,0 +1,126 @@
+//! The cookies of the storefront and the console (RFC 6265). Their names begin with `__Host-`, so browsers accept them only from
+//! this host, and only over a secure connection.
+
+use http::header::{COOKIE, HeaderMap, HeaderName, HeaderValue, ORIGIN};
+use shop::Code;
+use shopnode_base::config::Http;
+
+use super::problem::Problem;
+
+/// The cookie with a customer's session token.
+pub const SESSION: &str = "__Host-shop";
+/// The cookie with the device token of a browser that has signed in before. Only a sign-in replaces it.
+pub const DEVICE: &str = "__Host-device";
+/// The cookie with the device token of a browser that has requested a code.
+pub const SIGN_IN: &str = "__Host-sign-in";
+/// The cookie with the session token of a staff member.
+pub const STAFF: &str = "__Host-staff";
+/// The cookie with the device token of a browser in which a staff member has signed in before.
+pub const STAFF_DEVICE: &str = "__Host-staff-device";
+/// The cookie of a browser that has requested a challenge for a passkey.
+pub const PASSKEY: &str = "__Host-passkey";
+/// The cookie of a browser that signs in at the outside provider.
+pub const PROVIDER: &str = "__Host-provider";
+/// The cookie with an account at the outside provider that is no customer's yet.
+pub const LINK: &str = "__Host-link";
+/// The cookie of a browser in which a staff member signs in at the company's provider.
+pub const STAFF_PROVIDER: &str = "__Host-staff-provider";
+/// The cookie with a visitor's ticket of the waiting room.
+pub const TICKET: &str = "__Host-ticket";
+
+/// All cookies of the shop.
+pub const OWN: [&str; 10] =
+    [SESSION, DEVICE, SIGN_IN, STAFF, STAFF_DEVICE, PASSKEY, PROVIDER, LINK, STAFF_PROVIDER, TICKET];
+
+const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+/// Returns the value of a cookie, or `None` if the request has the cookie twice. An attacker may have set one of the two.
+pub fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    // As bytes, because other cookies in the same field may have any encoding.
+    let fields = headers.get_all(COOKIE).iter();
+    let pairs = fields.flat_map(|field| field.as_bytes().split(|byte| *byte == b';'));
+    let mut values =
+        pairs.filter_map(|pair| pair.trim_ascii().strip_prefix(name.as_bytes())?.strip_prefix(b"="));
+    let value = values.next().filter(|value| value.is_ascii() && values.next().is_none())?;
+    std::str::from_utf8(value).ok()
+}
+
+/// Returns the value of `Set-Cookie`. With an age of 0 the browser deletes the cookie. `value` is a token: letters, digits, `-`
+/// and `_`.
+pub fn set_cookie(name: &str, value: &str, max_age_s: u64) -> Result<HeaderValue, Problem> {
+    let text = format!("{name}={value}; Path=/; Max-Age={max_age_s}; Secure; HttpOnly; SameSite=Lax");
+    HeaderValue::try_from(text).map_err(|_| Problem::new(Code::Internal, "a cookie could not be written"))
+}
+
+/// Rejects a change that a page of another site sent with this shop's cookies.
+///
+/// # Errors
+/// `cross_site` when neither `Sec-Fetch-Site` (Fetch Metadata) nor `Origin` (RFC 6454) shows that the page is the shop's own.
+pub fn refuse_cross_site(http: &Http, headers: &HeaderMap) -> Result<(), Problem> {
+    let is = |name: &HeaderName, expected: &str| headers.get(name).is_some_and(|found| found == expected);
+    let origin = http.public_url.as_ref().map(|url| url.origin().ascii_serialization());
+    if is(&FETCH_SITE, "same-origin") || origin.is_some_and(|origin| is(&ORIGIN, &origin)) {
+        return Ok(());
+    }
+    Err(Problem::new(
+        Code::CrossSite,
+        "a write request authenticated by cookie requires `Sec-Fetch-Site: same-origin` or the shop's \
+         `Origin`",
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use http::HeaderMap;
+    use http::header::COOKIE;
+    use shopnode_base::config::Http;
+
+    use super::{cookie, refuse_cross_site, set_cookie};
+
+    #[test]
+    fn a_cookie_is_read_if_there_is_one_of_its_name() {
+        let check = |fields: &[&str], expect: Option<&str>| {
+            let mut headers = HeaderMap::new();
+            for field in fields {
+                headers.append(COOKIE, http::HeaderValue::from_bytes(field.as_bytes()).unwrap());
+            }
+            assert_eq!(cookie(&headers, "a"), expect, "{fields:?}");
+        };
+        check(&["a=1"], Some("1"));
+        check(&["b=2; a=1;c"], Some("1"));
+        check(&["b=2", "a=1=2"], Some("1=2"));
+        check(&["a="], Some(""));
+        for none in
+            [&["a=1; a=1"][..], &["a=1", "a=2"], &["aa=1"], &["A=1"], &["a"], &[";;="], &["a=\u{e9}"], &[]]
+        {
+            check(none, None);
+        }
+    }
+
+    #[test]
+    fn a_change_comes_from_the_shop_s_own_pages() {
+        let http =
+            Http { public_url: Some("https://shop.example/store/".parse().unwrap()), ..Http::default() };
+        let check = |fields: &[(&'static str, &str)], expect: bool| {
+            let mut headers = HeaderMap::new();
+            for (name, value) in fields {
+                headers.insert(*name, value.parse().unwrap());
+            }
+            assert_eq!(refuse_cross_site(&http, &headers).is_ok(), expect, "{fields:?}");
+        };
+        check(&[("sec-fetch-site", "same-origin")], true);
+        check(&[("origin", "https://shop.example")], true);
+        check(&[], false);
+        check(&[("sec-fetch-site", "same-site"), ("origin", "https://evil.shop.example")], false);
+        check(&[("sec-fetch-site", "none")], false);
+        check(&[("origin", "http://shop.example")], false);
+        check(&[("origin", "null")], false);
+    }
+
+    #[test]
+    fn a_cookie_is_for_this_host_and_no_script() {
+        let field = set_cookie("__Host-a", "x", 60).unwrap();
+        assert_eq!(field, "__Host-a=x; Path=/; Max-Age=60; Secure; HttpOnly; SameSite=Lax");
+        assert!(set_cookie("__Host-a", "x\r\ny", 60).is_err());
+    }
+}

@@ -1,0 +1,15 @@
+//! What the handler of a route uses: the authorized call, its body and query, reads, responses and problems.
+
+pub(crate) mod body;
+pub(crate) mod call;
+pub(crate) mod conditional;
+pub mod cookies;
+pub mod document;
+pub mod json;
+pub(crate) mod policy;
+pub(crate) mod problem;
+pub(crate) mod query;
+pub(crate) mod range;
+pub(crate) mod read;
+pub(crate) mod reader;
+pub(crate) mod response;

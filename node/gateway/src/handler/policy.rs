@@ -1,0 +1,181 @@
+//! The policy of a route: access, accepted body, and consistency. The gateway enforces the policy, and the OpenAPI
+//! document is completed from it. So the two cannot differ.
+
+use shop::user::Scope;
+use shopnode_base::terms::Consistency;
+
+use super::body::Media;
+
+/// The largest form of a page. The longest has some twenty short texts.
+const FORM_BYTES: usize = 32 * 1024;
+
+/// Who may call a route.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    /// Every caller. The handler checks who owns the object.
+    Open,
+    /// Guests, and clients that hold the scope.
+    GuestOr(Scope),
+    /// Clients and keys that hold the scope.
+    Only(Scope),
+    /// Staff that hold the scope: a key without a client, or a client with every scope. A partner may see its own
+    /// customers, but not those of others.
+    Staff(Scope),
+    /// A customer who is signed in. No app can take their place.
+    Customer,
+    /// A staff member who is signed in, with any role.
+    Member,
+    /// A customer who is signed in, or an app that the customer lets use the account.
+    Account,
+}
+
+/// A header field that only some routes read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Field {
+    OrderToken,
+    CartToken,
+    /// `If-Match` where it is optional.
+    Revision,
+    /// `Stripe-Signature`.
+    Signature,
+    /// The ticket of the waiting room.
+    Ticket,
+}
+
+/// What a route requires and promises.
+#[derive(Debug, Clone, Copy)]
+pub struct Policy {
+    pub access: Access,
+    /// Whether a request needs an `Idempotency-Key`. Every route that changes money or stock requires it.
+    pub key_required: bool,
+    /// Whether a request needs `If-Match`. Every route that changes one admin resource in place requires it.
+    pub conditional: bool,
+    /// Whether the route reads or changes the state.
+    pub stateful: bool,
+    /// The consistency of reads, unless the request has the header `Consistency`.
+    pub consistency: Consistency,
+    pub media: Media,
+    /// Further header fields that the route reads.
+    pub fields: &'static [Field],
+    /// The largest body in bytes. `None` means the configured limit (default 1 MiB).
+    pub body_bytes: Option<usize>,
+    /// Whether the route accepts unknown query parameters, because another party makes its links.
+    pub any_query: bool,
+    /// Whether a staff member needs to have signed in recently. Keys and clients are machines, so this is not for them.
+    pub recent: bool,
+    /// Whether the response to a read is the same for every caller, so that the node keeps it and gives it to others. If it
+    /// shows the state, it says in `Surrogate-Key` which parts.
+    pub is_same_for_all: bool,
+}
+
+impl Policy {
+    const fn new(access: Access, consistency: Consistency) -> Self {
+        Self {
+            access,
+            key_required: false,
+            conditional: false,
+            stateful: true,
+            consistency,
+            media: Media::Json,
+            fields: &[],
+            body_bytes: None,
+            any_query: false,
+            recent: false,
+            is_same_for_all: false,
+        }
+    }
+
+    /// For every caller, from the state as this node has it.
+    pub const fn open() -> Self {
+        Self::new(Access::Open, Consistency::Local)
+    }
+
+    /// For guests and for clients with `scope`.
+    pub const fn guest_or(scope: Scope) -> Self {
+        Self::new(Access::GuestOr(scope), Consistency::Linearizable)
+    }
+
+    /// For clients and keys with `scope`.
+    pub const fn only(scope: Scope) -> Self {
+        Self::new(Access::Only(scope), Consistency::Linearizable)
+    }
+
+    /// For the shop's own staff, with `scope`.
+    pub const fn staff(scope: Scope) -> Self {
+        Self::new(Access::Staff(scope), Consistency::Linearizable)
+    }
+
+    /// For customers who are signed in.
+    pub const fn customer() -> Self {
+        Self::new(Access::Customer, Consistency::Linearizable)
+    }
+
+    /// For staff members who are signed in.
+    pub const fn member() -> Self {
+        Self::new(Access::Member, Consistency::Linearizable)
+    }
+
+    /// For a change that staff make only shortly after they have signed in.
+    pub const fn recent(mut self) -> Self {
+        self.recent = true;
+        self
+    }
+
+    /// For a read that nobody's credentials change.
+    pub const fn same_for_all(mut self) -> Self {
+        self.is_same_for_all = true;
+        self
+    }
+
+    /// For customers who are signed in, and for apps that they let use the account.
+    pub const fn account() -> Self {
+        Self::new(Access::Account, Consistency::Linearizable)
+    }
+
+    pub const fn key_required(mut self) -> Self {
+        self.key_required = true;
+        self
+    }
+
+    pub const fn conditional(mut self) -> Self {
+        self.conditional = true;
+        self
+    }
+
+    pub const fn looks_at(mut self, fields: &'static [Field]) -> Self {
+        self.fields = fields;
+        self
+    }
+
+    /// For a route that does not use the state.
+    pub const fn stateless(mut self) -> Self {
+        self.stateful = false;
+        self
+    }
+
+    pub const fn takes_any_query(mut self) -> Self {
+        self.any_query = true;
+        self
+    }
+
+    pub const fn local(mut self) -> Self {
+        self.consistency = Consistency::Local;
+        self
+    }
+
+    pub const fn linearizable(mut self) -> Self {
+        self.consistency = Consistency::Linearizable;
+        self
+    }
+
+    /// For the form of a page.
+    pub const fn form(self) -> Self {
+        self.reads(Media::Form, Some(FORM_BYTES))
+    }
+
+    pub const fn reads(mut self, media: Media, bytes: Option<usize>) -> Self {
+        self.media = media;
+        self.body_bytes = bytes;
+        self
+    }
+}

@@ -1,0 +1,48 @@
+//! The HTTP gateway of the node. `pipeline.rs` shows the path of a request: through `steps/` to the handler of its
+//! route in `api`.
+//!
+//! The gateway owns connections, limits, authentication, authorization, problems, idempotency keys and the freshness
+//! of reads. It never decides about an order, a price or stock; `shop` does. It keeps no state that a restart must
+//! preserve.
+
+pub mod cache;
+pub mod connection;
+mod handler;
+mod pipeline;
+pub mod state;
+pub mod steps;
+
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
+pub mod upstream;
+
+pub use cache::CacheView;
+pub use cache::GoodUntil;
+pub use connection::listener::Listener;
+pub use connection::serve::serve;
+pub use connection::tls::{CertificateError, CertificateWatch, IssuedCertificate, Tls};
+pub use handler::body::{Empty, Json, MaybeJson, Media, Raw, Upload, media_type};
+pub use handler::call::Call;
+pub use handler::conditional::{expected_revision, optional_revision, tagged};
+pub use handler::cookies;
+pub use handler::document::document;
+pub use handler::policy::{Access, Field, Policy};
+pub use handler::problem::{OwnErrorBody, PROBLEM_JSON, Problem};
+pub use handler::query::{PathId, PathIds, Query, form_pairs};
+pub use handler::range::wanted_bytes;
+pub use handler::reader::{Reader, language};
+pub use handler::response::{CommandResult, INDEX, ReadResult, Tagged, json, unexpected};
+pub use pipeline::Pipeline;
+pub use state::app::{App, Resources};
+pub use steps::authenticate::{signed_in_customer, signed_in_member};
+pub use steps::authorize::{RECENT_S, recent_sign_in, recent_staff, unauthenticated};
+pub use steps::balance::{Balance, ForPeers, serve_peers};
+pub use steps::guard::{Countries, Guard, OwnersOnly};
+pub use steps::hygiene::ClientAddress;
+pub use steps::limits::REQUESTS_AT_ONCE;
+pub use steps::observe::REQUEST_ID;
+pub use steps::rate_limit::exchange as exchange_limits;
+pub use steps::route::{Routes, operations};
+pub use steps::verify;
+pub use steps::waiting_room::place as place_in_waiting_room;
+pub use upstream::Storefront;

@@ -1,0 +1,231 @@
+//! The data that all requests share: the node behind the traits of `core.rs`, the configuration, the keys, and what
+//! the gateway keeps between requests. All of it is bounded.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::response::Response;
+use shop::command::Dedupe;
+use shop::ids::RequestId;
+use shop::pricing::RulesCache;
+use shop::{Actor, Code, Command, Envelope, Reply};
+use shopnode_api_types::payment::Providers;
+use shopnode_auth::Keys;
+use shopnode_backup::BackupService;
+use shopnode_base::clock::{SystemClock, fresh_request_id};
+use shopnode_base::config::{self, Http, RateLimit};
+use shopnode_base::terms::STORE;
+use shopnode_base::unavailable::Unavailable;
+use shopnode_cluster::services::{Cluster, Core, Health, Images};
+use shopnode_images::ScaledImages;
+use shopnode_integrations::openid::OpenId;
+use shopnode_integrations::stripe::webhook::WebhookSecrets;
+use shopnode_integrations::tax::TaxServices;
+use shopnode_telemetry::{Metrics, current_trace, tracestate_for_command};
+use tokio::sync::Semaphore;
+
+use super::jobs::Jobs;
+use super::origins::Origins;
+use super::polls::Polls;
+use super::spool::Spool;
+use crate::cache::Cache;
+use crate::handler::problem::Problem;
+use crate::handler::reader::Reader;
+use crate::steps::balance::Balance;
+use crate::steps::guard::Guard;
+use crate::steps::idempotency::InFlight;
+use crate::steps::load::Load;
+use crate::steps::rate_limit::RateLimits;
+use crate::steps::waiting_room::Queue;
+use crate::upstream::Storefront;
+
+/// The most reads of the state that run at once. Further reads wait for a free slot until their deadline.
+const READS_AT_ONCE: usize = 32;
+/// The most image uploads at once. Each image is held in memory as a whole.
+const UPLOADS_AT_ONCE: usize = 8;
+/// The peak number of requests that ask a payment provider at once.
+const PROVIDERS_ASKED_AT_ONCE: usize = 8;
+/// The most requests with unknown credentials that wait at once until this node has caught up with the cluster.
+const UNKNOWN_CALLERS_AT_ONCE: usize = 64;
+/// The `Retry-After` that a client gets while the disks are full. An operator has to free space first.
+const DISK_FULL_RETRY_S: u64 = 10;
+
+impl From<Unavailable> for Problem {
+    fn from(error: Unavailable) -> Self {
+        let code = error.code();
+        let problem = Problem::new(code, code.title());
+        match error {
+            Unavailable::TooLarge { .. } => problem,
+            Unavailable::DiskFull => problem.retry_after(DISK_FULL_RETRY_S),
+            _ => problem.retry_after(1),
+        }
+    }
+}
+
+/// Everything that the gateway is built from.
+pub struct Resources {
+    pub core: Arc<dyn Core>,
+    pub health: Arc<dyn Health>,
+    pub images: Arc<dyn Images>,
+    pub cluster: Arc<dyn Cluster>,
+    /// This node's id.
+    pub node: u64,
+    pub clock: SystemClock,
+    pub metrics: Metrics,
+    pub keys: Keys,
+    pub http: Http,
+    /// Whether customers can sign in here.
+    pub customers_sign_in: bool,
+    /// Whether staff members can.
+    pub staff_sign_in: bool,
+    pub rate_limit: RateLimit,
+    pub guard: Guard,
+    pub balance: config::Balance,
+    pub cache: config::Cache,
+    /// The names of the payment providers that an order may choose.
+    pub providers: Providers,
+    /// The same providers, for calls to them.
+    pub payments: shopnode_workers::payments::Providers,
+    /// The backup service of this node.
+    pub backups: Arc<BackupService>,
+    /// The outside provider with whose accounts customers sign in.
+    pub outside_provider: Option<OpenId>,
+    /// The company's provider, with whose accounts staff members sign in.
+    pub staff_provider: Option<OpenId>,
+    /// Whether staff members can sign in with passwords.
+    pub staff_passwords: bool,
+    /// The secrets that webhooks are signed with.
+    pub webhooks: WebhookSecrets,
+    /// The files of running imports.
+    pub spool: Spool,
+    /// Makes all routes and their OpenAPI document.
+    pub routes: fn(&App) -> (axum::Router<App>, utoipa::openapi::OpenApi),
+    /// Makes the page for an error, for the request with this id.
+    pub error_page: fn(&App, &Reader, &Problem, &str) -> Option<Response>,
+    /// The images that this node has scaled.
+    pub scaled_images: ScaledImages,
+    /// The merchant's own storefront behind this node.
+    pub storefront: Option<Storefront>,
+    pub tax: TaxServices,
+}
+
+/// The state of the gateway. Cheap to clone.
+#[derive(Clone)]
+pub struct App(Arc<Shared>);
+
+pub struct Shared {
+    pub resources: Resources,
+    /// The base URL of links, and the issuer of tokens.
+    pub public_base: String,
+    pub rate_limits: Arc<RateLimits>,
+    /// Chooses the nodes that answer reads while this node is busy.
+    pub balancer: Arc<Balance>,
+    pub in_flight: Arc<InFlight>,
+    pub jobs: Jobs,
+    /// Answers that are the same for every caller.
+    pub response_cache: Cache,
+    /// When devices last asked whether their person has answered.
+    pub device_polls: Polls,
+    /// The origins from which pages of apps may call the shop.
+    pub origins: Origins,
+    pub reads: Arc<Semaphore>,
+    /// Limits the images that are uploaded at once.
+    pub uploads: Semaphore,
+    /// Limits the requests with unknown credentials that wait at once.
+    pub unknown_callers: Semaphore,
+    /// Limits the requests that ask a payment provider at once.
+    pub providers_asked: Semaphore,
+    /// When the backlog was last counted.
+    pub counted: tokio::sync::Mutex<Option<Instant>>,
+    /// Limits the requests that are served at once.
+    pub admission: Arc<Semaphore>,
+    /// Decides how many of these requests may be served at the moment.
+    pub load: Load,
+    /// The times that visitors of the waiting room get.
+    pub queue: Queue,
+    /// The promotions, tax and shipping by which quotes are priced.
+    pub rules: RulesCache,
+}
+
+impl App {
+    pub fn new(resources: Resources) -> Self {
+        let load = Load::new(resources.metrics.clone());
+        let public_base = resources.http.public_base();
+        let rate_limits = Arc::new(RateLimits::new(&resources.rate_limit));
+        let balancer = Arc::new(Balance::new(&resources.balance, resources.metrics.clone()));
+        let response_cache = Cache::new(&resources.cache, resources.clock, resources.metrics.clone());
+        let admission = Arc::new(Semaphore::new(crate::steps::limits::REQUESTS_AT_ONCE));
+        Self(Arc::new(Shared {
+            resources,
+            public_base,
+            rate_limits,
+            balancer,
+            in_flight: Arc::new(InFlight::default()),
+            jobs: Jobs::default(),
+            response_cache,
+            device_polls: Polls::default(),
+            origins: Origins::default(),
+            reads: Arc::new(Semaphore::new(READS_AT_ONCE)),
+            uploads: Semaphore::new(UPLOADS_AT_ONCE),
+            unknown_callers: Semaphore::new(UNKNOWN_CALLERS_AT_ONCE),
+            providers_asked: Semaphore::new(PROVIDERS_ASKED_AT_ONCE),
+            counted: tokio::sync::Mutex::default(),
+            admission,
+            load,
+            queue: Queue::default(),
+            rules: RulesCache::default(),
+        }))
+    }
+}
+
+impl App {
+    /// Returns a new id for a request that the node itself makes.
+    ///
+    /// # Errors
+    /// `internal` when the operating system gives no randomness.
+    pub fn fresh_request(&self) -> Result<RequestId, Problem> {
+        fresh_request_id(&self.clock).map_err(|error| {
+            tracing::error!(%error, "cannot generate a request id");
+            Problem::new(Code::Internal, "cannot generate a request id")
+        })
+    }
+
+    /// Submits a command that is safe to repeat.
+    ///
+    /// # Errors
+    /// The reason why the command has no reply. A rejection is a reply.
+    pub async fn submit_as(
+        &self,
+        actor: Actor,
+        request: RequestId,
+        command: impl Into<Command>,
+        deadline: Instant,
+    ) -> Result<Reply, Problem> {
+        let (trace, dedupe, command) = (current_trace(), Dedupe::Idempotent, command.into());
+        let tracestate = tracestate_for_command(trace.as_ref(), || self.health.active_version());
+        let envelope =
+            Envelope { store: STORE.0, request, actor, trace, tracestate, dedupe, command, address: None };
+        Ok(self.core.submit(&envelope, deadline).await?)
+    }
+}
+
+impl std::ops::Deref for App {
+    type Target = Shared;
+    fn deref(&self) -> &Shared {
+        &self.0
+    }
+}
+
+impl std::ops::Deref for Shared {
+    type Target = Resources;
+    fn deref(&self) -> &Resources {
+        &self.resources
+    }
+}
+
+impl fmt::Debug for App {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("App").field("public_base", &self.public_base).finish_non_exhaustive()
+    }
+}

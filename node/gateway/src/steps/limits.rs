@@ -1,0 +1,159 @@
+//! Step 1: limits the size, the duration and the number of requests. A request over a limit is rejected before any
+//! other step.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use axum::body::HttpBody;
+use axum::extract::Request;
+use axum::response::{IntoResponse, Response};
+use http::Uri;
+use http::header::{CONTENT_LENGTH, COOKIE};
+use shop::Code;
+use shopnode_api_types::import::MAX_FILE_BYTES;
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::balance::NODE;
+use super::load::{Importance, is_measured};
+use super::observe::Arrival;
+use crate::handler::problem::Problem;
+use crate::state::app::App;
+
+/// The peak number of requests that are served at once. The next one is answered `overloaded`. The number is high enough to
+/// keep the disk busy with group commits. Under load, `load.rs` allows fewer.
+pub const REQUESTS_AT_ONCE: usize = 1024;
+/// The longest request target.
+pub const URI_BYTES: usize = 8 * 1024;
+/// The largest body of any route: a file of products. Most routes allow less.
+pub const LARGEST_BODY_BYTES: u64 = MAX_FILE_BYTES;
+/// How long the upload of such a file may take. Callers without permission are rejected before they send it.
+pub const UPLOAD_TIME: Duration = Duration::from_secs(600);
+
+/// How long before the request's deadline its body has to be complete.
+pub const BODY_MARGIN: Duration = Duration::from_millis(500);
+
+/// The time by which a request must be answered.
+#[derive(Debug, Clone, Copy)]
+pub struct Deadline(pub std::time::Instant);
+
+/// Lets a request with a body take [`UPLOAD_TIME`], once routing has shown that it is for the storefront.
+#[derive(Debug, Clone, Default)]
+pub struct Upload(Arc<AtomicBool>);
+
+impl Upload {
+    pub fn allow(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Checks the limits, and gives the request a deadline.
+pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Request) -> Response) -> Response {
+    if let Err(problem) = check_size(app, &request) {
+        return problem.into_response();
+    }
+    // Probes always pass, so that an operator can examine an overloaded node.
+    let importance = Importance::of(&request);
+    let is_measured = is_measured(&request, importance);
+    let slot = if is_probe(request.uri()) {
+        None
+    } else {
+        match enter(app, importance) {
+            Ok(slot) => Some(slot),
+            Err(problem) => return problem.into_response(),
+        }
+    };
+    let turn = if slot.is_some() { app.load.wait_for_turn(importance).await } else { None };
+    let timeout = Duration::from_millis(app.http.request_timeout_ms);
+    let mut timeout = if request.uri().path() == IMPORTS { timeout.max(UPLOAD_TIME) } else { timeout };
+    let start =
+        request.extensions().get::<Arrival>().map_or_else(std::time::Instant::now, |arrival| arrival.at);
+    request.extensions_mut().insert(Deadline(start + timeout));
+    let upload = (app.storefront.is_some() && !request.body().is_end_stream()).then(Upload::default);
+    if let Some(upload) = &upload {
+        request.extensions_mut().insert(upload.clone());
+    }
+    let mut answer = pin!(next(request));
+    let mut answered = tokio::time::timeout(timeout, &mut answer).await;
+    if answered.is_err() && upload.is_some_and(|upload| upload.0.load(Ordering::Relaxed)) {
+        // Slow uploads must not take the places of orders. The storefront has a limit of its own.
+        drop((slot, turn));
+        timeout = UPLOAD_TIME;
+        answered = tokio::time::timeout_at((start + timeout).into(), answer).await;
+    }
+    match answered {
+        Ok(response) => {
+            // Another node's response says how loaded that node is.
+            if is_measured && response.status().is_success() && !response.headers().contains_key(NODE) {
+                let now = std::time::Instant::now();
+                app.load.note(now.saturating_duration_since(start), under_way(app), now);
+            }
+            response
+        }
+        Err(_) => {
+            let detail = format!("the request timed out after {} ms", timeout.as_millis());
+            Problem::new(Code::GatewayTimeout, detail).into_response()
+        }
+    }
+}
+
+/// Takes a place among the requests in flight.
+///
+/// # Errors
+/// `overloaded` when there is none for requests of this importance.
+fn enter(app: &App, importance: Importance) -> Result<OwnedSemaphorePermit, Problem> {
+    let slot = app.admission.clone().try_acquire_owned().ok();
+    let admits = || app.load.admits(importance, under_way(app), std::time::Instant::now());
+    slot.filter(|_| admits()).ok_or_else(|| {
+        app.metrics.http.shed(importance.as_str());
+        let detail = "this node is overloaded: too many requests are in flight";
+        Problem::new(Code::Overloaded, detail)
+            .retry_after(app.load.retry_after(importance, std::time::Instant::now()))
+    })
+}
+
+/// Returns how many requests this node works on. Those that wait for another node are no load here.
+fn under_way(app: &App) -> usize {
+    let waiting = usize::try_from(app.metrics.balance.waiting.get()).unwrap_or(0);
+    (REQUESTS_AT_ONCE - app.admission.available_permits()).saturating_sub(waiting)
+}
+
+/// The route that accepts such files.
+pub const IMPORTS: &str = "/admin/v1/imports";
+
+fn is_probe(uri: &Uri) -> bool {
+    matches!(uri.path(), "/livez" | "/readyz" | "/metrics")
+}
+
+/// Checks the size of the header fields, the target and the body.
+///
+/// # Errors
+/// `headers_too_large`, `body_too_large`.
+pub fn check_size(app: &App, request: &Request) -> Result<(), Problem> {
+    let headers = request.headers();
+    let bytes: usize = headers.iter().map(|(name, value)| name.as_str().len() + value.len() + 4).sum();
+    let (most_bytes, most_fields) =
+        (app.http.header_limit_bytes as usize, app.http.header_limit_count as usize);
+    // In HTTP/2 a browser sends each cookie in a field of its own (RFC 9113, section 8.2.3). Together they count as one.
+    let fields = headers.len() - headers.get_all(COOKIE).iter().skip(1).count();
+    if bytes > most_bytes || fields > most_fields {
+        let detail = format!("headers are limited to {most_bytes} bytes and {most_fields} fields");
+        return Err(Problem::new(Code::HeadersTooLarge, detail));
+    }
+    let target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
+    if target > URI_BYTES {
+        return Err(Problem::new(
+            Code::HeadersTooLarge,
+            format!("the request target exceeds {URI_BYTES} bytes"),
+        ));
+    }
+    let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+    if declared.is_some_and(|length| length > LARGEST_BODY_BYTES) {
+        return Err(Problem::new(
+            Code::BodyTooLarge,
+            format!("the request body exceeds {LARGEST_BODY_BYTES} bytes"),
+        ));
+    }
+    Ok(())
+}

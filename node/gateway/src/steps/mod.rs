@@ -1,0 +1,42 @@
+//! The steps that a request passes: `cors`, `cache`, `observe`, `limits`, `hygiene`, `challenge`, `https`, `guard`,
+//! `waiting_room`, `rate_limit`, `authenticate` and `route`. `route` runs `authorize`, `idempotency`, `cache` and `balance`, and
+//! calls the handler.
+
+/// Authenticates the caller.
+pub(crate) mod authenticate;
+/// Checks the caller's scope.
+pub(crate) mod authorize;
+/// Passes a read on to a less busy node.
+pub mod balance;
+/// Answers from kept responses, and keeps new ones.
+pub mod cache;
+/// Answers a certificate authority that checks the shop's names.
+pub(crate) mod challenge;
+/// Lets pages of apps read answers in a browser.
+pub(crate) mod cors;
+/// Reads the access token of a form.
+pub(crate) mod form_token;
+/// Asks the operators' rules, and slows down addresses that only collect refusals.
+pub(crate) mod guard;
+/// Redirects plain HTTP to https.
+pub(crate) mod https;
+/// Refuses ambiguous paths and fields, and finds the client's address.
+pub(crate) mod hygiene;
+/// Reads the `Idempotency-Key`.
+pub(crate) mod idempotency;
+/// Refuses requests that are too large or too many, and sets the deadline.
+pub mod limits;
+/// Adapts the number of requests at once to the time that reads take.
+pub mod load;
+/// Gives the request an id, logs and counts it, writes problems, and catches panics.
+pub mod observe;
+/// Sets aside an `Authorization` that is meant for a proxy.
+pub(crate) mod proxy_credentials;
+/// Counts requests by client or address, and refuses those over the limit.
+pub(crate) mod rate_limit;
+/// Routes the request, and checks what the OpenAPI document says of the route.
+pub mod route;
+/// Verifies an API key or an access token.
+pub mod verify;
+/// Lets visitors begin to buy in turn, while the shop has a waiting room.
+pub(crate) mod waiting_room;

@@ -1,0 +1,263 @@
+//! The last step before a handler. It validates a request against the policy of its route. It also completes the
+//! route's operation in the OpenAPI document from the same policy.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse, Response};
+use axum::routing::MethodRouter;
+use http::{HeaderMap, HeaderName, HeaderValue, Uri};
+use serde_json::Value;
+use shop::Code;
+use shopnode_auth::Principal;
+use shopnode_base::terms::Consistency;
+use utoipa::openapi::RefOr;
+use utoipa::openapi::path::{Operation, ParameterIn, PathItem};
+use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
+
+use super::hygiene::ClientAddress;
+use super::limits::Deadline;
+use super::observe::Arrival;
+use super::{authorize, cache, idempotency};
+use crate::handler::call::{Authorized, Call};
+use crate::handler::policy::Policy;
+use crate::handler::problem::Problem;
+use crate::handler::{document, response};
+use crate::state::app::App;
+
+pub const CONSISTENCY: HeaderName = HeaderName::from_static("consistency");
+pub const MIN_INDEX: HeaderName = HeaderName::from_static("shopnode-min-index");
+
+/// The template of a route's path, for metrics and logs.
+#[derive(Debug, Clone)]
+pub struct RouteName(pub Arc<str>);
+
+/// Why a caller was not authenticated. Routes of the shop answer with it.
+#[derive(Debug, Clone)]
+pub struct RefusedCaller(pub Problem);
+
+/// The rules that a request to one route must meet.
+struct Contract {
+    app: App,
+    policy: Policy,
+    name: RouteName,
+    /// The query parameters that the document lists.
+    query: Vec<String>,
+}
+
+/// Collects routes and their OpenAPI document.
+pub struct Routes {
+    router: OpenApiRouter<App>,
+    app: App,
+    schemas: BTreeMap<String, Value>,
+    /// Names that two types share in the document. The later type would hide the earlier one.
+    clashes: BTreeSet<String>,
+}
+
+impl Routes {
+    pub fn new(app: &App, document: utoipa::openapi::OpenApi) -> Self {
+        let router = OpenApiRouter::with_openapi(document);
+        Self { router, app: app.clone(), schemas: BTreeMap::new(), clashes: BTreeSet::new() }
+    }
+
+    /// Adds one operation.
+    #[must_use]
+    pub fn add(mut self, (schemas, mut paths, router): UtoipaMethodRouter<App>, policy: Policy) -> Self {
+        let mut contract =
+            Contract { app: self.app.clone(), policy, name: RouteName("".into()), query: Vec::new() };
+        for (path, item) in &mut paths.paths {
+            contract.name = RouteName(path.as_str().into());
+            for (method, operation) in operations(item) {
+                contract.query = query_names(operation);
+                document::complete(operation, method, &policy);
+            }
+        }
+        for (name, schema) in &schemas {
+            let text = serde_json::to_value(schema).unwrap_or_default();
+            if self.schemas.insert(name.clone(), text.clone()).is_some_and(|known| known != text) {
+                self.clashes.insert(name.clone());
+            }
+        }
+        let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
+        self.router = self.router.routes((schemas, paths, router));
+        self
+    }
+
+    /// Adds a page for people, which the OpenAPI document does not list. `query` has the parameters that it reads. A busy node
+    /// passes no page on to another one, because only the node that the browser asked writes the page of an error.
+    #[must_use]
+    pub fn page(self, path: &str, query: &[&str], router: MethodRouter<App>, policy: Policy) -> Self {
+        self.page_named(path, path, query, router, policy)
+    }
+
+    /// As [`Routes::page`], for one of several paths that share a `name` in metrics and logs.
+    #[must_use]
+    pub fn page_named(
+        mut self,
+        name: &str,
+        path: &str,
+        query: &[&str],
+        router: MethodRouter<App>,
+        policy: Policy,
+    ) -> Self {
+        let query = query.iter().map(|name| (*name).to_owned()).collect();
+        let policy = policy.stateless();
+        let contract = Contract { app: self.app.clone(), policy, name: RouteName(name.into()), query };
+        let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
+        self.router = self.router.route(path, router);
+        self
+    }
+
+    /// Returns the names that two types share in the document.
+    pub fn clashes(&self) -> &BTreeSet<String> {
+        &self.clashes
+    }
+
+    pub fn split(self) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
+        self.router.split_for_parts()
+    }
+}
+
+/// Returns the operations of a path with their methods.
+pub fn operations(item: &mut PathItem) -> impl Iterator<Item = (&'static str, &mut Operation)> {
+    [
+        ("GET", item.get.as_mut()),
+        ("POST", item.post.as_mut()),
+        ("PUT", item.put.as_mut()),
+        ("PATCH", item.patch.as_mut()),
+        ("DELETE", item.delete.as_mut()),
+    ]
+    .into_iter()
+    .filter_map(|(method, operation)| Some((method, operation?)))
+}
+
+fn query_names(operation: &Operation) -> Vec<String> {
+    let parameters = operation.parameters.iter().flatten();
+    let named = parameters.filter_map(|parameter| match parameter {
+        RefOr::T(parameter) if parameter.parameter_in == ParameterIn::Query => Some(parameter.name.clone()),
+        _ => None,
+    });
+    named.collect()
+}
+
+async fn admit(
+    axum::extract::State(contract): axum::extract::State<Arc<Contract>>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let (name, since) = (contract.name.clone(), contract.app.core.applied());
+    let conditions = match contract.policy.is_same_for_all {
+        true => cache::take_conditions(&contract.app, &mut request),
+        false => None,
+    };
+    let mut response = match (call(&contract, &request), conditions) {
+        (Ok(call), Some(conditions)) => {
+            let key = request.uri().path_and_query().map_or_else(String::new, ToString::to_string);
+            let (route, is_stateful) = (name.clone(), contract.policy.stateful);
+            let asked = cache::Asked { key, route, is_stateful, conditions };
+            // Its future is large, and other routes need not carry it.
+            Box::pin(cache::serve(&contract.app, asked, build(&contract, call, request, next))).await
+        }
+        (Ok(call), None) => build(&contract, call, request, next).await,
+        (Err(problem), _) => problem.into_response(),
+    };
+    response.extensions_mut().insert(name);
+    response::add_freshness(&contract.app, since, &mut response);
+    response
+}
+
+/// Lets another node answer if this one is busy, or calls the handler.
+async fn build(contract: &Contract, call: Call, mut request: Request, next: Next) -> Response {
+    let balancer = &contract.app.balancer;
+    if contract.policy.stateful
+        && balancer.spills()
+        && let Some(read) = balancer.pass_on(&call, &request)
+        && let Some(response) = balancer.ask(read).await
+    {
+        return response;
+    }
+    request.extensions_mut().insert(call);
+    next.run(request).await
+}
+
+fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
+    let extensions = request.extensions();
+    if let Some(RefusedCaller(problem)) = extensions.get() {
+        return Err(problem.clone());
+    }
+    let principal = extensions.get::<Principal>().cloned().unwrap_or(Principal::Guest);
+    let missing = || Problem::new(Code::Internal, "a step of the pipeline is missing");
+    let arrival = extensions.get::<Arrival>().ok_or_else(missing)?;
+    let deadline = extensions.get::<Deadline>().ok_or_else(missing)?.0;
+    let address = extensions.get::<ClientAddress>().ok_or_else(missing)?.0;
+    authorize::authorize(contract.policy.access, &principal)?;
+    if contract.policy.recent {
+        authorize::recent_staff(&principal, contract.app.clock.now())?;
+    }
+    if !contract.policy.any_query {
+        refuse_unknown(request.uri(), &contract.query)?;
+    }
+    let headers = request.headers();
+    let key = idempotency::key(headers)?;
+    if contract.policy.key_required && key.is_none() {
+        let detail = "this route requires an Idempotency-Key header";
+        return Err(Problem::new(Code::IdempotencyKeyMissing, detail));
+    }
+    if contract.policy.conditional {
+        crate::handler::conditional::expected_revision(headers)?;
+    }
+    Ok(Call::from(Authorized {
+        app: contract.app.clone(),
+        principal,
+        request: arrival.id,
+        deadline,
+        method: request.method().clone(),
+        path: request.uri().path().to_owned(),
+        address,
+        headers: headers.clone(),
+        policy: contract.policy,
+        consistency: consistency(headers)?.unwrap_or(contract.policy.consistency),
+        min_index: min_index(headers)?,
+        key,
+    }))
+}
+
+fn refuse_unknown(uri: &Uri, known: &[String]) -> Result<(), Problem> {
+    for name in crate::handler::query::names(uri) {
+        if !known.contains(&name) {
+            let detail = if known.is_empty() {
+                "this route accepts no query parameters".to_owned()
+            } else {
+                format!("this route accepts {}", known.join(", "))
+            };
+            return Err(Problem::new(Code::UnknownParameter, detail));
+        }
+    }
+    Ok(())
+}
+
+fn consistency(headers: &HeaderMap) -> Result<Option<Consistency>, Problem> {
+    match headers.get(CONSISTENCY).map(HeaderValue::as_bytes) {
+        None => Ok(None),
+        Some(b"linearizable") => Ok(Some(Consistency::Linearizable)),
+        Some(b"lease") => Ok(Some(Consistency::Lease)),
+        Some(b"local") => Ok(Some(Consistency::Local)),
+        Some(_) => {
+            Err(Problem::new(Code::InvalidParameter, "Consistency must be linearizable, lease or local"))
+        }
+    }
+}
+
+/// Returns the index of `Shopnode-Min-Index`. The state must have reached it before the node answers.
+///
+/// # Errors
+/// `invalid_parameter` when the value is not a decimal number.
+pub fn min_index(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
+    let Some(value) = headers.get(MIN_INDEX) else { return Ok(None) };
+    let text = value.to_str().ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
+    let index = text.and_then(|text| text.parse().ok());
+    let invalid = || Problem::new(Code::InvalidParameter, "Shopnode-Min-Index must be a decimal number");
+    index.map(Some).ok_or_else(invalid)
+}

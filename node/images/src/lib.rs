@@ -1,0 +1,12 @@
+//! Checks uploaded images, removes their metadata, and makes and stores smaller copies of them.
+
+mod jpeg;
+mod png;
+mod scale;
+mod scaled;
+#[cfg(test)]
+mod tests;
+mod uploaded;
+
+pub use scaled::{Rendition, ScaledImages};
+pub use uploaded::accept;

@@ -1,0 +1,264 @@
+//! The scaled images of this node. Each is a file that the node can make again, so other nodes and backups do not have
+//! it. The name of a file has the hash of its bytes: a damaged file is noticed and made again.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use shop::catalog::ImageType;
+use shopnode_base::data_dir::make_directory;
+use shopnode_telemetry::Metrics;
+use shopnode_telemetry::metrics::ScaledOutcome;
+use storage::BlobHash;
+use tokio::sync::Semaphore;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+use super::scale::{Unscaled, scale};
+
+/// The most images that are scaled at once.
+const LANES: usize = 2;
+/// The most requests that wait for a scaled image, and how long each waits.
+const MOST_WAITING: usize = 64;
+const WAIT_LIMIT: Duration = Duration::from_secs(10);
+/// An image that nobody has requested for so long is removed.
+const UNUSED_LIMIT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+/// The space that each image needs besides its bytes, on disk and in memory.
+const ENTRY_BYTES: u64 = 4_096;
+/// The number of the way in which images are scaled. Files with another number are removed.
+const RECIPE: &str = "1";
+
+/// The hash of an uploaded image, and a width in pixels.
+type Key = (BlobHash, u32);
+
+/// What shoppers get for an image in a width.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Rendition {
+    Scaled {
+        bytes: Bytes,
+        hash: BlobHash,
+        format: ImageType,
+    },
+    /// The file as it was uploaded.
+    Uploaded,
+}
+
+#[derive(Debug)]
+struct Entry {
+    /// The hash of the scaled file; `None` for [`Rendition::Uploaded`].
+    scaled: Option<BlobHash>,
+    bytes: u64,
+    used: Instant,
+}
+
+/// The scaled images. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct ScaledImages(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    directory: PathBuf,
+    most_bytes: u64,
+    entries: Mutex<BTreeMap<Key, Entry>>,
+    /// All sizes of an image use the same lane. So each is made once, whoever requests it meanwhile.
+    lanes: [Arc<tokio::sync::Mutex<()>>; LANES],
+    waiting: Semaphore,
+    metrics: Metrics,
+}
+
+impl ScaledImages {
+    /// Finds the images that this node has scaled before, in the data directory `root`. They may use `most_bytes`.
+    pub fn within(root: &Path, most_bytes: u64, metrics: Metrics) -> ScaledImages {
+        let shared = Shared {
+            directory: root.join("scaled-images"),
+            most_bytes,
+            entries: Mutex::default(),
+            lanes: Default::default(),
+            waiting: Semaphore::new(MOST_WAITING),
+            metrics,
+        };
+        let mut found = BTreeMap::new();
+        for file in shared.directory.read_dir().into_iter().flatten().flatten() {
+            let name = file.file_name();
+            match (name.to_str().and_then(parse), file.metadata()) {
+                (Some((key, hash)), Ok(metadata)) if !found.contains_key(&key) => {
+                    let bytes = metadata.len() + ENTRY_BYTES;
+                    found.insert(key, Entry { scaled: Some(hash), bytes, used: Instant::now() });
+                }
+                _ => remove(&file.path()),
+            }
+        }
+        for (key, hash) in shared.trim(&mut found) {
+            remove(&shared.path(key, hash));
+        }
+        *shared.entries() = found;
+        ScaledImages(Arc::new(shared))
+    }
+
+    /// Returns what this node has found out before for an image in a width.
+    pub async fn find(&self, hash: BlobHash, width: u32) -> Option<Rendition> {
+        let shared = self.0.clone();
+        spawn_blocking(move || shared.find((hash, width))).await.ok().flatten()
+    }
+
+    /// Opens the file of a scaled image. `None` if this node does not keep it.
+    pub async fn open(&self, image: BlobHash, width: u32, scaled: BlobHash) -> Option<File> {
+        let shared = self.0.clone();
+        spawn_blocking(move || File::open(shared.path((image, width), scaled)).ok()).await.ok().flatten()
+    }
+
+    /// Scales the uploaded image in `file`. `keeps` says whether the disk has room for the result. `None` if too many
+    /// images have to be scaled.
+    pub async fn make(&self, hash: BlobHash, width: u32, file: File, keeps: bool) -> Option<Rendition> {
+        let made = self.make_in_turn((hash, width), file, keeps).await;
+        let outcome = match made {
+            Some(Rendition::Scaled { .. }) => ScaledOutcome::Scaled,
+            Some(Rendition::Uploaded) => ScaledOutcome::AsUploaded,
+            None => ScaledOutcome::Busy,
+        };
+        self.0.metrics.images.scaled(outcome);
+        made
+    }
+
+    async fn make_in_turn(&self, key: Key, file: File, keeps: bool) -> Option<Rendition> {
+        let _waiting = self.0.waiting.try_acquire().ok()?;
+        let lane = self.0.lanes[usize::from(key.0.0[0]) % LANES].clone();
+        let turn = timeout(WAIT_LIMIT, lane.lock_owned()).await.ok()?;
+        let shared = self.0.clone();
+        let made = spawn_blocking(move || {
+            // The turn ends with the work, also when the client has gone away.
+            let _turn = turn;
+            shared.find(key).unwrap_or_else(|| shared.make(key, file, keeps))
+        });
+        Some(made.await.unwrap_or_else(|error| {
+            // The decoder does not survive this file. It is not tried again before the next start.
+            tracing::warn!(%error, image = %key.0, "an image could not be scaled");
+            self.0.insert(key, None, 0);
+            Rendition::Uploaded
+        }))
+    }
+}
+
+impl Shared {
+    fn find(&self, key: Key) -> Option<Rendition> {
+        let scaled = {
+            let mut entries = self.entries();
+            let entry = entries.get_mut(&key)?;
+            entry.used = Instant::now();
+            entry.scaled
+        };
+        let Some(hash) = scaled else { return Some(Rendition::Uploaded) };
+        let path = self.path(key, hash);
+        let bytes = fs::read(&path).unwrap_or_default();
+        match ImageType::of(&bytes) {
+            Some(format) if BlobHash::of(&bytes) == hash => {
+                Some(Rendition::Scaled { bytes: bytes.into(), hash, format })
+            }
+            _ => {
+                self.entries().remove(&key);
+                remove(&path);
+                None
+            }
+        }
+    }
+
+    fn make(&self, key: Key, mut file: File, keeps: bool) -> Rendition {
+        let mut uploaded = Vec::new();
+        if let Err(error) = file.read_to_end(&mut uploaded) {
+            tracing::warn!(%error, image = %key.0, "an image could not be read");
+            return Rendition::Uploaded;
+        }
+        let smaller =
+            |bytes: Vec<u8>| if bytes.len() < uploaded.len() { Ok(bytes) } else { Err(Unscaled::Small) };
+        let bytes = match scale(&uploaded, key.1).and_then(smaller) {
+            Ok(bytes) => bytes,
+            Err(why) => {
+                tracing::debug!(%why, image = %key.0, width = key.1, "serving the original image instead of a scaled one");
+                self.insert(key, None, 0);
+                return Rendition::Uploaded;
+            }
+        };
+        let hash = BlobHash::of(&bytes);
+        if keeps {
+            let written = make_directory(&self.directory).map_err(std::io::Error::other);
+            match written.and_then(|()| fs::write(self.path(key, hash), &bytes)) {
+                Ok(()) => self.insert(key, Some(hash), bytes.len() as u64),
+                Err(error) => {
+                    tracing::warn!(%error, "a scaled image could not be stored");
+                    remove(&self.path(key, hash));
+                }
+            }
+        }
+        let format = ImageType::of(&bytes).unwrap_or(ImageType::Jpeg);
+        Rendition::Scaled { bytes: bytes.into(), hash, format }
+    }
+
+    /// Adds an image, and removes others if they need too much space.
+    fn insert(&self, key: Key, scaled: Option<BlobHash>, bytes: u64) {
+        let mut entries = self.entries();
+        let before = entries.insert(key, Entry { scaled, bytes: bytes + ENTRY_BYTES, used: Instant::now() });
+        let replaced = before.and_then(|before| before.scaled).filter(|before| Some(*before) != scaled);
+        let mut gone = self.trim(&mut entries);
+        drop(entries);
+        gone.extend(replaced.map(|hash| (key, hash)));
+        for (key, hash) in gone {
+            remove(&self.path(key, hash));
+        }
+    }
+
+    /// Removes the images that were not used for the longest time. Returns their files.
+    fn trim(&self, entries: &mut BTreeMap<Key, Entry>) -> Vec<(Key, BlobHash)> {
+        let now = Instant::now();
+        let is_old = |used: Instant| now.duration_since(used) >= UNUSED_LIMIT;
+        let mut total: u64 = entries.values().map(|entry| entry.bytes).sum();
+        let mut gone = Vec::new();
+        if total > self.most_bytes || entries.values().any(|entry| is_old(entry.used)) {
+            // A tenth becomes free, so that the next images need no search.
+            let room = if total > self.most_bytes { self.most_bytes / 10 * 9 } else { self.most_bytes };
+            let mut by_use: Vec<(Instant, Key)> =
+                entries.iter().map(|(key, entry)| (entry.used, *key)).collect();
+            by_use.sort_unstable();
+            for (used, key) in by_use {
+                if total <= room && !is_old(used) {
+                    break;
+                }
+                if let Some(entry) = entries.remove(&key) {
+                    total -= entry.bytes;
+                    gone.extend(entry.scaled.map(|hash| (key, hash)));
+                }
+            }
+        }
+        self.metrics.images.kept(total);
+        gone
+    }
+
+    fn path(&self, (image, width): Key, scaled: BlobHash) -> PathBuf {
+        self.directory.join(format!("{image}.{width}.{scaled}.{RECIPE}"))
+    }
+
+    fn entries(&self) -> MutexGuard<'_, BTreeMap<Key, Entry>> {
+        // No code panics between the changes of the map, so it is still consistent.
+        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Reads the name of a file.
+fn parse(name: &str) -> Option<(Key, BlobHash)> {
+    let mut parts = name.strip_suffix(RECIPE)?.strip_suffix('.')?.split('.');
+    let key = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+    let hash = parts.next()?.parse().ok()?;
+    parts.next().is_none().then_some((key, hash))
+}
+
+fn remove(path: &Path) {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            tracing::warn!(%error, path = %path.display(), "a scaled image could not be removed");
+        }
+        _ => {}
+    }
+}

@@ -1,0 +1,257 @@
+//! Scaled images look like the uploaded ones, and no file makes a node use much memory. All images are made here.
+
+use std::fs::{self, File};
+
+use bytes::Bytes;
+use image::codecs::jpeg::JpegEncoder;
+use image::codecs::png::PngEncoder;
+use image::metadata::Orientation;
+use image::{DynamicImage, ImageBuffer, ImageEncoder, Rgb, RgbImage, Rgba, RgbaImage};
+use shopnode_telemetry::Metrics;
+use storage::BlobHash;
+
+use super::png::chunk;
+use super::scale::{Unscaled, scale};
+use super::uploaded::{Header, exif_with};
+use super::{Rendition, ScaledImages, accept};
+
+const RED: [u8; 3] = [250, 0, 0];
+const BLUE: [u8; 3] = [0, 0, 250];
+
+fn jpeg(image: impl Into<DynamicImage>, exif: &[u8], profile: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let mut encoder = JpegEncoder::new_with_quality(&mut bytes, 95);
+    encoder.set_exif_metadata(exif.to_vec()).unwrap();
+    encoder.set_icc_profile(profile.to_vec()).unwrap();
+    image.into().write_with_encoder(encoder).unwrap();
+    bytes
+}
+
+fn png(image: impl Into<DynamicImage>, profile: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let mut encoder = PngEncoder::new(&mut bytes);
+    encoder.set_icc_profile(profile.to_vec()).unwrap();
+    image.into().write_with_encoder(encoder).unwrap();
+    bytes
+}
+
+/// Makes an image that no encoder makes small.
+fn noise(width: u32, height: u32) -> RgbImage {
+    RgbImage::from_fn(width, height, |x, y| {
+        let mixed = (x * 7_919 + y * 104_729 + 1).wrapping_mul(2_654_435_761);
+        let [a, b, c, _] = (mixed ^ (mixed >> 15)).wrapping_mul(2_246_822_519).to_be_bytes();
+        Rgb([a, b, c])
+    })
+}
+
+fn contains(file: &[u8], text: &[u8]) -> bool {
+    file.windows(text.len()).any(|found| found == text)
+}
+
+/// Puts `insert` behind the first `at` bytes.
+fn with(file: &[u8], at: usize, insert: &[u8]) -> Vec<u8> {
+    [&file[..at], insert, &file[at..]].concat()
+}
+
+#[test]
+fn photos_are_upright_whichever_way_the_phone_was_held() {
+    // The first stored pixel is red, and is at this corner of the upright image: CIPA DC-008, section 4.6.5.1.
+    for (exif, is_right, is_bottom) in [
+        (1, false, false),
+        (2, true, false),
+        (3, true, true),
+        (4, false, true),
+        (5, false, false),
+        (6, true, false),
+        (7, true, true),
+        (8, false, true),
+    ] {
+        let stored = RgbImage::from_fn(128, 64, |x, y| Rgb(if x < 64 && y < 32 { RED } else { BLUE }));
+        let file = jpeg(stored, &exif_with(Orientation::from_exif(exif).unwrap()), &[]);
+        let scaled = scale(&file, 32).unwrap();
+        assert!(!contains(&scaled, b"Exif"), "{exif}: browsers would turn it again");
+        let scaled = image::load_from_memory(&scaled).unwrap().into_rgb8();
+        let (width, height) = scaled.dimensions();
+        assert_eq!((width, height), if exif < 5 { (32, 16) } else { (32, 64) }, "{exif}");
+        for (right, bottom) in [(false, false), (true, false), (false, true), (true, true)] {
+            let at = |is_far: bool, length: u32| if is_far { length * 3 / 4 } else { length / 4 };
+            let Rgb([red, _, blue]) = *scaled.get_pixel(at(right, width), at(bottom, height));
+            assert_eq!(red > blue, (right, bottom) == (is_right, is_bottom), "{exif}: {right} {bottom}");
+        }
+    }
+}
+
+#[test]
+fn uploads_lose_their_metadata_and_nothing_else() {
+    let secret = b"52.5200 N 13.4050 E";
+    let exif = [&exif_with(Orientation::Rotate90)[..], secret].concat();
+    let plain = jpeg(noise(40, 30), &exif_with(Orientation::Rotate90), b"colours");
+    let photo = [&jpeg(noise(40, 30), &exif, b"colours")[..], secret].concat();
+    assert!(contains(&photo, secret));
+    assert_eq!(accept(photo.into()), Ok(plain.clone().into()));
+    assert_eq!(accept(plain.clone().into()), Ok(plain.into()), "the same file has the same address");
+
+    let plain = png(noise(40, 30), b"colours");
+    // The header chunk ends there.
+    let text = with(&plain, 33, &chunk(b"tEXt", &[&b"Comment\0"[..], secret].concat()));
+    let exif = with(&text, 33, &chunk(b"eXIf", &exif_with(Orientation::NoTransforms)));
+    assert_eq!(accept(exif.into()), Ok(plain.clone().into()));
+    let turned = with(&plain, 33, &chunk(b"eXIf", &exif_with(Orientation::Rotate180)));
+    assert_eq!(accept(turned.clone().into()), Ok(turned.into()));
+
+    for other in [&b"GIF89a\x01\0\x01\0\0\0\0;"[..], b"\x89PNG\r\n\x1a\n and noise", b"\xff\xd8\xff", b""] {
+        assert_eq!(accept(Bytes::from_static(other)), Ok(Bytes::from_static(other)));
+    }
+}
+
+#[test]
+fn colours_and_transparency_stay() {
+    let profile = [7; 300];
+    for file in [jpeg(noise(64, 64), &[], &profile), png(noise(64, 64), &profile)] {
+        let mut scaled = image::ImageReader::new(std::io::Cursor::new(scale(&file, 16).unwrap()))
+            .with_guessed_format()
+            .unwrap()
+            .into_decoder()
+            .unwrap();
+        assert_eq!(image::ImageDecoder::icc_profile(&mut scaled).unwrap().as_deref(), Some(&profile[..]));
+    }
+
+    // What nobody sees has a colour too. It must not shine through at the edge.
+    let clear =
+        RgbaImage::from_fn(64, 64, |x, _| Rgba(if x < 30 { [0, 255, 0, 0] } else { [255, 0, 0, 255] }));
+    let scaled = image::load_from_memory(&scale(&png(clear, &[]), 16).unwrap()).unwrap().into_rgba8();
+    assert_eq!((scaled.get_pixel(1, 8).0[3], scaled.get_pixel(14, 8).0), (0, [255, 0, 0, 255]));
+    assert!(scaled.pixels().all(|pixel| pixel.0[3] < 128 || pixel.0[1] < 10), "{scaled:?}");
+
+    let deep = ImageBuffer::from_pixel(64, 64, Rgb([u16::MAX, 0, 0x8080]));
+    let scaled = image::load_from_memory(&scale(&png(DynamicImage::ImageRgb16(deep), &[]), 16).unwrap());
+    assert_eq!(scaled.unwrap().as_rgb8().unwrap().get_pixel(8, 8).0, [255, 0, 128]);
+}
+
+/// Makes a JPEG file of 8 × 8 red pixels in the colours of a press (ITU-T T.81, annex B). Adobe's programs store the paper
+/// that shows, not the ink.
+fn cmyk(profile: &[u8]) -> Vec<u8> {
+    let mut file = b"\xff\xd8\xff\xee\0\x0eAdobe\0\x64\0\0\0\0\0".to_vec();
+    if !profile.is_empty() {
+        file.extend([0xff, 0xe2, 0, profile.len() as u8 + 16]);
+        file.extend([&b"ICC_PROFILE\0\x01\x01"[..], profile].concat());
+    }
+    // One quantization table: each step is 8.
+    file.extend([0xff, 0xdb, 0, 67, 0]);
+    file.extend([8; 64]);
+    file.extend(b"\xff\xc0\0\x14\x08\0\x08\0\x08\x04\x01\x11\0\x02\x11\0\x03\x11\0\x04\x11\0");
+    // The code 0 means seven bits of a mean value in one table, and the end of a block in the other.
+    for (table, symbol) in [(0x00, 7), (0x10, 0)] {
+        file.extend([0xff, 0xc4, 0, 20, table, 1]);
+        file.extend([0; 15]);
+        file.push(symbol);
+    }
+    file.extend(b"\xff\xda\0\x0e\x04\x01\0\x02\0\x03\0\x04\0\0\x3f\0");
+    // No cyan, all magenta, all yellow, no black: 0 1111111 0, 0 0000000 0 twice, 0 1111111 0.
+    file.extend([0x7f, 0x00, 0x00, 0x0f, 0xef, 0xff, 0xd9]);
+    file
+}
+
+#[test]
+fn images_for_a_press_keep_their_colours() {
+    let scaled = image::load_from_memory(&scale(&cmyk(&[]), 4).unwrap()).unwrap().into_rgb8();
+    let Rgb([red, green, blue]) = *scaled.get_pixel(2, 2);
+    assert!(red > 240 && green < 16 && blue < 16, "{red} {green} {blue}");
+    // Browsers know how to use the profile.
+    assert!(matches!(scale(&cmyk(b"profile"), 4), Err(Unscaled::Kind)));
+    assert_eq!(accept(cmyk(b"profile").into()), Ok(cmyk(b"profile").into()));
+}
+
+#[test]
+fn progressive_images_are_scaled() {
+    // 320 × 320 pixels, and only the mean of each block of 8 × 8: all are as bright as the first, which is grey.
+    let mut file = b"\xff\xd8\xff\xdb\0\x43\0".to_vec();
+    file.extend([8; 64]);
+    file.extend(b"\xff\xc2\0\x0b\x08\x01\x40\x01\x40\x01\x01\x11\0");
+    file.extend(b"\xff\xc4\0\x14\0\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0");
+    file.extend(b"\xff\xda\0\x08\x01\x01\0\0\0\0");
+    file.extend([0; 40 * 40 / 8]);
+    file.extend([0xff, 0xd9]);
+    let scaled = image::load_from_memory(&scale(&file, 160).unwrap()).unwrap().into_luma8();
+    assert_eq!(scaled.dimensions(), (160, 160));
+    assert!(scaled.pixels().all(|pixel| (126..=130).contains(&pixel.0[0])));
+}
+
+#[test]
+fn small_files_with_many_pixels_need_no_memory() {
+    let bomb = |side: u32| {
+        let header = [&side.to_be_bytes()[..], &side.to_be_bytes(), &[8, 2, 0, 0, 0]].concat();
+        let chunks = [chunk(b"IHDR", &header), chunk(b"IDAT", &[0; 9]), chunk(b"IEND", &[])].concat();
+        [&b"\x89PNG\r\n\x1a\n"[..], &chunks].concat()
+    };
+    assert!(matches!(scale(&bomb(60_000), 160), Err(Unscaled::Memory)));
+    assert!(accept(bomb(60_000).into()).unwrap_err().contains("60000 × 60000 pixels"));
+    assert!(matches!(scale(&bomb(9_000), 160), Err(Unscaled::Memory)));
+    assert!(accept(bomb(9_000).into()).is_ok());
+
+    // Each further scan costs a few bytes, and time for all pixels.
+    let mut scans = jpeg(noise(16, 16), &[], &[]);
+    let end = scans.len() - 2;
+    scans.splice(end..end, b"\xff\xda\0\x08\x01\x01\0\0\0\0".repeat(100));
+    assert!(matches!(scale(&scans, 8), Err(Unscaled::Kind)));
+
+    let baseline = jpeg(noise(16, 16), &[], &[]);
+    let frame = baseline.windows(2).position(|marker| marker == b"\xff\xc0").unwrap();
+    let mut progressive = baseline.clone();
+    progressive[frame + 1] = 0xc2;
+    let pixel_bytes = |file: &[u8]| Header::of(file).unwrap().pixel_bytes;
+    assert_eq!((pixel_bytes(&baseline), pixel_bytes(&progressive)), (3, 9));
+}
+
+#[test]
+fn damaged_files_are_sent_as_they_are() {
+    for file in [jpeg(noise(24, 24), &exif_with(Orientation::Rotate90), b"colours"), png(noise(24, 24), &[])]
+    {
+        for length in (0..file.len()).step_by(5) {
+            // Decoders may show the rows that are there. None may panic.
+            let _ = scale(&file[..length], 8);
+            assert!(accept(Bytes::copy_from_slice(&file[..length])).is_ok());
+        }
+        assert!(matches!(scale(&file, 24), Err(Unscaled::Small)), "it would be no smaller");
+        assert!(scale(&file, 8).is_ok());
+    }
+    let cut = &png(noise(24, 24), &[])[..600];
+    assert!(matches!(scale(cut, 8), Err(Unscaled::Damaged(_))));
+    assert!(matches!(scale(b"GIF89a\x01\0\x01\0\0\0\0;", 8), Err(Unscaled::Kind)));
+}
+
+#[tokio::test]
+async fn scaled_images_are_kept_within_their_space() {
+    let home = tempfile::tempdir().unwrap();
+    let open = |most_bytes| ScaledImages::within(home.path(), most_bytes, Metrics::new().unwrap());
+    let files = || fs::read_dir(home.path().join("scaled-images")).unwrap().map(|file| file.unwrap().path());
+    let uploaded = home.path().join("uploaded");
+    fs::write(&uploaded, jpeg(noise(200, 200), &[], &[])).unwrap();
+    let hash = BlobHash([1; 32]);
+
+    let images = open(1 << 20);
+    let file = || File::open(&uploaded).unwrap();
+    assert_eq!(images.find(hash, 50).await, None);
+    let made = images.make(hash, 50, file(), true).await.unwrap();
+    assert!(matches!(made, Rendition::Scaled { .. }));
+    assert_eq!(images.make(hash, 500, file(), true).await, Some(Rendition::Uploaded));
+    assert_eq!(images.find(hash, 500).await, Some(Rendition::Uploaded), "it is not tried again");
+
+    // The next start finds the file, unless it is damaged.
+    assert_eq!(open(1 << 20).find(hash, 50).await, Some(made.clone()));
+    fs::write(files().next().unwrap(), b"\xff\xd8\xff damaged").unwrap();
+    assert_eq!(images.find(hash, 50).await, None);
+    assert_eq!(files().count(), 0);
+    assert_eq!(images.make(hash, 50, file(), true).await, Some(made));
+
+    let images = open(60_000);
+    for width in 20..60 {
+        images.make(hash, width, file(), true).await.unwrap();
+    }
+    let kept: u64 = files().map(|file| file.metadata().unwrap().len()).sum();
+    assert!((1..=60_000).contains(&kept), "{kept}");
+    assert!(files().count() < 15);
+    assert!(images.find(hash, 59).await.is_some(), "the last one stays");
+    images.make(hash, 60, file(), false).await.unwrap();
+    assert_eq!(images.find(hash, 60).await, None, "the disk has no room");
+}

@@ -1,0 +1,18 @@
+//! Adapters for external services: a payment provider charges cards, a mail server and an SMS provider send
+//! messages, a certificate authority issues certificates, an OpenID provider signs customers in, VIES checks VAT ids.
+//!
+//! The adapters own the protocols (Stripe's HTTP API, SMTP, Twilio's Messages API, ACME, OpenID Connect). They also decide what an
+//! answer, or a missing one, proves.
+//!
+//! They never retry, read or change the shop's state, or read the time of day. The calling worker decides when to
+//! call and with which key, and reports the result as a command.
+
+pub mod acme;
+pub mod configured;
+pub mod email;
+pub mod openid;
+pub mod payment;
+pub mod sms;
+pub mod stripe;
+pub mod tax;
+pub mod vies;

@@ -1,0 +1,151 @@
+//! The customer's addresses.
+
+use axum::response::Response;
+use axum::routing::{get, post};
+use http::StatusCode;
+use serde::Serialize;
+use shop::Code;
+use shop::user::Address;
+use shopnode_api::users::me::{add, remove, replace};
+use shopnode_gateway::{PathId, language};
+
+use super::{Call, Form, Policy, Problem, Routes, me, page, see_other, stored};
+use crate::countries::{Country, countries, country_name};
+use crate::response::refused_page;
+
+const LIST: &str = "/account/addresses";
+
+pub fn routes(routes: Routes) -> Routes {
+    let form = Policy::customer().form();
+    routes
+        .page(LIST, &[], get(show), Policy::customer())
+        .page("/account/addresses/new", &[], get(show_new).post(save_new), form)
+        .page("/account/addresses/{place}", &[], get(show_one).post(save_one), form)
+        .page("/account/addresses/{place}/remove", &[], post(remove_one), form)
+}
+
+/// The content of `account/addresses.html`.
+#[derive(Serialize)]
+struct List {
+    addresses: Vec<Shown>,
+    /// The revision of the customer's data. A form sends it back, because a place means another address after a change.
+    revision: u64,
+}
+
+#[derive(Serialize)]
+struct Shown {
+    name: String,
+    /// The lines below the name.
+    lines: Vec<String>,
+}
+
+/// The content of `account/address.html`. The form has the members of an [`Address`], and `revision`.
+#[derive(Serialize)]
+struct Edited {
+    form: Form,
+    /// The place of the address in the list. It is missing for a new address.
+    place: Option<u8>,
+    countries: &'static [Country],
+}
+
+async fn show(call: Call) -> Result<Response, Problem> {
+    let (id, _) = me(&call)?;
+    let (customer, personal) = stored(&call, id).await?;
+    let shown = |address: Address| {
+        let town = [address.postal_code.as_deref().unwrap_or_default(), address.city.as_str()].join(" ");
+        let country = country_name(language(&call.headers), &address.country).to_owned();
+        let lines = [
+            address.company.unwrap_or_default(),
+            address.line1,
+            address.line2.unwrap_or_default(),
+            address.district.unwrap_or_default(),
+            town.trim().to_owned(),
+            address.region.unwrap_or_default(),
+            country,
+            address.phone.unwrap_or_default(),
+        ];
+        Shown { name: address.name, lines: lines.into_iter().filter(|line| !line.is_empty()).collect() }
+    };
+    let addresses = personal.addresses.into_iter().map(shown).collect();
+    page(&call, StatusCode::OK, "account/addresses.html", &List { addresses, revision: customer.revision })
+}
+
+async fn show_new(call: Call) -> Result<Response, Problem> {
+    let (id, _) = me(&call)?;
+    let (_, personal) = stored(&call, id).await?;
+    let country = personal.addresses.into_iter().next().map(|address| address.country);
+    let values = [
+        ("name", personal.name.unwrap_or_default()),
+        ("phone", personal.phone.unwrap_or_default()),
+        ("country", country.unwrap_or_default()),
+    ];
+    page(&call, StatusCode::OK, "account/address.html", &edited(&call, Form::of(values), None))
+}
+
+async fn save_new(call: Call, form: Form) -> Result<Response, Problem> {
+    let saved = add(&call, &typed(&form), form.fingerprint()).await;
+    answer(&call, form, None, saved.map(drop))
+}
+
+async fn show_one(call: Call, PathId(place): PathId<u8>) -> Result<Response, Problem> {
+    let (id, _) = me(&call)?;
+    let (customer, personal) = stored(&call, id).await?;
+    let missing = || Problem::new(Code::NotFound, "no address exists at this position");
+    let address = personal.addresses.into_iter().nth(usize::from(place)).ok_or_else(missing)?;
+    let values = [
+        ("name", address.name),
+        ("company", address.company.unwrap_or_default()),
+        ("district", address.district.unwrap_or_default()),
+        ("line1", address.line1),
+        ("line2", address.line2.unwrap_or_default()),
+        ("postal_code", address.postal_code.unwrap_or_default()),
+        ("city", address.city),
+        ("region", address.region.unwrap_or_default()),
+        ("country", address.country),
+        ("phone", address.phone.unwrap_or_default()),
+        ("revision", customer.revision.to_string()),
+    ];
+    page(&call, StatusCode::OK, "account/address.html", &edited(&call, Form::of(values), Some(place)))
+}
+
+async fn save_one(call: Call, PathId(place): PathId<u8>, form: Form) -> Result<Response, Problem> {
+    let revision = form.parse("revision")?;
+    let saved = replace(&call, place, &typed(&form), form.fingerprint(), Some(revision)).await;
+    answer(&call, form, Some(place), saved.map(drop))
+}
+
+async fn remove_one(call: Call, PathId(place): PathId<u8>, form: Form) -> Result<Response, Problem> {
+    remove(&call, place, form.fingerprint(), Some(form.parse("revision")?)).await?;
+    Ok(see_other(LIST))
+}
+
+fn answer(
+    call: &Call,
+    form: Form,
+    place: Option<u8>,
+    saved: Result<(), Problem>,
+) -> Result<Response, Problem> {
+    let Err(problem) = saved else { return Ok(see_other(LIST)) };
+    let content = edited(call, form.refused(&problem), place);
+    refused_page(call, &problem, "account/address.html", &content)
+}
+
+fn edited(call: &Call, form: Form, place: Option<u8>) -> Edited {
+    Edited { form, place, countries: countries(language(&call.headers)) }
+}
+
+fn typed(form: &Form) -> Address {
+    let (text, optional) = (|name| form.text(name).to_owned(), |name| form.optional(name).map(str::to_owned));
+    Address {
+        name: text("name"),
+        line1: text("line1"),
+        line2: optional("line2"),
+        city: text("city"),
+        region: optional("region"),
+        postal_code: optional("postal_code"),
+        country: text("country"),
+        phone: optional("phone"),
+        company: optional("company"),
+        district: optional("district"),
+    }
+}

@@ -1,0 +1,53 @@
+//! The page on which customers erase their account.
+
+use axum::response::Response;
+use axum::routing::get;
+use http::StatusCode;
+use http::header::SET_COOKIE;
+use serde::Serialize;
+use shop::Code;
+use shopnode_api::users::email::check_recent;
+use shopnode_api::users::me::erase_me;
+
+use super::{Call, Form, Policy, Problem, Routes, forget_session, page, see_other};
+use crate::response::refused_page;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes.page("/account/erase", &[], get(show).post(erase), Policy::customer().form()).page(
+        "/account/erased",
+        &[],
+        get(show_erased),
+        Policy::open(),
+    )
+}
+
+/// The content of `account/erase.html` and `account/erased.html`. The form has the box `confirm`.
+#[derive(Default, Serialize)]
+struct Erase {
+    form: Form,
+}
+
+async fn show(call: Call) -> Result<Response, Problem> {
+    check_recent(&call)?;
+    page(&call, StatusCode::OK, "account/erase.html", &Erase::default())
+}
+
+async fn erase(call: Call, form: Form) -> Result<Response, Problem> {
+    check_recent(&call)?;
+    let erased = if form.has("confirm") {
+        erase_me(&call).await.map(drop)
+    } else {
+        Err(Problem::at(Code::InvalidValue, "/confirm", "the customer has not confirmed the erasure"))
+    };
+    if let Err(problem) = erased {
+        let content = Erase { form: form.refused(&problem) };
+        return refused_page(&call, &problem, "account/erase.html", &content);
+    }
+    let mut response = see_other("/account/erased");
+    response.headers_mut().append(SET_COOKIE, forget_session()?);
+    Ok(response)
+}
+
+async fn show_erased(call: Call) -> Result<Response, Problem> {
+    page(&call, StatusCode::OK, "account/erased.html", &Erase::default())
+}

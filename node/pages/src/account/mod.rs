@@ -1,0 +1,75 @@
+//! The pages on which customers manage their account. `/account` lists the others.
+
+mod addresses;
+mod apps;
+mod details;
+mod email;
+mod erase;
+mod orders;
+mod passkeys;
+mod sessions;
+
+use axum::response::Response;
+use axum::routing::{get, post};
+use http::StatusCode;
+use http::header::SET_COOKIE;
+use serde::Serialize;
+use shopnode_api::users::me::{me, stored};
+use shopnode_api::users::session::{end_own_session, forget_session};
+use shopnode_gateway::{Call, Policy, Problem, Routes};
+
+use super::form::Form;
+use crate::response::{page, see_other};
+
+pub use passkeys::{PASSKEY_NAME, Renamed};
+pub use sessions::{Device, devices};
+
+/// The pages that `/account` lists: the path, and the name of the title in the section `[account]` of the texts.
+const PAGES: &[(&str, &str)] = &[
+    ("/account/orders", "orders"),
+    ("/account/details", "details"),
+    ("/account/email", "email"),
+    ("/account/addresses", "addresses"),
+    ("/account/passkeys", "passkeys"),
+    ("/account/sessions", "sessions"),
+    ("/account/apps", "apps"),
+    ("/account/erase", "erase"),
+];
+
+pub fn routes(routes: Routes) -> Routes {
+    let routes = routes.page("/account", &[], get(show), Policy::customer().takes_any_query()).page(
+        "/account/sign-out",
+        &[],
+        post(sign_out),
+        Policy::open().form(),
+    );
+    let routes = orders::routes(routes);
+    let routes = details::routes(routes);
+    let routes = email::routes(routes);
+    let routes = addresses::routes(routes);
+    let routes = passkeys::routes(routes);
+    let routes = sessions::routes(routes);
+    let routes = apps::routes(routes);
+    erase::routes(routes)
+}
+
+/// The content of `account.html`.
+#[derive(Serialize)]
+struct Account {
+    email: String,
+    pages: &'static [(&'static str, &'static str)],
+}
+
+async fn show(call: Call) -> Result<Response, Problem> {
+    let (id, _) = me(&call)?;
+    let (_, personal) = stored(&call, id).await?;
+    page(&call, StatusCode::OK, "account.html", &Account { email: personal.email, pages: PAGES })
+}
+
+/// Signs out. The session may have ended before.
+async fn sign_out(call: Call, _: Form) -> Result<Response, Problem> {
+    end_own_session(&call).await?;
+    let mut response = see_other("/login");
+    response.headers_mut().append(SET_COOKIE, forget_session()?);
+    Ok(response)
+}

@@ -1,0 +1,101 @@
+//! The customer's orders. An order that was placed as a guest can be added.
+
+use axum::response::Response;
+use axum::routing::get;
+use http::{StatusCode, Uri};
+use serde::Serialize;
+use shop::Timestamp;
+use shop::ids::OrderId;
+use shop::money::Money;
+use shop::order::{Deliveries, MAX_CLAIMED, queries};
+use shop::private::Private;
+use shop::settings::settings;
+use shopnode_api::users::me::{claim, claim_by_postal_code, orders, unclaimed_orders};
+use shopnode_api_types::Cursor;
+use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, UnclaimedOrderView};
+
+use super::{Call, Form, Policy, Problem, Routes, page, see_other};
+use crate::form::parameter;
+use crate::progress::progress;
+use crate::response::refused_page;
+
+const LIST: &str = "/account/orders";
+
+pub fn routes(routes: Routes) -> Routes {
+    routes.page(LIST, &["cursor"], get(show).post(add), Policy::customer().form())
+}
+
+/// The content of `account/orders.html`. One form has the fields `postal_code` and `number`, the other `order` and `token`.
+#[derive(Serialize)]
+struct List {
+    orders: Vec<Row>,
+    /// How to pay what is due.
+    instructions: Option<String>,
+    /// The cursor of the next page.
+    next: Option<Cursor>,
+    /// What was ordered as a guest with the customer's email address.
+    unclaimed: Vec<UnclaimedOrderView>,
+    form: Form,
+}
+
+#[derive(Serialize)]
+struct Row {
+    number: u64,
+    created_at: Timestamp,
+    total: Money,
+    /// The name of a text in `[order]`.
+    status: &'static str,
+    due: Option<Money>,
+    pay_by: Option<Timestamp>,
+}
+
+async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
+    let cursor = parameter(&uri, "cursor").map(Cursor::from_text);
+    page(&call, StatusCode::OK, "account/orders.html", &list(&call, cursor, Form::default()).await?)
+}
+
+/// Adds an order that the customer placed as a guest.
+async fn add(call: Call, form: Form) -> Result<Response, Problem> {
+    let added = if form.has("postal_code") {
+        add_by_postal_code(&call, &form).await
+    } else {
+        match form.parse::<OrderId>("order") {
+            Ok(order) => claim(&call, order, form.optional("token")).await.map(drop),
+            Err(problem) => Err(problem),
+        }
+    };
+    let Err(problem) = added else { return Ok(see_other(LIST)) };
+    let content = list(&call, None, form.refused(&problem)).await?;
+    refused_page(&call, &problem, "account/orders.html", &content)
+}
+
+/// Adds one or all of the orders that were placed as a guest with the customer's email address.
+async fn add_by_postal_code(call: &Call, form: &Form) -> Result<(), Problem> {
+    let number = form.optional("number").map(|_| form.parse::<u64>("number")).transpose()?;
+    let postal_code = form.optional("postal_code").map(|code| Private(code.to_owned()));
+    claim_by_postal_code(call, ClaimInput { postal_code, number }, form.fingerprint()).await.map(drop)
+}
+
+async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
+    let found = orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
+    let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
+    let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
+    let seen = call.read(move |view| {
+        let mut rows = Vec::new();
+        for id in ids {
+            let Some(order) = queries::get(view, id)? else { continue };
+            rows.push(Row {
+                number: order.number,
+                created_at: order.created_at,
+                total: order.total(),
+                status: progress(&order, Deliveries::of(view, &order)?.of_order()),
+                due: order.manual_payment_due(),
+                pay_by: order.pay_by(),
+            });
+        }
+        let is_due = rows.iter().any(|row| row.due.is_some());
+        Ok((rows, settings(view)?.payment_instructions.filter(|_| is_due)))
+    });
+    let (orders, instructions) = seen.await?.value;
+    Ok(List { orders, instructions, next: found.next_cursor, unclaimed, form })
+}

@@ -1,0 +1,46 @@
+//! Pages for apps: a person signs in for an app, agrees to what it may do, lets a device in, and signs out. `api/oauth` has the
+//! endpoints that the apps call themselves.
+
+mod authorize;
+mod device;
+mod logout;
+pub mod parameters;
+mod person;
+mod request;
+
+use axum::response::Response;
+use http::{HeaderName, StatusCode};
+use serde::Serialize;
+use shop::user::{Scope, Scopes};
+use shopnode_gateway::{Call, Problem, Routes};
+
+use super::{page, see_other};
+
+const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+pub fn routes(routes: Routes) -> Routes {
+    let routes = authorize::routes(routes);
+    let routes = logout::routes(routes);
+    device::routes(routes)
+}
+
+/// Sends the browser to an app. After a form of the shop it needs a page for that, because browsers do not follow a form to another
+/// site (`form-action` in `answer.rs`).
+fn leave(call: &Call, app: &str, uri: &str) -> Result<Response, Problem> {
+    #[derive(Serialize)]
+    struct Leave<'a> {
+        app: &'a str,
+        uri: &'a str,
+    }
+    if call.headers.get(FETCH_SITE).is_some_and(|site| site == "same-origin") {
+        return page(call, StatusCode::OK, "apps/leave.html", &Leave { app, uri });
+    }
+    Ok(see_other(uri))
+}
+
+/// Returns the names of the texts that say what an app may do.
+pub fn texts_of(scopes: Scopes) -> Vec<&'static str> {
+    let every = scopes.covers(Scopes::EVERY).then_some("every");
+    let named = Scope::ALL.iter().filter(|scope| scopes.names(**scope)).map(|scope| scope.as_str());
+    every.into_iter().chain(named).collect()
+}

@@ -1,0 +1,57 @@
+//! Pages for people: signing in, the customer's account, consent, and errors. The server renders them, and they work
+//! without JavaScript.
+//!
+//! - `templates/` has the HTML, and `messages/` the texts of each language. `render.rs` joins them.
+//! - `login.rs` and `outside.rs` sign customers in, and `account/` has the pages of their account.
+//! - `console/` has the pages for staff: signing in, a member's own account, and the console.
+//! - `waiting_room.rs` lets visitors wait until they may buy.
+//! - `response.rs` makes the response, with a strict content security policy.
+//! - `form.rs` reads forms, and shows them again with the errors at their fields.
+//! - `problem.rs` makes the page of an error.
+//! - `assets.rs` serves the style sheet and the scripts.
+//!
+//! A handler uses the same commands and checks as the routes in `api`. It never sends HTTP to its own node.
+
+mod account;
+pub mod apps;
+mod assets;
+mod console;
+mod countries;
+mod form;
+mod login;
+mod outside;
+mod problem;
+mod progress;
+mod render;
+mod response;
+mod undo_email;
+mod waiting_room;
+
+use axum::routing::get;
+use shopnode_gateway::{App, Policy, Routes};
+
+pub use form::{Form, parameter};
+pub use problem::error_page;
+pub use response::{local_path, page, refused_page, see_other};
+
+fn all(routes: Routes) -> Routes {
+    let routes = assets::routes(routes);
+    let routes = login::routes(routes);
+    let routes = outside::routes(routes);
+    let routes = account::routes(routes);
+    let routes = console::routes(routes);
+    let routes = undo_email::routes(routes);
+    let routes = waiting_room::routes(routes);
+    apps::routes(routes)
+}
+
+/// Leads from the shop's address to the account. A storefront behind the node answers there itself.
+fn home(routes: Routes) -> Routes {
+    let policy = Policy::open().stateless().takes_any_query();
+    routes.page("/", &[], get(async || see_other("/account")), policy)
+}
+
+/// Adds the routes of all pages.
+pub fn routes(app: &App, routes: Routes) -> Routes {
+    if app.storefront.is_some() { all(routes) } else { home(all(routes)) }
+}

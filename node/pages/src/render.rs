@@ -1,0 +1,222 @@
+//! Renders templates. All of them are compiled into the binary, so a page needs no file.
+//!
+//! A template sees the members of its content, and besides them:
+//! - `t`: the texts of the reader's language, by section and name, as `{{ t.error.title }}`. The filter `with` fills
+//!   in values: `{{ t.code.sent|with(email=email) }}`.
+//! - `lang`: the tag of that language. The filters `date`, `figure` and `money` write a value in it: `{{ total|money(lang) }}`.
+//! - `shop`: the shop's name.
+//! - `assets`: the path of each file in `assets/`, as `{{ assets.style }}`.
+//!
+//! Every value is escaped. A name that a template uses and nothing defines is an error, so that a test which renders the
+//! template finds it.
+
+use std::sync::LazyLock;
+
+use minijinja::value::{Kwargs, Serde, Value};
+use minijinja::{Environment, Error, UndefinedBehavior, context};
+use serde::Serialize;
+use shop::Money;
+use shopnode_base::language::Language;
+
+use super::assets;
+
+/// The most steps that a template may take. The longest page takes a fraction of them.
+const FUEL: u64 = 200_000;
+
+/// The name and the source of each file in `templates/`, listed by `build.rs`.
+const TEMPLATES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/templates.rs"));
+
+const MESSAGES: [(Language, &str); 2] = [
+    (Language::English, include_str!("messages/en.toml")),
+    (Language::German, include_str!("messages/de.toml")),
+];
+
+static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
+    let mut environment = Environment::new();
+    environment.set_undefined_behavior(UndefinedBehavior::Strict);
+    environment.set_fuel(Some(FUEL));
+    environment.add_filter("with", with);
+    environment.add_filter("date", date);
+    environment.add_filter("money", money);
+    environment.add_filter("figure", figure);
+    for (name, source) in TEMPLATES {
+        if let Err(error) = environment.add_template(name, source) {
+            tracing::error!(name, %error, "a template is invalid");
+        }
+    }
+    environment
+});
+
+static TEXTS: LazyLock<Vec<(Language, Value)>> = LazyLock::new(|| {
+    let read = |(language, text): (Language, &str)| {
+        let texts = toml::from_str::<toml::Table>(text).unwrap_or_else(|error| {
+            tracing::error!(%error, "the message file of a language is invalid");
+            toml::Table::new()
+        });
+        (language, Value::from(Serde(texts)))
+    };
+    MESSAGES.into_iter().map(read).collect()
+});
+
+/// Renders a template.
+///
+/// # Errors
+/// When the template is unknown or uses a name that nothing defines: a fault of this program.
+pub fn render(
+    template: &str,
+    language: Language,
+    shop: &str,
+    content: &impl Serialize,
+) -> Result<String, Error> {
+    let texts = TEXTS.iter().find(|(known, _)| *known == language).map(|(_, texts)| texts.clone());
+    let frame = context! {
+        t => texts.unwrap_or_default(),
+        lang => language.tag(),
+        shop => shop,
+        assets => assets::paths(),
+    };
+    let content = Value::from(Serde(content));
+    ENVIRONMENT.get_template(template)?.render(context! { ..frame, ..content })
+}
+
+/// Replaces `{name}` in a text by the value of that name.
+fn with(text: &str, values: Kwargs) -> Result<String, Error> {
+    let mut filled = text.to_owned();
+    for name in values.args() {
+        let value: Value = values.get(name)?;
+        filled = filled.replace(&format!("{{{name}}}"), &value.to_string());
+    }
+    Ok(filled)
+}
+
+const MONTHS: [&str; 12] = [
+    "January",
+    "February",
+    "March",
+    "April",
+    "May",
+    "June",
+    "July",
+    "August",
+    "September",
+    "October",
+    "November",
+    "December",
+];
+
+/// Writes the day of a time, which is given as in RFC 3339: `31 January 2026`, `31.01.2026`.
+fn date(time: &str, lang: &str) -> String {
+    let mut parts = time.split(['-', 'T']);
+    let (year, month, day) = (
+        parts.next().unwrap_or_default(),
+        parts.next().unwrap_or_default(),
+        parts.next().unwrap_or_default(),
+    );
+    if lang == "de" {
+        return format!("{day}.{month}.{year}");
+    }
+    let name = month.parse::<usize>().ok().and_then(|month| MONTHS.get(month.checked_sub(1)?));
+    format!("{} {} {year}", day.trim_start_matches('0'), name.unwrap_or(&month))
+}
+
+/// Writes a measured number with the digits that matter: `1234`, `12.3`, `0.12`.
+fn figure(value: f64, lang: &str) -> String {
+    let scale = if value >= 100.0 {
+        1.0
+    } else if value >= 10.0 {
+        10.0
+    } else {
+        100.0
+    };
+    let text = ((value * scale).round() / scale).to_string();
+    if lang == "de" { text.replace('.', ",") } else { text }
+}
+
+/// Writes an amount of money: `9.99 EUR`, `9,99 EUR`.
+fn money(money: Serde<Money>, lang: &str) -> String {
+    // The line must not break between the two.
+    let text = money.to_string().replace(' ', "\u{a0}");
+    if lang == "de" { text.replace('.', ",") } else { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use serde_json::{Value, json};
+    use shopnode_base::language::Language;
+
+    use super::{ENVIRONMENT, MESSAGES, TEMPLATES, render};
+
+    /// Returns the names of all texts, as `error.back`.
+    fn names(texts: &toml::Table, section: &str) -> BTreeSet<String> {
+        let names = texts.iter().flat_map(|(name, text)| match text.as_table() {
+            Some(texts) => names(texts, &format!("{section}{name}.")),
+            None => BTreeSet::from([format!("{section}{name}")]),
+        });
+        names.collect()
+    }
+
+    #[test]
+    fn every_template_is_valid_and_every_language_has_every_text() {
+        for (name, _) in TEMPLATES {
+            ENVIRONMENT.get_template(name).unwrap();
+        }
+        let [(_, english), others @ ..] = MESSAGES;
+        for (language, texts) in others {
+            let [texts, english] = [texts, english].map(|text| names(&toml::from_str(text).unwrap(), ""));
+            assert_eq!(texts, english, "{language:?}");
+        }
+    }
+
+    /// Returns the examples of each template's content. `node/tests/router/pages.rs` renders the content that handlers make.
+    fn examples() -> BTreeMap<String, Vec<Value>> {
+        serde_json::from_str(include_str!("fixtures.json")).unwrap()
+    }
+
+    #[test]
+    fn every_page_is_whole_in_every_language() {
+        let examples = examples();
+        for (template, _) in TEMPLATES.iter().filter(|(name, _)| {
+            !["base.html", "form.html", "console/frame.html", "console/parts.html"].contains(name)
+        }) {
+            for (language, _) in MESSAGES {
+                for content in &examples[*template] {
+                    let page = render(template, language, "Tea", content)
+                        .unwrap_or_else(|error| panic!("{template} {language:?} {content}: {error:#}"));
+                    let count = |text: &str| page.matches(text).count();
+                    assert_eq!((count("<h1>"), count("</html>")), (1, 1), "{template}: {page}");
+                    assert!(page.contains(&format!("<html lang=\"{}\">", language.tag())), "{page}");
+                    assert!(!page.contains(" style="), "the policy refuses it: {page}");
+                    assert_eq!(count("<script"), count("<script type=\"module\" src="), "{page}");
+                    assert!(!page.contains('{') && !page.contains("<title> "), "{template}: {page}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn values_are_escaped() {
+        let content = json!({"email": "<b>a&b", "pages": []});
+        let page = render("account.html", Language::English, "Tea & <Co>", &content).unwrap();
+        assert!(page.contains("&lt;b&gt;a&amp;b") && page.contains("Tea &amp; &lt;Co&gt;"), "{page}");
+        assert!(!page.contains("<b>") && !page.contains("<Co>"), "{page}");
+    }
+
+    #[test]
+    fn a_missing_value_is_an_error() {
+        assert!(render("error.html", Language::German, "Tea", &json!({})).is_err());
+    }
+
+    #[test]
+    fn days_and_money_are_written_as_readers_expect() {
+        let examples = examples();
+        let orders = &examples["account/orders.html"][2];
+        let check = |language, expect: [&str; 2]| {
+            let page = render("account/orders.html", language, "Tea", orders).unwrap();
+            assert!(expect.iter().all(|text| page.contains(text)), "{expect:?}: {page}");
+        };
+        check(Language::English, ["31 January 2026", "19.98\u{a0}EUR"]);
+        check(Language::German, ["31.01.2026", "19,98\u{a0}EUR"]);
+    }
+}

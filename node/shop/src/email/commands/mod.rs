@@ -1,0 +1,19 @@
+mod enqueue;
+mod index_statuses;
+mod report;
+mod retry;
+mod set_mailed_findings;
+mod trim;
+
+crate::commands! {
+    "notification":
+    "enqueue" => enqueue::Enqueue { adds_data: false, audited: false },
+    "report" => report::Report { adds_data: false, audited: false },
+    "trim" => trim::TrimNotifications { adds_data: false, audited: false },
+    "retry" => retry::RetryNotification { adds_data: false, audited: true },
+    "index_statuses" => index_statuses::IndexStatuses { adds_data: false, audited: false },
+    "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, since: 8 },
+}
+
+pub use enqueue::Item;
+pub use report::Delivery;

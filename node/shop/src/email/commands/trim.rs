@@ -1,0 +1,33 @@
+use serde::{Deserialize, Serialize};
+use storage::Read;
+
+use crate::command::Execute;
+use crate::email::{Notification, Notifications, State, record};
+use crate::lease::Fence;
+use crate::time::Timestamp;
+use crate::{Ctx, Halt, Outcome};
+
+/// Deletes notifications that ended before a time. Named notifications that are pending or younger stay.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrimNotifications {
+    pub fence: Fence,
+    /// The notifications, by the event's sequence number; at most 500. Each has an entry in an index, so this
+    /// is as many keys as a command may change.
+    pub seqs: Vec<u64>,
+    pub ended_before: Timestamp,
+}
+
+impl Execute for TrimNotifications {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        self.fence.check(ctx.tx)?;
+        for seq in &self.seqs {
+            let Some(Notification { state, .. }) = ctx.tx.get::<Notifications>(seq)? else { continue };
+            if let State::Sent { at } | State::Failed { at, .. } = state
+                && at < self.ended_before
+            {
+                record::remove(ctx, *seq, state.status())?;
+            }
+        }
+        Ok(Outcome::Done)
+    }
+}

@@ -1,0 +1,20 @@
+//! Notifications: the emails that follow from events, and the result of each. A worker in the node writes and
+//! sends the email; this slice holds what all replicas must agree on.
+
+mod commands;
+mod event;
+mod model;
+pub mod queries;
+mod record;
+#[cfg(test)]
+mod tests;
+
+pub use commands::*;
+pub use event::Event;
+pub use model::{
+    Cursor, IndexProgress, Kind, MailedFindings, MailedFindingsTable, Notification, Notifications,
+    NotificationsByStatus, NotificationsDue, Position, State, Status, StatusesIndexed,
+};
+
+/// The queue whose lease the notification worker holds.
+pub const QUEUE: &str = "notifications";

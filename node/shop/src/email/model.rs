@@ -1,0 +1,161 @@
+use serde::{Deserialize, Serialize};
+
+use crate::ids::OrderId;
+use crate::table;
+use crate::tables::Present;
+use crate::time::Timestamp;
+use crate::version::FIRST_LEVEL;
+
+/// The findings that operators got an email about, and that are not over: each code, with the node that it is
+/// about.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MailedFindings(pub std::collections::BTreeSet<(String, Option<u64>)>);
+
+storage::versioned!(MailedFindings, 1);
+
+table!(
+    /// One record.
+    MailedFindingsTable, MAILED_FINDINGS, () => MailedFindings
+);
+
+table!(
+    /// One notification per event that calls for one, under the event's sequence number.
+    Notifications, NOTIFICATIONS, u64 => Notification
+);
+
+table!(
+    /// Notifications that are still to be sent, by the time of the next try: the worker's queue.
+    NotificationsDue, NOTIFICATIONS_DUE, (Timestamp, u64) => Present
+);
+
+table!(
+    /// The last event from which notifications were derived.
+    Cursor, NOTIFICATION_CURSOR, () => Position
+);
+
+table!(
+    /// Notifications by status, oldest first. Each has one entry. `pending` has entries too:
+    /// [`NotificationsDue`] has another order, and is long when the mail server is down.
+    NotificationsByStatus, NOTIFICATIONS_BY_STATUS, (u8, u64) => Present
+);
+
+table!(
+    /// The progress of [`IndexStatuses`](super::IndexStatuses). None: it has not begun.
+    StatusesIndexed, NOTIFICATION_STATUSES_INDEXED, () => IndexProgress
+);
+
+/// The progress of an index that is newer than its records. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum IndexProgress {
+    /// The index has notifications up to this one, and all that were made since the index exists.
+    UpTo(u64),
+    /// The index has all notifications.
+    Complete,
+}
+
+storage::versioned!(IndexProgress, 1);
+
+/// The last event that the worker has read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position(pub u64);
+
+storage::versioned!(Position, 1);
+
+/// The event that a notification is about. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    /// The order is confirmed.
+    Confirmed,
+    /// The fulfilment with this ordinal of the order was shipped.
+    Shipped(u8),
+    /// The refund with this ordinal of the order succeeded.
+    Refunded(u8),
+    /// The order was canceled after it had been confirmed.
+    Canceled,
+    /// Some, but not all, units of the order were canceled.
+    PartlyCanceled,
+}
+
+impl Kind {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Confirmed => "order_confirmed",
+            Self::Shipped(_) => "order_shipped",
+            Self::Refunded(_) => "order_refunded",
+            Self::Canceled => "order_canceled",
+            Self::PartlyCanceled => "order_partly_canceled",
+        }
+    }
+
+    /// Returns the lowest active version at which such a notification may exist: older releases cannot read
+    /// it.
+    pub const fn needs_level(self) -> u32 {
+        match self {
+            Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_LEVEL,
+            Self::Canceled | Self::PartlyCanceled => 8,
+        }
+    }
+}
+
+/// An email that is to be sent, or that has ended. The worker reads the address from the order when it sends
+/// the email.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Notification {
+    pub kind: Kind,
+    pub order: OrderId,
+    pub created_at: Timestamp,
+    /// The number of finished tries.
+    pub tries: u32,
+    pub state: State,
+}
+
+storage::versioned!(Notification, 1);
+
+/// The state of a notification. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum State {
+    Pending {
+        next_at: Timestamp,
+    },
+    Sent {
+        at: Timestamp,
+    },
+    /// The email was rejected permanently, or tried too often. The reason is an SMTP status or a word, never
+    /// an address.
+    Failed {
+        at: Timestamp,
+        reason: String,
+    },
+}
+
+impl State {
+    pub fn status(&self) -> Status {
+        match self {
+            Self::Pending { .. } => Status::Pending,
+            Self::Sent { .. } => Status::Sent,
+            Self::Failed { .. } => Status::Failed,
+        }
+    }
+}
+
+/// The status of an email, without its time and reason. Stored in keys only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = NotificationStatus)]
+pub enum Status {
+    Pending,
+    Sent,
+    Failed,
+}
+
+impl Status {
+    /// Returns the status as it stands in keys.
+    pub const fn key(self) -> u8 {
+        match self {
+            Self::Pending => 0,
+            Self::Sent => 1,
+            Self::Failed => 2,
+        }
+    }
+}

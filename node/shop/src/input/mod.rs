@@ -1,0 +1,42 @@
+//! Reads fields as people type them in forms, spreadsheets, phones and messengers.
+//!
+//! Every field of a kind passes its function here once, before the node proposes a command. Apply never calls
+//! these functions. White space, countries and phone numbers are read by tables that change with versions of
+//! this program and its libraries, and every replica has to compute the same. Stored values are not read
+//! again.
+//!
+//! A valid value stays as it is, byte by byte. An invalid value is rejected with an example. The rejection
+//! quotes the value, so only its sender sees it: it is neither logged nor stored.
+
+mod country;
+mod saved_text;
+mod sku;
+mod text;
+mod whole;
+
+pub use country::{country, is_city};
+pub use saved_text::{NotText, meant, saved_text};
+pub use sku::{correct_skus, names_skus, sku};
+pub use text::{code, line, lines, visible};
+pub use whole::{NOT_WHOLE, optional_whole, whole};
+
+/// The maximum number of characters of a value that a rejection quotes.
+const MAX_TOLD: usize = 40;
+
+/// Returns the text of a rejection: the value, and what is expected in its place.
+pub fn refused(typed: &str, expected: impl std::fmt::Display) -> String {
+    let told: String = typed.chars().take(MAX_TOLD).flat_map(char::escape_debug).collect();
+    let rest = if typed.chars().nth(MAX_TOLD).is_some() { "\u{2026}" } else { "" };
+    format!("`{told}{rest}`: {expected}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::refused;
+
+    #[test]
+    fn a_refusal_repeats_the_beginning_of_a_value() {
+        assert_eq!(refused("ZZ\u{200b}", "expected DE"), "`ZZ\\u{200b}`: expected DE");
+        assert_eq!(refused(&"x".repeat(41), "no"), format!("`{}\u{2026}`: no", "x".repeat(40)));
+    }
+}

@@ -1,0 +1,30 @@
+//! The commands of apps and grants, one file each.
+
+mod add_id_token_key;
+mod answer_device;
+mod create_app;
+mod end;
+#[cfg(test)]
+pub(crate) mod fixtures;
+mod forget_app;
+mod open;
+mod redeem_device;
+mod request_device;
+mod retire_id_token_key;
+mod rotate;
+mod set_app;
+
+crate::commands! {
+    "grant":
+    "create_app" => create_app::CreateApp { adds_data: true, audited: true, since: 8 },
+    "set_app" => set_app::SetApp { adds_data: true, audited: true, since: 8 },
+    "open" => open::OpenGrant { adds_data: false, audited: false, since: 8 },
+    "rotate" => rotate::RotateGrant { adds_data: false, audited: false, since: 8 },
+    "end" => end::EndGrant { adds_data: false, audited: false, since: 8 },
+    "forget_app" => forget_app::ForgetApp { adds_data: false, audited: false, since: 8 },
+    "request_device" => request_device::RequestDevice { adds_data: false, audited: false, since: 8 },
+    "answer_device" => answer_device::AnswerDevice { adds_data: false, audited: false, since: 8 },
+    "redeem_device" => redeem_device::RedeemDevice { adds_data: false, audited: false, since: 8 },
+    "add_id_token_key" => add_id_token_key::AddIdTokenKey { adds_data: false, audited: true, since: 8 },
+    "retire_id_token_key" => retire_id_token_key::RetireIdTokenKey { adds_data: false, audited: true, since: 8 },
+}

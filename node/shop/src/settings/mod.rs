@@ -1,0 +1,83 @@
+//! The settings that the shop's staff can change, in one record.
+
+mod update_settings;
+
+use serde::{Deserialize, Serialize};
+use storage::{Fault, Read, Since};
+
+use crate::catalog::Slug;
+use crate::money::Currency;
+use crate::payment::ManualPayers;
+use crate::table;
+use crate::time::Timestamp;
+
+pub use update_settings::UpdateSettings;
+
+table!(
+    /// The settings: one record.
+    SettingsTable, SETTINGS, () => Settings
+);
+
+/// The shop's settings. Until staff set them, the defaults apply.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Settings {
+    /// The shop's name, in emails and receipts.
+    pub store_name: String,
+    /// The currency of prices that name none, as in imported files.
+    pub currency: Currency,
+    /// How long stock is held for an unpaid order.
+    pub hold_minutes: u32,
+    /// How long a payment may wait for the customer (`requires_action`) before it is canceled at the provider.
+    pub payment_deadline_minutes: u32,
+    /// Whether an authorised payment is captured at once.
+    pub automatic_capture: bool,
+    /// Whether customers may pay outside the shop (invoice, cash on delivery): provider `manual`.
+    pub manual_payments: bool,
+    /// How long an unchanged cart is kept.
+    pub cart_days: u32,
+    /// How long events are kept, unless their topic keeps them longer.
+    pub event_days: u32,
+    pub updated_at: Timestamp,
+    /// Counts the changes; 0: never set.
+    pub revision: u64,
+    /// How customers make a manual payment, such as the shop's bank details.
+    #[serde(with = "Since::<9>")]
+    pub payment_instructions: Option<String>,
+    /// Who may use the provider `manual`; `None`: everyone, and the merchant has not chosen that.
+    #[serde(with = "Since::<9>")]
+    pub manual_payments_for: Option<ManualPayers>,
+    /// The customer groups that may; empty: all customers.
+    #[serde(with = "Since::<9>")]
+    pub manual_payment_groups: Vec<Slug>,
+    /// After how many days an order with the provider `manual` is canceled, if it is neither paid nor shipped.
+    #[serde(with = "Since::<9>")]
+    pub manual_payment_days: Option<u32>,
+}
+
+storage::versioned!(Settings, 1);
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            store_name: "Shop".into(),
+            currency: Currency::EUR,
+            hold_minutes: 30,
+            payment_deadline_minutes: 60,
+            automatic_capture: true,
+            manual_payments: false,
+            cart_days: 30,
+            event_days: 30,
+            updated_at: Timestamp::default(),
+            revision: 0,
+            payment_instructions: None,
+            manual_payments_for: None,
+            manual_payment_groups: Vec::new(),
+            manual_payment_days: None,
+        }
+    }
+}
+
+/// Returns the current settings.
+pub fn settings(read: &impl Read) -> Result<Settings, Fault> {
+    Ok(read.get::<SettingsTable>(&())?.unwrap_or_default())
+}

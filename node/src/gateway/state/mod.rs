@@ -1,8 +1,0 @@
-//! The data that requests share: the node, jobs, uploads and cached responses. All of it is bounded.
-
-pub(crate) mod app;
-pub(crate) mod core;
-pub mod jobs;
-pub(crate) mod origins;
-pub mod polls;
-pub mod spool;

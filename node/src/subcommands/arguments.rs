@@ -1,0 +1,206 @@
+//! The arguments of each subcommand.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use clap::Args;
+use reqwest::Url;
+use shop::user::normalize_email;
+use shopnode_base::config::{S3, SecretFile};
+
+#[derive(Debug, Args)]
+pub struct DevArguments {
+    /// Number of nodes, 1 to 9; three nodes tolerate the failure of one
+    #[arg(long, value_name = "N", default_value = "1", value_parser = clap::value_parser!(u8).range(1..=9))]
+    pub nodes: u8,
+    /// HTTP listen address of the first node; the other nodes use the following ports
+    #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8080")]
+    pub http: SocketAddr,
+    /// Directory for the shop's data (default: a temporary directory, deleted on exit)
+    #[arg(long, value_name = "DIR")]
+    pub data: Option<PathBuf>,
+    /// Start without the demo catalogue and customers
+    #[arg(long)]
+    pub no_demo: bool,
+    /// Show all node logs (default: only warnings on a terminal)
+    #[arg(long, short)]
+    pub verbose: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct InitArguments {
+    /// The data directory to create
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+    /// Listen address of the HTTP API
+    #[arg(long, value_name = "ADDR")]
+    pub http: Option<SocketAddr>,
+    /// Listen address for cluster traffic
+    #[arg(long, value_name = "ADDR")]
+    pub cluster: Option<SocketAddr>,
+    /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
+    #[arg(long, value_name = "ZONE")]
+    pub zone: Option<String>,
+    /// The name of the cluster
+    #[arg(long, value_name = "NAME")]
+    pub name: Option<String>,
+    /// Invite the shop's owner to the console, and print the invitation link
+    #[arg(long, value_name = "EMAIL", value_parser = normalize_email)]
+    pub owner: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct RestoreArguments {
+    /// A backup from `shopctl backup create`: a file, or s3://BUCKET/KEY
+    #[arg(long, value_name = "FILE|URL")]
+    pub from: String,
+    #[command(flatten)]
+    pub bucket: BucketArguments,
+    /// The data directory to create
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+    /// A file with the passphrase of the backup
+    #[arg(long, value_name = "FILE")]
+    pub passphrase_file: PathBuf,
+    /// Listen address of the HTTP API
+    #[arg(long, value_name = "ADDR")]
+    pub http: Option<SocketAddr>,
+    /// Listen address for cluster traffic
+    #[arg(long, value_name = "ADDR")]
+    pub cluster: Option<SocketAddr>,
+    /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
+    #[arg(long, value_name = "ZONE")]
+    pub zone: Option<String>,
+    /// The name of the new cluster
+    #[arg(long, value_name = "NAME")]
+    pub name: Option<String>,
+}
+
+/// The location of the bucket of an s3:// URL.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "With s3://")]
+pub struct BucketArguments {
+    /// The S3 endpoint (default: AWS)
+    #[arg(long = "s3-endpoint", value_name = "URL")]
+    pub endpoint: Option<Url>,
+    /// The region of the bucket
+    #[arg(long = "s3-region", value_name = "REGION")]
+    pub region: Option<String>,
+    /// A file with aws_access_key_id = … and aws_secret_access_key = …
+    #[arg(long = "s3-credentials-file", value_name = "FILE")]
+    pub credentials_file: Option<PathBuf>,
+    /// CA certificates (PEM) to trust in addition to the system's
+    #[arg(long = "s3-ca-file", value_name = "FILE")]
+    pub ca_file: Option<PathBuf>,
+    /// Use virtual-hosted-style URLs instead of path-style URLs
+    #[arg(long = "s3-virtual-hosts")]
+    pub virtual_hosts: bool,
+}
+
+impl BucketArguments {
+    /// Returns the same settings as the configuration file would give.
+    pub fn settings(&self) -> S3 {
+        let defaults = S3::default();
+        S3 {
+            url: None,
+            endpoint: self.endpoint.clone(),
+            region: self.region.clone().unwrap_or(defaults.region),
+            path_style: !self.virtual_hosts,
+            credentials_file: self
+                .credentials_file
+                .as_ref()
+                .map(|file| SecretFile::new(file.to_string_lossy())),
+            ca_file: self.ca_file.as_ref().map(|file| file.to_string_lossy().into_owned()),
+            checksums: defaults.checksums,
+        }
+    }
+}
+
+impl RestoreArguments {
+    /// Returns the arguments of `init` for the same node. They give its configuration.
+    pub fn founding(&self) -> InitArguments {
+        InitArguments {
+            data: self.data.clone(),
+            http: self.http,
+            cluster: self.cluster,
+            zone: self.zone.clone(),
+            name: self.name.clone(),
+            owner: None,
+        }
+    }
+}
+
+#[derive(Debug, Args)]
+pub struct CompactArguments {
+    /// The node's data directory; the node must be stopped
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct RejoinArguments {
+    /// The node's data directory; the node must be stopped
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+    /// Another node, as ID=HOST:PORT; required only if this node has lost its peers' addresses
+    #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = parse_peer)]
+    pub peers: Vec<(u64, String)>,
+}
+
+#[derive(Debug, Args)]
+pub struct RecoverArguments {
+    /// The data directory of the surviving node; the node must be stopped
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+    /// The configuration file (default: config.toml in the data directory)
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// Perform the recovery (default: only report what the node has and what may be lost)
+    #[arg(long)]
+    pub yes: bool,
+}
+
+fn parse_peer(text: &str) -> Result<(u64, String), String> {
+    let wrong = || "expected ID=HOST:PORT, such as 2=10.0.0.2:7080".to_owned();
+    let (id, address) = text.split_once('=').ok_or_else(wrong)?;
+    let port = address.rsplit_once(':').ok_or_else(wrong)?.1;
+    match (id.parse(), port.parse::<u16>()) {
+        (Ok(id), Ok(_)) => Ok((id, address.to_owned())),
+        _ => Err(wrong()),
+    }
+}
+
+#[derive(Debug, Args)]
+pub struct JoinArguments {
+    /// The cluster address of any node
+    #[arg(value_name = "HOST:PORT")]
+    pub peer: String,
+    /// A join token, from `shopnode init` or `shopctl token create`
+    #[arg(long, value_name = "TOKEN")]
+    pub token: String,
+    /// The data directory to create
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+    /// Listen address of the HTTP API
+    #[arg(long, value_name = "ADDR")]
+    pub http: Option<SocketAddr>,
+    /// Listen address for cluster traffic; other nodes must be able to reach it
+    #[arg(long, value_name = "ADDR")]
+    pub cluster: Option<SocketAddr>,
+    /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
+    #[arg(long, value_name = "ZONE")]
+    pub zone: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct RunArguments {
+    /// The node's data directory; can be set in the configuration file instead
+    #[arg(long, value_name = "DIR", required_unless_present = "config")]
+    pub data: Option<PathBuf>,
+    /// The configuration file (default: config.toml in the data directory)
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// Another node's new address, as ID=HOST:PORT; required once if address changes prevent a quorum
+    #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = parse_peer)]
+    pub peers: Vec<(u64, String)>,
+}

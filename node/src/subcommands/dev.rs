@@ -1,0 +1,132 @@
+//! `shopnode dev`: runs a shop on this machine, for trying and developing.
+//!
+//! The parent process creates the nodes' directories and starts a real `shopnode run` for each. It also runs the
+//! external services of a shop: a fake payment processor, an email catcher and an SMS catcher. The nodes run
+//! as they do in production.
+
+mod child;
+mod cluster;
+pub mod demo;
+mod file;
+mod home;
+mod ports;
+mod settings;
+mod welcome;
+
+use std::io::IsTerminal;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use secrecy::SecretString;
+use shopnode_base::config::Telemetry;
+use shopnode_fakes::{mail_catcher, sandbox, sms_catcher};
+use tokio::net::TcpListener;
+
+use crate::node::shutdown::Shutdown;
+use crate::subcommands::arguments::DevArguments;
+use crate::subcommands::init::Founding;
+use cluster::Cluster;
+use file::DevFile;
+use home::{Home, Secrets};
+
+/// Runs until Ctrl-C.
+///
+/// # Errors
+/// When the shop cannot start.
+pub fn dev(arguments: &DevArguments) -> Result<()> {
+    // One thread, the main one: the kernel notifies children when the thread that started them dies.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    // The log filter of the parent process. The nodes' own configuration sets theirs.
+    let settings = Telemetry { log_filter: "warn".to_owned(), ..Telemetry::default() };
+    let _logs = shopnode_telemetry::install(&settings, None)?;
+    runtime.block_on(serve(arguments))
+}
+
+async fn serve(arguments: &DevArguments) -> Result<()> {
+    let home = Home::open(arguments.data.as_deref())?;
+    // An existing shop needs all of its nodes, because a majority of them must agree.
+    let addresses = ports::one_after_the_other(arguments.http, arguments.nodes.max(home.nodes()))?;
+    let shutdown = Shutdown::new();
+    shutdown.on_signals(Duration::ZERO).context("cannot listen for signals")?;
+    let secrets = Secrets::load_or_make(home.root())?;
+    let stand_ins = StandIns::start(&secrets, &addresses).await?;
+    let settings = settings::Settings {
+        sandbox_url: stand_ins.sandbox.base_url(),
+        smtp: stand_ins.mail.smtp_address(),
+        sms_url: stand_ins.sms.base_url(),
+        secrets: &secrets,
+    };
+    let founding = Founding {
+        store_name: "Demo Shop".to_owned(),
+        manual_payments: true,
+        demo: !arguments.no_demo,
+        owner: None,
+    };
+    // On a terminal, the nodes' logs would hide the shop's address. Logs that go to a file or a program stay complete.
+    let quiet = !arguments.verbose && std::io::stderr().is_terminal();
+    let mut cluster = Cluster::new(quiet)?;
+    let opened = cluster.open(&home, &addresses, &settings, &founding, &shutdown).await;
+    let ended = match opened.and_then(|()| announce(arguments, &home, &stand_ins, &cluster)) {
+        Ok(()) => {
+            cluster.watch(&shutdown).await;
+            Ok(())
+        }
+        Err(error) => Err(error),
+    };
+    // The directory is removed last, also after an error, when no process writes to it any more.
+    cluster.stop().await;
+    stand_ins.stop().await;
+    drop(home);
+    ended
+}
+
+/// Writes `dev.json` for scripts, and prints the addresses for people.
+fn announce(arguments: &DevArguments, home: &Home, stand_ins: &StandIns, cluster: &Cluster) -> Result<()> {
+    let file = DevFile {
+        admin_token: home.admin_token()?,
+        sandbox: stand_ins.sandbox.base_url(),
+        sms: stand_ins.sms.base_url(),
+        mail: format!("http://{}", stand_ins.mail.http_address()),
+        nodes: cluster.entries()?,
+    };
+    home.write_dev_file(&file)?;
+    print!("{}", welcome::text(&file, &home.dev_file(), !arguments.no_demo, home.is_temporary()));
+    Ok(())
+}
+
+/// The fakes of a shop's external services. They run in the parent, so they outlive a killed node.
+struct StandIns {
+    sandbox: sandbox::Handle,
+    mail: mail_catcher::Handle,
+    sms: sms_catcher::Handle,
+}
+
+impl StandIns {
+    async fn start(secrets: &Secrets, nodes: &[SocketAddr]) -> Result<StandIns> {
+        let options = sandbox::Options {
+            webhook_urls: nodes.iter().map(|node| format!("http://{node}/hooks/sandbox")).collect(),
+            webhook_secret: SecretString::from(secrets.webhook.to_string()),
+            api_key: SecretString::from(secrets.card_processor.to_string()),
+        };
+        let sandbox =
+            sandbox::serve(internal().await?, options).context("cannot start the fake payment processor")?;
+        let mail = mail_catcher::serve(internal().await?, internal().await?)
+            .context("cannot start the email catcher")?;
+        let token = SecretString::from(secrets.sms.to_string());
+        let sms = sms_catcher::serve(internal().await?, settings::SMS_ACCOUNT.to_owned(), token)
+            .context("cannot start the SMS catcher")?;
+        Ok(StandIns { sandbox, mail, sms })
+    }
+
+    async fn stop(self) {
+        self.sandbox.shutdown().await;
+        self.mail.shutdown().await;
+        self.sms.shutdown().await;
+    }
+}
+
+/// Returns a listener on a free port, reachable only from this machine.
+async fn internal() -> Result<TcpListener> {
+    TcpListener::bind("127.0.0.1:0").await.context("cannot listen on this machine")
+}

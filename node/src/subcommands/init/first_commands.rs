@@ -1,0 +1,130 @@
+//! The first commands in a new cluster's log.
+
+use anyhow::{Context, Result, bail};
+use futures::stream::{self, StreamExt, TryStreamExt};
+use shop::broker::{CreateTopic, DEFAULT_PARTITIONS, STANDARD_TOPICS};
+use shop::catalog::{Sku, UpsertProducts};
+use shop::cluster::RaiseActiveVersion;
+use shop::inventory::{CreateLocation, SetStock};
+use shop::private::Private;
+use shop::settings::{Settings, UpdateSettings};
+use shop::staff::{InviteMember, OWNER, Personal};
+use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
+use shop::version::{FIRST_LEVEL, LEVELS};
+use shop::{Actor, Command, Currency, Outcome};
+use shopnode_api::staff::invitation::Secret;
+use shopnode_auth::{ApiKeySecret, new_signing_key};
+use shopnode_base::clock::random;
+use shopnode_base::secrets::SealKey;
+use shopnode_cluster::replica::proposer::Proposer;
+
+use super::Founding;
+use crate::subcommands::dev::demo;
+
+/// The number of the demo's commands in flight: one fsync serves many.
+const AT_ONCE: usize = 64;
+
+/// The name of the first location until staff rename it.
+const FIRST_LOCATION: &str = "Main";
+
+/// Submits the first commands, and returns the admin's API key.
+pub(super) async fn submit(proposer: &Proposer, seal: &SealKey, founding: &Founding) -> Result<String> {
+    for to in FIRST_LEVEL + 1..=LEVELS.most {
+        // The cluster has only this node, so its program decides the active version.
+        run(proposer, RaiseActiveVersion { to, program: env!("CARGO_PKG_VERSION").to_owned() }).await?;
+    }
+    run(proposer, settings(founding)).await?;
+    run(proposer, CreateLocation { name: FIRST_LOCATION.to_owned() }).await?;
+    run_all(proposer, topics()).await?;
+    run(proposer, signing_key(seal)?).await?;
+    if founding.demo {
+        seed(proposer).await.context("cannot load the demo data")?;
+    }
+    create_admin_key(proposer).await.context("cannot create the admin API key")
+}
+
+fn settings(founding: &Founding) -> UpdateSettings {
+    UpdateSettings {
+        if_revision: None,
+        settings: Settings {
+            store_name: founding.store_name.clone(),
+            currency: Currency::EUR,
+            manual_payments: founding.manual_payments,
+            manual_payments_for: founding.manual_payments.then_some(shop::payment::ManualPayers::Everyone),
+            ..Settings::default()
+        },
+    }
+}
+
+fn topics() -> Vec<CreateTopic> {
+    let topic = |name: &&str| CreateTopic {
+        name: (*name).to_owned(),
+        partitions: DEFAULT_PARTITIONS,
+        retention_days: None,
+    };
+    STANDARD_TOPICS.iter().map(topic).collect()
+}
+
+/// Creates the key that signs access tokens. The private key is encrypted before it leaves this function.
+fn signing_key(seal: &SealKey) -> Result<AddSigningKey> {
+    let key = new_signing_key(seal)?;
+    Ok(AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed })
+}
+
+async fn create_admin_key(proposer: &Proposer) -> Result<String> {
+    let secret = ApiKeySecret::generate()?;
+    let command = CreateApiKey {
+        name: "admin".to_owned(),
+        client: None,
+        secret_sha256: secret.hash(),
+        scopes: Scopes::EVERY,
+        expires_at: None,
+    };
+    match run(proposer, command).await? {
+        Outcome::User(user::Outcome::ApiKey { id }) => Ok(secret.text(id)),
+        other => bail!("unexpected outcome: {other:?}"),
+    }
+}
+
+/// Invites the shop's owner. Returns the secret of the invitation.
+pub(super) async fn invite_owner(proposer: &Proposer, email: &str) -> Result<Secret> {
+    let secret = Secret::from(random::<32>()?);
+    let command = InviteMember {
+        by: Scopes::EVERY,
+        personal: Private(Personal { email: email.to_owned(), name: None }),
+        role: OWNER.to_owned(),
+        secret_sha256: secret.sha256(),
+        mail: None,
+    };
+    run(proposer, command).await.context("cannot invite the owner")?;
+    Ok(secret)
+}
+
+async fn seed(proposer: &Proposer) -> Result<()> {
+    let goods = demo::demo()?;
+    // Stock belongs to SKUs, so the products come first.
+    run_all(proposer, UpsertProducts::chunks(goods.products)).await?;
+    run_all(proposer, goods.stock.into_iter().map(set_stock).collect()).await?;
+    run_all(proposer, demo::customers()).await
+}
+
+fn set_stock((sku, on_hand): (Sku, i64)) -> SetStock {
+    SetStock { sku, location: None, on_hand, if_on_hand: None }
+}
+
+async fn run_all(proposer: &Proposer, commands: Vec<impl Into<Command>>) -> Result<()> {
+    stream::iter(commands)
+        .map(|command| run(proposer, command))
+        .buffer_unordered(AT_ONCE)
+        .try_for_each(|_| async { Ok(()) })
+        .await
+}
+
+async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome> {
+    let command = command.into();
+    let name = command.name();
+    let reply = proposer.run(Actor::System, command).await?;
+    reply
+        .result
+        .map_err(|rejection| anyhow::anyhow!("{name} was rejected: {}: {}", rejection.code, rejection.detail))
+}

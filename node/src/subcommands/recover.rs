@@ -1,0 +1,236 @@
+//! `shopnode recover`: turns the remaining node of a lost cluster into the first node of a new one, with all its data.
+//!
+//! ```text
+//! DIR/recovering        how far the recovery is; `run` refuses the directory while this file exists
+//!   1  the node becomes the only voter of its old cluster, and applies its whole log
+//!   2  DIR/state.new has the shop, without the records of the old machines, as after a restore
+//!   3  DIR/before-recovery has the old node's files
+//! ```
+//!
+//! Each step can be repeated, so an interrupted recovery can go on. The new cluster has its own id. Its nodes reject
+//! the old cluster's nodes, and the old ones reject the new ones.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use net::Isolated;
+use shop::Timestamp;
+use shopnode_base::clock::SystemClock;
+use shopnode_base::config::Config;
+use shopnode_base::data_dir::{DataDir, make_directory, write_private};
+use shopnode_base::identity::Identity;
+use shopnode_base::node_info::node_info;
+use shopnode_base::peers_file::PeersFile;
+use shopnode_cluster::enrolment::Credentials;
+use shopnode_cluster::replica::{Replica, fresh_copy};
+use shopnode_telemetry::Metrics;
+use storage::Store;
+use tokio::time::timeout;
+
+use crate::node::unfinished_recovery::RECOVERY_FILE;
+use crate::subcommands::arguments::RecoverArguments;
+use crate::subcommands::load_config::load_config;
+use crate::subcommands::restore::{begin, is_the_shop_s};
+
+/// How long the node may take to apply its log: as long as at any start after a crash.
+const READY_WITHIN: Duration = Duration::from_secs(600);
+const OLD: &str = "before-recovery";
+
+/// Turns the node in the directory into the first one of a new cluster. Without `--yes`, only prints what that would
+/// mean.
+///
+/// # Errors
+/// Without `--yes`, when the node was the only voter anyway, or when its files cannot be used.
+pub fn recover(arguments: &RecoverArguments) -> Result<()> {
+    let (root, config) = load_config(Some(&arguments.data), arguments.config.as_deref())?;
+    let directory = DataDir::open(&root)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
+    let recovery =
+        Recovery { mark: root.join(RECOVERY_FILE), new: root.join("state.new"), root, config, directory };
+    runtime.block_on(recovery.run(arguments.yes))
+}
+
+struct Recovery {
+    root: PathBuf,
+    config: Config,
+    directory: DataDir,
+    mark: PathBuf,
+    new: PathBuf,
+}
+
+impl Recovery {
+    async fn run(self, is_confirmed: bool) -> Result<()> {
+        let mut step = self.step()?;
+        if step == 0 {
+            self.explain(is_confirmed).await?;
+            step = self.save_step(1)?;
+        }
+        if step == 1 {
+            self.copy_shop().await?;
+            step = self.save_step(2)?;
+        }
+        if step == 2 {
+            self.swap_state()?;
+            self.save_step(3)?;
+        }
+        begin(&self.root, &self.config, &self.directory, None).await?;
+        std::fs::remove_file(&self.mark)
+            .context("the recovery is complete, but its marker file cannot be removed")?;
+        eprintln!(
+            "recovered the shop as node 1 of a new cluster; start the node with: shopnode run --data {}",
+            self.root.display()
+        );
+        eprintln!(
+            "then run `shopctl token create` to get the join command for other machines; their data \
+             directories must be empty"
+        );
+        eprintln!(
+            "{} contains the old node's files: remove it once the shop works",
+            self.root.join(OLD).display()
+        );
+        Ok(())
+    }
+
+    fn step(&self) -> Result<u8> {
+        match std::fs::read_to_string(&self.mark) {
+            Ok(text) => text.trim().parse().with_context(|| format!("{} is damaged", self.mark.display())),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(0),
+            Err(error) => Err(error).context(self.mark.display().to_string()),
+        }
+    }
+
+    fn save_step(&self, step: u8) -> Result<u8> {
+        write_private(&self.mark, format!("{step}\n").as_bytes())?;
+        Ok(step)
+    }
+
+    /// Prints what the node has and what may be missing.
+    async fn explain(&self, is_confirmed: bool) -> Result<()> {
+        let (state, wal) = (self.directory.state(), self.directory.wal());
+        let cache_bytes = self.config.storage.cache_mb * 1024 * 1024;
+        let left = tokio::task::spawn_blocking(move || {
+            let store = Store::open_dir(&state, cache_bytes)?;
+            raft::inspect_survivor(&store, &wal)
+        });
+        let raft::Survivor { applied, applied_at_ms, last, voters } = left.await??;
+        let node = Identity::load(&self.root)?.node;
+        if voters == [node] {
+            bail!("node {node} was the only voter, so it needs no recovery: start the node normally");
+        }
+        if fresh_copy::is_requested(&self.root) {
+            bail!(
+                "the state of node {node} is damaged, and the node is waiting for a copy from the other \
+                 nodes: restore a backup"
+            );
+        }
+        if self.root.join(OLD).exists() {
+            bail!(
+                "{} is from an earlier recovery: move it out of the data directory first",
+                self.root.join(OLD).display()
+            );
+        }
+        let others: Vec<_> = voters.iter().filter(|voter| **voter != node).map(u64::to_string).collect();
+        eprintln!(
+            "node {node} has {applied} committed changes, the last one from {}",
+            Timestamp::from_millis(applied_at_ms)
+        );
+        eprintln!(
+            "its log has {} more, which may have been committed: the new cluster keeps them. Later changes \
+             that only the other nodes ({}) have will be lost, and may include orders that customers have \
+             paid for",
+            last - applied,
+            others.join(", ")
+        );
+        eprintln!(
+            "if a majority of those machines, or of their disks, can still be started, do that instead: no \
+             data is lost that way. After a recovery, the other machines must never serve again: both \
+             shops would charge cards and send email"
+        );
+        if !is_confirmed {
+            bail!(
+                "nothing was changed: run the command again with --yes to make node {node} the first node \
+                 of a new cluster"
+            );
+        }
+        Ok(())
+    }
+
+    /// Applies the whole log, and copies the shop's records.
+    async fn copy_shop(&self) -> Result<()> {
+        let identity = Identity::load(&self.root)?;
+        let (node, info) = (identity.node, node_info(&self.config));
+        let cache_bytes = self.config.storage.cache_mb * 1024 * 1024;
+        let (state, wal, own) = (self.directory.state(), self.directory.wal(), info.clone());
+        let alone = tokio::task::spawn_blocking(move || {
+            let store = Store::open_dir(&state, cache_bytes)?;
+            raft::force_single_voter(&store, &wal, node, own)
+        });
+        let last = alone.await??;
+        let (clock, metrics) = (SystemClock::start(), Metrics::new()?);
+        let replica =
+            Replica::open(&self.config, &identity, &self.directory, Arc::new(Isolated), clock, &metrics)
+                .await?;
+        let copied = async {
+            replica.ready(READY_WITHIN).await?;
+            // A node is ready once it has applied all entries that it knew to be committed. Here the whole log counts
+            // as committed.
+            let mut applied = replica.host.applied();
+            timeout(READY_WITHIN, applied.wait_for(|index| *index >= last))
+                .await
+                .context("timed out applying the log")??;
+            let (store, new) = (replica.store.clone(), self.new.clone());
+            tokio::task::spawn_blocking(move || copy(&store, &new, cache_bytes, info)).await?
+        };
+        let copied = copied.await;
+        replica.close().await;
+        copied
+    }
+
+    /// Moves the old node's files aside, and the new state into place. The images, the configuration and the seal key
+    /// stay.
+    fn swap_state(&self) -> Result<()> {
+        let old = self.root.join(OLD);
+        make_directory(&old)?;
+        let aside = |from: PathBuf| -> Result<()> {
+            let to = old.join(from.file_name().unwrap_or_default());
+            if from.exists() && !to.exists() {
+                std::fs::rename(&from, &to).with_context(|| format!("cannot move {}", from.display()))?;
+            }
+            Ok(())
+        };
+        aside(self.directory.wal())?;
+        make_directory(&self.directory.wal())?;
+        aside(self.directory.log_mark())?;
+        for file in Credentials::within(&self.directory.secrets()).files() {
+            aside(file)?;
+        }
+        aside(PeersFile::within(&self.root).path().to_owned())?;
+        if self.new.exists() {
+            aside(self.directory.state())?;
+            std::fs::rename(&self.new, self.directory.state())
+                .context("cannot move the new state into place")?;
+        }
+        Ok(Identity::FIRST.store(&self.root)?)
+    }
+}
+
+fn copy(store: &Store, new: &Path, cache_bytes: u64, info: raft::NodeInfo) -> Result<()> {
+    // An interrupted copy starts again.
+    if new.exists() {
+        std::fs::remove_dir_all(new).with_context(|| format!("cannot remove {}", new.display()))?;
+    }
+    let view = store.view();
+    let index = raft::applied_index(&view)?;
+    let export = view.export()?;
+    drop(view);
+    let into = Store::open_dir(new, cache_bytes)?;
+    let mut incoming = into.receive_only(is_the_shop_s)?;
+    let mut reader = export.reader(&[])?;
+    while let Some(frame) = reader.next_frame()? {
+        incoming.push(&frame)?;
+    }
+    raft::restore_as_new_group(&into, incoming.finish()?, index, Identity::FIRST.node, info)?;
+    Ok(into.flush()?)
+}

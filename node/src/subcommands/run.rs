@@ -1,0 +1,423 @@
+//! `shopnode run`: opens a node, serves it, and stops it cleanly.
+
+use std::net::SocketAddr;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use net::{GossipConfig, ProbeTimings};
+use shopnode_auth::Keys;
+use shopnode_backup::BackupService;
+use shopnode_base::config::{Config, ConfigError, RaftProfile};
+use shopnode_base::exit_error::ExitError;
+use shopnode_base::node_info::node_name;
+use shopnode_base::quarantine::Reason;
+use shopnode_cluster::clock_skew::{self, ClockSkewWatch};
+use shopnode_cluster::disk_reserve::DiskReserveWatch;
+use shopnode_cluster::membership;
+use shopnode_cluster::replica::{ReplicaError, fresh_copy, scrub};
+use shopnode_gateway::App;
+use shopnode_gateway::state::spool::Spool;
+use shopnode_images::ScaledImages;
+use shopnode_integrations::configured;
+use shopnode_telemetry::store::Store;
+use shopnode_telemetry::{Metrics, OfNode};
+use shopnode_workers::Workers;
+use shopnode_workers::email::FindingMails;
+use storage::Fault;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::JoinError;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::node::client_listeners::ClientListeners;
+use crate::node::external_services;
+use crate::node::record_reconciler::RecordReconciler;
+use crate::node::service_manager::ServiceManager;
+use crate::node::{Node, duplicate_node, open_files, sampler};
+use crate::subcommands::arguments::RunArguments;
+use crate::subcommands::load_config::load_config;
+
+/// How long the process waits for leftover threads after the node is closed, such as a stuck name lookup.
+const THREADS_LIMIT: Duration = Duration::from_secs(1);
+
+/// How long closing the log and the state may take. The next start replays anything unwritten from the log. A node that
+/// cannot stop would be worse.
+const CLOSE_LIMIT: Duration = Duration::from_secs(20);
+
+/// How long the node may take to leave gossip.
+const LEAVE_LIMIT: Duration = Duration::from_millis(500);
+
+/// How long the node waits to become ready before it accepts connections.
+const READY_BEFORE_LISTENING: Duration = Duration::from_secs(1);
+
+/// Serves until SIGTERM or SIGINT. SIGHUP reloads the certificate.
+///
+/// # Errors
+/// When the node cannot start, or its storage fails while it runs.
+pub fn run(arguments: &RunArguments) -> Result<()> {
+    let (data, mut config) = load_config(arguments.data.as_deref(), arguments.config.as_deref())?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .thread_name("gateway")
+        .build()
+        .context("cannot start threads")?;
+    let metrics = Metrics::new()?;
+    let kept = Store::new(&data, &config.telemetry, metrics.clone());
+    let name = node_name(&config);
+    let node =
+        OfNode { name: &name, runtime: runtime.handle(), store: kept.clone(), metrics: metrics.clone() };
+    let logs = shopnode_telemetry::install(&config.telemetry, Some(node))?;
+    open_files::fit(&mut config);
+    warn_of_public_path(&config);
+    let ended = runtime.block_on(async {
+        // The handler stays for the life of the process. So SIGHUP never ends a node, also while it replays its log or has no
+        // certificate to reload.
+        drop(signal(SignalKind::hangup()).context("cannot listen for signals")?);
+        serve(Node::open(config, &data, &arguments.peers, metrics).await?, &data, kept).await
+    });
+    logs.flush();
+    runtime.shutdown_timeout(THREADS_LIMIT);
+    match ended? {
+        Ending::Asked => Ok(()),
+        Ending::NeedsCopy => start_again(),
+    }
+}
+
+fn warn_of_public_path(config: &Config) {
+    let Some(url) = &config.http.public_url else { return };
+    if url.path() != "/" || url.query().is_some() || url.fragment().is_some() {
+        tracing::warn!(
+            %url,
+            "http.public_url has a path, but pages link to the root of its host: use a dedicated host for \
+             the shop, such as https://shop.example"
+        );
+    }
+}
+
+/// The reason why the node has stopped serving.
+enum Ending {
+    Asked,
+    /// A majority has another state: this node restarts and fetches a copy of it.
+    NeedsCopy,
+}
+
+/// Replaces this process with a new one that has the same arguments. A service manager restarts the node itself, and
+/// counts the restarts.
+fn start_again() -> Result<()> {
+    if std::env::var_os("NOTIFY_SOCKET").is_some() {
+        let text =
+            "this node's state differs from the majority's: the node will fetch a copy when it is restarted";
+        return Err(ExitError { code: "state_outvoted", text: text.to_owned() }.into());
+    }
+    let program = std::env::current_exe().context("cannot find the running binary to restart it")?;
+    let error = Command::new(program).args(std::env::args_os().skip(1)).exec();
+    Err(error).context("cannot restart to fetch a copy of the state: restart this node manually")
+}
+
+async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result<Ending> {
+    let writer = kept.as_ref().map(|kept| kept.start_writer(data, &node.config.storage));
+    let _writer = writer.transpose().context("cannot start threads")?;
+    if let Some(kept) = &kept {
+        node.replica.peers.set_telemetry(kept.clone());
+    }
+    let stop_delay = Duration::from_millis(node.config.http.stop_delay_ms);
+    node.shutdown.on_signals(stop_delay).context("cannot listen for signals")?;
+    let app = gateway_app(&node)?;
+    // Most nodes can serve at once, so their first clients get a result and not an error. A node that cannot serve says
+    // why.
+    let _ = node.replica.ready(READY_BEFORE_LISTENING).await;
+    shopnode_api::passkeys::warn_if_lost(&app);
+    let clients = ClientListeners::open(&node)?;
+    let address = clients.address;
+    let cluster = node.cluster_address();
+    if node.config.cluster.is_unreachable() {
+        tracing::warn!(
+            cluster,
+            "no other node can reach this address: set cluster.advertise before another node joins"
+        );
+    }
+    let record_reconciler = tokio::spawn(RecordReconciler::new(node.clone()).run());
+    tracing::info!(node = node.identity.node, http = %address, cluster, data = %data.display(), "serving");
+    notify_service_manager(&node, address);
+    let sampler = kept.map(|kept| tokio::spawn(sampler::run(node.clone(), app.clone(), kept)));
+    let ended = serve_until_shutdown(&node, app, clients).await;
+    // The next start repeats their work.
+    for task in sampler.into_iter().chain([record_reconciler]) {
+        task.abort();
+        let _ = task.await;
+    }
+    if tokio::time::timeout(CLOSE_LIMIT, node.replica.close()).await.is_err() {
+        tracing::error!("timed out closing the state: the next start replays the log");
+        // Dropping the state waits for its files. The end of the process does not.
+        std::mem::forget(node);
+    }
+    tracing::info!("ended");
+    ended
+}
+
+/// Notifies systemd that the node serves, is alive, or stops. A node whose storage has failed sends no more watchdog
+/// messages.
+fn notify_service_manager(node: &Arc<Node>, http: SocketAddr) {
+    let Some(manager) = ServiceManager::of_process() else { return };
+    manager.ready(&format!("node {} serves {http}", node.identity.node));
+    let (shutdown, faulted) = (node.shutdown.clone(), node.replica.host.faulted());
+    tokio::spawn(async move {
+        let healthy = || faulted.borrow().is_none();
+        let lives = async {
+            manager.live(healthy).await;
+            std::future::pending::<()>().await;
+        };
+        tokio::select! {
+            () = lives => {}
+            () = shutdown.begun() => manager.stopping(),
+        }
+    });
+}
+
+fn gateway_app(node: &Arc<Node>) -> Result<App> {
+    let customers_sign_in = node.config.customers_sign_in();
+    if !customers_sign_in {
+        tracing::info!(
+            "customers cannot sign in: sign-in requires an https URL in http.public_url, and mail.smtp_url"
+        );
+    }
+    let staff_sign_in = node.config.staff_sign_in();
+    if !staff_sign_in {
+        tracing::info!("staff cannot sign in: sign-in requires an https URL in http.public_url");
+    }
+    Ok(App::new(shopnode_gateway::Resources {
+        core: node.clone(),
+        health: node.clone(),
+        images: node.clone(),
+        cluster: node.clone(),
+        node: node.identity.node,
+        clock: node.clock,
+        metrics: node.metrics.clone(),
+        keys: keys(node)?,
+        customers_sign_in,
+        staff_sign_in,
+        http: node.config.http.clone(),
+        rate_limit: node.config.rate_limit.clone(),
+        guard: guard(&node.config)?,
+        balance: node.config.balance.clone(),
+        cache: node.config.cache.clone(),
+        providers: external_services::accepted(&node.config),
+        payments: shopnode_workers::payments::by_name(configured::providers(&node.config)?),
+        backups: Arc::new(backup_service(node)),
+        outside_provider: configured::open_id(&node.config)?,
+        staff_provider: configured::staff_open_id(&node.config)?,
+        staff_passwords: !node.config.staff_sign_in.only,
+        webhooks: configured::webhooks(&node.config)?,
+        spool: Spool::within(node.directory.root()),
+        tax: configured::tax(&node.config)?,
+        routes: crate::router,
+        error_page: shopnode_pages::error_page,
+        scaled_images: scaled_images(node),
+        storefront: shopnode_gateway::Storefront::open(
+            &node.config.edge.upstream,
+            open_files::storefront_connections(&node.config),
+        )?,
+    }))
+}
+
+fn scaled_images(node: &Node) -> ScaledImages {
+    let most_bytes = node.config.storage.scaled_images_mb << 20;
+    ScaledImages::within(node.directory.root(), most_bytes, node.metrics.clone())
+}
+
+fn guard(config: &Config) -> Result<shopnode_gateway::Guard, ConfigError> {
+    let countries = shopnode_gateway::Countries::load(config.http.countries_file.as_deref())
+        .map_err(|error| ConfigError::Refused { problems: vec![error.to_string()] })?;
+    Ok(shopnode_gateway::Guard::new(countries, config.rate_limit.enabled))
+}
+
+fn backup_service(node: &Node) -> BackupService {
+    BackupService {
+        settings: node.config.backup.clone(),
+        seal: node.seal.clone(),
+        cluster: node.config.cluster.name.clone(),
+        cluster_id: node.identity.cluster.map(|cluster| cluster.to_string()).unwrap_or_default(),
+        node: node.identity.node,
+    }
+}
+
+fn start_workers(node: &Node, app: &App) -> Result<Workers> {
+    Ok(Workers::start(shopnode_workers::Resources {
+        replica: node.replica.clone(),
+        clock: node.clock,
+        metrics: node.metrics.clone(),
+        node: node.identity.node,
+        settings: node.config.workers.clone(),
+        providers: app.payments.clone(),
+        tax: app.tax.provider.clone(),
+        mail: external_services::mail(&node.config.mail, &app.public_base)?,
+        findings: finding_mails(&node.config, app.clone()),
+        account_mails: app.keys.account_mails.clone(),
+        sms: configured::sms(&node.config.sms)?,
+        certificate: external_services::certificate(&node.config.http, &node.seal)?,
+    }))
+}
+
+fn finding_mails(config: &Config, app: App) -> Option<FindingMails> {
+    (!config.telemetry.notify.is_empty()).then(|| FindingMails {
+        to: config.telemetry.notify.clone(),
+        after: Duration::from_secs(config.telemetry.notify_after_s),
+        sending: Arc::default(),
+        find: Arc::new(move || {
+            let app = app.clone();
+            Box::pin(async move { shopnode_api::cluster::findings::find(&app).await.ok() })
+        }),
+    })
+}
+
+fn start_membership(node: &Node) -> membership::MembershipTasks {
+    let config = &node.config;
+    let gossip = GossipConfig {
+        node: node.identity.node,
+        address: node.info().cluster,
+        started_ms: node.clock.now_ms(),
+        probe_timings: match config.raft.profile {
+            RaftProfile::Wan => ProbeTimings::WAN,
+            RaftProfile::Lan | RaftProfile::Fast => ProbeTimings::LAN,
+        },
+        // Gossip chooses the nodes to probe by this seed. Any number that differs between nodes works.
+        seed: node.clock.now_ms() ^ node.identity.node,
+    };
+    let peers = node.replica.peers.clone();
+    node.membership.start(gossip, move || peers.own_load())
+}
+
+/// Serves until a shutdown starts or storage fails. Requests and background work then finish at the same time.
+async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -> Result<Ending> {
+    let workers = start_workers(node, &app)?;
+    let membership = start_membership(node);
+    let exchange =
+        tokio::spawn(shopnode_gateway::exchange_limits(app.rate_limits.clone(), node.replica.peers.clone()));
+    let reads = SharedReads::begin(node, &app);
+    let reading_stop = CancellationToken::new();
+    let mut compaction = tokio::spawn({
+        let (compactor, resources, stop) =
+            (node.compactor.clone(), node.compaction_resources(), reading_stop.clone());
+        async move { compactor.run(&resources, &stop).await }
+    });
+    let mut scrubbing = tokio::spawn({
+        let (resources, stop) = (node.scrub_resources(), reading_stop.clone());
+        async move { scrub::run(&resources, &stop).await }
+    });
+    let clock_watch = ClockSkewWatch::new(node.replica.clone(), node.clock, node.metrics.clone());
+    let clock_watch = AbortOnDropHandle::new(tokio::spawn(clock_watch.run(clock_skew::CHECK_EVERY)));
+    let reserve = DiskReserveWatch::new(
+        node.replica.clone(),
+        vec![node.directory.wal(), node.directory.state()],
+        node.config.storage.clone(),
+        node.metrics.clone(),
+    );
+    let reserve = AbortOnDropHandle::new(tokio::spawn(reserve.run()));
+    let consumers = node.consumers.clone().watch(node.replica.clone(), node.metrics.clone());
+    let consumers = AbortOnDropHandle::new(tokio::spawn(consumers));
+    let blobs = AbortOnDropHandle::new(tokio::spawn(node.blobs.clone().follow()));
+    let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_api::resume_jobs(app.clone())));
+    let serving = tokio::spawn(clients.serve(app, node.shutdown.clone()));
+    let ending = tokio::select! {
+        () = node.shutdown.begun() => Ok(Ending::Asked),
+        fault = storage_fault(node) => Err(fault),
+        duplicate = duplicate_node::watch(node) => Err(duplicate),
+        ended = &mut compaction => Err(state_fault(node, ended)),
+        ended = &mut scrubbing => match ended {
+            Ok(Ok(Some(reason))) => needs_copy(node, &reason),
+            ended => Err(state_fault(node, ended.map(|scrubbed| scrubbed.map(drop)))),
+        },
+        reason = shopnode_cluster::replica::quarantine::watch(&node.replica, &node.directory, &node.metrics) => needs_copy(node, &reason),
+    };
+    node.shutdown.begin();
+    drop(lost_jobs);
+    reading_stop.cancel();
+    membership.stop(LEAVE_LIMIT).await;
+    let drain = Duration::from_millis(node.config.http.drain_timeout_ms);
+    // The gateway enforces the drain time itself: it cuts the remaining connections when it is over.
+    let (served, worked) = tokio::join!(serving, tokio::time::timeout(drain, workers.stop()));
+    exchange.abort();
+    drop((reads, clock_watch, reserve, consumers, blobs));
+    // These tasks hold the state. Closing the state waits for the piece that they are working on.
+    if !compaction.is_finished() && tokio::time::timeout(drain, compaction).await.is_err() {
+        tracing::warn!("a compaction was still writing new files; the next start removes them");
+    }
+    if !scrubbing.is_finished() && tokio::time::timeout(drain, scrubbing).await.is_err() {
+        tracing::warn!("a scrub was still reading the state");
+    }
+    if let Err(error) = served {
+        tracing::error!(%error, "the gateway panicked");
+    }
+    if worked.is_err() {
+        tracing::warn!("background work was still running; the next start resumes it");
+    }
+    ending
+}
+
+/// The tasks by which nodes answer reads for each other, until dropped.
+struct SharedReads {
+    _for_peers: Arc<shopnode_gateway::ForPeers>,
+    _passing_on: AbortOnDropHandle<()>,
+}
+
+impl SharedReads {
+    fn begin(node: &Node, app: &App) -> SharedReads {
+        let peers = node.replica.peers.clone();
+        let _for_peers = shopnode_gateway::serve_peers(app.clone(), &peers);
+        // A node that passes reads on needs the load of its peers.
+        let (present, balance) = (peers.watch(), app.balancer.clone());
+        let passing_on = tokio::spawn(async move {
+            balance.follow(Arc::new(peers)).await;
+            drop(present);
+        });
+        SharedReads { _for_peers, _passing_on: AbortOnDropHandle::new(passing_on) }
+    }
+}
+
+/// Returns the keys that authenticate requests.
+fn keys(node: &Node) -> Result<Keys> {
+    let public_url = node.config.http.public_url.as_ref().map(|_| node.config.http.public_base());
+    Ok(Keys::new(node.seal.clone(), &node.config.cluster.name, public_url)?)
+}
+
+/// Returns that the node needs a copy of the state. If its last copy went wrong too, an operator has to check the
+/// machine first.
+fn needs_copy(node: &Node, reason: &Reason) -> Result<Ending> {
+    if node.replica.took_copy {
+        let text = format!(
+            "{reason}, even after this node fetched a fresh copy: check this machine's disk and memory, \
+             and replace the machine"
+        );
+        return Err(ExitError { code: "state_outvoted", text }.into());
+    }
+    Ok(Ending::NeedsCopy)
+}
+
+/// Returns the error of a task that works on the state's files. Such a task ends by itself only after a fault.
+fn state_fault(node: &Node, ended: Result<Result<(), Fault>, JoinError>) -> anyhow::Error {
+    match ended {
+        Ok(Err(fault)) => {
+            let error = ReplicaError::from(fault);
+            let advice = fresh_copy::advice(&error, node.identity.node, node.directory.root());
+            anyhow::Error::from(error)
+                .context(advice)
+                .context("this node is stopping because its state is damaged")
+        }
+        Ok(Ok(())) => anyhow!("the storage maintenance task exited unexpectedly"),
+        Err(error) => anyhow!("the storage maintenance task exited: {error}"),
+    }
+}
+
+async fn storage_fault(node: &Node) -> anyhow::Error {
+    let mut faulted = node.replica.host.faulted();
+    match faulted.wait_for(Option::is_some).await {
+        Ok(fault) => {
+            anyhow!("storage failed and this node is stopping: {}", fault.as_deref().unwrap_or_default())
+        }
+        Err(_) => anyhow!("the replicated log stopped unexpectedly"),
+    }
+}

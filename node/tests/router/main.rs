@@ -1,0 +1,50 @@
+//! Tests through the whole router, as a client sees it: the gateway, the API and the pages over a shop in memory.
+
+#![cfg(test)]
+
+mod apps;
+mod balance;
+mod cache;
+mod certificate;
+mod commerce;
+mod credentials;
+mod document;
+mod errors;
+mod guard;
+mod idempotency;
+mod images;
+mod import_files;
+mod imports;
+mod limits;
+mod outside;
+mod pages;
+mod passkeys;
+mod pricing;
+mod proxies;
+mod reads;
+mod rights;
+mod sign_in;
+mod sockets;
+mod staff;
+mod staff_ways;
+mod storefront;
+mod tls;
+mod typed;
+
+use axum::response::Response;
+use shopnode_gateway::testing::Site;
+use shopnode_gateway::{App, Problem, Reader};
+
+type Bench = shopnode_gateway::testing::Bench<ApiAndPages>;
+
+struct ApiAndPages;
+
+impl Site for ApiAndPages {
+    fn routes(app: &App) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
+        shopnode::router(app)
+    }
+
+    fn error_page(app: &App, reader: &Reader, problem: &Problem, request_id: &str) -> Option<Response> {
+        shopnode_pages::error_page(app, reader, problem, request_id)
+    }
+}

@@ -1,0 +1,105 @@
+//! Gift cards pay after tax, and say why they do not.
+
+use serde_json::{Value, json};
+use shopnode_api_types::order::{PlaceOrderInput, Placing};
+
+use super::{Shop, due, each, eur, id};
+
+async fn issue(shop: &Shop, amount: Value) -> Value {
+    shop.send("POST /admin/v1/gift-cards", json!({"amount": amount})).await.expect(201)
+}
+
+fn with(code: impl Into<Value>) -> Value {
+    json!({"payment": {"provider": "gift_card", "method": code.into()}})
+}
+
+async fn balance(shop: &Shop, card: &Value) -> Value {
+    let asked = json!({"code": card["code"]}).to_string();
+    shop.bench.call("POST /store/v1/gift-cards/balance", &[], &asked).await.expect(200)["balance"].take()
+}
+
+#[tokio::test]
+async fn a_gift_card_lowers_no_tax_and_keeps_its_rest() {
+    let shop = Shop::with(&[(1190, 1)]).await;
+    shop.tax(json!({})).await;
+    let card = issue(&shop, eur(2000)).await;
+    let typed = format!(" {} ", card["code"].as_str().unwrap().to_lowercase().replace('-', " "));
+    let order = shop.place(with(typed)).await.expect(201);
+    assert_eq!(
+        (due(&order), &order["status"], &order["payment_status"]),
+        ((190, 1190), &json!("open"), &json!("paid"))
+    );
+    assert_eq!((&order["payment_attempt"]["method"], balance(&shop, &card).await), (&card["id"], eur(810)));
+    let stored = shop.get(&format!("/admin/v1/gift-cards/{}", id(&card))).await;
+    assert_eq!((&stored["orders"], stored.get("code")), (&json!([order["id"]]), None));
+
+    shop.change(&format!("POST /admin/v1/orders/{}/cancel", id(&order)), json!({})).await;
+    assert_eq!(balance(&shop, &card).await, eur(2000));
+    assert_eq!(each(&shop.get("/admin/v1/gift-cards").await["data"], "/balance"), json!([eur(2000)]));
+}
+
+#[tokio::test]
+async fn a_card_that_does_not_pay_places_no_order_and_says_why() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let (empty, lost) = (issue(&shop, eur(1000)).await, issue(&shop, eur(1000)).await);
+    let dollars = issue(&shop, json!({"amount": 1000, "currency": "USD"})).await;
+    shop.place(with(empty["code"].clone())).await.expect(201);
+    shop.change(&format!("POST /admin/v1/gift-cards/{}/disable", id(&lost)), json!({})).await;
+    for (code, why) in [
+        (&empty["code"], "used up"),
+        (&lost["code"], "disabled"),
+        (&dollars["code"], "is in USD"),
+        (&json!("2222-2222-2222-2222"), "no gift card"),
+        (&json!("OOOO-1111"), "16 letters"),
+    ] {
+        let refused = shop.place(with(code.clone())).await.expect(422);
+        assert_eq!(
+            [&refused["code"], &refused["errors"][0]["pointer"]],
+            ["gift_card_not_usable", "/payment/method"]
+        );
+        assert!(refused["detail"].as_str().unwrap().contains(why), "{refused}");
+    }
+    assert_eq!(each(&shop.get("/admin/v1/orders").await["data"], "/number"), json!([1001]));
+    for (body, pointer) in [
+        (json!({"amount": eur(0)}), "/amount/amount"),
+        (json!({"amount": eur(5), "expires_at": "2020-01-01T00:00:00Z"}), "/expires_at"),
+    ] {
+        assert_eq!(
+            shop.send("POST /admin/v1/gift-cards", body).await.expect(422)["errors"][0]["pointer"],
+            pointer
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_repeated_request_issues_one_card_and_older_nodes_get_none() {
+    let (shop, body) = (Shop::with(&[(1000, 1)]).await, json!({"amount": eur(500)}).to_string());
+    let issue = async || {
+        shop.bench.admin("POST /admin/v1/gift-cards", &["idempotency-key: once"], &body).await.expect(201)
+    };
+    let card = issue().await;
+    assert_eq!(issue().await, card);
+    let is_extended = |body: Value| {
+        let placing = serde_json::from_value::<PlaceOrderInput>(shop.body(body)).unwrap();
+        let command = placing
+            .command(Placing { owner: None, is_guest: true, customer: None, providers: Default::default() })
+            .unwrap()
+            .into();
+        shop::apply::not_to_be_proposed(&command, 7).is_some()
+    };
+    assert!(is_extended(with(card["code"].clone())) && !is_extended(json!({})));
+}
+
+#[tokio::test]
+async fn the_payment_of_the_rest_decides_the_status() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let order = shop.place(with(issue(&shop, eur(300)).await["code"].take())).await.expect(201);
+    assert_eq!(order["payment_status"], "partially_paid");
+    let rest = json!({"provider": "sandbox", "method": "card_ok"});
+    shop.change(&format!("POST /store/v1/orders/{}/payment-attempts", id(&order)), rest).await;
+    let order = shop.get(&format!("/admin/v1/orders/{}", id(&order))).await;
+    assert_eq!(
+        (&order["payment_status"], &order["payment_attempt"]["amount"]),
+        (&json!("processing"), &eur(700))
+    );
+}

@@ -1,0 +1,218 @@
+//! Counts waiting work and stock holds in this node's state. The figures are the same on every node, whichever
+//! node does the work.
+
+use std::collections::BTreeMap;
+
+use shop::Timestamp;
+use shop::broker::{Offset, queries};
+use shop::ids::OrderId;
+use shop::order::{Order, Orders, OrdersByStatus, Status};
+use shop::payment::queries::failed_refunds_are_indexed;
+use shop::payment::{
+    FailedRefunds, OpenDisputes, PaymentWork, PaymentsByState, RefundsToSend, State, Warning, found_by_status,
+};
+use shopnode_telemetry::metrics::Backlog;
+use storage::{Fault, Read, Span, View};
+
+use super::payments::is_due;
+
+/// The most records counted of each list. A metric at this value means: at least so many.
+const MOST_COUNTED: usize = 5_000;
+/// Records read in one step. An open view delays the applier.
+const RECORDS_PER_STEP: usize = 250;
+const MOST_GROUPS: usize = 200;
+const GROUPS_PER_STEP: usize = 10;
+/// The maximum number of payment warnings of one kind. Further ones appear as these are dealt with.
+const MAX_WARNINGS: usize = 20;
+/// How long before it expires an authorization needs attention: a weekend.
+const AUTHORIZATION_NOTICE_MS: u64 = 2 * 24 * 60 * 60 * 1_000;
+
+/// The part that is counted next.
+#[derive(Debug, Clone)]
+pub enum Part {
+    /// Payments by state and refunds that need staff, which have an index.
+    Listed,
+    /// Orders of these statuses, because the index does not hold all of their attempts.
+    Pending(Place),
+    Open(Place),
+    /// Orders with work at a payment provider.
+    Work(Place),
+    /// Consumer groups after the one of this name, and how many are counted so far.
+    Groups(Option<String>, usize),
+}
+
+/// The order to continue after, and how many are counted so far.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Place(Option<OrderId>, usize);
+
+impl Place {
+    /// Returns the position after `last`, unless the list or the limit is reached.
+    fn next(self, last: Option<OrderId>, found: usize) -> Option<Place> {
+        let counted = self.1 + found;
+        (found == RECORDS_PER_STEP && counted < MOST_COUNTED).then_some(Place(last, counted))
+    }
+}
+
+impl Part {
+    pub const FIRST: Part = Part::Listed;
+    /// From here on only the due payments and the consumer groups are counted, which is quick.
+    pub const QUEUES: Part = Part::Work(Place(None, 0));
+}
+
+/// Counts one bounded part and returns the next one; `None` after the last.
+///
+/// # Errors
+/// A fault of storage.
+pub fn step(
+    backlog: &mut Backlog,
+    view: &View<'_>,
+    now: Timestamp,
+    part: Part,
+) -> Result<Option<Part>, Fault> {
+    Ok(match part {
+        Part::Listed => {
+            count_listed(backlog, view)?;
+            count_refunds(backlog, view)?;
+            note_disputes(backlog, view)?;
+            Some(Part::Pending(Place::default()))
+        }
+        Part::Pending(place) => {
+            let next = count_orders(backlog, view, now, Status::PendingPayment, place)?;
+            Some(next.map_or(Part::Open(Place::default()), Part::Pending))
+        }
+        Part::Open(place) => {
+            let next = count_orders(backlog, view, now, Status::Open, place)?;
+            Some(next.map_or(Part::Work(Place::default()), Part::Open))
+        }
+        Part::Work(place) => {
+            let next = count_work(backlog, view, now, place)?;
+            Some(next.map_or(Part::Groups(None, 0), Part::Work))
+        }
+        Part::Groups(after, counted) => {
+            let found = queries::groups(view, after, GROUPS_PER_STEP)?;
+            for (name, _) in &found.items {
+                backlog.group_lag.insert(name.clone(), lag(view, queries::offsets(view, name)?)?);
+            }
+            let counted = counted + found.items.len();
+            found.next.filter(|_| counted < MOST_GROUPS).map(|last| Part::Groups(Some(last), counted))
+        }
+    })
+}
+
+fn count_listed(backlog: &mut Backlog, view: &View<'_>) -> Result<(), Fault> {
+    for state in State::OPEN {
+        let listed = view.scan::<PaymentsByState>(Span::prefix(&state.key())).take(MOST_COUNTED);
+        let count = listed.map(|entry| entry.map(drop)).collect::<Result<Vec<()>, Fault>>()?.len();
+        backlog.payments.insert(state.as_str(), count as u64);
+    }
+    Ok(())
+}
+
+fn count_refunds(backlog: &mut Backlog, view: &View<'_>) -> Result<(), Fault> {
+    for entry in view.scan::<RefundsToSend>(Span::all()).take(MOST_COUNTED) {
+        entry?;
+        backlog.refunds_to_send += 1;
+    }
+    if failed_refunds_are_indexed(view)? {
+        for entry in view.scan::<FailedRefunds>(Span::all()).take(MOST_COUNTED) {
+            entry?;
+            backlog.refunds_failed += 1;
+        }
+    }
+    Ok(())
+}
+
+fn note_disputes(backlog: &mut Backlog, view: &View<'_>) -> Result<(), Fault> {
+    for entry in view.scan::<OpenDisputes>(Span::all()).take(MAX_WARNINGS) {
+        let (id, _) = entry?;
+        let Some(order) = view.get::<Orders>(&id)? else { continue };
+        note(
+            backlog,
+            id,
+            &order,
+            |warning| matches!(warning, Warning::Disputed { dispute, .. } if dispute.status.is_open()),
+        );
+    }
+    Ok(())
+}
+
+fn note(backlog: &mut Backlog, id: OrderId, order: &Order, is_urgent: impl Fn(&Warning) -> bool) {
+    for warning in Warning::all(id, order).into_iter().filter(is_urgent) {
+        let of_kind = backlog.payment_warnings.iter().filter(|(_, noted)| noted.code() == warning.code());
+        if of_kind.count() < MAX_WARNINGS {
+            backlog.payment_warnings.push((order.number, warning));
+        }
+    }
+}
+
+fn count_orders(
+    backlog: &mut Backlog,
+    view: &View<'_>,
+    now: Timestamp,
+    status: Status,
+    place: Place,
+) -> Result<Option<Place>, Fault> {
+    let mut span = Span::<OrdersByStatus>::prefix(&status.key());
+    if let Some(after) = place.0 {
+        span = span.resume_after(&(status.key(), after));
+    }
+    let (mut last, mut found) = (None, 0);
+    for entry in view.scan(span).take(RECORDS_PER_STEP) {
+        let ((_, id), _) = entry?;
+        (last, found) = (Some(id), found + 1);
+        let Some(order) = view.get::<Orders>(&id)? else { continue };
+        if let Some((_, attempt)) = order.open_attempt()
+            && found_by_status(attempt.state).contains(&status)
+            && let Some(count) = backlog.payments.get_mut(attempt.state.as_str())
+        {
+            *count += 1;
+        }
+        note(backlog, id, &order, |warning| match warning {
+            Warning::NotCaptured { expires_at, .. } => expires_at.since(now) <= AUTHORIZATION_NOTICE_MS,
+            Warning::AuthorizationEnded { .. } => true,
+            Warning::Disputed { .. } => false,
+        });
+        if status == Status::PendingPayment {
+            backlog.active_holds += 1;
+            backlog.payments_due += u64::from(is_due(id, &order, now));
+        }
+    }
+    Ok(place.next(last, found))
+}
+
+fn count_work(
+    backlog: &mut Backlog,
+    view: &View<'_>,
+    now: Timestamp,
+    place: Place,
+) -> Result<Option<Place>, Fault> {
+    let mut span = Span::<PaymentWork>::all();
+    if let Some(after) = place.0 {
+        span = span.resume_after(&after);
+    }
+    let (mut last, mut found) = (None, 0);
+    for entry in view.scan(span).take(RECORDS_PER_STEP) {
+        let (id, _) = entry?;
+        (last, found) = (Some(id), found + 1);
+        let due = view.get::<Orders>(&id)?.is_some_and(|order| is_due(id, &order, now));
+        backlog.payments_due += u64::from(due);
+    }
+    Ok(place.next(last, found))
+}
+
+/// Returns how many events the group is behind in its slowest partition. A partition without a committed offset
+/// counts from the first event.
+fn lag(view: &View<'_>, offsets: Vec<((String, u16), Offset)>) -> Result<u64, Fault> {
+    let mut read: BTreeMap<String, (u16, u64)> = BTreeMap::new();
+    for ((topic, _), offset) in offsets {
+        let (partitions, least) = read.entry(topic).or_insert((0, u64::MAX));
+        (*partitions, *least) = (*partitions + 1, (*least).min(offset.seq));
+    }
+    let last = queries::last_seq(view)?;
+    let mut lag = 0;
+    for (topic, (partitions, least)) in read {
+        let all = queries::topic(view, &topic)?.map_or(0, |topic| topic.partitions);
+        lag = lag.max(if partitions < all { last } else { last.saturating_sub(least) });
+    }
+    Ok(lag)
+}

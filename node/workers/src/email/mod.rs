@@ -1,0 +1,301 @@
+//! Sends mails that follow from events: derives each once, sends it, and records the result.
+//! The worker sends mails about accounts first (`account`).
+//!
+//! The worker logs each failed refund for the operator, because nothing repeats it automatically. It reads each
+//! event once in the whole cluster, whether the payment worker or a webhook reported the failure.
+//!
+//! The worker sends a mail before it records it as sent. After a crash in between, it sends the mail again. The
+//! `Message-ID` is the same (RFC 5322, section 3.6.4), so a mailbox shows the mail once.
+//!
+//! A deferred mail is tried for a month. When the server takes no mail at all, no mail is given up, however
+//! long that lasts. The worker then tries one mail at a time, and the others wait (`breaker`).
+
+mod account;
+mod compose;
+mod derive;
+mod findings;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::future::BoxFuture;
+use shop::email::{Delivery, Enqueue, Notification, QUEUE, Report, queries};
+use shop::lease::Fence;
+use storage::View;
+use tokio_util::task::AbortOnDropHandle;
+use tracing::field::Empty;
+use tracing::{Instrument, debug, info_span, warn};
+
+use self::account::PutOff;
+pub use self::findings::FindingMails;
+use shopnode_auth::AccountMailKeys;
+use shopnode_cluster::peers::OutsideService;
+use shopnode_integrations::email::MailError;
+use shopnode_telemetry::{adopt, mark_failed};
+
+use super::Mail;
+use super::breaker::{Breaker, Health, RoundHealth};
+use super::context::{WorkerContext, WorkerError, trace_of_order};
+use super::supervisor::{Fences, Pass, Reconciler};
+
+/// Batches of events read in one pass: their notifications fit into one command.
+const BATCHES_PER_PASS: usize = 100;
+/// Mails sent in one pass, and reported in one command.
+const MAILS_PER_PASS: usize = 50;
+/// The cursor stays in memory while this many events bring no mail. After that it is committed.
+const IDLE_EVENTS: u64 = 1_000;
+/// How long a deferred mail is tried. RFC 5321, section 4.5.4.1, asks for four to five days. Some of them may
+/// have passed before the server took any mail.
+const PATIENCE_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
+/// A deferred mail is tried at least this often, which matters when staff make it due again after that time.
+const LEAST_TRIES: u32 = 12;
+/// The pause after that many tries, from the same section.
+const LONG_PAUSE: Duration = Duration::from_secs(30 * 60);
+/// How often a mail is sent to a server that does not confirm it: it may arrive each time.
+const MOST_UNANSWERED: u32 = 12;
+
+/// The reconciler of the queue `notifications`.
+pub struct Notifications {
+    /// `None`: no mail server. The cursor still moves, so that a shop that switches mail on does not send old
+    /// ones.
+    mail: Option<Mail>,
+    /// The last event read, if that is after the committed cursor.
+    seen: u64,
+    breaker: Breaker,
+    /// How often the server got each mail without confirming it, since this worker started.
+    unanswered: BTreeMap<u64, u32>,
+    /// The keys that open the sealed mails about accounts.
+    keys: AccountMailKeys,
+    account_mails: PutOff,
+    findings: Option<FindingMails>,
+    /// Runs while this node has the lease.
+    mailing_findings: Option<AbortOnDropHandle<()>>,
+}
+
+/// The result of one try.
+struct Try {
+    delivery: Delivery,
+    server: Health,
+    is_unanswered: bool,
+}
+
+impl Try {
+    fn of(delivery: Delivery, server: Health) -> Self {
+        Self { delivery, server, is_unanswered: false }
+    }
+}
+
+impl Notifications {
+    pub fn new(mail: Option<Mail>, keys: AccountMailKeys) -> Self {
+        let breaker = Breaker::new("mail");
+        Self {
+            mail,
+            seen: 0,
+            breaker,
+            unanswered: BTreeMap::new(),
+            keys,
+            account_mails: PutOff::default(),
+            findings: None,
+            mailing_findings: None,
+        }
+    }
+
+    /// Returns a worker that also mails operators about findings.
+    pub fn with_findings(self, findings: Option<FindingMails>) -> Self {
+        Self { findings, ..self }
+    }
+
+    /// Derives notifications from new events. Returns whether more events may wait.
+    async fn derive(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
+        let (seen, now, version) = (self.seen, context.now(), context.active_version());
+        let query = move |view: &View<'_>| derive::after(view, seen, now, version, BATCHES_PER_PASS);
+        let mut found = context.read(query).await?;
+        if self.mail.is_none() {
+            found.items.clear();
+        }
+        context.metrics.shop.queue_lag(QUEUE, found.lag);
+        let is_quiet = found.items.is_empty() && found.failed_refunds.is_empty();
+        if is_quiet && found.up_to.saturating_sub(found.committed) < IDLE_EVENTS {
+            self.seen = found.up_to;
+            return Ok(found.more);
+        }
+        let enqueue = Enqueue { fence: fence.clone(), up_to: found.up_to, items: found.items };
+        context.submit(enqueue, None).await?;
+        self.seen = found.up_to;
+        // Logged only after the cursor has passed them, so that no other node logs them again.
+        for failed in &found.failed_refunds {
+            context.metrics.shop.refund_failed();
+            warn!(
+                order = %failed.order,
+                refund = %failed.refund,
+                amount = %failed.amount,
+                code = failed.code,
+                "a refund failed, and the shop still has the customer's money: retry with `shopctl payment \
+                 refund {}`",
+                failed.payment
+            );
+        }
+        Ok(found.more)
+    }
+
+    /// Sends due mails. Returns whether more may wait.
+    async fn send_due(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
+        let Some(mail) = &self.mail else { return Ok(false) };
+        let (now, most) = (context.now(), self.breaker.allowed(MAILS_PER_PASS));
+        if most == 0 {
+            return Ok(false);
+        }
+        let due = context.read(move |view| queries::due(view, now, most)).await?;
+        if due.is_empty() {
+            return Ok(false);
+        }
+        let is_full = due.len() == most;
+        // When the server takes no mail, the mails not yet tried stay due as they are.
+        let is_halted = &AtomicBool::new(false);
+        let unanswered = &self.unanswered;
+        let mut tries = futures::stream::iter(due)
+            .map(|(seq, notification)| async move {
+                if is_halted.load(Ordering::Relaxed) {
+                    return (seq, None);
+                }
+                let unanswered = unanswered.get(&seq).copied().unwrap_or(0);
+                (seq, Some(send(mail, context, seq, &notification, unanswered).await))
+            })
+            .buffer_unordered(context.parallel());
+        let (mut results, mut health, mut trouble) = (Vec::new(), RoundHealth::default(), None);
+        let mut without_answer = Vec::new();
+        while let Some((seq, tried)) = tries.next().await {
+            match tried {
+                Some(Ok(Try { delivery, server, is_unanswered })) => {
+                    without_answer.extend(is_unanswered.then_some(seq));
+                    results.push((seq, delivery));
+                    health.add(server);
+                    is_halted.store(health.is_failure(), Ordering::Relaxed);
+                }
+                Some(Err(error)) => trouble = Some(error),
+                None => {}
+            }
+        }
+        drop(tries);
+        for (seq, delivery) in &results {
+            if !matches!(delivery, Delivery::Retry { .. }) {
+                self.unanswered.remove(seq);
+            }
+        }
+        for seq in without_answer {
+            *self.unanswered.entry(seq).or_default() += 1;
+        }
+        self.breaker.record(context, health);
+        if !results.is_empty() {
+            context.submit(Report { fence: fence.clone(), results }, None).await?;
+        }
+        trouble.map_or(Ok(is_full && !self.breaker.is_open()), Err)
+    }
+}
+
+impl Reconciler for Notifications {
+    fn name(&self) -> &'static str {
+        QUEUE
+    }
+
+    fn needs(&self) -> Option<OutsideService> {
+        Some(OutsideService::Mail)
+    }
+
+    fn is_busy(&self, _queue: &str) -> bool {
+        self.findings.as_ref().is_some_and(|findings| findings.sending.try_lock().is_err())
+    }
+
+    fn begin(&mut self, _queue: &str) {
+        self.seen = 0;
+        self.unanswered.clear();
+        self.account_mails.forget();
+        self.mailing_findings = None;
+    }
+
+    fn pass<'a>(
+        &'a mut self,
+        context: &'a WorkerContext,
+        fences: &'a Fences,
+    ) -> BoxFuture<'a, Result<Pass, WorkerError>> {
+        Box::pin(async move {
+            let Some(fence) = fences.of(QUEUE) else {
+                // The node that does the work now reports its lag.
+                context.metrics.shop.forget_queue_lag(QUEUE);
+                self.breaker.reset(context);
+                return Ok(Pass::Idle);
+            };
+            if let (Some(findings), Some(mail), None) = (&self.findings, &self.mail, &self.mailing_findings) {
+                let mailing = findings.clone().run(context.clone(), mail.clone(), fence.clone());
+                self.mailing_findings = Some(AbortOnDropHandle::new(tokio::spawn(mailing)));
+            }
+            let more_account_mails = match &self.mail {
+                Some(mail) => {
+                    let by = (mail, &self.keys);
+                    self.account_mails.send_account_mails(by, context, fence, &mut self.breaker).await?
+                }
+                None => false,
+            };
+            let more_events = self.derive(context, fence).await?;
+            let more_mails = self.send_due(context, fence).await?;
+            Ok(if more_account_mails || more_events || more_mails { Pass::More } else { Pass::Idle })
+        })
+    }
+}
+
+/// Tries to send one mail. `unanswered` counts the earlier tries that the server did not confirm.
+async fn send(
+    mail: &Mail,
+    context: &WorkerContext,
+    seq: u64,
+    notification: &Notification,
+    unanswered: u32,
+) -> Result<Try, WorkerError> {
+    let composing = notification.clone();
+    let domain = mail.domain.clone();
+    let query = move |view: &View<'_>| {
+        let index = shop::broker::queries::event_at(view, seq)?.map(|cause| cause.index);
+        Ok((compose::mail(view, seq, &composing, &domain)?, trace_of_order(view, composing.order)?, index))
+    };
+    let (composed, trace, index) = context.read(query).await?;
+    let Some(letter) = composed else {
+        let reason = "the order's personal data was erased".to_owned();
+        return Ok(Try::of(Delivery::Failed { reason }, Health::Unknown));
+    };
+    let kind = notification.kind.as_str();
+    let span = info_span!("notification", kind, order = %notification.order, seq, index, trace_id = Empty);
+    adopt(&span, trace.as_ref());
+    let sent = mail.mailer.send(&letter).instrument(span.clone()).await;
+    context.metrics.shop.effect("mail", sent.as_ref().map_or_else(|error| error.code(), |()| "ok"));
+    let Err(error) = sent else { return Ok(Try::of(Delivery::Sent, Health::Available)) };
+    mark_failed(&span);
+    let _in_trace = span.enter();
+    let tries = notification.tries + 1;
+    let is_old = context.now().since(notification.created_at) >= PATIENCE_MILLIS;
+    let (is_over, server) = match &error {
+        MailError::Permanent { .. } => (true, Health::Unknown),
+        MailError::Temporary { .. } => (is_old && tries >= LEAST_TRIES, Health::Unknown),
+        MailError::Unavailable { .. } => {
+            (false, Health::Unavailable { reason: error.to_string(), retry_after: Duration::ZERO })
+        }
+        // The mail may have arrived each time.
+        MailError::Unanswered { .. } => (unanswered + 1 >= MOST_UNANSWERED, Health::Unknown),
+    };
+    if is_over {
+        warn!(cause_seq = seq, kind, tries, %error, "giving up on an email");
+        return Ok(Try::of(Delivery::Failed { reason: error.to_string() }, server));
+    }
+    debug!(cause_seq = seq, kind, tries, %error, "an email will be retried later");
+    // While the server takes no mail, only one mail at a time is tried, so the pause may stay short.
+    let is_put_off = matches!(error, MailError::Temporary { .. });
+    let pause = if tries >= LEAST_TRIES && is_put_off { LONG_PAUSE } else { context.backoff(tries) };
+    let at = context.now().plus_millis(pause.as_millis() as u64);
+    let is_unanswered = matches!(error, MailError::Unanswered { .. });
+    Ok(Try { delivery: Delivery::Retry { at }, server, is_unanswered })
+}

@@ -1,0 +1,378 @@
+//! Tests of the mail worker: a shop of one node, and a real SMTP server that fails on demand.
+
+use std::sync::Arc;
+
+use shop::actor::Caller;
+use shop::catalog::{Backorder, CreateProduct};
+use shop::cluster::RaiseActiveVersion;
+use shop::email::{Kind, Notification, Notifications as Records, RetryNotification, Status};
+use shop::ids::{PaymentId, RefundId};
+use shop::inventory::{CreateLocation, SetStock};
+use shop::lease::{Fence, TakeLease};
+use shop::order::{self, CancelOrder};
+use shop::payment::{
+    IndexFailedRefunds, Observe, PaymentReport, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
+    RequestRefund, Source,
+};
+use shop::user::{self, RequestSignInCode};
+use shop::{Actor, Command, Currency, Money, Outcome};
+use shopnode_auth::{AccountMail, AccountMailKeys, Message};
+use shopnode_base::config::Config;
+use shopnode_base::language::Language;
+use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::peers::Condition;
+use shopnode_cluster::testing::{Cluster, LIMIT, until};
+use shopnode_integrations::email::smtp::testing::{Protection, Script, Scripted};
+use shopnode_integrations::email::{Mailer, MailerConfig, Security};
+use shopnode_telemetry::Metrics;
+use shopnode_telemetry::metrics::Backlog;
+use storage::{Read, Span};
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+
+use super::{LEAST_TRIES, MOST_UNANSWERED, Notifications, PATIENCE_MILLIS, derive};
+use crate::backlog::Part;
+use crate::fixtures::{Log, free_sample, order_by_card, order_of_sample};
+use crate::supervisor::Supervisor;
+use crate::{Mail, WorkerContext};
+
+const HOUR: u64 = 60 * 60 * 1_000;
+
+struct Bench {
+    cluster: Cluster,
+    server: Scripted,
+    metrics: Metrics,
+    keys: AccountMailKeys,
+}
+
+impl Bench {
+    /// Starts a shop with this many orders, each of which has a mail due, and a server that answers by the
+    /// script.
+    async fn new(orders: usize, script: Script) -> Bench {
+        let server = Scripted::start(Protection::None, script).await;
+        let directory = tempfile::tempdir().unwrap();
+        let keys = AccountMailKeys::new(Arc::new(SealKey::create(directory.path()).unwrap())).unwrap();
+        let (cluster, metrics) = (Cluster::over_quic(1).await, Metrics::new().unwrap());
+        let bench = Bench { cluster, server, metrics, keys };
+        for to in 2..=3 {
+            bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+        }
+        bench.run(CreateLocation { name: "Main".into() }).await;
+        bench.run(CreateProduct { content: free_sample() }).await;
+        let sku = "sample-1".parse().unwrap();
+        bench.run(SetStock { sku, location: None, on_hand: 1_000, if_on_hand: None }).await;
+        for _ in 0..orders {
+            bench.run(order_of_sample(None)).await;
+        }
+        bench
+    }
+
+    async fn run(&self, command: impl Into<Command>) -> Outcome {
+        let proposer = &self.cluster.replica(1).proposer;
+        proposer.run(Actor::System, command.into()).await.unwrap().result.unwrap()
+    }
+
+    /// Reports what a webhook says.
+    async fn hear(&self, report: Report) {
+        let (provider, source) = (Provider::Sandbox, Source::Webhook);
+        self.run(Observe { fence: None, provider, source, report }).await;
+    }
+
+    /// Places an order of 9.99 EUR that is paid by card.
+    async fn paid_order(&self) -> PaymentId {
+        let mut content = free_sample();
+        (content.title, content.slug) = ("Tea".into(), "tea".parse().unwrap());
+        content.variants[0].sku = "TEA-1".parse().unwrap();
+        content.variants[0].prices = vec![Money::new(999, Currency::EUR)];
+        content.variants[0].backorder = Backorder::Allow;
+        self.run(CreateProduct { content }).await;
+        let placed = self.run(order_by_card()).await;
+        let Outcome::Order(order::Outcome::Order(order, _)) = placed else { panic!("{placed:?}") };
+        let payment = PaymentId::of(order, 1);
+        let paid = PaymentReport {
+            payment: Some(payment),
+            object: "pi_1".into(),
+            status: PaymentStatus::Captured,
+            amount: Money::new(999, Currency::EUR),
+            authorized: 999,
+            captured: 999,
+            next_action: None,
+            failure: None,
+            capture_before: None,
+        };
+        self.hear(Report::Payment(paid)).await;
+        payment
+    }
+
+    /// A context with short pauses between tries.
+    fn context(&self) -> WorkerContext {
+        let mut settings = Config::default().workers;
+        (settings.interval_ms, settings.retry_min_ms, settings.retry_max_ms) = (50, 1, 2);
+        WorkerContext::new(
+            self.cluster.replica(1).clone(),
+            self.cluster.clock(1),
+            self.metrics.clone(),
+            settings,
+        )
+    }
+
+    fn worker(&self) -> Notifications {
+        let from = "shop@shop.example";
+        let config = MailerConfig::new("127.0.0.1", self.server.port, Security::Plain, from);
+        let mailer = Arc::new(Mailer::new(&config).unwrap());
+        Notifications::new(
+            Some(Mail { mailer, domain: "shop.example".into(), public_base: "https://shop.example".into() }),
+            self.keys.clone(),
+        )
+    }
+
+    fn work(&self) -> (CancellationToken, JoinHandle<()>) {
+        let replica = self.cluster.replica(1);
+        replica.peers.set_condition(|| Condition {
+            works: true,
+            unready: Vec::new(),
+            ..Condition::starting()
+        });
+        let stop = CancellationToken::new();
+        let supervisor = Supervisor {
+            context: self.context(),
+            node: 1,
+            applied: replica.host.applied(),
+            present: replica.peers.watch(),
+            stop: stop.clone(),
+        };
+        (stop, tokio::spawn(supervisor.run(Box::new(self.worker()))))
+    }
+
+    /// Restarts the node with its clock this much ahead of the start.
+    async fn away(&mut self, ahead_ms: u64) {
+        self.cluster.stop(1).await;
+        self.cluster.restart_with_clock(1, ahead_ms as i64).await;
+        self.cluster.replica(1).ready(LIMIT).await.unwrap();
+    }
+
+    fn notifications(&self) -> Vec<(u64, Notification)> {
+        let view = self.cluster.replica(1).store.view().in_scope(STORE);
+        view.scan::<Records>(Span::all()).map(Result::unwrap).collect()
+    }
+
+    fn count(&self, status: Status) -> usize {
+        self.notifications().iter().filter(|(_, found)| found.state.status() == status).count()
+    }
+
+    fn tries(&self) -> u32 {
+        self.notifications().iter().map(|(_, found)| found.tries).sum()
+    }
+
+    fn is_held_back(&self) -> bool {
+        self.metrics.render().unwrap().contains(r#"shopnode_effects_held_back{kind="mail"} 1"#)
+    }
+}
+
+async fn end((stop, worker): (CancellationToken, JoinHandle<()>)) {
+    stop.cancel();
+    worker.await.unwrap();
+}
+
+// Runs on one thread, so that the test captures the worker's log.
+#[tokio::test]
+async fn a_server_that_accepts_nothing_loses_no_mail_and_is_logged_once() {
+    let mut bench = Bench::new(40, vec![("connect", "554 no service for you")]).await;
+    let (log, _logged) = Log::begin();
+    let worker = bench.work();
+    until("the server is not tried again", || bench.server.connections() >= 20).await;
+    assert!(bench.is_held_back());
+    end(worker).await;
+    // The outage lasts over a weekend.
+    bench.away(72 * HOUR).await;
+    assert_eq!(bench.count(Status::Pending), 40);
+    assert!(bench.notifications().iter().any(|(_, found)| found.tries == 0), "not all are tried in vain");
+    assert_eq!((log.count("sending is paused"), log.count("554")), (1, 1), "once, and no line a mail");
+
+    bench.server.answer(vec![("RCPT", "550 5.4.5 Daily user sending limit exceeded")]);
+    let worker = bench.work();
+    let before = bench.server.connections();
+    until("the quota is not met", || bench.server.connections() >= before + 20).await;
+    assert_eq!(
+        (bench.count(Status::Pending), log.count("sending is paused")),
+        (40, 2),
+        "another reason is news"
+    );
+    bench.server.answer(Vec::new());
+    until("not all mails are sent", || bench.count(Status::Sent) == 40).await;
+    end(worker).await;
+    assert_eq!((log.count("sending is paused"), log.count("sending has resumed")), (2, 1));
+    assert!(!bench.is_held_back());
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_deferred_mail_is_tried_for_a_month_and_again_when_staff_ask() {
+    let mut bench = Bench::new(1, vec![("RCPT", "451 4.7.1 greylisted")]).await;
+    let worker = bench.work();
+    until("it is not tried often", || bench.tries() >= LEAST_TRIES).await;
+    end(worker).await;
+    assert_eq!((bench.count(Status::Pending), bench.tries()), (1, LEAST_TRIES), "now the pauses are long");
+    assert!(!bench.is_held_back(), "others may leave");
+
+    bench.away(PATIENCE_MILLIS - HOUR).await;
+    let worker = bench.work();
+    until("it is not tried again", || bench.tries() > LEAST_TRIES).await;
+    end(worker).await;
+    assert_eq!(bench.count(Status::Pending), 1);
+
+    bench.away(PATIENCE_MILLIS + HOUR).await;
+    let worker = bench.work();
+    until("it is not given up", || bench.count(Status::Failed) == 1).await;
+    let seq = bench.notifications()[0].0;
+    bench.server.answer(vec![("RCPT", "451 4.7.1 greylisted for a moment")]);
+    bench.run(RetryNotification { seq }).await;
+    until("it is not tried again for staff", || bench.tries() >= 2).await;
+    bench.server.answer(Vec::new());
+    until("it is not sent", || bench.count(Status::Sent) == 1).await;
+    end(worker).await;
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_mail_that_the_server_never_confirms_is_not_sent_for_ever() {
+    let bench = Bench::new(1, vec![("connect", "554 no service for you")]).await;
+    let worker = bench.work();
+    // Tries from before, which the server refused, do not count.
+    until("it is not tried often", || bench.tries() >= LEAST_TRIES).await;
+    bench.server.answer(vec![(".", "hang up")]);
+    until("it is not given up", || bench.count(Status::Failed) == 1).await;
+    let given = bench.server.said().iter().filter(|line| *line == ".").count();
+    assert_eq!(given, MOST_UNANSWERED as usize);
+    end(worker).await;
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn an_outage_ends_no_mail_however_long_it_is() {
+    let mut bench = Bench::new(1, vec![("connect", "554 no service for you")]).await;
+    let worker = bench.work();
+    until("it is not tried often", || bench.tries() >= LEAST_TRIES).await;
+    end(worker).await;
+    bench.away(PATIENCE_MILLIS + HOUR).await;
+    let before = bench.tries();
+    let worker = bench.work();
+    until("it is not tried again", || bench.tries() > before).await;
+    assert_eq!(bench.count(Status::Pending), 1);
+    bench.server.answer(Vec::new());
+    until("it is not sent", || bench.count(Status::Sent) == 1).await;
+    end(worker).await;
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_failed_refund_is_logged_once_for_the_operator() {
+    let bench = Bench::new(0, Vec::new()).await;
+    let payment = bench.paid_order().await;
+    let order = payment.order();
+    bench.run(CancelOrder { order, caller: Caller::Staff }).await;
+    let failed = RefundReport {
+        refund: Some(RefundId::of(order, 1)),
+        object: "re_1".into(),
+        status: RefundStatus::Failed,
+        amount: Money::new(999, Currency::EUR),
+        failure: Some("expired_or_canceled_card".into()),
+    };
+    bench.hear(Report::Refund(failed)).await;
+    let (log, _logged) = Log::begin();
+    let counted = || bench.metrics.render().unwrap().contains("shopnode_refunds_failed_total 1\n");
+    for _ in ["the first worker", "and the one that takes over"] {
+        let worker = bench.work();
+        until("it is not counted", counted).await;
+        until("the mails are not sent", || bench.count(Status::Sent) >= 1).await;
+        end(worker).await;
+        let sentence = format!("retry with `shopctl payment refund {payment}`");
+        assert_eq!((log.count("a refund failed"), log.count(&sentence)), (1, 1));
+        assert_eq!(log.count(&format!("order={order}")), 1);
+    }
+
+    let waiting = || {
+        let view = bench.cluster.replica(1).store.view().in_scope(STORE);
+        let mut backlog = Backlog::default();
+        crate::backlog::step(&mut backlog, &view, bench.cluster.clock(1).now(), Part::FIRST).unwrap();
+        backlog.refunds_failed
+    };
+    assert_eq!(waiting(), 0, "nothing is known without an index");
+    for to in 4..=8 {
+        bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+    }
+    bench.run(TakeLease { queue: "retention".into(), holder: 1, after_epoch: 0 }).await;
+    let fence = Fence { queue: "retention".into(), epoch: 1 };
+    bench.run(IndexFailedRefunds { fence, orders: 100 }).await;
+    assert_eq!(waiting(), 1);
+    bench.run(RequestRefund { payment, amount: None }).await;
+    assert_eq!(waiting(), 0, "it is sent again");
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn the_customer_hears_that_a_confirmed_order_is_canceled_once_every_program_knows_of_it() {
+    let bench = Bench::new(0, Vec::new()).await;
+    let paid = bench.paid_order().await.order();
+    let Outcome::Order(order::Outcome::Order(waiting, _)) = bench.run(order_by_card()).await else {
+        panic!("no order")
+    };
+    for order in [paid, waiting] {
+        bench.run(CancelOrder { order, caller: Caller::Staff }).await;
+    }
+    let follows = |active_version| {
+        let view = bench.cluster.replica(1).store.view().in_scope(STORE);
+        let found = derive::after(&view, 0, bench.cluster.clock(1).now(), active_version, 100).unwrap();
+        found.items.iter().map(|item| (item.kind, item.order)).collect::<Vec<_>>()
+    };
+    assert_eq!(follows(7), [(Kind::Confirmed, paid)]);
+    assert_eq!(
+        follows(8),
+        [(Kind::Confirmed, paid), (Kind::Canceled, paid)],
+        "nobody waits for the other one"
+    );
+
+    for to in 4..=8 {
+        bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+    }
+    let worker = bench.work();
+    until("the mails are not sent", || bench.count(Status::Sent) == 2).await;
+    end(worker).await;
+    let is_subject = |line: &&String| line.starts_with("Subject:") && line.ends_with("canceled");
+    assert_eq!(bench.server.said().iter().filter(is_subject).count(), 1, "{:?}", bench.server.said());
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_code_goes_before_all_other_mails_and_is_gone_once_it_is_sent() {
+    let bench = Bench::new(3, vec![("RCPT", "451 4.7.1 greylisted")]).await;
+    for to in 4..=8 {
+        bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+    }
+    let mail = AccountMail {
+        to: "eve@example.com".into(),
+        language: Language::German,
+        message: Message::SignInCode("12345678".into()),
+    };
+    let mail = bench.keys.seal(&mail).unwrap();
+    bench
+        .run(RequestSignInCode { address: [1; 32], device: [1; 16], is_known: false, tag: [1; 32], mail })
+        .await;
+    let waiting = || {
+        let view = bench.cluster.replica(1).store.view().in_scope(STORE);
+        user::account_mails(&view, 9).unwrap().len()
+    };
+    let worker = bench.work();
+    let first = || bench.server.said().into_iter().find(|line| line.starts_with("RCPT"));
+    until("the code is not tried", || first().is_some()).await;
+    let first = first().unwrap();
+    assert!(first.contains("eve@example.com") && waiting() == 1, "{first}");
+    bench.server.answer(Vec::new());
+    until("the code is not sent", || waiting() == 0).await;
+    until("the mails are not sent", || bench.count(Status::Sent) == 3).await;
+    end(worker).await;
+    let said = bench.server.said();
+    assert_eq!(said.iter().filter(|line| *line == "12345678").count(), 1, "{said:?}");
+    bench.cluster.close().await;
+}

@@ -1,0 +1,124 @@
+//! Background work: reconcilers that compare the committed state with what should be, and act on the difference.
+//!
+//! The workers own when a pass runs, how often a call is retried, and which node works. That node holds a
+//! lease, whose epoch goes with every command.
+//!
+//! The workers keep nothing that a crash could lose. A restarted worker finds all remaining work in the
+//! committed state.
+
+mod assignment;
+pub mod backlog;
+mod breaker;
+pub mod certificate;
+pub mod consumers;
+mod context;
+pub mod email;
+#[cfg(any(test, feature = "testing"))]
+pub mod fixtures;
+pub mod payments;
+mod retention;
+pub mod sms;
+mod supervisor;
+mod tax;
+
+use std::sync::Arc;
+
+use shopnode_auth::AccountMailKeys;
+use shopnode_base::clock::SystemClock;
+use shopnode_base::config::Workers as Settings;
+use shopnode_cluster::replica::Replica;
+use shopnode_integrations::email::Mailer;
+use shopnode_integrations::sms::Twilio;
+use shopnode_integrations::stripe::Stripe;
+use shopnode_telemetry::Metrics;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+pub use context::{WorkerContext, trace_of_order};
+
+/// Holds what the workers need.
+pub struct Resources {
+    pub replica: Replica,
+    pub clock: SystemClock,
+    pub metrics: Metrics,
+    /// This node's id, under which it holds leases.
+    pub node: u64,
+    pub settings: Settings,
+    /// Payment providers by the name that orders carry.
+    pub providers: payments::Providers,
+    /// `None`: the worker sends no mail and queues none.
+    pub mail: Option<Mail>,
+    /// `None`: nobody wants mails about findings.
+    pub findings: Option<email::FindingMails>,
+    /// Opens the mails about accounts.
+    pub account_mails: AccountMailKeys,
+    /// `None`: the worker sends no text messages and queues none.
+    pub sms: Option<Arc<Twilio>>,
+    /// `None`: no tax is recorded at Stripe.
+    pub tax: Option<Arc<Stripe>>,
+    /// `None`: the certificate for clients comes from files, or there is none.
+    pub certificate: Option<certificate::Orders>,
+}
+
+/// The connection to the mail server.
+#[derive(Clone)]
+pub struct Mail {
+    pub mailer: Arc<Mailer>,
+    /// The part of `Message-ID` after the `@`.
+    pub domain: String,
+    /// The URL with which links begin.
+    pub public_base: String,
+}
+
+/// Running workers.
+#[derive(Debug)]
+pub struct Workers {
+    stop: CancellationToken,
+    tasks: TaskTracker,
+}
+
+impl Workers {
+    /// Starts one task for each kind of work. Each task decides continuously which of its queues this node
+    /// serves.
+    pub fn start(resources: Resources) -> Self {
+        let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+        if resources.settings.enabled {
+            let (applied, present) = (resources.replica.host.applied(), resources.replica.peers.watch());
+            let context =
+                WorkerContext::new(resources.replica, resources.clock, resources.metrics, resources.settings);
+            let supervise = |reconciler| {
+                let supervisor = supervisor::Supervisor {
+                    context: context.for_another(),
+                    node: resources.node,
+                    applied: applied.clone(),
+                    present: present.clone(),
+                    stop: stop.clone(),
+                };
+                tasks.spawn(supervisor.run(reconciler));
+            };
+            supervise(
+                Box::new(payments::Payments::new(resources.providers)) as Box<dyn supervisor::Reconciler>
+            );
+            let notifications = email::Notifications::new(resources.mail, resources.account_mails);
+            supervise(Box::new(notifications.with_findings(resources.findings)));
+            supervise(Box::new(sms::Sms::new(resources.sms)));
+            supervise(Box::<retention::Retention>::default());
+            if let Some(stripe) = resources.tax {
+                supervise(Box::new(tax::TaxTransactions::new(stripe)));
+            }
+            match resources.certificate {
+                Some(orders) => supervise(Box::new(certificate::Certificates::new(orders))),
+                None => supervise(Box::new(certificate::NoCertificates)),
+            }
+        }
+        tasks.close();
+        Self { stop, tasks }
+    }
+
+    /// Starts no new work, waits for running work, and gives the leases back. The next start finds again what
+    /// the caller does not wait for.
+    pub async fn stop(&self) {
+        self.stop.cancel();
+        self.tasks.wait().await;
+    }
+}

@@ -1,0 +1,264 @@
+//! Looks payments and refunds up at the provider: whether a call was executed, and with what result.
+
+use shop::ids::RefundId;
+use shop::payment::{Call, MarkSending, Provider, ReportAbsent, ReportNoAnswer, Step};
+use shopnode_integrations::payment::{
+    CallError, Cancel, Confirm, Find, IdempotencyKey, Observed, PaymentProvider, PaymentStatus, Retrieve,
+};
+use shopnode_telemetry::format_traceparent;
+use tracing::{error, info};
+
+use super::super::context::WorkerError;
+use super::call_context::seconds;
+use super::failure::Failure;
+use super::perform::{Answer, Work};
+
+/// How long after the first request an unconfirmed payment may still be confirmed.
+const CONFIRMED_FOR_MS: u64 = 60 * 60 * 1_000;
+
+/// What the provider shows about a call that another cluster may have made.
+pub(super) enum EarlierCall {
+    /// The call was not made.
+    NotMade,
+    /// The call was made, and its result is now committed.
+    Recorded,
+    /// The provider's response does not decide it.
+    Unknown,
+}
+
+impl Work<'_> {
+    /// Asks the provider whether the earlier cluster has made this call.
+    ///
+    /// When that stays unknown, the worker records the call as one without a response, so that staff see an
+    /// unknown payment. The worker then searches again after growing pauses. It does not send the call before a
+    /// search was complete.
+    pub(super) async fn find_earlier_call(
+        &self,
+        adapter: &dyn PaymentProvider,
+        step: &Step,
+        call: Call,
+        provider: Provider,
+    ) -> Result<EarlierCall, WorkerError> {
+        let seen = match step {
+            Step::Refund { object, .. } => self.find_refund(adapter, call, object.as_deref()).await,
+            _ => {
+                let found = self.find(adapter, call).await;
+                // The confirmation below asks for money. With the call committed first, another node continues
+                // if this one fails.
+                if found
+                    .as_ref()
+                    .is_ok_and(|found| found.iter().any(|seen| seen.status.is_before_confirmation()))
+                {
+                    self.submit(MarkSending { fence: self.fence.clone(), call }).await?;
+                }
+                self.confirm(adapter, call, found).await
+            }
+        };
+        match seen {
+            Ok(answers) if answers.is_empty() => return Ok(EarlierCall::NotMade),
+            Ok(answers) if self.observe_all(provider, &answers).await? => return Ok(EarlierCall::Recorded),
+            Ok(_) => {
+                error!(%call, "the provider's record does not match this call: look it up at the provider")
+            }
+            Err(error) if error.code() == LOOK_UP => {
+                error!(%call, %error, "this call may have been made before the shop was restored from a backup: look it up \
+                     at the provider");
+            }
+            Err(error) => {
+                info!(%call, %error, "the provider did not report whether this call was already made")
+            }
+        }
+        let fence = self.fence.clone();
+        self.submit(MarkSending { fence: fence.clone(), call }).await?;
+        self.submit(ReportNoAnswer { fence, call }).await?;
+        Ok(EarlierCall::Unknown)
+    }
+
+    /// Finds the payments that the provider has for the attempt, without those that failed calls left behind.
+    pub(super) async fn find(
+        &self,
+        provider: &dyn PaymentProvider,
+        call: Call,
+    ) -> Result<Vec<Observed>, CallError> {
+        let request = Find {
+            attempt_id: call.payment.to_string(),
+            created_from_s: self.call_context.window.0,
+            created_to_s: self.call_context.window.1,
+            now_s: seconds(self.context.now()),
+            traceparent: self.trace.as_ref().map(format_traceparent),
+        };
+        let found = provider.find(&request).await;
+        self.count("payment.find", &found);
+        let found = found?;
+        let is_there = found.payments.iter().any(|payment| !payment.status.is_idle());
+        if !is_there && !found.complete {
+            return Err(unknown("the search was incomplete"));
+        }
+        self.without_leftovers(provider, found.payments).await
+    }
+
+    /// Removes payments that failed calls left behind. A failed request may still have created a payment, even
+    /// much later, beside the one that pays the order. Such a payment was never confirmed, so nobody is
+    /// charged.
+    ///
+    /// If none of several payments was confirmed, the worker cannot tell which one to confirm. It cancels them
+    /// all, and the customer can pay the order again.
+    async fn without_leftovers(
+        &self,
+        provider: &dyn PaymentProvider,
+        mut payments: Vec<Observed>,
+    ) -> Result<Vec<Observed>, CallError> {
+        if payments.len() < 2 {
+            return Ok(payments);
+        }
+        if !payments.iter().all(|payment| payment.status.is_idle()) {
+            payments.retain(|payment| !payment.status.is_idle());
+            return Ok(payments);
+        }
+        for payment in &mut payments {
+            if payment.status != PaymentStatus::Canceled {
+                *payment = self.cancel_leftover(provider, payment.provider_id.clone()).await?;
+            }
+        }
+        payments.truncate(1);
+        Ok(payments)
+    }
+
+    async fn cancel_leftover(
+        &self,
+        provider: &dyn PaymentProvider,
+        provider_id: String,
+    ) -> Result<Observed, CallError> {
+        let key = IdempotencyKey::of_leftover(&provider_id, self.call_context.tries);
+        let traceparent = self.trace.as_ref().map(format_traceparent);
+        let canceled = provider.cancel(&Cancel { key, provider_id, traceparent }).await;
+        self.count("payment.cancel", &canceled);
+        // After any failure, a refusal included, the next look-up shows the payment's state.
+        let canceled =
+            canceled.map_err(|error| unknown(&format!("an abandoned payment was not canceled: {error}")))?;
+        match canceled.status {
+            PaymentStatus::Canceled => Ok(canceled),
+            _ => Err(unknown("an abandoned payment is not canceled yet")),
+        }
+    }
+
+    pub(super) async fn look_up(
+        &self,
+        call: Call,
+        of_refund: bool,
+        provider: Provider,
+        object: Option<String>,
+    ) -> Result<(), WorkerError> {
+        let adapter = self.provider(provider)?;
+        let traceparent = self.trace.as_ref().map(format_traceparent);
+        let looked = match (of_refund, object) {
+            (false, Some(provider_id)) => {
+                let seen = adapter.retrieve(&Retrieve { provider_id, traceparent }).await;
+                self.count("payment.retrieve", &seen);
+                self.confirm(adapter.as_ref(), call, seen.map(|observed| vec![observed])).await
+            }
+            (false, None) => {
+                let found = self.find(adapter.as_ref(), call).await;
+                self.confirm(adapter.as_ref(), call, found).await
+            }
+            (true, Some(provider_id)) => {
+                let seen = adapter.retrieve_refund(&Retrieve { provider_id, traceparent }).await;
+                self.count("refund.retrieve", &seen);
+                seen.map(|observed| vec![Answer::Refund(observed)])
+            }
+            (true, None) => {
+                self.find_refund(adapter.as_ref(), call, self.call_context.payment.as_deref()).await
+            }
+        };
+        match looked {
+            Ok(answers) if answers.is_empty() => {
+                self.submit(ReportAbsent { fence: self.fence.clone(), call }).await
+            }
+            Ok(answers) if self.observe_all(provider, &answers).await? => Ok(()),
+            // None of it belongs to the order. Recorded, so that the next look-up waits longer.
+            Ok(_) => self.submit(ReportNoAnswer { fence: self.fence.clone(), call }).await,
+            Err(error) => {
+                info!(%call, %error, "a payment lookup returned no result");
+                // Recorded, so that the next look-up waits longer; it changes nothing else.
+                self.submit(ReportNoAnswer { fence: self.fence.clone(), call }).await
+            }
+        }
+    }
+
+    /// Returns the payments, after confirming one that was created but not confirmed because the provider
+    /// failed in between. A confirmation may be repeated under any key, because a payment is charged once
+    /// (<https://docs.stripe.com/payments/paymentintents/lifecycle>). A payment that cannot be confirmed waits
+    /// for the shopper.
+    async fn confirm(
+        &self,
+        provider: &dyn PaymentProvider,
+        call: Call,
+        seen: Result<Vec<Observed>, CallError>,
+    ) -> Result<Vec<Answer>, CallError> {
+        let mut seen = seen?;
+        if let [payment] = seen.as_mut_slice()
+            && payment.status == PaymentStatus::RequiresConfirmation
+            && call.operation == shop::payment::Operation::Authorize
+            && self.call_context.wanted
+            && self.call_context.tried_ms < CONFIRMED_FOR_MS
+        {
+            let key = IdempotencyKey::of_confirmation(&call, self.call_context.tries.max(1));
+            let (provider_id, return_path) = (payment.provider_id.clone(), self.return_path());
+            let traceparent = self.trace.as_ref().map(format_traceparent);
+            let request = Confirm { key, provider_id, return_path, traceparent };
+            let confirmed = provider.confirm(&request).await;
+            self.count("payment.confirm", &confirmed);
+            match confirmed.map_err(|error| Failure::of(error, 0)) {
+                Ok(observed) => *payment = observed,
+                Err(Failure::Shown(observed)) => *payment = *observed,
+                Err(Failure::Refused(code)) => info!(%call, code, "the provider did not confirm a payment"),
+                Err(Failure::Retry | Failure::LookUp) => return Err(unknown("not confirmed yet")),
+            }
+        }
+        Ok(seen.into_iter().map(Answer::Payment).collect())
+    }
+
+    /// Finds a refund whose response was lost, by its payment. `payment` is the provider's id of the payment, if
+    /// known.
+    async fn find_refund(
+        &self,
+        provider: &dyn PaymentProvider,
+        call: Call,
+        payment: Option<&str>,
+    ) -> Result<Vec<Answer>, CallError> {
+        let wanted = RefundId::of(self.order, call.refund_ordinal()).to_string();
+        let payments = match payment {
+            Some(payment) => {
+                let traceparent = self.trace.as_ref().map(format_traceparent);
+                let seen =
+                    provider.retrieve(&Retrieve { provider_id: payment.to_owned(), traceparent }).await;
+                self.count("payment.retrieve", &seen);
+                vec![seen?]
+            }
+            None => self.find(provider, call).await?,
+        };
+        if payments.is_empty() {
+            // The payment was captured, so a search that does not find it proves nothing about its refunds.
+            return Err(unknown("no payment found yet"));
+        }
+        for payment in payments {
+            let shown =
+                payment.refunds.into_iter().find(|refund| refund.refund_id.as_deref() == Some(&wanted));
+            match shown {
+                Some(refund) => return Ok(vec![Answer::Refund(refund)]),
+                None if !payment.refunds_complete => {
+                    return Err(unknown("the provider did not list all refunds"));
+                }
+                None => {}
+            }
+        }
+        Ok(Vec::new())
+    }
+}
+
+/// The code of a response that proves nothing.
+const LOOK_UP: &str = "look_up";
+
+pub(super) fn unknown(detail: &str) -> CallError {
+    CallError::Unknown { code: LOOK_UP.to_owned(), detail: detail.to_owned() }
+}

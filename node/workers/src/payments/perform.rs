@@ -1,0 +1,297 @@
+//! Executes the payment steps of one order until nothing is left to do, or the next step has to wait.
+
+use std::sync::Arc;
+
+use shop::Code;
+use shop::command::Trace;
+use shop::ids::OrderId;
+use shop::lease::Fence;
+use shop::order::{ExpireOrder, Orders};
+use shop::payment::{
+    Call, MarkSending, Observe, Outcome, Provider, ReportKeptError, ReportNoAnswer, ReportRefused, Step,
+    next_step,
+};
+use shopnode_integrations::payment::{
+    Authorize, CallError, Cancel, Capture, CaptureMode, IdempotencyKey, Observed, ObservedRefund,
+    PaymentProvider, Refund,
+};
+use shopnode_telemetry::{adopt, format_traceparent};
+use storage::Read;
+use tracing::{Instrument, error, info, info_span};
+
+use super::super::context::{WorkerContext, WorkerError, trace_of};
+use super::call_context::CallContext;
+use super::failure::Failure;
+use super::lookup::{EarlierCall, unknown};
+use super::{Providers, restored, return_path, translate};
+
+/// Steps executed for one order before other orders continue.
+const MAX_STEPS: usize = 8;
+/// The active version from which one request creates a payment and another confirms it. From then on, every
+/// node also serves a page for shoppers who return from their bank.
+///
+/// Below it, nodes do neither and repeat each call with the same bytes. After the version is raised, look-ups
+/// find what those calls did.
+const IN_TWO_REQUESTS_SINCE: u32 = 8;
+
+/// Works on one order. Returns `Ok` when nothing is left to do now.
+pub async fn order(
+    context: &WorkerContext,
+    fence: &Fence,
+    providers: &Providers,
+    order: OrderId,
+) -> Result<(), WorkerError> {
+    for _ in 0..MAX_STEPS {
+        let now = context.now();
+        let query = context.read(move |view| {
+            let Some(record) = view.get::<Orders>(&order)? else { return Ok(None) };
+            let Some(step) = next_step(order, &record, now) else { return Ok(None) };
+            let trace = trace_of(view, &record)?;
+            let restored = restored::restore_time(view, &record)?;
+            let call_context = CallContext::of(&record, &step, restored, now);
+            Ok(Some((step, trace, call_context, restored.is_some())))
+        });
+        let Some((step, trace, call_context, is_restored)) = query.await? else { return Ok(()) };
+        let work = Work { context, fence, providers, order, trace, call_context, is_restored };
+        let span = info_span!("payment", %order, trace_id = tracing::field::Empty);
+        adopt(&span, trace.as_ref());
+        match work.execute(step).instrument(span).await {
+            Ok(Progress::Continue) => {}
+            Ok(Progress::Wait) => return Ok(()),
+            // The order changed between the read and the command: the next pass reads it again.
+            Err(WorkerError::Refused(rejection)) if rejection.code == Code::Conflict => return Ok(()),
+            Err(trouble) => return Err(trouble),
+        }
+    }
+    Ok(())
+}
+
+enum Progress {
+    Continue,
+    Wait,
+}
+
+pub(super) struct Work<'a> {
+    pub(super) context: &'a WorkerContext,
+    pub(super) fence: &'a Fence,
+    providers: &'a Providers,
+    pub(super) order: OrderId,
+    pub(super) trace: Option<Trace>,
+    pub(super) call_context: CallContext,
+    /// Whether the order came with a backup.
+    is_restored: bool,
+}
+
+/// The result of a call.
+pub(super) enum Answer {
+    Payment(Observed),
+    Refund(ObservedRefund),
+}
+
+impl Work<'_> {
+    async fn execute(&self, step: Step) -> Result<Progress, WorkerError> {
+        match step {
+            Step::Wait { .. } => return Ok(Progress::Wait),
+            Step::Expire => {
+                self.submit(ExpireOrder { fence: self.fence.clone(), order: self.order }).await?;
+            }
+            Step::LookUp { call, refund, provider, object, alarm } => {
+                if alarm {
+                    error!(%call, "a payment could not be resolved in time: look it up at the provider");
+                }
+                self.look_up(call, refund.is_some(), provider, object).await?;
+            }
+            Step::Authorize { call, provider, .. }
+            | Step::Capture { call, provider, .. }
+            | Step::Void { call, provider, .. }
+            | Step::CancelAtProvider { call, provider, .. }
+            | Step::Refund { call, provider, .. } => {
+                let adapter = self.provider(provider)?;
+                // The other steps concern an existing payment, which the provider captures or cancels only
+                // once.
+                if self.is_restored && matches!(step, Step::Authorize { .. } | Step::Refund { .. }) {
+                    match self.find_earlier_call(adapter.as_ref(), &step, call, provider).await? {
+                        EarlierCall::NotMade => {}
+                        EarlierCall::Recorded => return Ok(Progress::Continue),
+                        EarlierCall::Unknown => return Ok(Progress::Wait),
+                    }
+                }
+                self.submit(MarkSending { fence: self.fence.clone(), call }).await?;
+                let answer = self.send(adapter.as_ref(), &step, call).await;
+                return self.report(call, provider, answer).await;
+            }
+        }
+        Ok(Progress::Continue)
+    }
+
+    pub(super) fn provider(&self, provider: Provider) -> Result<Arc<dyn PaymentProvider>, WorkerError> {
+        let name = provider.as_str();
+        self.providers.get(name).cloned().ok_or(WorkerError::NoProvider(name))
+    }
+
+    /// Calls the provider. If the provider's id of the payment is still unknown, searches for it first.
+    async fn send(
+        &self,
+        provider: &dyn PaymentProvider,
+        step: &Step,
+        call: Call,
+    ) -> Result<Answer, CallError> {
+        let (key, traceparent) = (IdempotencyKey::of(&call), self.trace.as_ref().map(format_traceparent));
+        let (attempt_id, order_id) = (call.payment.to_string(), self.order.to_string());
+        let kind = match step {
+            Step::Authorize { method, amount, capture, .. } => {
+                let capture = match capture {
+                    shop::payment::CaptureMode::Automatic => CaptureMode::Automatic,
+                    shop::payment::CaptureMode::Manual => CaptureMode::Manual,
+                };
+                let (amount, method) = (*amount, method.clone());
+                let return_path = self.return_path();
+                let confirm_key =
+                    self.pays_in_two_requests().then(|| IdempotencyKey::of_confirmation(&call, 0));
+                let request = Authorize {
+                    key,
+                    attempt_id,
+                    order_id,
+                    amount,
+                    method,
+                    capture,
+                    confirm_key,
+                    return_path,
+                    traceparent,
+                };
+                ("payment.authorize", provider.authorize(&request).await.map(Answer::Payment))
+            }
+            Step::Capture { object, amount, .. } => {
+                let provider_id = self.object(provider, call, object).await?;
+                let request = Capture { key, provider_id, amount: Some(*amount), traceparent };
+                ("payment.capture", provider.capture(&request).await.map(Answer::Payment))
+            }
+            Step::Refund { refund, object, amount, .. } => {
+                let provider_id = self.object(provider, call, object).await?;
+                let (refund_id, amount) = (refund.to_string(), *amount);
+                let request =
+                    Refund { key, provider_id, refund_id, attempt_id, order_id, amount, traceparent };
+                ("refund.create", provider.refund(&request).await.map(Answer::Refund))
+            }
+            Step::Void { object, .. } | Step::CancelAtProvider { object, .. } => {
+                let provider_id = self.object(provider, call, object).await?;
+                let request = Cancel { key, provider_id, traceparent };
+                ("payment.cancel", provider.cancel(&request).await.map(Answer::Payment))
+            }
+            // These steps send nothing.
+            Step::LookUp { .. } | Step::Expire | Step::Wait { .. } => {
+                return Err(unknown("nothing to send"));
+            }
+        };
+        self.count(kind.0, &kind.1);
+        kind.1
+    }
+
+    /// Returns the path to which the shopper comes back.
+    pub(super) fn return_path(&self) -> Option<String> {
+        self.pays_in_two_requests().then(|| return_path(self.order))
+    }
+
+    fn pays_in_two_requests(&self) -> bool {
+        self.context.active_version() >= IN_TWO_REQUESTS_SINCE
+    }
+
+    async fn object(
+        &self,
+        provider: &dyn PaymentProvider,
+        call: Call,
+        known: &Option<String>,
+    ) -> Result<String, CallError> {
+        if let Some(object) = known {
+            return Ok(object.clone());
+        }
+        let found = self.find(provider, call).await?;
+        found
+            .into_iter()
+            .next()
+            .map(|observed| observed.provider_id)
+            .ok_or_else(|| unknown("no payment found yet"))
+    }
+
+    async fn report(
+        &self,
+        call: Call,
+        provider: Provider,
+        answer: Result<Answer, CallError>,
+    ) -> Result<Progress, WorkerError> {
+        let fence = self.fence.clone();
+        match answer {
+            Ok(answer) => {
+                self.observe(provider, &answer).await?;
+            }
+            Err(error) => {
+                info!(%call, %error, "a provider call returned no result");
+                match Failure::of(error, self.call_context.tried_ms) {
+                    Failure::Shown(observed) => {
+                        self.observe(provider, &Answer::Payment(*observed)).await?;
+                    }
+                    Failure::Refused(code) => self.submit(ReportRefused { fence, call, code }).await?,
+                    Failure::Retry => {
+                        self.submit(ReportNoAnswer { fence, call }).await?;
+                        return Ok(Progress::Wait);
+                    }
+                    Failure::LookUp => {
+                        let report = ReportKeptError { fence: fence.clone(), call }.into();
+                        // Below the level of this command, the call is repeated for a day.
+                        let known = self.context.knows(&report);
+                        self.submit(if known { report } else { ReportNoAnswer { fence, call }.into() })
+                            .await?;
+                        return Ok(Progress::Wait);
+                    }
+                }
+            }
+        }
+        Ok(Progress::Continue)
+    }
+
+    /// Reports what the provider showed. Returns whether the shop accepted any of it.
+    pub(super) async fn observe_all(
+        &self,
+        provider: Provider,
+        answers: &[Answer],
+    ) -> Result<bool, WorkerError> {
+        let mut taken = false;
+        for answer in answers {
+            taken |= self.observe(provider, answer).await?;
+        }
+        Ok(taken)
+    }
+
+    /// Reports one answer. Returns whether the shop accepted it. It quarantines payments that belong to no
+    /// order.
+    async fn observe(&self, provider: Provider, answer: &Answer) -> Result<bool, WorkerError> {
+        let reports = match answer {
+            Answer::Payment(observed) => translate::reports(observed, self.context.active_version()),
+            Answer::Refund(observed) => translate::refund(observed).into_iter().collect(),
+        };
+        let mut taken = false;
+        for (source, report) in reports {
+            let observe = Observe { fence: Some(self.fence.clone()), provider, source, report };
+            let outcome = self.context.submit(observe, self.trace).await?;
+            taken |= !matches!(outcome, shop::Outcome::Payment(Outcome::Quarantined(_)));
+        }
+        Ok(taken)
+    }
+
+    pub(super) async fn submit(&self, command: impl Into<shop::Command>) -> Result<(), WorkerError> {
+        self.context.submit(command, self.trace).await.map(|_| ())
+    }
+
+    pub(super) fn count<T>(&self, kind: &'static str, result: &Result<T, CallError>) {
+        let word = match result {
+            Ok(_) => "ok",
+            Err(CallError::NotDone { .. }) => "refused",
+            Err(CallError::Unknown { .. }) => "unknown",
+            Err(CallError::RetryLater { .. }) => "retry_later",
+        };
+        if word != "ok" {
+            shopnode_telemetry::mark_failed(&tracing::Span::current());
+        }
+        self.context.metrics.shop.effect(kind, word);
+    }
+}

@@ -1,0 +1,299 @@
+//! Tests of the payment worker: a shop of one node, and the sandbox over real HTTP. The node stops with
+//! payments whose responses were lost, and starts when the provider has forgotten their keys. A repeated request
+//! would then charge again.
+
+mod kept_errors;
+
+use std::io::{self, Write};
+use std::sync::{Arc, Mutex};
+
+use secrecy::SecretString;
+use serde_json::{Value, json};
+use shop::catalog::{Backorder, Content, CreateProduct, Status as ProductStatus, VariantContent};
+use shop::ids::OrderId;
+use shop::inventory::CreateLocation;
+use shop::order::{self, Order, Orders, Status};
+use shop::payment::{Choice, Provider, RESEND_MILLIS, State};
+use shop::{Actor, Command, Currency, Money, Outcome};
+use shopnode_base::config::Config;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::peers::Condition;
+use shopnode_cluster::replica::Replica;
+use shopnode_cluster::testing::{Cluster, LIMIT, until};
+use shopnode_fakes::sandbox::{self, Handle, Options};
+use shopnode_integrations::stripe::{Stripe, StripeConfig};
+use shopnode_telemetry::Metrics;
+use storage::Read;
+use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+use tracing::level_filters::LevelFilter;
+
+use super::{Payments, by_name, due_orders};
+use crate::WorkerContext;
+use crate::fixtures::order_by_card;
+use crate::supervisor::Supervisor;
+
+const KEY: &str = "sk_sandbox";
+
+struct Bench {
+    cluster: Cluster,
+    sandbox: Handle,
+    http: reqwest::Client,
+}
+
+impl Bench {
+    async fn new() -> Bench {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let options = Options {
+            webhook_urls: Vec::new(),
+            webhook_secret: SecretString::from("whsec_sandbox"),
+            api_key: SecretString::from(KEY),
+        };
+        let sandbox = sandbox::serve(listener, options).unwrap();
+        let http = reqwest::Client::builder().no_proxy().build().unwrap();
+        let bench = Bench { cluster: Cluster::over_quic(1).await, sandbox, http };
+        bench.run(CreateLocation { name: "Main".into() }).await;
+        bench.run(CreateProduct { content: tea() }).await;
+        bench
+    }
+
+    fn replica(&self) -> &Replica {
+        self.cluster.replica(1)
+    }
+
+    async fn run(&self, command: impl Into<Command>) -> Outcome {
+        self.replica().proposer.run(Actor::System, command.into()).await.unwrap().result.unwrap()
+    }
+
+    async fn place(&self) -> OrderId {
+        match self.run(order_by_card()).await {
+            Outcome::Order(order::Outcome::Order(id, _)) => id,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn order(&self, id: OrderId) -> Order {
+        let view = self.replica().store.view().in_scope(STORE);
+        view.get::<Orders>(&id).unwrap().unwrap()
+    }
+
+    fn state(&self, id: OrderId) -> State {
+        self.order(id).attempts[0].state
+    }
+
+    /// Starts the worker.
+    fn work(&self) -> (CancellationToken, JoinHandle<()>) {
+        let replica = self.replica();
+        replica.peers.set_condition(|| Condition {
+            works: true,
+            unready: Vec::new(),
+            ..Condition::starting()
+        });
+        let mut settings = Config::default().workers;
+        settings.interval_ms = 100;
+        let stop = CancellationToken::new();
+        let supervisor = Supervisor {
+            context: WorkerContext::new(
+                replica.clone(),
+                self.cluster.clock(1),
+                Metrics::new().unwrap(),
+                settings,
+            ),
+            node: 1,
+            applied: replica.host.applied(),
+            present: replica.peers.watch(),
+            stop: stop.clone(),
+        };
+        let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
+        let payments = Payments::new(by_name(vec![Arc::new(Stripe::new(config).unwrap())]));
+        (stop, tokio::spawn(supervisor.run(Box::new(payments))))
+    }
+
+    /// Restarts the node this much later.
+    async fn away(&mut self, ahead_ms: u64) {
+        self.cluster.stop(1).await;
+        self.cluster.restart_with_clock(1, ahead_ms as i64).await;
+        self.replica().ready(LIMIT).await.unwrap();
+    }
+
+    /// Sets how the sandbox behaves, and returns its state.
+    async fn control(&self, control: Value) -> Value {
+        let url = format!("{}/sandbox/control", self.sandbox.base_url());
+        let answer = self.http.post(url).json(&control).send().await.unwrap();
+        assert_eq!(answer.status(), 200, "{control}");
+        answer.json().await.unwrap()
+    }
+
+    /// Returns the kind and the order of each entry in the sandbox's ledger.
+    async fn ledger(&self) -> Vec<(String, String)> {
+        let url = format!("{}/sandbox/ledger", self.sandbox.base_url());
+        let ledger: Value = self.http.get(url).send().await.unwrap().json().await.unwrap();
+        let text = |value: &Value| value.as_str().unwrap().to_owned();
+        let entries = ledger["data"].as_array().unwrap();
+        entries.iter().map(|entry| (text(&entry["kind"]), text(&entry["metadata"]["order"]))).collect()
+    }
+}
+
+fn tea() -> Content {
+    Content {
+        title: "Tea".into(),
+        slug: "tea".parse().unwrap(),
+        description: String::new(),
+        status: ProductStatus::Published,
+        category: None,
+        category_title: None,
+        vendor: None,
+        tags: Vec::new(),
+        options: Vec::new(),
+        variants: vec![VariantContent {
+            sku: "TEA-1".parse().unwrap(),
+            options: Vec::new(),
+            prices: vec![Money::new(999, Currency::EUR)],
+            backorder: Backorder::Allow,
+            details: Default::default(),
+        }],
+        images: Vec::new(),
+        details: Default::default(),
+    }
+}
+
+/// Captures the log.
+#[derive(Clone, Default)]
+struct Log(Arc<Mutex<Vec<u8>>>);
+
+impl Log {
+    fn text(&self) -> String {
+        String::from_utf8(self.0.lock().unwrap().clone()).unwrap()
+    }
+}
+
+impl Write for Log {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.lock().unwrap().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn new_orders_are_looked_at_unless_they_are_certain_from_the_beginning() {
+    let bench = Bench::new().await;
+    let settings = shop::settings::Settings { manual_payments: true, ..Default::default() };
+    bench.run(shop::settings::UpdateSettings { if_revision: None, settings }).await;
+    let mut by_hand = order_by_card();
+    by_hand.payment = Some(Choice { provider: Provider::Manual, method: "invoice".into(), capture: None });
+    bench.run(by_hand).await;
+    let by_card = bench.place().await;
+    let view = bench.replica().store.view().in_scope(STORE);
+    let news = due_orders::since(&view, 0, shop::Timestamp::default()).unwrap();
+    assert_eq!((news.orders, news.more), (vec![by_card], false));
+    assert_eq!(news.up_to, shop::broker::queries::last_seq(&view).unwrap());
+}
+
+#[tokio::test]
+async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shipped() {
+    let mut bench = Bench::new().await;
+    for to in 2..=shop::LEVELS.most {
+        bench.run(shop::cluster::RaiseActiveVersion { to, program: "test".into() }).await;
+    }
+    let patch = json!({"manual_payments": true, "manual_payment_days": 2});
+    let mut settings = shopnode_api_types::settings::patch_settings(&Default::default(), patch).unwrap();
+    settings.if_revision = None;
+    bench.run(settings).await;
+    let sku = "TEA-1".parse().unwrap();
+    bench.run(shop::inventory::SetStock { sku, location: None, on_hand: 3, if_on_hand: None }).await;
+    let mut orders = Vec::new();
+    for _ in 0..3 {
+        let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
+        match bench.run(order::PlaceOrder { payment, ..order_by_card() }).await {
+            Outcome::Order(order::Outcome::Order(id, _)) => orders.push(id),
+            other => panic!("{other:?}"),
+        }
+    }
+    let [paid, shipped, unpaid] = orders[..] else { panic!("{orders:?}") };
+    bench.run(shop::payment::MarkPaid { order: paid }).await;
+    bench.run(order::FulfilOrder { order: shipped, lines: Vec::new(), tracking: None }).await;
+    let deadline = bench.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
+    let due = |now| due_orders::all(&bench.replica().store.view().in_scope(STORE), now).unwrap().orders;
+    assert_eq!((due(deadline.minus_millis(1)), due(deadline)), (vec![], vec![unpaid]));
+
+    bench.away(2 * 24 * 3_600_000).await;
+    let (stop, worker) = bench.work();
+    until("the unpaid order stays", || bench.order(unpaid).status == Status::Canceled).await;
+    stop.cancel();
+    worker.await.unwrap();
+    assert_eq!((bench.order(unpaid).hold, bench.state(unpaid)), (order::Hold::Released, State::Canceled));
+    assert_eq!([paid, shipped].map(|id| bench.order(id).status), [Status::Open; 2]);
+    bench.cluster.close().await;
+}
+
+#[tokio::test]
+async fn an_order_that_only_waits_is_looked_at_once() {
+    let bench = Bench::new().await;
+    bench.run(order::PlaceOrder { payment: None, ..order_by_card() }).await;
+    let (view, now) = (bench.replica().store.view().in_scope(STORE), shop::Timestamp::default());
+    let news = due_orders::since(&view, 0, now).unwrap();
+    assert_eq!(news.orders.len(), 1);
+    assert_eq!(due_orders::since(&view, news.up_to, now).unwrap().orders, []);
+}
+
+// Runs on one thread, so that the test captures the log of all tasks.
+#[tokio::test]
+async fn after_23_hours_payments_are_looked_up_with_an_alarm_and_never_sent_again() {
+    let mut bench = Bench::new().await;
+    let (stop, worker) = bench.work();
+    let faults = |fault: &str| json!([{"fault": fault, "on": "create", "times": 1000}]);
+    bench.control(json!({"faults": faults("drop_after")})).await;
+    let charged = bench.place().await;
+    until("the answer is not lost", || bench.state(charged) == State::Unknown).await;
+    bench.control(json!({"clear_faults": true, "faults": faults("drop_before")})).await;
+    let never_arrived = bench.place().await;
+    until("the request is not lost", || bench.state(never_arrived) == State::Unknown).await;
+    stop.cancel();
+    worker.await.unwrap();
+    let charges = vec![("charge".to_owned(), charged.to_string())];
+    assert_eq!(bench.ledger().await, charges);
+
+    bench.away(RESEND_MILLIS).await;
+    let log = Log::default();
+    let writer = log.clone();
+    let lines = tracing_subscriber::fmt()
+        .with_ansi(false)
+        .with_max_level(LevelFilter::ERROR)
+        .with_writer(move || writer.clone())
+        .finish();
+    let _logged = tracing::subscriber::set_default(lines);
+    // Any request that changes something would use up the trap, and the one after it would charge. The first
+    // look-ups fail, which is no reason to send either.
+    let trap = json!({"fault": "error_before", "on": "create", "times": 1});
+    let failing = json!({"fault": "error_before", "on": "read", "times": 2});
+    bench.control(json!({"clear_faults": true, "forget_keys": true, "faults": [trap, failing]})).await;
+    let (stop, worker) = bench.work();
+    until("the lost payment is not found", || bench.order(charged).status == Status::Open).await;
+    assert_eq!(bench.ledger().await, charges);
+    until("what never arrived waits", || bench.order(never_arrived).status == Status::Expired).await;
+    stop.cancel();
+    worker.await.unwrap();
+
+    let waiting = bench.control(json!({})).await["faults"].clone();
+    let targets: Vec<_> = waiting.as_array().unwrap().iter().map(|fault| fault["on"].clone()).collect();
+    assert_eq!(targets, ["create"], "nothing was sent, and the look-ups that failed were made: {waiting:#}");
+    assert_eq!(bench.ledger().await, charges);
+    assert_eq!(bench.order(charged).captured(), 999);
+    assert_eq!(bench.state(never_arrived), State::Declined);
+    let text = log.text();
+    let alarms = |order| {
+        let payment = order::payment_id(order, 0).to_string();
+        let what = "a payment could not be resolved in time";
+        text.lines().filter(|line| line.contains(what) && line.contains(&payment)).count()
+    };
+    let alarms = (alarms(charged), alarms(never_arrived));
+    assert!(
+        alarms.0 > 0 && alarms.1 > 0 && alarms.0 + alarms.1 == 4,
+        "one for each look-up: {alarms:?}\n{text}"
+    );
+    bench.cluster.close().await;
+}

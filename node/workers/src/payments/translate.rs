@@ -1,0 +1,93 @@
+//! Translates what a provider shows into reports for the domain.
+
+use shop::Money;
+use shop::payment::{NextAction, PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
+use shop::private::Private;
+use shopnode_integrations::payment;
+
+/// The longest provider id that the domain stores, in bytes.
+const MAX_OBJECT_BYTES: usize = 255;
+/// The active version from which a report can say when an authorization expires.
+const EXPIRY_SINCE: u32 = 9;
+
+/// Returns what one message about a payment proves: the payment first, then the refunds that it shows.
+pub fn reports(observed: &payment::Observed, active_version: u32) -> Vec<(Source, Report)> {
+    let mut reports = Vec::with_capacity(1 + observed.refunds.len());
+    let (status, next_action, failure) = status(&observed.status, &observed.source);
+    // An event about an unconfirmed payment proves nothing. A failed call may have left that payment behind,
+    // and another one may pay the order.
+    let is_event = matches!(observed.source, payment::Source::Webhook { .. });
+    let is_blank = is_event && observed.attempt_id.is_some() && observed.status.is_before_confirmation();
+    if observed.provider_id.len() <= MAX_OBJECT_BYTES && !is_blank {
+        let report = PaymentReport {
+            payment: observed.attempt_id.as_deref().and_then(|id| id.parse().ok()),
+            object: observed.provider_id.clone(),
+            status,
+            amount: observed.amount,
+            authorized: observed.authorized_minor,
+            captured: observed.captured_minor,
+            next_action,
+            failure,
+            capture_before: observed
+                .capture_before
+                .filter(|_| status == PaymentStatus::Authorized && active_version >= EXPIRY_SINCE),
+        };
+        reports.push((source(&observed.source), Report::Payment(report)));
+    }
+    reports.extend(observed.refunds.iter().filter_map(refund));
+    reports
+}
+
+/// Returns what a message about a refund proves; `None` if the provider's id is too long.
+pub fn refund(observed: &payment::ObservedRefund) -> Option<(Source, Report)> {
+    let (status, failure) = match &observed.status {
+        payment::RefundStatus::Pending => (RefundStatus::Pending, None),
+        payment::RefundStatus::Succeeded => (RefundStatus::Succeeded, None),
+        payment::RefundStatus::Failed { code } => (RefundStatus::Failed, Some(code.clone())),
+    };
+    let report = RefundReport {
+        refund: observed.refund_id.as_deref().and_then(|id| id.parse().ok()),
+        object: observed.provider_refund_id.clone(),
+        status,
+        amount: Money::new(observed.amount.amount, observed.amount.currency),
+        failure,
+    };
+    (report.object.len() <= MAX_OBJECT_BYTES).then_some((source(&observed.source), Report::Refund(report)))
+}
+
+fn source(source: &payment::Source) -> Source {
+    match source {
+        payment::Source::Answer => Source::Answer,
+        payment::Source::Poll => Source::Poll,
+        payment::Source::Webhook { .. } => Source::Webhook,
+    }
+}
+
+fn status(
+    status: &payment::PaymentStatus,
+    source: &payment::Source,
+) -> (PaymentStatus, Option<NextAction>, Option<String>) {
+    use payment::PaymentStatus as Theirs;
+    match status {
+        // A look-up shows the current state: the shopper can still add a card through the provider's library.
+        // Without one, the payment is given up at the deadline.
+        Theirs::RequiresConfirmation | Theirs::RequiresMethod if *source == payment::Source::Poll => {
+            (PaymentStatus::RequiresAction, Some(NextAction::ProviderLibrary), None)
+        }
+        // The response to a call may show the state just before confirmation: the payment is in progress.
+        Theirs::RequiresConfirmation | Theirs::RequiresMethod | Theirs::Processing => {
+            (PaymentStatus::Processing, None, None)
+        }
+        Theirs::RequiresAction { next_action } => {
+            let action = match next_action {
+                payment::NextAction::Redirect { url } => NextAction::Redirect { url: Private(url.clone()) },
+                payment::NextAction::ProviderLibrary => NextAction::ProviderLibrary,
+            };
+            (PaymentStatus::RequiresAction, Some(action), None)
+        }
+        Theirs::Authorized => (PaymentStatus::Authorized, None, None),
+        Theirs::Captured => (PaymentStatus::Captured, None, None),
+        Theirs::Canceled => (PaymentStatus::Canceled, None, None),
+        Theirs::Declined { code } => (PaymentStatus::Declined, None, Some(code.clone())),
+    }
+}

@@ -1,0 +1,230 @@
+//! Deletes records whose retention period has ended: stored idempotent responses, abandoned carts, finished
+//! notifications and text messages, ended sessions and codes, old entries of the audit trail, and events that every worker has
+//! read. Before that, it completes the indexes of failed refunds and of guests' orders for orders older than the indexes.
+//!
+//! One sweep follows another after a long pause. Each step is one bounded command, and apply decides by log
+//! time which records go.
+
+use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
+use shop::audit::{self, TrimTrail};
+use shop::broker::{self, TrimEvents};
+use shop::cart::{self, TrimCarts};
+use shop::email::{self, TrimNotifications};
+use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
+use shop::ids::CartId;
+use shop::lease::Fence;
+use shop::order::{IndexGuestOrders, guest_orders_are_indexed};
+use shop::payment::{self, IndexFailedRefunds};
+use shop::sms::{self, TrimMessages};
+use shop::user::{TrimAccounts, accounts_need_trimming};
+use shop::{Command, Outcome, Timestamp};
+use shopnode_base::throttle::LONGEST_REST;
+
+use super::context::{WorkerContext, WorkerError};
+use super::supervisor::{Fences, Pass, Reconciler};
+
+/// The queue whose lease the retention worker holds.
+const QUEUE: &str = "retention";
+/// The pause between the end of a sweep and the start of the next.
+const PAUSE: Duration = Duration::from_secs(600);
+/// Finished notifications and text messages are kept for 30 days.
+const NOTIFICATIONS_KEPT_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
+/// Notifications, or text messages, that are read in one step.
+const NOTIFICATIONS_PER_STEP: usize = 250;
+/// How far log time may be behind this node's clock. What is due by log time is then due for apply, too.
+const LOG_TIME_BEHIND_MILLIS: u64 = 60 * 1_000;
+/// Orders that are read for an index in one step.
+const INDEXED_PER_STEP: u32 = 150;
+
+/// The position of a sweep.
+#[derive(Debug, Clone, Copy)]
+enum Stage {
+    FailedRefunds,
+    GuestOrders,
+    Replies { after: Option<[u8; 32]> },
+    RepliesByEpoch { after: Option<(u64, [u8; 32])> },
+    Carts { after: Option<CartId> },
+    Notifications { after: u64 },
+    Texts { after: u64 },
+    Accounts,
+    Trail,
+    Events,
+}
+
+impl Stage {
+    /// Returns whether `next` continues the same scan through many records.
+    fn walks_on_to(self, next: Stage) -> bool {
+        matches!(
+            (self, next),
+            (Stage::Replies { .. }, Stage::Replies { .. })
+                | (Stage::RepliesByEpoch { .. }, Stage::RepliesByEpoch { .. })
+                | (Stage::Notifications { .. }, Stage::Notifications { .. })
+                | (Stage::Texts { .. }, Stage::Texts { .. })
+                | (Stage::Accounts, Stage::Accounts)
+                | (Stage::Trail, Stage::Trail)
+        )
+    }
+}
+
+/// The reconciler of the queue `retention`.
+#[derive(Debug, Default)]
+pub struct Retention {
+    stage: Option<Stage>,
+    rests_until: Option<Instant>,
+}
+
+impl Retention {
+    async fn step(
+        &self,
+        stage: Stage,
+        context: &WorkerContext,
+        fence: &Fence,
+    ) -> Result<Option<Stage>, WorkerError> {
+        let (fence, now) = (fence.clone(), context.now());
+        Ok(match stage {
+            Stage::FailedRefunds => {
+                let step = Command::from(IndexFailedRefunds { fence, orders: INDEXED_PER_STEP });
+                let complete =
+                    context.read(|view| payment::queries::failed_refunds_are_indexed(view)).await?;
+                if complete || !context.knows(&step) {
+                    return Ok(Some(Stage::GuestOrders));
+                }
+                context.submit(step, None).await?;
+                Some(Stage::FailedRefunds)
+            }
+            Stage::GuestOrders => {
+                let step = Command::from(IndexGuestOrders { fence, orders: INDEXED_PER_STEP });
+                let complete = context.read(|view| guest_orders_are_indexed(view)).await?;
+                if complete || !context.knows(&step) {
+                    return Ok(Some(Stage::Replies { after: None }));
+                }
+                context.submit(step, None).await?;
+                Some(Stage::GuestOrders)
+            }
+            Stage::Replies { after } => {
+                let query =
+                    move |view: &storage::View<'_>| shop::idempotency::expired_replies(view, now, after);
+                let (keys, next) = context.read(query).await?;
+                if !keys.is_empty() {
+                    context.submit(TrimReplies { fence, keys }, None).await?;
+                }
+                let behind = Stage::RepliesByEpoch { after: None };
+                Some(next.map_or(behind, |next| Stage::Replies { after: Some(next) }))
+            }
+            Stage::RepliesByEpoch { after } => {
+                let query = move |view: &storage::View<'_>| {
+                    shop::idempotency::expired_replies_by_epoch(view, now, after)
+                };
+                let (keys, next) = context.read(query).await?;
+                if !keys.is_empty() {
+                    context.submit(TrimRepliesByEpoch { fence, keys }, None).await?;
+                }
+                let behind = Stage::Carts { after: None };
+                Some(next.map_or(behind, |next| Stage::RepliesByEpoch { after: Some(next) }))
+            }
+            Stage::Carts { after } => {
+                let outcome = context.submit(TrimCarts { fence, after }, None).await?;
+                match outcome {
+                    Outcome::Cart(cart::Outcome::Trimmed { next: Some(next), .. }) => {
+                        Some(Stage::Carts { after: Some(next) })
+                    }
+                    _ => Some(Stage::Notifications { after: 0 }),
+                }
+            }
+            Stage::Notifications { after } => {
+                let ended_before: Timestamp = now.minus_millis(NOTIFICATIONS_KEPT_MILLIS);
+                let query = move |view: &storage::View<'_>| {
+                    email::queries::ended_before(view, ended_before, after, NOTIFICATIONS_PER_STEP)
+                };
+                let (seqs, next) = context.read(query).await?;
+                if !seqs.is_empty() {
+                    context.submit(TrimNotifications { fence, seqs, ended_before }, None).await?;
+                }
+                Some(next.map_or(Stage::Texts { after: 0 }, |after| Stage::Notifications { after }))
+            }
+            Stage::Texts { after } => {
+                let ended_before: Timestamp = now.minus_millis(NOTIFICATIONS_KEPT_MILLIS);
+                let query = move |view: &storage::View<'_>| {
+                    sms::queries::ended_before(view, ended_before, after, NOTIFICATIONS_PER_STEP)
+                };
+                let (seqs, next) = context.read(query).await?;
+                if !seqs.is_empty() {
+                    context.submit(TrimMessages { fence, seqs, ended_before }, None).await?;
+                }
+                Some(next.map_or(Stage::Accounts, |after| Stage::Texts { after }))
+            }
+            Stage::Accounts => {
+                let step = Command::from(TrimAccounts { fence });
+                let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
+                if !context.knows(&step)
+                    || !context.read(move |view| accounts_need_trimming(view, time)).await?
+                {
+                    return Ok(Some(Stage::Trail));
+                }
+                context.submit(step, None).await?;
+                Some(Stage::Accounts)
+            }
+            Stage::Trail => {
+                let step = Command::from(TrimTrail { fence });
+                let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
+                let is_due = context.read(move |view| audit::queries::is_due(view, time)).await?;
+                if !is_due || !context.knows(&step) {
+                    return Ok(Some(Stage::Events));
+                }
+                context.submit(step, None).await?;
+                Some(Stage::Trail)
+            }
+            Stage::Events => {
+                let below = context.read(seen_by_all).await?.saturating_add(1);
+                match context.submit(TrimEvents { fence, below }, None).await? {
+                    Outcome::Broker(broker::Outcome::Trimmed { more: true, .. }) => Some(Stage::Events),
+                    _ => None,
+                }
+            }
+        })
+    }
+}
+
+/// Returns the last event that all workers have read. A shop without text messages has no cursor for them, so
+/// only the mail worker counts.
+pub(super) fn seen_by_all(view: &storage::View<'_>) -> Result<u64, storage::Fault> {
+    let mails = email::queries::cursor(view)?;
+    Ok(sms::queries::cursor(view)?.map_or(mails, |texts| texts.min(mails)))
+}
+
+impl Reconciler for Retention {
+    fn name(&self) -> &'static str {
+        QUEUE
+    }
+
+    fn pass<'a>(
+        &'a mut self,
+        context: &'a WorkerContext,
+        fences: &'a Fences,
+    ) -> BoxFuture<'a, Result<Pass, WorkerError>> {
+        Box::pin(async move {
+            let Some(fence) = fences.of(QUEUE) else { return Ok(Pass::Idle) };
+            if self.rests_until.is_some_and(|until| Instant::now() < until) {
+                return Ok(Pass::Idle);
+            }
+            let stage = self.stage.unwrap_or(Stage::FailedRefunds);
+            let began = Instant::now();
+            self.stage = self.step(stage, context, fence).await?;
+            if let Some(next) = self.stage {
+                if stage.walks_on_to(next) {
+                    // A sweep through a large shop has thousands of steps, and no client waits for it, so it
+                    // leaves time to others. It must still delete faster than new records arrive.
+                    tokio::time::sleep(began.elapsed().min(LONGEST_REST)).await;
+                }
+                return Ok(Pass::More);
+            }
+            self.rests_until = Some(Instant::now() + PAUSE);
+            Ok(Pass::Idle)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;
