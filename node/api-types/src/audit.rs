@@ -355,8 +355,8 @@ mod tests {
     #[test]
     fn every_recorded_change_has_a_view() {
         let mut count = 0;
-        replay_golden_logs(|bench, _| {
-            for row in bench.view().scan::<Changes>(Span::all()) {
+        replay_golden_logs(|harness, _| {
+            for row in harness.view().scan::<Changes>(Span::all()) {
                 AuditChangeView::of(&row.unwrap().1).unwrap();
                 count += 1;
             }

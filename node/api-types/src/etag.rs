@@ -32,7 +32,7 @@ impl IfMatch {
 }
 
 /// The maximum number of tags that are read.
-const MOST_TAGS: usize = 16;
+const MAX_TAGS: usize = 16;
 
 /// Reads `If-Match` (RFC 9110, section 13.1.1). Without the header the error is `precondition_required`. Weak
 /// tags, and tags that this shop did not issue, match nothing; if there are no others the error is
@@ -45,8 +45,8 @@ pub fn if_match(header: Option<&str>) -> Result<IfMatch, Rejection> {
         return Ok(IfMatch::Any);
     }
     let tags = entity_tags(header);
-    if tags.len() > MOST_TAGS {
-        let detail = format!("If-Match: send at most {MOST_TAGS} entity tags");
+    if tags.len() > MAX_TAGS {
+        let detail = format!("If-Match: send at most {MAX_TAGS} entity tags");
         return Err(Rejection::new(Code::InvalidParameter, detail));
     }
     let mut revisions: Vec<u64> = tags.into_iter().filter_map(revision).collect();

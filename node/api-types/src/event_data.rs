@@ -74,13 +74,13 @@ fn order(event: &shop::order::Event) -> Value {
         Event::Shipped(shipped) => serde_json::to_value(shipped),
         Event::Delivered(delivered) => serde_json::to_value(delivered),
         Event::UnitsCanceled(canceled) => serde_json::to_value(canceled),
-        Event::Confirmed(told)
-        | Event::CancelRequested(told)
-        | Event::Canceled(told)
-        | Event::Expired(told)
-        | Event::Completed(told)
-        | Event::Reopened(told)
-        | Event::Erased(told) => serde_json::to_value(told),
+        Event::Confirmed(changed)
+        | Event::CancelRequested(changed)
+        | Event::Canceled(changed)
+        | Event::Expired(changed)
+        | Event::Completed(changed)
+        | Event::Reopened(changed)
+        | Event::Erased(changed) => serde_json::to_value(changed),
     };
     data.unwrap_or_default()
 }

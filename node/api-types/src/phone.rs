@@ -18,7 +18,7 @@ pub enum Phone {
 }
 
 /// The fewest digits of a local number within a town.
-const LEAST_DIGITS: usize = 5;
+const MIN_DIGITS: usize = 5;
 
 /// The longest text that is read, in characters: as long as an address allows.
 const MAX_CHARS: usize = 32;
@@ -39,7 +39,7 @@ pub fn phone(typed: &str, country: Option<&str>) -> Phone {
         let dialled = PHONE_NUMBER_UTIL.parse(&typed, region);
         let is_in_town = dialled.is_ok_and(|number| PHONE_NUMBER_UTIL.is_possible_number(&number));
         // A number that has a country code and is too short was cut off.
-        !typed.contains('+') && digits >= LEAST_DIGITS && (is_in_town || region.is_none() && digits <= 15)
+        !typed.contains('+') && digits >= MIN_DIGITS && (is_in_town || region.is_none() && digits <= 15)
     };
     match found.or_else(|| exact(&typed)) {
         Some(number) => Phone::Number(number),

@@ -87,11 +87,11 @@ pub fn router_with(
 
 #[cfg(test)]
 mod tests {
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn no_two_types_are_documented_under_one_name() {
-        let routes = super::all(&Bench::new().app);
+        let routes = super::all(&Harness::new().app);
         assert!(routes.clashes().is_empty(), "{:?}", routes.clashes());
     }
 }

@@ -47,19 +47,19 @@ mod tests {
     use shop::ids::OrderId;
     use shop::lease::{Fence, TakeLease};
 
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     /// Creates four emails: one sent, one failed, two pending.
-    fn with_mails() -> Bench {
-        let bench = Bench::new();
-        bench.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
+    fn with_mails() -> Harness {
+        let harness = Harness::new();
+        harness.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
         let fence = || Fence { queue: QUEUE.into(), epoch: 1 };
         let kinds = [Kind::Confirmed, Kind::Shipped(1), Kind::Refunded(1), Kind::Confirmed];
         let items = (1..).zip(kinds).map(|(seq, kind)| Item { seq, kind, order: OrderId([1; 16]) }).collect();
-        bench.run(Enqueue { fence: fence(), up_to: 4, items });
+        harness.run(Enqueue { fence: fence(), up_to: 4, items });
         let failed = Delivery::Failed { reason: "550".into() };
-        bench.run(Report { fence: fence(), results: vec![(2, Delivery::Sent), (3, failed)] });
-        bench
+        harness.run(Report { fence: fence(), results: vec![(2, Delivery::Sent), (3, failed)] });
+        harness
     }
 
     fn seqs(page: &Value) -> Vec<u64> {
@@ -69,9 +69,9 @@ mod tests {
 
     #[tokio::test]
     async fn mails_are_listed_by_status_and_page_by_page() {
-        let bench = with_mails();
+        let harness = with_mails();
         let list = async |query: &str| {
-            bench.admin(&format!("GET /admin/v1/notifications{query}"), &[], "").await.expect(200)
+            harness.admin(&format!("GET /admin/v1/notifications{query}"), &[], "").await.expect(200)
         };
         let first = list("?limit=3").await;
         assert_eq!(seqs(&first), [4, 3, 2]);
@@ -86,39 +86,39 @@ mod tests {
             assert_eq!(seqs(&list(&format!("?status={status}")).await), expect, "{status}");
         }
         for wrong in ["?status=lost", "?cursor=x", "?limit=0", "?order=x"] {
-            let answer = bench.admin(&format!("GET /admin/v1/notifications{wrong}"), &[], "").await;
+            let answer = harness.admin(&format!("GET /admin/v1/notifications{wrong}"), &[], "").await;
             assert_eq!(answer.status, 400, "{wrong}");
         }
     }
 
     #[tokio::test]
     async fn mails_are_for_those_who_may_read_orders() {
-        let bench = with_mails();
+        let harness = with_mails();
         let line = "GET /admin/v1/notifications";
-        assert_eq!(bench.call(line, &[], "").await.status, 401);
+        assert_eq!(harness.call(line, &[], "").await.status, 401);
         for (scope, status) in [("orders:place", 403), ("orders:read", 200)] {
-            let key = format!("authorization: Bearer {}", bench.client(scope).1);
-            assert_eq!(bench.call(line, &[&key], "").await.status, status, "{scope}");
+            let key = format!("authorization: Bearer {}", harness.client(scope).1);
+            assert_eq!(harness.call(line, &[&key], "").await.status, status, "{scope}");
         }
     }
     #[tokio::test]
     async fn a_failed_mail_is_sent_again() {
-        let bench = with_mails();
+        let harness = with_mails();
         let retry = async |seq: &str, fields: &[&str]| {
-            bench.admin(&format!("POST /admin/v1/notifications/{seq}/retry"), fields, "").await
+            harness.admin(&format!("POST /admin/v1/notifications/{seq}/retry"), fields, "").await
         };
         let key = "idempotency-key: once";
         for replayed in ["", "true"] {
             let answer = retry("3", &[key]).await;
             assert_eq!((answer.status.as_u16(), answer.header("idempotent-replayed")), (204, replayed));
         }
-        let pending = bench.admin("GET /admin/v1/notifications?status=pending", &[], "").await.expect(200);
+        let pending = harness.admin("GET /admin/v1/notifications?status=pending", &[], "").await.expect(200);
         assert_eq!((seqs(&pending), &pending["data"][1]["tries"]), (vec![4, 3, 1], &json!(0)));
         for (seq, status) in [("3", 409), ("2", 409), ("9", 404), ("x", 404)] {
             assert_eq!(retry(seq, &[]).await.status, status, "{seq}");
         }
-        let reader = format!("authorization: Bearer {}", bench.client("orders:read").1);
+        let reader = format!("authorization: Bearer {}", harness.client("orders:read").1);
         let line = "POST /admin/v1/notifications/3/retry";
-        assert_eq!(bench.call(line, &[&reader], "").await.status, 403);
+        assert_eq!(harness.call(line, &[&reader], "").await.status, 403);
     }
 }

@@ -12,7 +12,7 @@ use shop::Code;
 use shopnode_base::clock::random;
 use shopnode_gateway::cookies::{cookie, set_cookie};
 use shopnode_gateway::{Call, ClientAddress, Problem};
-use shopnode_integrations::openid::{Attempt, OpenId, OutsidePerson};
+use shopnode_integrations::openid::{Attempt, ExternalIdentity, OpenId};
 
 /// How long a person may take for one step, such as the sign-in at the provider: 10 minutes.
 const STEP_MILLIS: u64 = 10 * 60 * 1_000;
@@ -27,7 +27,7 @@ struct Journey<T> {
     nonce: [u8; 16],
     verifier: [u8; 32],
     /// What the person wants.
-    errand: T,
+    intent: T,
 }
 
 /// A value that is valid for one step.
@@ -54,14 +54,14 @@ pub async fn begin<T: Serialize + Send>(
     address: ClientAddress,
     provider: &OpenId,
     cookie_name: &str,
-    errand: T,
+    intent: T,
 ) -> Result<(String, HeaderValue), Problem> {
     // Each request asks the provider something.
     call.app.rate_limits.charge_failure(address)?;
     let attempt = Attempt { state: fresh()?, nonce: fresh()?, verifier: fresh()? };
     let url = provider.authorization_url(&attempt).await.map_err(|error| failed(&error))?;
     let Attempt { state, nonce, verifier } = attempt;
-    let journey = Journey { state, nonce, verifier, errand };
+    let journey = Journey { state, nonce, verifier, intent };
     Ok((url.into(), sealed_cookie(call, cookie_name, &journey)?))
 }
 
@@ -75,18 +75,18 @@ pub async fn arrive<T: DeserializeOwned + Send>(
     provider: &OpenId,
     cookie_name: &str,
     returned: &Returned,
-) -> Result<(OutsidePerson, T), Problem> {
+) -> Result<(ExternalIdentity, T), Problem> {
     call.app.rate_limits.charge_failure(address)?;
     let journey = opened_cookie::<Journey<T>>(call, cookie_name)
         .filter(|journey| returned.state.as_ref() == Some(&URL_SAFE_NO_PAD.encode(journey.state)));
     let (Some(journey), Some(code)) = (journey, &returned.code) else {
         return Err(failed(&"the sign-in was not started in this browser, or the user denied it"));
     };
-    let Journey { state, nonce, verifier, errand } = journey;
+    let Journey { state, nonce, verifier, intent } = journey;
     let attempt = Attempt { state, nonce, verifier };
     let now_s = call.app.clock.now_ms() / 1_000;
     let person = provider.person(&attempt, code, returned.issuer.as_deref(), now_s).await;
-    Ok((person.map_err(|error| failed(&error))?, errand))
+    Ok((person.map_err(|error| failed(&error))?, intent))
 }
 
 /// Returns the page that comes after the sign-in, if a cookie has room for its path.

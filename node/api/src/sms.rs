@@ -51,22 +51,22 @@ mod tests {
         BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, Outcome, QUEUE, ReportMessages,
     };
 
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     /// Creates four SMS messages: one sent, one failed, one that may have been sent, one pending.
-    fn with_texts() -> Bench {
-        let bench = Bench::new();
-        bench.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
+    fn with_texts() -> Harness {
+        let harness = Harness::new();
+        harness.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
         let fence = || Fence { queue: QUEUE.into(), epoch: 1 };
         let item = |seq| Item { seq, kind: Kind::Shipped(1), order: OrderId([1; 16]) };
-        bench.run(EnqueueMessages { fence: fence(), up_to: 4, items: (1..=4).map(item).collect() });
-        let begun = bench.run(BeginMessages { fence: fence(), seqs: vec![1, 2, 3] });
+        harness.run(EnqueueMessages { fence: fence(), up_to: 4, items: (1..=4).map(item).collect() });
+        let begun = harness.run(BeginMessages { fence: fence(), seqs: vec![1, 2, 3] });
         let shop::Outcome::Sms(Outcome::Begun { attempt, .. }) = begun else { panic!("{begun:?}") };
         let refused = Finding::Refused { reason: "refused: 21211".into() };
         let ended = |(seq, finding)| Ended { seq, attempt, finding };
         let results = [(1, Finding::Sent), (2, refused)].map(ended).to_vec();
-        bench.run(ReportMessages { fence: fence(), results });
-        bench
+        harness.run(ReportMessages { fence: fence(), results });
+        harness
     }
 
     fn seqs(page: &Value) -> Vec<u64> {
@@ -76,9 +76,10 @@ mod tests {
 
     #[tokio::test]
     async fn texts_are_listed_by_status_and_page_by_page() {
-        let bench = with_texts();
-        let list =
-            async |query: &str| bench.admin(&format!("GET /admin/v1/sms{query}"), &[], "").await.expect(200);
+        let harness = with_texts();
+        let list = async |query: &str| {
+            harness.admin(&format!("GET /admin/v1/sms{query}"), &[], "").await.expect(200)
+        };
         let first = list("?limit=3").await;
         assert_eq!(seqs(&first), [4, 3, 2]);
         let failed = &first["data"][2];
@@ -92,25 +93,25 @@ mod tests {
             assert_eq!(seqs(&list(&format!("?status={status}")).await), [expect], "{status}");
         }
         for wrong in ["?status=lost", "?cursor=x", "?limit=0", "?order=x"] {
-            let answer = bench.admin(&format!("GET /admin/v1/sms{wrong}"), &[], "").await;
+            let answer = harness.admin(&format!("GET /admin/v1/sms{wrong}"), &[], "").await;
             assert_eq!(answer.status, 400, "{wrong}");
         }
     }
 
     #[tokio::test]
     async fn only_a_failed_text_is_sent_again_and_only_by_staff() {
-        let bench = with_texts();
+        let harness = with_texts();
         let line = |seq: &str| format!("POST /admin/v1/sms/{seq}/retry");
-        let reader = format!("authorization: Bearer {}", bench.client("orders:read").1);
-        assert_eq!(bench.call(&line("2"), &[&reader], "").await.status, 403);
-        assert_eq!(bench.call("GET /admin/v1/sms", &[], "").await.status, 401);
+        let reader = format!("authorization: Bearer {}", harness.client("orders:read").1);
+        assert_eq!(harness.call(&line("2"), &[&reader], "").await.status, 403);
+        assert_eq!(harness.call("GET /admin/v1/sms", &[], "").await.status, 401);
         let key = "idempotency-key: once";
         for replayed in ["", "true"] {
-            let answer = bench.admin(&line("2"), &[key], "").await;
+            let answer = harness.admin(&line("2"), &[key], "").await;
             assert_eq!((answer.status.as_u16(), answer.header("idempotent-replayed")), (204, replayed));
         }
         for (seq, status) in [("1", 409), ("2", 409), ("3", 409), ("4", 409), ("9", 404), ("x", 404)] {
-            assert_eq!(bench.admin(&line(seq), &[], "").await.status, status, "{seq}");
+            assert_eq!(harness.admin(&line(seq), &[], "").await.status, status, "{seq}");
         }
     }
 }

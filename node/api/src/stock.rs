@@ -44,7 +44,7 @@ pub struct AvailabilityQuery {
 }
 
 /// The number of SKUs that one request may name.
-const MOST_SKUS: usize = 100;
+const MAX_SKUS: usize = 100;
 
 /// Returns how many units of each SKU can be ordered now.
 ///
@@ -56,10 +56,10 @@ const MOST_SKUS: usize = 100;
 )]
 async fn availability(call: Call, Query(query): Query<AvailabilityQuery>) -> Result<Response, Problem> {
     let invalid = |detail: String| Problem::new(Code::InvalidParameter, format!("sku: {detail}"));
-    let skus: Result<Vec<Sku>, _> = query.sku.split(',').take(MOST_SKUS + 1).map(str::parse).collect();
+    let skus: Result<Vec<Sku>, _> = query.sku.split(',').take(MAX_SKUS + 1).map(str::parse).collect();
     let whole = query.sku.parse::<Sku>().ok().filter(|_| query.sku.contains(','));
-    if skus.as_ref().is_ok_and(|skus| skus.len() > MOST_SKUS) {
-        return Err(invalid(format!("at most {MOST_SKUS} SKUs per request")));
+    if skus.as_ref().is_ok_and(|skus| skus.len() > MAX_SKUS) {
+        return Err(invalid(format!("at most {MAX_SKUS} SKUs per request")));
     }
     let seen = call.read(move |view| {
         let mut data = Vec::new();

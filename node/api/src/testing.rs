@@ -3,7 +3,7 @@
 use shopnode_gateway::App;
 use shopnode_gateway::testing::Site;
 
-pub type Bench = shopnode_gateway::testing::Bench<Api>;
+pub type Harness = shopnode_gateway::testing::Harness<Api>;
 
 pub struct Api;
 

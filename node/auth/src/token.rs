@@ -14,7 +14,7 @@ use shopnode_base::clock::random;
 use super::signing::SigningKeys;
 
 /// How long a token may be valid: a quarter of an hour.
-pub const MOST_LIFETIME_S: u64 = 15 * 60;
+pub const MAX_LIFETIME_S: u64 = 15 * 60;
 /// How far the clocks of two nodes may differ.
 const LEEWAY_S: u64 = 30;
 const TYPE: &str = "at+jwt";
@@ -88,7 +88,7 @@ fn sign(
         iss: issuer.to_owned(),
         sub: subject.to_owned(),
         aud: audience.to_owned(),
-        exp: now_s + MOST_LIFETIME_S,
+        exp: now_s + MAX_LIFETIME_S,
         iat: now_s,
         jti: URL_SAFE_NO_PAD.encode(random::<16>().map_err(|_| TokenError::NoKey)?),
         client_id: client.to_owned(),
@@ -146,7 +146,7 @@ pub fn check(
         return Err(TokenError::Expired);
     }
     let is_for_us = claims.aud == audience && issuer.is_none_or(|issuer| claims.iss == issuer);
-    let is_short = claims.exp.saturating_sub(claims.iat) <= MOST_LIFETIME_S;
+    let is_short = claims.exp.saturating_sub(claims.iat) <= MAX_LIFETIME_S;
     // Without a grant the token is the client's own.
     let is_whole = claims.grant.is_some() || claims.sub == claims.client_id;
     if !is_for_us || !is_short || claims.iat > now_s + LEEWAY_S || !is_whole {
@@ -174,7 +174,7 @@ mod tests {
     use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
     use shopnode_base::secrets::SealKey;
 
-    use super::{Claims, GrantId, MOST_LIFETIME_S, Presented, SigningKeys, TokenError, issue, issue_for};
+    use super::{Claims, GrantId, MAX_LIFETIME_S, Presented, SigningKeys, TokenError, issue, issue_for};
     use crate::new_signing_key;
 
     const US: (&str, &str) = ("http://shop", "urn:shop");
@@ -207,8 +207,8 @@ mod tests {
         let check_at =
             |issuer, audience, now| check(&keys, (issuer, audience), &token, now).map(|claims| claims.scope);
         assert_eq!(check_at(Some(US.0), US.1, NOW), Ok("orders:place".to_owned()));
-        assert_eq!(check_at(None, US.1, NOW + MOST_LIFETIME_S - 1), Ok("orders:place".to_owned()));
-        assert_eq!(check_at(None, US.1, NOW + MOST_LIFETIME_S), Err(TokenError::Expired));
+        assert_eq!(check_at(None, US.1, NOW + MAX_LIFETIME_S - 1), Ok("orders:place".to_owned()));
+        assert_eq!(check_at(None, US.1, NOW + MAX_LIFETIME_S), Err(TokenError::Expired));
         assert_eq!(check_at(None, US.1, NOW - 60), Err(TokenError::NotOurs), "from the future");
         assert_eq!(check_at(None, "urn:other", NOW), Err(TokenError::NotOurs));
         assert_eq!(check_at(Some("http://other"), US.1, NOW), Err(TokenError::NotOurs));

@@ -12,7 +12,7 @@ pub(crate) const KEY_BYTES: usize = 32;
 pub(crate) const SALT_BYTES: usize = 16;
 pub(crate) const CHECK_BYTES: usize = 16;
 /// The shortest passphrase. Shorter ones are guessed too quickly.
-const LEAST_BYTES: usize = 12;
+const MIN_BYTES: usize = 12;
 
 /// The cost of deriving a key, and so of every guess.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,8 +48,8 @@ impl Passphrase {
     }
 
     pub fn new(text: Zeroizing<String>) -> Result<Passphrase, BackupError> {
-        if text.len() < LEAST_BYTES {
-            return Err(BackupError::Weak { found: text.len(), least: LEAST_BYTES });
+        if text.len() < MIN_BYTES {
+            return Err(BackupError::Weak { found: text.len(), least: MIN_BYTES });
         }
         Ok(Passphrase(text))
     }

@@ -19,8 +19,8 @@ use crate::config::Storage as Settings;
 use crate::terms::STORE;
 
 /// The reserve and the warning threshold are at most these fractions of the disk, so that small disks can serve too.
-const MOST_RESERVED: u64 = 8;
-const MOST_WARNED: u64 = 4;
+const MAX_RESERVED: u64 = 8;
+const MAX_WARNED: u64 = 4;
 
 /// The size of a file system, and its free space.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,11 +56,11 @@ impl FileSystem {
     /// reserve. Otherwise the shop would accept and reject orders from moment to moment.
     pub fn room(self, settings: &Settings, before: Room) -> Room {
         let bytes = |mb: u64, most: u64| (mb << 20).min(self.total_bytes / most);
-        let reserve = bytes(settings.disk_reserve_mb, MOST_RESERVED);
+        let reserve = bytes(settings.disk_reserve_mb, MAX_RESERVED);
         let needed = if before == Room::Short { reserve + reserve / 4 } else { reserve };
         if self.free_bytes < needed {
             Room::Short
-        } else if self.free_bytes < bytes(settings.disk_warning_mb, MOST_WARNED) {
+        } else if self.free_bytes < bytes(settings.disk_warning_mb, MAX_WARNED) {
             Room::Low
         } else {
             Room::Enough

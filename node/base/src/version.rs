@@ -5,13 +5,13 @@
 //! | --- | --- | --- |
 //! | a node starts, or takes a copy of the state | the state's active version | the node exits, and names the release that raised it |
 //! | a machine joins | the active version | rejected, before its token is used up |
-//! | a command is proposed | the active version with `needs_level` | `level_too_low` |
+//! | a command is proposed | the active version with `min_active_version` | `level_too_low` |
 //! | a backup is restored | the version in its manifest | rejected, before anything is written |
 //! | the active version is raised | what every node says that it supports | `upgrade_incomplete`, with the nodes |
 
 use raft::{Consistency, Host};
 use shop::apply::not_to_be_proposed;
-use shop::version::{LEVELS, Levels};
+use shop::version::{VERSIONS, VersionRange};
 use shop::{Envelope, Reply, Timestamp, cluster};
 use storage::{Fault, Store};
 use tokio::time::Instant;
@@ -26,7 +26,7 @@ use crate::terms::STORE;
 )]
 pub struct Unsupported {
     pub active: u32,
-    pub supports: Levels,
+    pub supports: VersionRange,
     /// The version of the program that raised the active version.
     pub raised_by: Option<String>,
 }
@@ -49,7 +49,7 @@ impl Unsupported {
 ///
 /// # Errors
 /// A fault of the store.
-pub fn check(store: &Store, supports: Levels) -> Result<Result<(), Unsupported>, Fault> {
+pub fn check(store: &Store, supports: VersionRange) -> Result<Result<(), Unsupported>, Fault> {
     let view = store.view();
     let active = raft::active_version(&view)?;
     if supports.has(active) {
@@ -64,9 +64,9 @@ pub fn check(store: &Store, supports: Levels) -> Result<Result<(), Unsupported>,
 /// # Errors
 /// When it cannot.
 pub fn check_version(active: u32) -> Result<(), Unsupported> {
-    match LEVELS.has(active) {
+    match VERSIONS.has(active) {
         true => Ok(()),
-        false => Err(Unsupported { active, supports: LEVELS, raised_by: None }),
+        false => Err(Unsupported { active, supports: VERSIONS, raised_by: None }),
     }
 }
 
@@ -84,12 +84,12 @@ pub async fn refusal(host: &Host, envelope: &Envelope, deadline: Instant) -> Opt
 
 #[cfg(test)]
 mod tests {
-    use super::{Levels, Unsupported};
+    use super::{Unsupported, VersionRange};
 
     #[test]
     fn the_advice_says_what_to_install() {
         let check = |active, raised_by: Option<&str>, expect: &str| {
-            let supports = Levels { least: 2, most: 3 };
+            let supports = VersionRange { least: 2, most: 3 };
             let text = Unsupported { active, supports, raised_by: raised_by.map(str::to_owned) }.to_string();
             assert!(text.contains("supports 2 to 3") && text.contains(expect), "{text}");
         };

@@ -14,8 +14,8 @@ use shopnode_base::unavailable::Unavailable;
 use shopnode_telemetry::store::Query;
 use storage::{BlobHash, BlobStore, Fault, Store, View};
 
-use crate::peers::Searched;
-use crate::peers::membership::{ChangeRefused, MembershipChange};
+use crate::peers::SearchResult;
+use crate::peers::membership::{ChangeRejected, MembershipChange};
 use crate::replica::changes::Changes;
 use crate::replica::images::Image;
 use crate::view::{ClocksView, ClusterView};
@@ -105,11 +105,14 @@ pub trait Cluster: Send + Sync + 'static {
     fn view(&self) -> BoxFuture<'_, ClusterView>;
 
     /// Asks the leader to change the membership of the cluster.
-    fn change(&self, change: MembershipChange, deadline: Instant)
-    -> BoxFuture<'_, Result<(), ChangeRefused>>;
+    fn change(
+        &self,
+        change: MembershipChange,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<(), ChangeRejected>>;
 
     /// Asks a node to compact its state as soon as it can take the compaction lease.
-    fn compact(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>>;
+    fn compact(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>>;
 
     /// Returns for each member the authority that signed its certificate, or `None` if the member does not answer.
     fn signers(&self) -> BoxFuture<'_, BTreeMap<u64, Option<[u8; 32]>>>;
@@ -121,13 +124,13 @@ pub trait Cluster: Send + Sync + 'static {
     fn new_authority(&self) -> anyhow::Result<shop::cluster::AddAuthority>;
 
     /// Searches the logs, spans or samples of a node.
-    fn search<'a>(&'a self, node: u64, query: &'a Query) -> BoxFuture<'a, Searched>;
+    fn search<'a>(&'a self, node: u64, query: &'a Query) -> BoxFuture<'a, SearchResult>;
 
     /// Returns the clock of every node.
     fn clocks(&self) -> BoxFuture<'_, ClocksView>;
 
     /// Confirms for an operator that the clock of `node` is right. That node then takes the lead.
-    fn confirm_clock(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>>;
+    fn confirm_clock(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>>;
 
     /// Tells the leader that a member of a consumer group is alive.
     fn heartbeat<'a>(

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use shop::cluster::Standing;
-use shop::{Levels, Timestamp};
+use shop::{Timestamp, VersionRange};
 use shopnode_base::disk_space::DiskSpace;
 use utoipa::ToSchema;
 
@@ -40,7 +40,7 @@ pub struct NodeView {
     pub cluster: String,
     pub version: String,
     /// The active versions that its binary supports; null if the node does not respond.
-    pub levels: Option<Levels>,
+    pub levels: Option<VersionRange>,
     /// When its process started, by its own clock; null when the node does not report it.
     pub started_at: Option<Timestamp>,
     pub applied_index: u64,

@@ -17,7 +17,7 @@ pub mod testing;
 pub mod upstream;
 
 pub use cache::CacheView;
-pub use cache::GoodUntil;
+pub use cache::ValidUntil;
 pub use connection::listener::Listener;
 pub use connection::serve::serve;
 pub use connection::tls::{CertificateError, CertificateWatch, IssuedCertificate, Tls};
@@ -39,10 +39,10 @@ pub use steps::authorize::{RECENT_S, recent_sign_in, recent_staff, unauthenticat
 pub use steps::balance::{Balance, ForPeers, serve_peers};
 pub use steps::guard::{Countries, Guard, OwnersOnly};
 pub use steps::hygiene::ClientAddress;
-pub use steps::limits::REQUESTS_AT_ONCE;
+pub use steps::limits::MAX_CONCURRENT_REQUESTS;
 pub use steps::observe::REQUEST_ID;
 pub use steps::rate_limit::exchange as exchange_limits;
 pub use steps::route::{Routes, operations};
 pub use steps::verify;
 pub use steps::waiting_room::place as place_in_waiting_room;
-pub use upstream::Storefront;
+pub use upstream::UpstreamProxy;

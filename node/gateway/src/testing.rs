@@ -17,7 +17,7 @@ use secrecy::SecretString;
 use serde_json::Value;
 use shop::ids::{ApiKeyId, ClientId};
 use shop::user::{self, AddSigningKey, CreateApiKey, CreateClient, Scopes};
-use shop::version::LEVELS;
+use shop::version::VERSIONS;
 use shop::{Actor, Command, EntryInfo, Envelope, Outcome, Reply, Shop};
 use shopnode_api_types::payment::Providers;
 use shopnode_auth::{ApiKeySecret, CredentialCache, Keys, changes_signing, new_signing_key};
@@ -27,8 +27,8 @@ use shopnode_base::config::Config;
 use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::Consistency;
 use shopnode_base::unavailable::Unavailable;
-use shopnode_cluster::peers::Searched;
-use shopnode_cluster::peers::membership::{ChangeRefused, MembershipChange};
+use shopnode_cluster::peers::SearchResult;
+use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::replica::images::Image;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
@@ -44,7 +44,7 @@ use crate::pipeline::Pipeline;
 use crate::state::app::{App, Resources};
 use crate::state::spool::Spool;
 use crate::steps::guard::{Countries, Guard};
-use crate::upstream::Storefront;
+use crate::upstream::UpstreamProxy;
 use crate::{Problem, Reader};
 
 /// Applies commands to the shop at once.
@@ -232,11 +232,11 @@ impl Cluster for Direct {
         &self,
         _change: MembershipChange,
         _deadline: Instant,
-    ) -> BoxFuture<'_, Result<(), ChangeRefused>> {
+    ) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(std::future::ready(Ok(())))
     }
 
-    fn compact(&self, _node: u64, _deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>> {
+    fn compact(&self, _node: u64, _deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(std::future::ready(Ok(())))
     }
 
@@ -249,7 +249,7 @@ impl Cluster for Direct {
         Ok(shop::cluster::AddAuthority { fingerprint, certificate_der: vec![1], sealed_key: vec![2] })
     }
 
-    fn search<'a>(&'a self, _node: u64, _query: &'a Query) -> BoxFuture<'a, Searched> {
+    fn search<'a>(&'a self, _node: u64, _query: &'a Query) -> BoxFuture<'a, SearchResult> {
         Box::pin(std::future::ready(Err("keeps nothing".to_owned())))
     }
 
@@ -258,7 +258,7 @@ impl Cluster for Direct {
         Box::pin(std::future::ready(view))
     }
 
-    fn confirm_clock(&self, _node: u64, _deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>> {
+    fn confirm_clock(&self, _node: u64, _deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(std::future::ready(Ok(())))
     }
 
@@ -287,7 +287,7 @@ fn signing() -> SigningSecrets {
     SigningSecrets { current: SecretString::from(WEBHOOK_SECRET), previous: None }
 }
 
-/// The routes and error pages that a [`Bench`] serves. The crates above the gateway supply theirs.
+/// The routes and error pages that a [`Harness`] serves. The crates above the gateway supply theirs.
 pub trait Site {
     fn routes(app: &App) -> (axum::Router<App>, OpenApi);
 
@@ -306,7 +306,7 @@ impl Site for NoRoutes {
 }
 
 /// A gateway and the shop behind it.
-pub struct Bench<S = NoRoutes> {
+pub struct Harness<S = NoRoutes> {
     pub app: App,
     pub core: Arc<Direct>,
     pub pipeline: Pipeline,
@@ -317,13 +317,13 @@ pub struct Bench<S = NoRoutes> {
     site: PhantomData<fn() -> S>,
 }
 
-impl<S: Site> Default for Bench<S> {
+impl<S: Site> Default for Harness<S> {
     fn default() -> Self {
         Self::new()
     }
 }
 
-impl<S: Site> Bench<S> {
+impl<S: Site> Harness<S> {
     pub fn new() -> Self {
         Self::with(|_| {})
     }
@@ -354,7 +354,7 @@ impl<S: Site> Bench<S> {
             changes: Changes::default(),
             applied: AtomicU64::new(0),
             behind_ms: AtomicU64::new(0),
-            active_version: AtomicU32::new(LEVELS.least),
+            active_version: AtomicU32::new(VERSIONS.least),
             clock,
             refuse: Mutex::new(None),
             signers: Mutex::default(),
@@ -399,16 +399,16 @@ impl<S: Site> Bench<S> {
             routes: S::routes,
             error_page: S::error_page,
             scaled_images: ScaledImages::within(directory.path(), 64 << 20, Metrics::new().unwrap()),
-            storefront: Storefront::open(&config.edge.upstream, 64).unwrap(),
+            storefront: UpstreamProxy::open(&config.edge.upstream, 64).unwrap(),
         });
         app.jobs.lost_are_ended();
         let pipeline = Pipeline::new(app.clone());
-        let mut bench =
+        let mut harness =
             Self { app, core, pipeline, admin: String::new(), _directory: directory, site: PhantomData };
         let key = new_signing_key(&seal).unwrap();
-        bench.run(AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed });
-        bench.admin = bench.key(None, Scopes::EVERY);
-        bench
+        harness.run(AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed });
+        harness.admin = harness.key(None, Scopes::EVERY);
+        harness
     }
 
     /// Executes a command as the system.
@@ -458,12 +458,12 @@ impl<S: Site> Bench<S> {
     }
 
     /// Sends a request unchanged.
-    pub async fn send(&self, request: Request<Body>) -> Answer {
+    pub async fn send(&self, request: Request<Body>) -> TestResponse {
         let (status, headers, bytes) = self.send_for_bytes(request).await;
-        Answer { status, headers, text: String::from_utf8(bytes.to_vec()).unwrap() }
+        TestResponse { status, headers, text: String::from_utf8(bytes.to_vec()).unwrap() }
     }
 
-    /// As [`Bench::send`], for an answer that is no text.
+    /// As [`Harness::send`], for an answer that is no text.
     pub async fn send_for_bytes(&self, request: Request<Body>) -> (StatusCode, HeaderMap, Bytes) {
         let response = self.pipeline.answer(request).await;
         let (parts, body) = response.into_parts();
@@ -472,7 +472,7 @@ impl<S: Site> Bench<S> {
     }
 
     /// Sends `"GET /path"` with header fields as `"name: value"` and the staff's key.
-    pub async fn admin(&self, line: &str, fields: &[&str], body: &str) -> Answer {
+    pub async fn admin(&self, line: &str, fields: &[&str], body: &str) -> TestResponse {
         let authorization = format!("authorization: Bearer {}", self.admin);
         let mut fields = fields.to_vec();
         fields.push(&authorization);
@@ -480,7 +480,7 @@ impl<S: Site> Bench<S> {
     }
 
     /// Sends `"GET /path"` with header fields as `"name: value"`. The body is JSON unless a field says otherwise.
-    pub async fn call(&self, line: &str, fields: &[&str], body: &str) -> Answer {
+    pub async fn call(&self, line: &str, fields: &[&str], body: &str) -> TestResponse {
         let (method, path) = line.split_once(' ').unwrap();
         let mut request = Request::builder().method(method).uri(path).header("host", "shop.example");
         if !body.is_empty() && !fields.iter().any(|field| field.starts_with("content-type")) {
@@ -496,13 +496,13 @@ impl<S: Site> Bench<S> {
 
 /// The answer to a request.
 #[derive(Debug)]
-pub struct Answer {
+pub struct TestResponse {
     pub status: StatusCode,
     pub headers: HeaderMap,
     pub text: String,
 }
 
-impl Answer {
+impl TestResponse {
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.text).unwrap_or(Value::Null)
     }

@@ -28,13 +28,13 @@ const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 
 /// The storefront behind this node.
 #[derive(Debug)]
-pub struct Storefront {
+pub struct UpstreamProxy {
     proxy: shopnode_proxy::Proxy,
     cache_bytes: u64,
     gets_credentials: bool,
 }
 
-impl Storefront {
+impl UpstreamProxy {
     /// Returns the configured storefront, or `None` without addresses. It gets at most `connections` requests at once.
     ///
     /// # Errors

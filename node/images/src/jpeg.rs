@@ -18,7 +18,7 @@ const EXIF: &[u8] = b"Exif\0\0";
 const PROFILE: &[u8] = b"ICC_PROFILE\0";
 
 /// The most scans of an image that is scaled. Progressive images have about ten, and each takes time for all pixels.
-const MOST_SCANS: u32 = 64;
+const MAX_SCANS: u32 = 64;
 
 struct Segment<'a> {
     marker: u8,
@@ -96,7 +96,7 @@ pub fn header(file: &[u8]) -> Option<Header> {
         height: height.into(),
         pixel_bytes,
         // Browsers convert the colours of a press with its profile. The decoder here would ignore the profile.
-        can_scale: scans <= MOST_SCANS && (channels < 4 || !has_profile),
+        can_scale: scans <= MAX_SCANS && (channels < 4 || !has_profile),
     })
 }
 

@@ -12,7 +12,7 @@ use shop::catalog::ImageType;
 use super::uploaded::Header;
 
 /// The most memory that one image may need.
-const MOST_BYTES: u64 = 256 << 20;
+const MAX_BYTES: u64 = 256 << 20;
 /// The quality of scaled JPEG files, out of 100.
 const QUALITY: u8 = 80;
 
@@ -37,7 +37,7 @@ pub enum Unscaled {
 /// The reason why the image stays as it was uploaded. An image is never enlarged.
 pub fn scale(file: &[u8], width: u32) -> Result<Vec<u8>, Unscaled> {
     let header = Header::of(file).filter(|header| header.can_scale).ok_or(Unscaled::Kind)?;
-    if header.pixels().saturating_mul(header.pixel_bytes) > MOST_BYTES {
+    if header.pixels().saturating_mul(header.pixel_bytes) > MAX_BYTES {
         return Err(Unscaled::Memory);
     }
     let is_jpeg = ImageType::of(file) == Some(ImageType::Jpeg);
@@ -45,11 +45,11 @@ pub fn scale(file: &[u8], width: u32) -> Result<Vec<u8>, Unscaled> {
         Box::new(JpegDecoder::new(Cursor::new(file))?)
     } else {
         let mut limits = Limits::default();
-        limits.max_alloc = Some(MOST_BYTES);
+        limits.max_alloc = Some(MAX_BYTES);
         Box::new(PngDecoder::with_limits(Cursor::new(file), limits)?)
     };
     // A damaged file may have a second header.
-    if decoder.total_bytes() > MOST_BYTES {
+    if decoder.total_bytes() > MAX_BYTES {
         return Err(Unscaled::Memory);
     }
     let (orientation, profile) = (decoder.orientation()?, decoder.icc_profile()?);

@@ -23,7 +23,7 @@ use super::scale::{Unscaled, scale};
 /// The most images that are scaled at once.
 const LANES: usize = 2;
 /// The most requests that wait for a scaled image, and how long each waits.
-const MOST_WAITING: usize = 64;
+const MAX_WAITING: usize = 64;
 const WAIT_LIMIT: Duration = Duration::from_secs(10);
 /// An image that nobody has requested for so long is removed.
 const UNUSED_LIMIT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -78,7 +78,7 @@ impl ScaledImages {
             most_bytes,
             entries: Mutex::default(),
             lanes: Default::default(),
-            waiting: Semaphore::new(MOST_WAITING),
+            waiting: Semaphore::new(MAX_WAITING),
             metrics,
         };
         let mut found = BTreeMap::new();

@@ -6,7 +6,7 @@ use shop::catalog::ImageType;
 use super::{jpeg, png};
 
 /// The most pixels of an image. Browsers of shoppers have to hold all of them.
-const MOST_PIXELS: u64 = 100_000_000;
+const MAX_PIXELS: u64 = 100_000_000;
 
 /// The properties of a JPEG or PNG file that decide whether a node can scale it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,12 +41,12 @@ impl Header {
 /// The reason why the shop does not take the image.
 pub fn accept(file: Bytes) -> Result<Bytes, String> {
     let Some(header) = Header::of(&file) else { return Ok(file) };
-    if header.pixels() > MOST_PIXELS {
+    if header.pixels() > MAX_PIXELS {
         return Err(format!(
             "the image has {} × {} pixels; the maximum is {} million",
             header.width,
             header.height,
-            MOST_PIXELS / 1_000_000
+            MAX_PIXELS / 1_000_000
         ));
     }
     let kept = match ImageType::of(&file) {

@@ -68,7 +68,7 @@ pub struct Attempt {
 
 /// A person, as the provider knows them.
 #[derive(Clone, PartialEq, Eq)]
-pub struct OutsidePerson {
+pub struct ExternalIdentity {
     /// The SHA-256 of issuer and subject. No email address is part of it, because addresses change their owners.
     pub account: [u8; 32],
     /// An email address to begin with. It proves nothing.
@@ -199,7 +199,7 @@ impl OpenId {
         code: &str,
         issuer: Option<&str>,
         now_s: u64,
-    ) -> Result<OutsidePerson, OpenIdError> {
+    ) -> Result<ExternalIdentity, OpenIdError> {
         let metadata = self.metadata().await?;
         if issuer.is_some_and(|issuer| issuer != metadata.issuer) {
             return Err(OpenIdError::Token("the response is from a different identity provider"));
@@ -221,7 +221,7 @@ impl OpenId {
         let claims = signed(&tokens.id_token, &keys)?;
         self.check(&claims, attempt, now_s)?;
         let account = Sha256::digest([claims.iss.as_bytes(), &[0], claims.sub.as_bytes()].concat());
-        Ok(OutsidePerson { account: account.into(), email: claims.email })
+        Ok(ExternalIdentity { account: account.into(), email: claims.email })
     }
 
     async fn metadata(&self) -> Result<Metadata, OpenIdError> {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use shop::Timestamp;
 use shop::command::Dedupe;
 use shop::pricing::tax::problems::TaxProblemKind;
-use shop::pricing::tax::{OutsideTax, TaxQuestion, VatResult};
+use shop::pricing::tax::{ExternalTax, TaxRequest, VatResult};
 use shopnode_base::backoff;
 use tokio::sync::Semaphore;
 
@@ -37,7 +37,7 @@ pub struct TaxServices {
     vies_slots: Slots,
     provider_slots: Slots,
     /// By question, with the order that has claimed the calculation.
-    calculations: Cache<([u8; 32], bool), (OutsideTax, Option<Dedupe>)>,
+    calculations: Cache<([u8; 32], bool), (ExternalTax, Option<Dedupe>)>,
     /// By the buyer's id and the shop's.
     vat_checks: Cache<(String, Option<String>), (Checked, Timestamp)>,
     reported: Cache<TaxProblemKind, ()>,
@@ -93,11 +93,11 @@ impl TaxServices {
     /// it serves any number of quotes, but one order.
     pub async fn calculate(
         &self,
-        question: &TaxQuestion,
+        question: &TaxRequest,
         purpose: &Purpose,
         left: Duration,
         may_call: impl FnOnce() -> bool,
-    ) -> Result<OutsideTax, TaxError> {
+    ) -> Result<ExternalTax, TaxError> {
         let provider = self.provider.as_ref().ok_or_else(|| not_set("payments.stripe.key_file"))?;
         if !Stripe::can_locate(&question.place) {
             return Err(TaxError::Address);

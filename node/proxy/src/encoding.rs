@@ -11,7 +11,7 @@ use http::HeaderMap;
 use http::header::{ACCEPT_ENCODING, CONTENT_TYPE};
 
 /// Shorter bodies fit into one packet in any case.
-pub const LEAST_BYTES: usize = 512;
+pub const MIN_BYTES: usize = 512;
 /// Media types that compress well, by their beginnings.
 const TEXT: [&str; 5] =
     ["text/", "application/json", "application/javascript", "application/xml", "image/svg+xml"];

@@ -130,7 +130,7 @@ impl Stored {
             || self.varies.iter().any(|(name, _)| [COOKIE, AUTHORIZATION].contains(name));
         let is_fixed = headers.contains_key(CONTENT_ENCODING)
             || Directives::of(headers, &CACHE_CONTROL).has("no-transform");
-        encoding::is_text(headers) && self.body.len() >= encoding::LEAST_BYTES && !is_personal && !is_fixed
+        encoding::is_text(headers) && self.body.len() >= encoding::MIN_BYTES && !is_personal && !is_fixed
     }
 
     /// Returns the size in the store.

@@ -12,7 +12,7 @@ use crate::policy::Stored;
 const VARIANTS: usize = 16;
 /// For how long, and of how many addresses, the store remembers that waiting for their responses is in vain.
 const UNSHARED_FOR: Duration = Duration::from_secs(60);
-const MOST_UNSHARED: usize = 1_024;
+const MAX_UNSHARED: usize = 1_024;
 
 /// A bounded store of responses. The key is the address.
 #[derive(Debug)]
@@ -107,7 +107,7 @@ impl Store {
     /// Notes that the response for an address is of no use to other requests, such as a private page.
     pub fn note_unshared(&self, key: &str) {
         let unshared = &mut self.lock().unshared;
-        if unshared.len() >= MOST_UNSHARED {
+        if unshared.len() >= MAX_UNSHARED {
             unshared.clear();
         }
         unshared.insert(key.to_owned(), Instant::now());

@@ -21,7 +21,7 @@ use tokio::time::{Sleep, sleep, timeout};
 use crate::{Body, BoxError, Error, Settings, upload};
 
 /// The longest time for which an upstream is set aside, as a multiple of the first.
-const MOST_TIMES: u32 = 32;
+const MAX_TIMES: u32 = 32;
 const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 /// Node.js closes a connection that is idle for 5 seconds. A request that is sent at that moment would be lost.
 const IDLE: Duration = Duration::from_secs(2);
@@ -151,7 +151,7 @@ impl Upstreams {
             return;
         }
         upstream.failures.store(0, Ordering::Relaxed);
-        let times = upstream.times.fetch_add(1, Ordering::Relaxed).min(MOST_TIMES.ilog2());
+        let times = upstream.times.fetch_add(1, Ordering::Relaxed).min(MAX_TIMES.ilog2());
         let until = self.started.elapsed() + self.set_aside * (1 << times);
         upstream.until_ms.store(until.as_millis() as u64, Ordering::Relaxed);
         tracing::warn!(upstream = %upstream.authority, "an upstream failed repeatedly and is temporarily excluded");

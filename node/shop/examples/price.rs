@@ -25,7 +25,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     });
     let basket = Basket {
         now: Timestamp::default(),
-        active_version: shop::LEVELS.most,
+        active_version: shop::VERSIONS.most,
         currency: Currency::EUR,
         items: items.collect(),
         destination: Some(&destination),

@@ -14,14 +14,14 @@ use crate::ctx::Ctx;
 use crate::event::{Answer, Batch, Counters};
 use crate::extended::EXTENDED_SINCE;
 use crate::idempotency::replies::{ReplySlot, kept};
-use crate::idempotency::{Kept, StoredReply};
+use crate::idempotency::{StoredOutcome, StoredReply};
 use crate::ids::IdSource;
 use crate::outcome::Outcome;
 use crate::payment::{self, Provider};
 use crate::pricing::RulesCache;
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
-use crate::version::LEVELS;
+use crate::version::VERSIONS;
 use crate::{Actor, audit, order, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
@@ -193,8 +193,11 @@ impl Shop {
         let answer = in_batch.then(|| Answer::of(&outcome)).transpose()?;
         let batch = append_events(&mut ctx, counters, envelope, answer)?;
         if let Some(slot) = slot {
-            let answer =
-                if in_batch { Kept::InBatch(counters.next_seq) } else { Kept::Here(outcome.clone()) };
+            let answer = if in_batch {
+                StoredOutcome::InBatch(counters.next_seq)
+            } else {
+                StoredOutcome::Here(outcome.clone())
+            };
             let stored = StoredReply {
                 at: now,
                 index: entry.index,
@@ -258,7 +261,7 @@ pub fn not_to_be_proposed(command: &Command, active_version: u32) -> Option<Reje
         return Some(rejection);
     }
     // No field is newer than this release, so a finished upgrade saves the encoding.
-    let needed = if active_version < LEVELS.most { version_of_fields(command) } else { 0 };
+    let needed = if active_version < VERSIONS.most { version_of_fields(command) } else { 0 };
     if active_version < needed {
         let fields = match needed {
             EXTENDED_SINCE => {
@@ -347,39 +350,39 @@ mod tests {
     use crate::job::{CreateJob, JobError, JobKind, Progress, ReportJob};
     use crate::order::CancelUnits;
     use crate::outcome::Outcome;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_command_above_the_active_version_is_refused_everywhere_alike() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let command = CancelUnits { order: OrderId([1; 16]), lines: Vec::new() };
-        assert_eq!(bench.refused(command.clone()).code, Code::LevelTooLow);
+        assert_eq!(harness.refused(command.clone()).code, Code::LevelTooLow);
         assert!(level_too_low(&command.clone().into(), 8).is_none());
-        bench.active_version = 8;
-        assert_eq!(bench.refused(command).code, Code::NotFound);
+        harness.active_version = 8;
+        assert_eq!(harness.refused(command).code, Code::NotFound);
     }
 
     /// The command comes from the log: a fault would stop every node at it, again at every start.
     #[test]
     fn what_would_store_too_much_is_refused_and_the_shop_goes_on() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let job = CreateJob { kind: JobKind::ProductImport, node: 1, dry_run: false, total: 3 };
-        let Outcome::Broker(broker::Outcome::Job { id }) = bench.ok(job) else { panic!("no job") };
+        let Outcome::Broker(broker::Outcome::Job { id }) = harness.ok(job) else { panic!("no job") };
         let report = |done: u32, bytes: usize| ReportJob {
             id,
             progress: Progress { total: 3, done, ..Progress::default() },
             errors: vec![JobError { row: 1, column: String::new(), detail: "x".repeat(bytes) }],
         };
-        bench.ok(report(1, 600_000));
-        assert_eq!(bench.refused(report(2, 600_000)).code, Code::CommandTooLarge);
-        bench.ok(report(3, 1));
+        harness.ok(report(1, 600_000));
+        assert_eq!(harness.refused(report(2, 600_000)).code, Code::CommandTooLarge);
+        harness.ok(report(3, 1));
     }
 
     #[test]
     fn a_command_of_a_newer_program_is_a_fault_and_no_damage() {
-        let mut bench = Bench::new();
-        bench.ok(SetAutopilot { autopilot: Autopilot::default() });
-        let known = bench.log[0].1.clone();
+        let mut harness = Harness::new();
+        harness.ok(SetAutopilot { autopilot: Autopilot::default() });
+        let known = harness.log[0].1.clone();
         // The positions of the slice and the command are the last bytes before the autopilot's five fields.
         let newer = |place: usize| {
             let mut bytes = known.clone();

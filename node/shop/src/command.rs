@@ -203,7 +203,7 @@ macro_rules! commands {
             adds_data: $adds_data:literal, audited: $audited:literal $(, since: $since:literal)?
         },
     )*) => {
-        $($(const _: () = assert!($since <= $crate::LEVELS.most, "this release does not support the command's version");)?)*
+        $($(const _: () = assert!($since <= $crate::VERSIONS.most, "this release does not support the command's version");)?)*
 
         $(pub use $module::$command;)*
 

@@ -60,4 +60,4 @@ pub use outcome::Outcome;
 pub use private::Private;
 pub use rejection::{Halt, Rejection};
 pub use time::Timestamp;
-pub use version::{LEVELS, Levels};
+pub use version::{VERSIONS, VersionRange};

@@ -18,7 +18,7 @@ use crate::lease::{Lease, Leases};
 use crate::outcome::Outcome;
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
-use crate::version::LEVELS;
+use crate::version::VERSIONS;
 
 /// The store of all tests.
 pub const STORE: u32 = 1;
@@ -26,7 +26,7 @@ pub const STORE: u32 = 1;
 pub const BEGIN_MILLIS: u64 = 1_767_225_600_000;
 
 /// One shop and the log it applies.
-pub struct Bench {
+pub struct Harness {
     pub store: Store,
     pub shop: Shop,
     pub actor: Actor,
@@ -42,7 +42,7 @@ pub struct Bench {
     now_ms: u64,
 }
 
-impl Bench {
+impl Harness {
     pub fn new() -> Self {
         let store = Store::open(Arc::new(MemoryEngine::new())).expect("an empty store");
         Self {
@@ -52,7 +52,7 @@ impl Bench {
             address: None,
             request: None,
             log: Vec::new(),
-            active_version: LEVELS.least,
+            active_version: VERSIONS.least,
             index: 0,
             now_ms: BEGIN_MILLIS,
         }

@@ -13,8 +13,8 @@ use shopnode_base::terms::{Consistency, STORE};
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::clock_skew::Clocks;
 use shopnode_cluster::enrolment;
-use shopnode_cluster::peers::Searched;
-use shopnode_cluster::peers::membership::{ChangeRefused, MembershipChange};
+use shopnode_cluster::peers::SearchResult;
+use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::replica::images::Image;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
@@ -138,11 +138,11 @@ impl Cluster for Node {
         &self,
         change: MembershipChange,
         deadline: Instant,
-    ) -> BoxFuture<'_, Result<(), ChangeRefused>> {
+    ) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(self.membership.order(change, deadline.into()))
     }
 
-    fn compact(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>> {
+    fn compact(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(async move {
             if node == self.identity.node {
                 self.compactor.ask();
@@ -150,7 +150,10 @@ impl Cluster for Node {
             }
             let asked = self.replica.peers.compact(node, deadline.into()).await;
             asked.map_err(|error| {
-                ChangeRefused::new(Code::NotReady, format!("node {node} did not accept the request: {error}"))
+                ChangeRejected::new(
+                    Code::NotReady,
+                    format!("node {node} did not accept the request: {error}"),
+                )
             })
         })
     }
@@ -173,7 +176,7 @@ impl Cluster for Node {
         enrolment::new_authority(cluster, &self.seal, &self.clock).map(|(_, command)| command)
     }
 
-    fn search<'a>(&'a self, node: u64, query: &'a Query) -> BoxFuture<'a, Searched> {
+    fn search<'a>(&'a self, node: u64, query: &'a Query) -> BoxFuture<'a, SearchResult> {
         Box::pin(self.replica.peers.search(node, query))
     }
 
@@ -184,7 +187,7 @@ impl Cluster for Node {
         })
     }
 
-    fn confirm_clock(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRefused>> {
+    fn confirm_clock(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(self.membership.confirm_clock(node, deadline.into()))
     }
 

@@ -11,7 +11,7 @@ use shopnode_base::config::{Acme, Config, Http, Mail, SecretFile};
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::pem;
 use shopnode_base::secrets::SealKey;
-use shopnode_cluster::peers::OutsideServices;
+use shopnode_cluster::peers::ExternalServices;
 use shopnode_integrations::acme::{Authority, AuthorityConfig};
 
 /// The limit of a file with an authority's roots. The bundle of an operating system has about 250 KiB.
@@ -24,9 +24,9 @@ pub fn accepted(config: &Config) -> Providers {
 }
 
 /// Returns the outside services that this node is configured for.
-pub fn configured(config: &Config) -> OutsideServices {
+pub fn configured(config: &Config) -> ExternalServices {
     let Providers { sandbox, stripe } = accepted(config);
-    OutsideServices {
+    ExternalServices {
         cards: sandbox || stripe,
         mail: config.mail.smtp_url.is_some(),
         sms: config.sms.account.is_some(),

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use net::{ClusterId, JoinError, NodeKey, request_join};
-use shop::LEVELS;
+use shop::VERSIONS;
 use shopnode_base::config::{Config, is_loopback};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
 use shopnode_base::identity::Identity;
@@ -131,7 +131,7 @@ fn request(token: &JoinTokenText, key: &NodeKey, config: &Config, advertised: &s
         cluster: token.pin.cluster.0,
         certificate_request: key.request()?,
         info: own_record(config, advertised),
-        levels: LEVELS,
+        levels: VERSIONS,
     })
 }
 

@@ -38,7 +38,7 @@ use crate::subcommands::init;
 /// The result of jobs that were running when the backup was made.
 const JOB_ENDED: &str = "the shop was restored from a backup made while this was under way: begin it again";
 /// The number of pages of jobs that are read at most.
-const MOST_PIECES: usize = 1_000;
+const MAX_PIECES: usize = 1_000;
 /// The limit for the node to elect itself, which takes a second.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
@@ -192,7 +192,7 @@ fn seal_key(config: &Config, directory: &DataDir, key: Zeroizing<[u8; 32]>) -> R
 /// them, and the only one that is known to have succeeded.
 async fn end_jobs(store: &Store, proposer: &Proposer, mut backed_up_by: Option<u64>) -> Result<()> {
     let mut after = None;
-    for _ in 0..MOST_PIECES {
+    for _ in 0..MAX_PIECES {
         let found = shop::job::jobs(&store.view().in_scope(STORE), after, 100)?;
         for (id, job) in found.items {
             if job.status == JobStatus::Running {

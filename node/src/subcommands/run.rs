@@ -217,7 +217,7 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
         routes: crate::router,
         error_page: shopnode_pages::error_page,
         scaled_images: scaled_images(node),
-        storefront: shopnode_gateway::Storefront::open(
+        storefront: shopnode_gateway::UpstreamProxy::open(
             &node.config.edge.upstream,
             open_files::storefront_connections(&node.config),
         )?,

@@ -27,7 +27,7 @@ use super::json::Members;
 use super::store::{Kind, Store};
 
 /// The most spans that wait for the end of one request.
-const MOST_WAITING: usize = 256;
+const MAX_WAITING: usize = 256;
 
 /// Whether this process has a store.
 static KEEPS: AtomicBool = AtomicBool::new(false);
@@ -144,7 +144,7 @@ impl Recorder {
         if let Some(parent) = (!traced.is_adopted).then(parent).flatten() {
             with_traced(&parent, |parent| {
                 parent.is_kept |= is_kept;
-                let room = MOST_WAITING.saturating_sub(parent.waiting.len());
+                let room = MAX_WAITING.saturating_sub(parent.waiting.len());
                 parent.waiting.extend(traced.waiting.into_iter().take(room));
             });
         }

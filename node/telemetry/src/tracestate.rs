@@ -13,11 +13,11 @@ use shop::command::{TRACESTATE_SINCE, Trace};
 
 use super::parse_traceparent;
 
-const MOST_TRACES: usize = 1_024;
+const MAX_TRACES: usize = 1_024;
 /// The most characters to pass on. Section 3.3.1.5 demands so many, and lets long members go first.
-const MOST_CHARS: usize = 512;
+const MAX_CHARS: usize = 512;
 const LONG_MEMBER: usize = 128;
-const MOST_MEMBERS: usize = 32;
+const MAX_MEMBERS: usize = 32;
 
 static CACHE: Mutex<StateCache> = Mutex::new(StateCache { states: BTreeMap::new(), order: VecDeque::new() });
 /// Whether any client has sent a `tracestate`. Most send none, and then no request waits for the lock.
@@ -34,7 +34,7 @@ impl StateCache {
         if self.states.insert(trace_id, state).is_none() {
             self.order.push_back(trace_id);
         }
-        if self.order.len() > MOST_TRACES
+        if self.order.len() > MAX_TRACES
             && let Some(oldest) = self.order.pop_front()
         {
             self.states.remove(&oldest);
@@ -79,11 +79,11 @@ fn bounded<'a>(fields: impl IntoIterator<Item = &'a HeaderValue>) -> Option<Stri
     let members =
         texts.iter().flat_map(|text| text.split(',')).map(|member| member.trim_matches([' ', '\t']));
     let mut members: Vec<&str> = members.filter(|member| !member.is_empty()).collect();
-    if members.len() > MOST_MEMBERS || !members.iter().copied().all(is_member) {
+    if members.len() > MAX_MEMBERS || !members.iter().copied().all(is_member) {
         return None;
     }
     let length = |members: &[&str]| members.iter().map(|member| member.len() + 1).sum::<usize>();
-    while length(&members) > MOST_CHARS + 1 {
+    while length(&members) > MAX_CHARS + 1 {
         match members.iter().rposition(|member| member.len() > LONG_MEMBER) {
             Some(place) => members.remove(place),
             None => members.pop()?,
@@ -111,7 +111,7 @@ mod tests {
 
     use http::{HeaderMap, HeaderValue};
 
-    use super::{MOST_TRACES, StateCache, bounded, trace_of_caller};
+    use super::{MAX_TRACES, StateCache, bounded, trace_of_caller};
     use crate::trace_fields;
 
     const PARENT: &str = "00-5e1f92f3577b34da6a3ce929d0e0e473-00f067aa0ba902b7-01";
@@ -136,10 +136,10 @@ mod tests {
     #[test]
     fn the_oldest_are_forgotten() {
         let mut known = StateCache { states: BTreeMap::new(), order: VecDeque::new() };
-        for trace in (0..=MOST_TRACES as u128).chain([5]) {
+        for trace in (0..=MAX_TRACES as u128).chain([5]) {
             known.keep(trace.to_be_bytes(), "a=1".into());
         }
-        assert_eq!((known.states.len(), known.order.len()), (MOST_TRACES, MOST_TRACES));
+        assert_eq!((known.states.len(), known.order.len()), (MAX_TRACES, MAX_TRACES));
         assert!(!known.states.contains_key(&[0; 16]));
     }
 

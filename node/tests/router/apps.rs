@@ -15,10 +15,10 @@ use shop::staff::{self, AcceptInvitation, AssignRole, InviteMember, SetStanding}
 use shop::user::{
     self, Address, EraseCustomer, Personal, RequestSignInCode, RevokeClient, Scopes, SignIn, UpdateCustomer,
 };
-use shopnode_gateway::testing::Answer;
+use shopnode_gateway::testing::TestResponse;
 use shopnode_pages::apps::parameters::{Parameters, encoded};
 
-use crate::Bench;
+use crate::Harness;
 
 const ISSUER: &str = "https://shop.example";
 const CALLBACK: &str = "https://app.example/cb";
@@ -27,7 +27,7 @@ const ALL: &str = "openid profile email address phone offline_access account";
 
 /// A shop with a partner's app, and a browser.
 struct Shop {
-    bench: Bench,
+    harness: Harness,
     client: String,
     secret: String,
     customer: Option<CustomerId>,
@@ -42,25 +42,25 @@ impl Shop {
     }
 
     async fn with(app: Value) -> Self {
-        let bench = Bench::with(|config| {
+        let harness = Harness::with(|config| {
             config.http.public_url = Some(format!("{ISSUER}/").parse().unwrap());
             config.mail.smtp_url = Some("smtp://mail.example".parse().unwrap());
         });
-        bench.core.active_version.store(8, Ordering::Relaxed);
+        harness.core.active_version.store(8, Ordering::Relaxed);
         let body = json!({"name": "Loyalty card", "scopes": ALL.split(' ').collect::<Vec<_>>(), "app": app});
-        let made = bench.admin("POST /admin/v1/clients", &[], &body.to_string()).await.expect(201);
+        let made = harness.admin("POST /admin/v1/clients", &[], &body.to_string()).await.expect(201);
         let text = |name: &str| made[name].as_str().unwrap_or_default().to_owned();
         let (client, secret) = (text("client_id"), text("client_secret"));
-        Self { client, secret, bench, customer: None, cookie: String::new() }
+        Self { client, secret, harness, customer: None, cookie: String::new() }
     }
 
     /// Signs the customer in to the browser, which gets a new session.
     fn sign_in(&mut self) {
         let email = Private("ada@example.com".to_owned());
         let (address, device, tag) = ([1; 32], [2; 16], [3; 32]);
-        self.bench.run(RequestSignInCode { address, device, is_known: true, tag, mail: vec![4] });
+        self.harness.run(RequestSignInCode { address, device, is_known: true, tag, mail: vec![4] });
         let signed_in = SignIn { address, device, tag, email, user_agent: Private("Browser".into()) };
-        let Outcome::User(user::Outcome::SignedIn { customer, session }) = self.bench.run(signed_in) else {
+        let Outcome::User(user::Outcome::SignedIn { customer, session }) = self.harness.run(signed_in) else {
             panic!("nobody is signed in")
         };
         self.customer = Some(customer);
@@ -68,19 +68,19 @@ impl Shop {
     }
 
     fn session(&self, id: SessionId) -> String {
-        self.bench.app.keys.sign_in.session_token(id)
+        self.harness.app.keys.sign_in.session_token(id)
     }
 
-    async fn browse(&self, line: &str) -> Answer {
+    async fn browse(&self, line: &str) -> TestResponse {
         let fields = [self.cookie.as_str()];
-        self.bench.call(line, if self.cookie.is_empty() { &[] } else { &fields }, "").await
+        self.harness.call(line, if self.cookie.is_empty() { &[] } else { &fields }, "").await
     }
 
     /// Sends a form of the shop's own pages.
-    async fn press(&self, path: &str, form: &str) -> Answer {
+    async fn press(&self, path: &str, form: &str) -> TestResponse {
         let fields =
             ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: same-origin", &self.cookie];
-        self.bench.call(&format!("POST {path}"), &fields, form).await
+        self.harness.call(&format!("POST {path}"), &fields, form).await
     }
 
     fn request(&self, more: &str) -> String {
@@ -88,7 +88,7 @@ impl Shop {
         format!("client_id={client}&redirect_uri={uri}&response_type=code&state=s%201{more}")
     }
 
-    async fn authorize(&self, more: &str) -> Answer {
+    async fn authorize(&self, more: &str) -> TestResponse {
         self.browse(&format!("GET /oauth/authorize?{}", self.request(more))).await
     }
 
@@ -97,14 +97,14 @@ impl Shop {
         back(&self.authorize(more).await)
     }
 
-    async fn token(&self, form: &str) -> Answer {
+    async fn token(&self, form: &str) -> TestResponse {
         let basic = STANDARD.encode(format!("{}:{}", self.client, self.secret));
         let fields =
             ["content-type: application/x-www-form-urlencoded", &format!("authorization: Basic {basic}")];
-        self.bench.call("POST /oauth/token", &fields, form).await
+        self.harness.call("POST /oauth/token", &fields, form).await
     }
 
-    async fn redeem(&self, code: &str) -> Answer {
+    async fn redeem(&self, code: &str) -> TestResponse {
         self.token(&format!("grant_type=authorization_code&code={code}&redirect_uri={}", encoded(CALLBACK)))
             .await
     }
@@ -119,8 +119,8 @@ impl Shop {
     fn join(&mut self) -> StaffId {
         let personal = Private(staff::Personal { email: "eve@example.com".into(), name: None });
         let (by, role, secret_sha256) = (Scopes::EVERY, "manager".into(), [1; 32]);
-        self.bench.run(InviteMember { by, personal, role, secret_sha256, mail: None });
-        let joined = self.bench.run(AcceptInvitation {
+        self.harness.run(InviteMember { by, personal, role, secret_sha256, mail: None });
+        let joined = self.harness.run(AcceptInvitation {
             secret_sha256,
             password_hash: "hash".into(),
             sealed_totp: vec![1],
@@ -131,17 +131,17 @@ impl Shop {
         let Outcome::Staff(staff::Outcome::SignedIn { member, session }) = joined else {
             panic!("nobody has joined")
         };
-        self.cookie = format!("cookie: __Host-staff={}", self.bench.app.keys.staff.session_token(session));
+        self.cookie = format!("cookie: __Host-staff={}", self.harness.app.keys.staff.session_token(session));
         member
     }
 
-    async fn userinfo(&self, method: &str, tokens: &Value) -> Answer {
+    async fn userinfo(&self, method: &str, tokens: &Value) -> TestResponse {
         let bearer = format!("authorization: Bearer {}", tokens["access_token"].as_str().unwrap());
-        self.bench.call(&format!("{method} /oauth/userinfo"), &[&bearer], "").await
+        self.harness.call(&format!("{method} /oauth/userinfo"), &[&bearer], "").await
     }
 }
 
-fn back(answer: &Answer) -> Parameters {
+fn back(answer: &TestResponse) -> Parameters {
     assert_eq!(answer.status, 303, "{}", answer.text);
     let location = answer.header("location");
     let (uri, query) = location.split_once('?').unwrap_or((location, ""));
@@ -154,7 +154,7 @@ fn claims(tokens: &Value) -> Value {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(body).unwrap()).unwrap()
 }
 
-fn error(answer: Answer) -> String {
+fn error(answer: TestResponse) -> String {
     answer.expect(400)["error"].as_str().unwrap().to_owned()
 }
 
@@ -199,7 +199,7 @@ async fn a_whole_sign_in() {
         back.get("code").unwrap()
     );
     let fields = ["content-type: application/x-www-form-urlencoded"];
-    let tokens = shop.bench.call("POST /oauth/token", &fields, &form).await.expect(200);
+    let tokens = shop.harness.call("POST /oauth/token", &fields, &form).await.expect(200);
     assert_eq!(tokens["scope"], "openid email");
 }
 
@@ -212,7 +212,7 @@ async fn requests_of_every_kind_are_answered_where_they_may_be() {
     let mut shop = Shop::new().await;
     shop.sign_in();
     let fields = ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: cross-site"];
-    let posted = shop.bench.call("POST /oauth/authorize", &fields, &shop.request("&scope=openid")).await;
+    let posted = shop.harness.call("POST /oauth/authorize", &fields, &shop.request("&scope=openid")).await;
     assert_eq!(posted.status, 303);
     assert!(back(&shop.browse(&format!("GET {}", posted.header("location"))).await).get("code").is_some());
     for more in [
@@ -290,7 +290,7 @@ async fn claims_come_as_the_scopes_say() {
         internal: Default::default(),
         terms: Default::default(),
     });
-    shop.bench.run(UpdateCustomer { id: shop.customer.unwrap(), client: None, if_revision: 1, personal });
+    shop.harness.run(UpdateCustomer { id: shop.customer.unwrap(), client: None, if_revision: 1, personal });
     let tokens = shop.tokens("&scope=openid%20profile%20email%20address%20phone").await;
     let seen = shop.userinfo("GET", &tokens).await.expect(200);
     assert_eq!((&seen["name"], &seen["email"]), (&json!("Ada"), &json!("ada@example.com")));
@@ -370,11 +370,11 @@ async fn refresh_tokens_rotate_and_are_one_app_s() {
     assert_eq!(repeated["refresh_token"], narrow["refresh_token"]);
 
     let other = json!({"name": "other", "scopes": ["openid"], "app": {"redirect_uris": []}}).to_string();
-    let other = shop.bench.admin("POST /admin/v1/clients", &[], &other).await.expect(201);
+    let other = shop.harness.admin("POST /admin/v1/clients", &[], &other).await.expect(201);
     let (id, secret) = (other["client_id"].as_str().unwrap(), other["client_secret"].as_str().unwrap());
     let form = format!("{}&client_id={id}&client_secret={secret}", refresh(&narrow));
     let fields = ["content-type: application/x-www-form-urlencoded"];
-    assert_eq!(error(shop.bench.call("POST /oauth/token", &fields, &form).await), "invalid_grant");
+    assert_eq!(error(shop.harness.call("POST /oauth/token", &fields, &form).await), "invalid_grant");
 
     assert_eq!(error(shop.token(&refresh(&tokens)).await), "invalid_grant", "an old token was copied");
     assert_eq!(shop.userinfo("GET", &narrow).await.status, 401, "and ends all others");
@@ -461,7 +461,7 @@ async fn a_partner_s_app_needs_consent_once() {
     let form = shop.request("&scope=openid%20email");
     let foreign =
         ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: cross-site", &shop.cookie];
-    let foreign = shop.bench.call("POST /oauth/authorize", &foreign, &format!("{form}&answer=allow")).await;
+    let foreign = shop.harness.call("POST /oauth/authorize", &foreign, &format!("{form}&answer=allow")).await;
     assert_eq!(foreign.verdict(), (403, "cross_site".to_owned()));
     let refused = shop.press("/oauth/authorize", &format!("{form}&answer=refuse")).await;
     assert!(refused.text.contains("error=access%5Fdenied"), "{}", refused.text);
@@ -491,21 +491,25 @@ async fn an_app_uses_the_account_as_far_as_the_customer_lets_it() {
         ("DELETE /store/v1/me", 403),
         ("GET /admin/v1/orders", 403),
     ] {
-        assert_eq!(shop.bench.call(line, &[&small], "").await.status, 403, "{line}");
-        assert_eq!(shop.bench.call(line, &[&full], "").await.status.as_u16(), with_account, "{line}");
+        assert_eq!(shop.harness.call(line, &[&small], "").await.status, 403, "{line}");
+        assert_eq!(shop.harness.call(line, &[&full], "").await.status.as_u16(), with_account, "{line}");
     }
     let claim = format!("POST /store/v1/me/orders/{}", OrderId([1; 16]));
-    assert_eq!(shop.bench.call(&claim, &[&full], "").await.verdict(), (404, "not_found".into()));
+    assert_eq!(shop.harness.call(&claim, &[&full], "").await.verdict(), (404, "not_found".into()));
     let id = shop.customer.unwrap();
-    shop.bench.run(EraseCustomer { id, client: None, orders_after: None });
-    assert_eq!(shop.bench.call("GET /store/v1/me", &[&full], "").await.status, 401, "the account has ended");
+    shop.harness.run(EraseCustomer { id, client: None, orders_after: None });
+    assert_eq!(
+        shop.harness.call("GET /store/v1/me", &[&full], "").await.status,
+        401,
+        "the account has ended"
+    );
 
     shop.sign_in();
     let tokens = shop.tokens("&scope=account").await;
-    shop.bench.call("GET /store/v1/me", &[&bearer(&tokens)], "").await.expect(200);
-    shop.bench.run(RevokeClient { id: shop.client.parse().unwrap() });
+    shop.harness.call("GET /store/v1/me", &[&bearer(&tokens)], "").await.expect(200);
+    shop.harness.run(RevokeClient { id: shop.client.parse().unwrap() });
     assert_eq!(
-        shop.bench.call("GET /store/v1/me", &[&bearer(&tokens)], "").await.status,
+        shop.harness.call("GET /store/v1/me", &[&bearer(&tokens)], "").await.status,
         401,
         "the app has ended"
     );
@@ -519,7 +523,7 @@ async fn an_app_ends_its_tokens_and_asks_whether_they_are_good() {
         let (client, secret, token) = (&shop.client, &shop.secret, token.as_str().unwrap());
         let form = format!("token={token}&client_id={client}&client_secret={secret}");
         let fields = ["content-type: application/x-www-form-urlencoded"];
-        shop.bench.call(&format!("POST {path}"), &fields, &form).await.expect(200)
+        shop.harness.call(&format!("POST {path}"), &fields, &form).await.expect(200)
     };
     for name in ["refresh_token", "access_token"] {
         let tokens = shop.tokens("&scope=openid%20offline_access").await;
@@ -545,7 +549,7 @@ async fn a_device_waits_until_the_person_lets_it_in() {
     let credentials = format!("client_id={client}&client_secret={secret}");
     let fields = ["content-type: application/x-www-form-urlencoded"];
     let begin = format!("{credentials}&scope=openid%20offline_access");
-    let begun = shop.bench.call("POST /oauth/device_authorization", &fields, &begin).await.expect(200);
+    let begun = shop.harness.call("POST /oauth/device_authorization", &fields, &begin).await.expect(200);
     let (device, code) = (begun["device_code"].as_str().unwrap(), begun["user_code"].as_str().unwrap());
     let poll = format!(
         "grant_type={}&device_code={device}",
@@ -568,7 +572,7 @@ async fn a_device_waits_until_the_person_lets_it_in() {
     assert_eq!(shop.press("/device", &format!("user_code={code}&answer=allow")).await.status, 422);
 
     // The device has to wait between two requests; another node has not seen it yet.
-    shop.bench.app.device_polls.forget();
+    shop.harness.app.device_polls.forget();
     let tokens = shop.token(&poll).await.expect(200);
     assert_eq!(claims(&tokens)["sub"], json!(shop.customer.unwrap()));
     assert!(tokens["refresh_token"].is_string());
@@ -577,12 +581,12 @@ async fn a_device_waits_until_the_person_lets_it_in() {
 #[tokio::test]
 async fn staff_let_a_device_or_shopctl_in_only_shortly_after_they_have_signed_in() {
     let mut shop = Shop::new().await;
-    shop.bench.core.behind_ms.store(16 * 60 * 1_000, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(16 * 60 * 1_000, Ordering::Relaxed);
     shop.join();
-    shop.bench.core.behind_ms.store(0, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(0, Ordering::Relaxed);
     let fields = ["content-type: application/x-www-form-urlencoded"];
     let begin = format!("client_id={SHOPCTL}&scope=%2A");
-    let begun = shop.bench.call("POST /oauth/device_authorization", &fields, &begin).await.expect(200);
+    let begun = shop.harness.call("POST /oauth/device_authorization", &fields, &begin).await.expect(200);
     let code = begun["user_code"].as_str().unwrap();
     let asked = shop.browse(&format!("GET /device?user_code={code}")).await;
     let pressed = shop.press("/device", &format!("user_code={code}&answer=allow")).await;
@@ -603,18 +607,18 @@ async fn staff_let_a_device_or_shopctl_in_only_shortly_after_they_have_signed_in
 async fn a_client_s_own_token_cannot_be_revoked_alone() {
     let shop = Shop::new().await;
     let body = json!({"name": "partner", "scopes": ["orders:read"]}).to_string();
-    let made = shop.bench.admin("POST /admin/v1/clients", &[], &body).await.expect(201);
+    let made = shop.harness.admin("POST /admin/v1/clients", &[], &body).await.expect(201);
     let (id, secret) = (made["client_id"].as_str().unwrap(), made["client_secret"].as_str().unwrap());
     let credentials = format!("client_id={id}&client_secret={secret}");
     let fields = ["content-type: application/x-www-form-urlencoded"];
     let form = format!("grant_type=client_credentials&{credentials}");
-    let issued = shop.bench.call("POST /oauth/token", &fields, &form).await.expect(200);
+    let issued = shop.harness.call("POST /oauth/token", &fields, &form).await.expect(200);
     let token = issued["access_token"].as_str().unwrap();
     let form = format!("token={token}&{credentials}");
-    let refused = shop.bench.call("POST /oauth/revoke", &fields, &form).await;
+    let refused = shop.harness.call("POST /oauth/revoke", &fields, &form).await;
     assert_eq!(error(refused), "unsupported_token_type");
     let form = format!("token={token}&client_id={}&client_secret={}", shop.client, shop.secret);
-    shop.bench.call("POST /oauth/revoke", &fields, &form).await.expect(200);
+    shop.harness.call("POST /oauth/revoke", &fields, &form).await.expect(200);
 }
 
 #[tokio::test]
@@ -622,7 +626,7 @@ async fn pages_of_apps_call_the_shop_and_those_of_others_do_not() {
     let mut shop = Shop::new().await;
     shop.sign_in();
     let ours = "origin: https://app.example";
-    let allowed = |answer: &Answer| answer.header("access-control-allow-origin").to_owned();
+    let allowed = |answer: &TestResponse| answer.header("access-control-allow-origin").to_owned();
     for (path, is_for_apps) in [
         ("/oauth/token", true),
         ("/oauth/userinfo", true),
@@ -635,7 +639,7 @@ async fn pages_of_apps_call_the_shop_and_those_of_others_do_not() {
             [(ours, true), ("origin: https://evil.example", false), ("origin: null", false)]
         {
             let fields = [origin, "access-control-request-method: POST"];
-            let answer = shop.bench.call(&format!("OPTIONS {path}"), &fields, "").await;
+            let answer = shop.harness.call(&format!("OPTIONS {path}"), &fields, "").await;
             let expect = if is_for_apps && is_known { "https://app.example" } else { "" };
             assert_eq!(allowed(&answer), expect, "{path} {origin}");
             assert_eq!(answer.status == 204, !expect.is_empty(), "{path} {origin}");
@@ -652,7 +656,7 @@ async fn pages_of_apps_call_the_shop_and_those_of_others_do_not() {
         ([ours, &shop.cookie], 200, "https://app.example"),
         (["origin: https://evil.example", &bearer], 200, ""),
     ] {
-        let answer = shop.bench.call("GET /store/v1/me", &fields, "").await;
+        let answer = shop.harness.call("GET /store/v1/me", &fields, "").await;
         assert_eq!((answer.status.as_u16(), allowed(&answer).as_str()), (status, expect), "{fields:?}");
         assert_eq!(answer.header("vary"), "origin", "a cache keeps the answers apart");
         // Without this field a browser hides answers to requests with cookies.
@@ -681,9 +685,9 @@ async fn a_public_app_has_no_secret_and_always_pkce() {
         back.get("code").unwrap()
     );
     let fields = ["content-type: application/x-www-form-urlencoded"];
-    shop.bench.call("POST /oauth/token", &fields, &form).await.expect(200);
+    shop.harness.call("POST /oauth/token", &fields, &form).await.expect(200);
     let own = format!("grant_type=client_credentials&client_id={}", shop.client);
-    assert_eq!(error(shop.bench.call("POST /oauth/token", &fields, &own).await), "unauthorized_client");
+    assert_eq!(error(shop.harness.call("POST /oauth/token", &fields, &own).await), "unauthorized_client");
 }
 
 #[tokio::test]
@@ -716,29 +720,29 @@ async fn a_token_of_shopctl_does_what_the_member_s_role_allows_now() {
         "grant_type=authorization_code&client_id={SHOPCTL}&redirect_uri={uri}&code={code}&code_verifier={verifier}"
     );
     let fields = ["content-type: application/x-www-form-urlencoded"];
-    let tokens = shop.bench.call("POST /oauth/token", &fields, &form).await.expect(200);
+    let tokens = shop.harness.call("POST /oauth/token", &fields, &form).await.expect(200);
     assert!(tokens["refresh_token"].is_string());
 
     let bearer = format!("authorization: Bearer {}", tokens["access_token"].as_str().unwrap());
     let get =
-        async |path: &str| shop.bench.call(&format!("GET {path}"), &[&bearer], "").await.status.as_u16();
+        async |path: &str| shop.harness.call(&format!("GET {path}"), &[&bearer], "").await.status.as_u16();
     assert_eq!(get("/admin/v1/orders").await, 200);
     assert_eq!(get("/admin/v1/clients").await, 403, "the role does not allow it");
     assert_eq!(get("/admin/v1/staff/me").await, 403, "it is for the member in person");
     assert_eq!(get("/admin/v1/staff").await, 200);
-    let shorten = shop.bench.call("PUT /admin/v1/audit/retention", &[&bearer], r#"{"days": 90}"#).await;
+    let shorten = shop.harness.call("PUT /admin/v1/audit/retention", &[&bearer], r#"{"days": 90}"#).await;
     assert_eq!(shorten.verdict(), (403, "forbidden".into()), "a manager does not see the trail");
-    shop.bench.run(AssignRole { by, id: member, role: "warehouse".into() });
+    shop.harness.run(AssignRole { by, id: member, role: "warehouse".into() });
     assert_eq!(get("/admin/v1/staff").await, 403);
     assert_eq!(shop.browse("GET /console/account").await.status, 200);
     let hint = tokens["id_token"].as_str().unwrap();
     assert_eq!(shop.browse(&format!("GET /oauth/logout?id_token_hint={hint}")).await.status, 200);
     assert_eq!(shop.browse("GET /console/account").await.status, 401, "the member is signed out");
-    shop.bench.run(SetStanding { by, id: member, is_disabled: true });
+    shop.harness.run(SetStanding { by, id: member, is_disabled: true });
     assert_eq!(get("/admin/v1/orders").await, 401);
 
     // A node that is behind would still send this.
-    let (app, command) = (&shop.bench.app, shop::audit::SetRetention { days: 100 });
+    let (app, command) = (&shop.harness.app, shop::audit::SetRetention { days: 100 });
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
     let late =
         app.submit_as(shop::Actor::Staff(member), app.fresh_request().unwrap(), command, deadline).await;
@@ -752,7 +756,7 @@ async fn signing_keys_are_replaced_without_signing_anybody_out() {
     let tokens = shop.tokens("&scope=openid%20offline_access").await;
     for algorithm in ["EdDSA", "RS256"] {
         let body = json!({"algorithm": algorithm}).to_string();
-        let keys = shop.bench.admin("POST /admin/v1/signing-keys", &[], &body).await.expect(201);
+        let keys = shop.harness.admin("POST /admin/v1/signing-keys", &[], &body).await.expect(201);
         let of_it: Vec<&Value> =
             keys["data"].as_array().unwrap().iter().filter(|key| key["algorithm"] == algorithm).collect();
         let signers = of_it.iter().filter(|key| key["signs"] == true).count();
@@ -773,7 +777,7 @@ async fn userinfo_reads_the_token_in_a_form_and_no_other_route_does() {
     let tokens = shop.tokens("&scope=openid").await;
     let form = format!("access_token={}", tokens["access_token"].as_str().unwrap());
     let fields = ["content-type: application/x-www-form-urlencoded"];
-    let seen = shop.bench.call("POST /oauth/userinfo", &fields, &form).await.expect(200);
+    let seen = shop.harness.call("POST /oauth/userinfo", &fields, &form).await.expect(200);
     assert_eq!(seen, json!({"sub": shop.customer.unwrap()}));
     let too_long = format!("{form}&x={}", "x".repeat(8 * 1024));
     for (path, form, expect) in [
@@ -783,7 +787,7 @@ async fn userinfo_reads_the_token_in_a_form_and_no_other_route_does() {
         // With the token it would be 403: the app may not use the account.
         ("/store/v1/me/addresses", form.as_str(), 401),
     ] {
-        let refused = shop.bench.call(&format!("POST {path}"), &fields, form).await;
+        let refused = shop.harness.call(&format!("POST {path}"), &fields, form).await;
         assert_eq!(refused.status.as_u16(), expect, "{path} {}", refused.text);
     }
 }
@@ -796,9 +800,9 @@ async fn an_old_sign_in_is_renewed_and_the_form_knows_who_is_meant() {
     let form = shop.browse(&format!("GET {}", to_login.header("location"))).await;
     assert!(form.text.contains("value=\"ada@example.com\""), "{}", form.text);
 
-    shop.bench.core.behind_ms.store(5_000, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(5_000, Ordering::Relaxed);
     shop.sign_in();
-    shop.bench.core.behind_ms.store(0, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(0, Ordering::Relaxed);
     let before = claims(&shop.tokens("&scope=openid&max_age=10000").await);
     let to_login = shop.authorize("&scope=openid&max_age=1").await;
     assert_eq!(&to_login.header("location")[..12], "/login?next=");
@@ -816,7 +820,7 @@ async fn staff_ask_about_every_token_and_partners_about_their_own() {
     let tokens = shop.tokens("&scope=openid%20offline_access").await;
     let register = async |scope: &str| {
         let body = json!({"name": "other", "scopes": [scope]}).to_string();
-        shop.bench.admin("POST /admin/v1/clients", &[], &body).await.expect(201)
+        shop.harness.admin("POST /admin/v1/clients", &[], &body).await.expect(201)
     };
     let (staff, partner) = (register("*").await, register("orders:read").await);
     let is_active = async |client: &Value, name: &str| {
@@ -825,13 +829,13 @@ async fn staff_ask_about_every_token_and_partners_about_their_own() {
         let form =
             format!("token={token}&client_id={}&client_secret={}", text("client_id"), text("client_secret"));
         let fields = ["content-type: application/x-www-form-urlencoded"];
-        shop.bench.call("POST /oauth/introspect", &fields, &form).await.expect(200)["active"].clone()
+        shop.harness.call("POST /oauth/introspect", &fields, &form).await.expect(200)["active"].clone()
     };
     for name in ["access_token", "refresh_token"] {
         assert_eq!(is_active(&staff, name).await, true, "{name}");
         assert_eq!(is_active(&partner, name).await, false, "{name}");
     }
-    shop.bench.run(RevokeClient { id: shop.client.parse().unwrap() });
+    shop.harness.run(RevokeClient { id: shop.client.parse().unwrap() });
     for name in ["access_token", "refresh_token"] {
         assert_eq!(is_active(&staff, name).await, false, "the app has ended: {name}");
     }
@@ -877,12 +881,12 @@ async fn pages_of_apps_can_read_the_answers_of_an_overloaded_node() {
     let shop = Shop::new().await;
     let fields = ["origin: https://app.example", "access-control-request-method: POST"];
     shop.browse("GET /store/v1/products").await.expect(200);
-    let all = shop.bench.app.admission.available_permits() as u32;
-    let _slots = shop.bench.app.admission.clone().acquire_many_owned(all).await.unwrap();
+    let all = shop.harness.app.admission.available_permits() as u32;
+    let _slots = shop.harness.app.admission.clone().acquire_many_owned(all).await.unwrap();
     for (line, status) in
         [("OPTIONS /store/v1/carts", 204), ("GET /store/v1/products", 200), ("GET /store/v1/categories", 503)]
     {
-        let answer = shop.bench.call(line, &fields, "").await;
+        let answer = shop.harness.call(line, &fields, "").await;
         let seen = (answer.status.as_u16(), answer.header("access-control-allow-origin"));
         assert_eq!(seen, (status, "https://app.example"), "{line}");
     }
@@ -894,11 +898,11 @@ async fn a_customer_in_an_app_waits_in_the_waiting_room() {
     shop.sign_in();
     let tokens = shop.tokens("&scope=account").await;
     let room = json!({"admitted_per_minute": 1}).to_string();
-    assert!(shop.bench.admin("PUT /admin/v1/guard/waiting-room", &[], &room).await.status.is_success());
+    assert!(shop.harness.admin("PUT /admin/v1/guard/waiting-room", &[], &room).await.status.is_success());
     let session = shop.cookie.split_once('=').unwrap().1;
     for token in [tokens["access_token"].as_str().unwrap(), session] {
         let bearer = format!("authorization: Bearer {token}");
-        let refused = shop.bench.call("POST /store/v1/carts", &[&bearer], r#"{"currency": "EUR"}"#).await;
+        let refused = shop.harness.call("POST /store/v1/carts", &[&bearer], r#"{"currency": "EUR"}"#).await;
         assert_eq!(refused.verdict().1, "in_waiting_room");
     }
 }
@@ -913,7 +917,7 @@ async fn an_idempotency_key_does_not_hide_a_copied_refresh_token() {
             "grant_type=refresh_token&refresh_token={token}&client_id={client}&client_secret={secret}"
         );
         let fields = ["content-type: application/x-www-form-urlencoded", &format!("idempotency-key: {key}")];
-        shop.bench.call("POST /oauth/token", &fields, &form).await
+        shop.harness.call("POST /oauth/token", &fields, &form).await
     };
     let first = shop.tokens("&scope=openid%20offline_access").await;
     let second = refresh(&first, "a").await.expect(200);
@@ -928,11 +932,11 @@ async fn a_key_that_may_be_copied_verifies_nothing_more() {
     shop.sign_in();
     let tokens = shop.tokens("&scope=openid").await;
     shop.userinfo("GET", &tokens).await.expect(200);
-    let keys = shop.bench.admin("GET /admin/v1/signing-keys", &[], "").await.expect(200);
+    let keys = shop.harness.admin("GET /admin/v1/signing-keys", &[], "").await.expect(200);
     let ids = Vec::from_iter(keys["data"].as_array().unwrap().iter().map(|key| key["id"].as_str().unwrap()));
     assert_eq!(ids.len(), 2, "{keys}");
     for id in &ids {
-        shop.bench.admin(&format!("DELETE /admin/v1/signing-keys/{id}"), &[], "").await.expect(204);
+        shop.harness.admin(&format!("DELETE /admin/v1/signing-keys/{id}"), &[], "").await.expect(204);
     }
     assert_eq!(shop.userinfo("GET", &tokens).await.status, 401);
     let published = shop.browse("GET /.well-known/jwks.json").await.text;
@@ -957,8 +961,8 @@ async fn a_code_costs_no_command_and_each_exchange_one() {
     shop.sign_in();
     // The first tokens make the keys that sign.
     shop.tokens("&scope=openid").await;
-    let before = shop.bench.app.core.applied();
-    let commands = || shop.bench.app.core.applied() - before;
+    let before = shop.harness.app.core.applied();
+    let commands = || shop.harness.app.core.applied() - before;
     let back = shop.back("&scope=openid%20offline_access").await;
     assert_eq!(commands(), 0);
     let tokens = shop.redeem(back.get("code").unwrap()).await.expect(200);

@@ -7,12 +7,12 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use net::NodeId;
 use shopnode_base::config;
-use shopnode_cluster::peers::{NotRead, PeerLoad, ReadAnswer, ReadQuestion};
+use shopnode_cluster::peers::{NotRead, PeerLoad, ReadRequest, ReadResponse};
 use shopnode_gateway::steps::balance::{CHECK_EVERY, FRESH, ForPeers, Others};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::Bench;
+use crate::Harness;
 
 const TEA: &str = r#"{"title": "Tea", "slug": "tea", "status": "published", "variants": [{"sku": "TEA-1"}]}"#;
 const PRODUCT: &str = "GET /store/v1/products/tea";
@@ -40,9 +40,9 @@ impl Others for OtherNodes {
     fn read<'a>(
         &'a self,
         _: NodeId,
-        question: &'a ReadQuestion,
+        question: &'a ReadRequest,
         deadline: Instant,
-    ) -> BoxFuture<'a, Result<ReadAnswer, NotRead>> {
+    ) -> BoxFuture<'a, Result<ReadResponse, NotRead>> {
         self.asked.fetch_add(1, Ordering::Relaxed);
         let manner = *self.manner.lock().unwrap();
         Box::pin(async move {
@@ -52,7 +52,7 @@ impl Others for OtherNodes {
                     tokio::time::sleep_until(deadline).await;
                     Err(NotRead::Late)
                 }
-                Manner::With(status) => Ok(ReadAnswer {
+                Manner::With(status) => Ok(ReadResponse {
                     load_per_mille: 0,
                     status,
                     fields: Vec::new(),
@@ -65,8 +65,8 @@ impl Others for OtherNodes {
 
 /// The node that gets the requests, and another node with a product that the first one lacks.
 struct Pair {
-    here: Bench,
-    there: Bench,
+    here: Harness,
+    there: Harness,
     others: Arc<OtherNodes>,
     following: Option<AbortOnDropHandle<()>>,
 }
@@ -80,14 +80,14 @@ fn load(load_per_mille: u32) -> PeerLoad {
 impl Pair {
     async fn new(change: impl FnOnce(&mut config::Balance)) -> Pair {
         let mut busy = false;
-        let here = Bench::with(|config| {
+        let here = Harness::with(|config| {
             config.balance.busy_per_mille = 0;
             config.balance.margin_per_mille = 0;
             config.balance.timeout_ms = 100;
             change(&mut config.balance);
             busy = config.balance.busy_per_mille == 0 && config.balance.spill_reads;
         });
-        let there = Bench::new();
+        let there = Harness::new();
         there.admin("POST /admin/v1/products", &[], TEA).await.expect(201);
         let others = Arc::new(OtherNodes {
             loads: Mutex::new(vec![(2, load(0))]),
@@ -193,7 +193,7 @@ async fn callers_are_counted_once_and_known_again() {
 #[tokio::test]
 async fn what_is_passed_on_is_not_passed_on_again() {
     let pair = Pair::new(|_| {}).await;
-    let question = ReadQuestion {
+    let question = ReadRequest {
         remaining: Duration::from_secs(1),
         least_index: 0,
         request: [7; 16],
@@ -203,7 +203,7 @@ async fn what_is_passed_on_is_not_passed_on_again() {
     };
     let answer = ForPeers::new(pair.here.app.clone()).answer(question.clone()).await.unwrap();
     assert_eq!((answer.status, pair.asked()), (404, 0));
-    let strange = ReadQuestion { target: "no path".into(), ..question };
+    let strange = ReadRequest { target: "no path".into(), ..question };
     assert!(ForPeers::new(pair.here.app.clone()).answer(strange).await.is_err());
 }
 

@@ -9,9 +9,9 @@ use http::{HeaderMap, StatusCode};
 use serde_json::json;
 use shopnode_gateway::steps::cache::{Asked, serve};
 use shopnode_gateway::steps::route::RouteName;
-use shopnode_gateway::testing::Answer;
+use shopnode_gateway::testing::TestResponse;
 
-use crate::Bench;
+use crate::Harness;
 
 const TEA: &str = "GET /store/v1/products/tea";
 const LIST: &str = "GET /store/v1/products?limit=5";
@@ -19,21 +19,21 @@ const HIT: &str = "shopnode; hit";
 const STORED: &str = "shopnode; fwd=miss; stored";
 
 /// Publishes a product at this price, and returns its path for staff.
-async fn sell(bench: &Bench, amount: u64) -> String {
+async fn sell(harness: &Harness, amount: u64) -> String {
     let body = json!({
         "title": "Tea", "slug": "tea", "status": "published", "description": "green ".repeat(200),
         "variants": [{"sku": "TEA-1", "prices": [{"amount": amount, "currency": "EUR"}]}],
     });
-    let made = bench.admin("POST /admin/v1/products", &[], &body.to_string()).await.expect(201);
+    let made = harness.admin("POST /admin/v1/products", &[], &body.to_string()).await.expect(201);
     format!("/admin/v1/products/{}", made["id"].as_str().unwrap())
 }
 
-async fn set_price(bench: &Bench, path: &str, amount: u64) -> Answer {
+async fn set_price(harness: &Harness, path: &str, amount: u64) -> TestResponse {
     let body = json!({"variants": [{"sku": "TEA-1", "prices": [{"amount": amount, "currency": "EUR"}]}]});
-    bench.admin(&format!("PATCH {path}"), &["if-match: *"], &body.to_string()).await
+    harness.admin(&format!("PATCH {path}"), &["if-match: *"], &body.to_string()).await
 }
 
-fn price(answer: &Answer) -> u64 {
+fn price(answer: &TestResponse) -> u64 {
     let body = answer.json();
     let product = if body["data"].is_array() { &body["data"][0] } else { &body };
     product["variants"][0]["prices"][0]["amount"].as_u64().unwrap_or_else(|| panic!("{}", answer.text))
@@ -41,29 +41,29 @@ fn price(answer: &Answer) -> u64 {
 
 #[tokio::test]
 async fn an_answer_is_kept_until_what_it_shows_changes() {
-    let bench = Bench::new();
-    let path = sell(&bench, 100).await;
+    let harness = Harness::new();
+    let path = sell(&harness, 100).await;
     for line in [TEA, LIST] {
         for status in [STORED, HIT, HIT] {
-            let answer = bench.call(line, &[], "").await;
+            let answer = harness.call(line, &[], "").await;
             assert_eq!((answer.header("cache-status"), price(&answer)), (status, 100), "{line}");
         }
     }
     // A change of something else ends no answer of this product. The index goes on all the same.
     let other = r#"{"title": "Cups"}"#;
-    let made = bench.admin("POST /admin/v1/categories", &[], other).await;
-    let answer = bench.call(TEA, &[], "").await;
+    let made = harness.admin("POST /admin/v1/categories", &[], other).await;
+    let answer = harness.call(TEA, &[], "").await;
     assert_eq!((made.status.as_u16(), answer.header("cache-status")), (201, HIT), "{}", made.text);
     assert_eq!(answer.header("shopnode-index"), made.header("shopnode-index"));
 
-    set_price(&bench, &path, 200).await.expect(200);
+    set_price(&harness, &path, 200).await.expect(200);
     for line in [TEA, LIST] {
-        let answer = bench.call(line, &[], "").await;
+        let answer = harness.call(line, &[], "").await;
         assert_eq!((answer.header("cache-status"), price(&answer)), (STORED, 200), "{line}");
     }
     let archived = r#"{"status": "archived"}"#;
-    bench.admin(&format!("PATCH {path}"), &["if-match: *"], archived).await.expect(200);
-    assert_eq!(bench.call(TEA, &[], "").await.status, 404);
+    harness.admin(&format!("PATCH {path}"), &["if-match: *"], archived).await.expect(200);
+    assert_eq!(harness.call(TEA, &[], "").await.status, 404);
 }
 
 /// The readers use several threads, so that they meet changes in every state.
@@ -71,16 +71,16 @@ async fn an_answer_is_kept_until_what_it_shows_changes() {
 async fn nobody_sees_an_old_price_after_its_change_was_answered() {
     const READERS: usize = 16;
     const CHANGES: u64 = 200;
-    let bench = Arc::new(Bench::new());
-    let path = sell(&bench, 1).await;
+    let harness = Arc::new(Harness::new());
+    let path = sell(&harness, 1).await;
     let (least, is_over) = (Arc::new(AtomicU64::new(1)), Arc::new(AtomicBool::new(false)));
     let read = |number: usize| {
-        let (bench, least, is_over) = (bench.clone(), least.clone(), is_over.clone());
+        let (harness, least, is_over) = (harness.clone(), least.clone(), is_over.clone());
         async move {
             let (mut hits, mut line) = (0, [TEA, LIST].into_iter().cycle().skip(number));
             while !is_over.load(Ordering::Acquire) {
                 let least = least.load(Ordering::Acquire);
-                let answer = bench.call(line.next().unwrap(), &[], "").await;
+                let answer = harness.call(line.next().unwrap(), &[], "").await;
                 assert!(price(&answer) >= least, "{} after {least}", answer.text);
                 hits += usize::from(answer.header("cache-status") == HIT);
                 tokio::task::yield_now().await;
@@ -90,7 +90,7 @@ async fn nobody_sees_an_old_price_after_its_change_was_answered() {
     };
     let readers: Vec<_> = (0..READERS).map(|number| tokio::spawn(read(number))).collect();
     for amount in 2..=CHANGES {
-        set_price(&bench, &path, amount).await.expect(200);
+        set_price(&harness, &path, amount).await.expect(200);
         least.store(amount, Ordering::Release);
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
@@ -104,41 +104,41 @@ async fn nobody_sees_an_old_price_after_its_change_was_answered() {
 
 #[tokio::test]
 async fn credentials_limits_and_freshness_hold_for_kept_answers() {
-    let bench = Bench::with(|config| {
+    let harness = Harness::with(|config| {
         config.rate_limit.enabled = true;
         config.rate_limit.read.per_minute = 1;
         config.rate_limit.read.burst = 4;
     });
-    sell(&bench, 100).await;
-    bench.call(TEA, &[], "").await.expect(200);
-    assert_eq!(bench.admin(TEA, &[], "").await.header("cache-status"), HIT);
-    let stranger = bench.call(TEA, &["authorization: Bearer sk_nobody"], "").await;
+    sell(&harness, 100).await;
+    harness.call(TEA, &[], "").await.expect(200);
+    assert_eq!(harness.admin(TEA, &[], "").await.header("cache-status"), HIT);
+    let stranger = harness.call(TEA, &["authorization: Bearer sk_nobody"], "").await;
     assert_eq!(stranger.verdict(), (401, "unauthenticated".to_owned()));
     assert!(stranger.header("shopnode-request-id").starts_with("req_"));
-    let late = bench.call(TEA, &["shopnode-min-index: 999999"], "").await;
+    let late = harness.call(TEA, &["shopnode-min-index: 999999"], "").await;
     assert_eq!(late.verdict(), (503, "index_not_reached".to_owned()));
-    let hit = bench.call(TEA, &[], "").await;
+    let hit = harness.call(TEA, &[], "").await;
     assert_eq!((hit.header("cache-status"), hit.header("shopnode-lag"), hit.header("age")), (HIT, "7", "0"));
     assert!(hit.header("shopnode-request-id").starts_with("req_"));
     assert!(!hit.header("ratelimit").is_empty());
-    bench.call(TEA, &[], "").await.expect(200);
-    assert_eq!(bench.call(TEA, &[], "").await.verdict(), (429, "rate_limited".to_owned()));
+    harness.call(TEA, &[], "").await.expect(200);
+    assert_eq!(harness.call(TEA, &[], "").await.verdict(), (429, "rate_limited".to_owned()));
 }
 
 #[tokio::test]
 async fn an_overloaded_node_still_shows_what_it_has() {
-    let bench = Bench::new();
-    sell(&bench, 100).await;
-    bench.call(TEA, &[], "").await.expect(200);
-    let all = bench.app.admission.available_permits() as u32;
-    let _slots = bench.app.admission.clone().acquire_many_owned(all).await.unwrap();
-    assert_eq!(bench.call(LIST, &[], "").await.verdict(), (503, "overloaded".to_owned()));
-    assert_eq!(price(&bench.call(TEA, &[], "").await), 100);
+    let harness = Harness::new();
+    sell(&harness, 100).await;
+    harness.call(TEA, &[], "").await.expect(200);
+    let all = harness.app.admission.available_permits() as u32;
+    let _slots = harness.app.admission.clone().acquire_many_owned(all).await.unwrap();
+    assert_eq!(harness.call(LIST, &[], "").await.verdict(), (503, "overloaded".to_owned()));
+    assert_eq!(price(&harness.call(TEA, &[], "").await), 100);
 }
 
 #[tokio::test]
 async fn requests_for_one_answer_wait_for_one_builder() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let built = AtomicU64::new(0);
     let request = || {
         let asked = Asked {
@@ -147,7 +147,7 @@ async fn requests_for_one_answer_wait_for_one_builder() {
             is_stateful: false,
             conditions: HeaderMap::new(),
         };
-        serve(&bench.app, asked, async {
+        serve(&harness.app, asked, async {
             built.fetch_add(1, Ordering::Relaxed);
             // Until the answer is there, all other requests for it arrive.
             tokio::task::yield_now().await;
@@ -156,17 +156,17 @@ async fn requests_for_one_answer_wait_for_one_builder() {
     };
     let answers = futures::future::join_all((0..20).map(|_| request())).await;
     assert!(answers.iter().all(|answer| answer.status() == StatusCode::OK));
-    let metrics = &bench.app.metrics.cache;
+    let metrics = &harness.app.metrics.cache;
     assert_eq!((built.into_inner(), metrics.misses.get(), metrics.collapsed.get()), (1, 1, 19));
 }
 
 #[tokio::test]
 async fn fields_tell_other_caches_what_they_may_do() {
-    let bench = Bench::new();
-    let path = sell(&bench, 100).await;
+    let harness = Harness::new();
+    let path = sell(&harness, 100).await;
     let id = path.rsplit('/').next().unwrap();
     for _ in 0..2 {
-        let answer = bench.call(TEA, &[], "").await;
+        let answer = harness.call(TEA, &[], "").await;
         for (name, value) in [
             ("cache-control", "no-cache"),
             ("cdn-cache-control", ""),
@@ -178,19 +178,19 @@ async fn fields_tell_other_caches_what_they_may_do() {
             assert_eq!(answer.header(name), value, "{name}");
         }
         let known = format!("if-none-match: {}", answer.header("etag"));
-        let again = bench.call(TEA, &[&known], "").await;
+        let again = harness.call(TEA, &[&known], "").await;
         assert_eq!((again.status.as_u16(), again.text.as_str()), (304, ""));
         assert_eq!((again.header("surrogate-key"), again.header("content-type")), (id, ""));
-        let head = bench.call("HEAD /store/v1/products/tea", &[], "").await;
+        let head = harness.call("HEAD /store/v1/products/tea", &[], "").await;
         assert_eq!((head.status.as_u16(), head.text.as_str()), (200, ""));
         assert_eq!(head.header("content-length"), answer.header("content-length"));
     }
-    let bench = Bench::with(|config| {
+    let harness = Harness::with(|config| {
         config.cache.shared_max_age_s = 30;
         config.cache.cdn_max_age_s = 600;
     });
-    sell(&bench, 100).await;
-    let answer = bench.call(TEA, &[], "").await;
+    sell(&harness, 100).await;
+    let answer = harness.call(TEA, &[], "").await;
     assert_eq!(answer.header("cache-control"), "public, max-age=0, s-maxage=30");
     let cdn = "public, max-age=600, stale-while-revalidate=60, stale-if-error=86400";
     assert_eq!(answer.header("cdn-cache-control"), cdn);
@@ -200,13 +200,13 @@ async fn fields_tell_other_caches_what_they_may_do() {
 async fn answers_that_are_wanted_again_are_compressed() {
     use axum::body::{Body, to_bytes};
     use std::io::Read;
-    let bench = Bench::new();
-    sell(&bench, 100).await;
-    let plain = bench.call(TEA, &[], "").await;
+    let harness = Harness::new();
+    sell(&harness, 100).await;
+    let plain = harness.call(TEA, &[], "").await;
     let ask = async || {
         let request = http::Request::get("/store/v1/products/tea").header("host", "shop.example");
         let request = request.header("accept-encoding", "gzip").body(Body::empty()).unwrap();
-        let (parts, body) = bench.pipeline.answer(request).await.into_parts();
+        let (parts, body) = harness.pipeline.answer(request).await.into_parts();
         (parts.headers, to_bytes(body, usize::MAX).await.unwrap())
     };
     let (headers, body) = ask().await;
@@ -227,26 +227,26 @@ async fn answers_that_are_wanted_again_are_compressed() {
 
 #[tokio::test]
 async fn operators_see_and_empty_the_cache() {
-    let bench = Bench::new();
-    sell(&bench, 100).await;
-    bench.call(TEA, &[], "").await.expect(200);
-    bench.call(TEA, &[], "").await.expect(200);
-    let view = bench.admin("GET /admin/v1/cache", &[], "").await.expect(200);
+    let harness = Harness::new();
+    sell(&harness, 100).await;
+    harness.call(TEA, &[], "").await.expect(200);
+    harness.call(TEA, &[], "").await.expect(200);
+    let view = harness.admin("GET /admin/v1/cache", &[], "").await.expect(200);
     let counts =
         ["node", "entries", "hits", "misses", "limit_bytes"].map(|name| view[name].as_u64().unwrap());
     assert_eq!(counts, [1, 1, 1, 1, 64 << 20], "{view:#}");
-    assert_eq!(bench.call("DELETE /admin/v1/cache", &[], "").await.status, 401);
-    assert_eq!(bench.admin("DELETE /admin/v1/cache", &[], "").await.status, 204);
-    assert_eq!(bench.admin("GET /admin/v1/cache", &[], "").await.json()["entries"], 0);
-    assert_eq!(bench.call(TEA, &[], "").await.header("cache-status"), STORED);
+    assert_eq!(harness.call("DELETE /admin/v1/cache", &[], "").await.status, 401);
+    assert_eq!(harness.admin("DELETE /admin/v1/cache", &[], "").await.status, 204);
+    assert_eq!(harness.admin("GET /admin/v1/cache", &[], "").await.json()["entries"], 0);
+    assert_eq!(harness.call(TEA, &[], "").await.header("cache-status"), STORED);
 }
 
 #[tokio::test]
 async fn a_node_without_memory_for_answers_makes_each_anew() {
-    let bench = Bench::with(|config| config.cache.memory_mb = 0);
-    sell(&bench, 100).await;
+    let harness = Harness::with(|config| config.cache.memory_mb = 0);
+    sell(&harness, 100).await;
     for _ in 0..3 {
-        let answer = bench.call(TEA, &[], "").await;
+        let answer = harness.call(TEA, &[], "").await;
         assert_eq!((answer.header("cache-status"), price(&answer)), ("shopnode; fwd=miss", 100));
     }
 }

@@ -22,19 +22,19 @@ use tokio_rustls::TlsConnector;
 
 use super::sockets::{CLOSE, Server, check};
 use super::tls::handshake;
-use crate::Bench;
+use crate::Harness;
 
 fn fence() -> Fence {
     Fence { queue: QUEUE.into(), epoch: 1 }
 }
 
 /// Takes the lease for certificates, and opens a challenge for [`HOST`].
-fn challenge(bench: &Bench) {
-    bench.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
-    bench.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
+fn challenge(harness: &Harness) {
+    harness.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
+    harness.run(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
     let challenge =
         Challenge { name: HOST.into(), token: "token".into(), key_authorization: "token.thumbprint".into() };
-    bench.run(OpenChallenges { fence: fence(), challenges: Challenges(vec![challenge]) });
+    harness.run(OpenChallenges { fence: fence(), challenges: Challenges(vec![challenge]) });
 }
 
 fn with_acme(config: &mut Config) {
@@ -45,7 +45,7 @@ fn with_acme(config: &mut Config) {
 #[tokio::test]
 async fn a_challenge_is_answered_before_the_redirect() {
     let server = Server::start_as(Listener::redirect, with_acme).await;
-    challenge(&server.bench);
+    challenge(&server.harness);
     let ask = async |token: &str| {
         let line = format!("GET /.well-known/acme-challenge/{token} HTTP/1.1\r\n{CLOSE}\r\n");
         server.exchange(line.as_bytes()).await
@@ -125,7 +125,7 @@ async fn ask(server: &Server, name: &str, protocols: &[&str]) -> std::io::Result
 #[tokio::test]
 async fn https_begins_with_the_commit_that_brings_a_certificate() {
     // The shop behind the certificate; the requests go to another.
-    let shop = Bench::new();
+    let shop = Harness::new();
     let directory = tempfile::tempdir().unwrap();
     let seal = Arc::new(SealKey::create(directory.path()).unwrap());
     let metrics = Metrics::new().unwrap();

@@ -11,24 +11,24 @@ use shopnode_gateway::testing::WEBHOOK_SECRET;
 use shopnode_telemetry::metrics::Backlog;
 use shopnode_workers::backlog::Part;
 
-use crate::Bench;
+use crate::Harness;
 
 const PLACE: &str = "POST /store/v1/orders";
 
 /// A shop with one SKU at 9.99 EUR, ten of it in stock. It accepts invoices.
-pub(super) async fn selling() -> Bench {
-    let bench = Bench::new();
-    bench.admin("POST /admin/v1/locations", &[], r#"{"name": "Main"}"#).await.expect(201);
+pub(super) async fn selling() -> Harness {
+    let harness = Harness::new();
+    harness.admin("POST /admin/v1/locations", &[], r#"{"name": "Main"}"#).await.expect(201);
     let product = r#"{"title": "Tea", "slug": "tea", "status": "published",
         "variants": [{"sku": "TEA-1", "prices": [{"amount": 999, "currency": "EUR"}]}]}"#;
-    bench.admin("POST /admin/v1/products", &[], product).await.expect(201);
+    harness.admin("POST /admin/v1/products", &[], product).await.expect(201);
     let stock = r#"{"sku": "TEA-1", "on_hand": 10}"#;
-    bench.admin("POST /admin/v1/stock/set", &["idempotency-key: stock"], stock).await.expect(200);
-    bench
+    harness.admin("POST /admin/v1/stock/set", &["idempotency-key: stock"], stock).await.expect(200);
+    harness
         .admin("PATCH /admin/v1/settings", &["if-match: *"], r#"{"manual_payments": true}"#)
         .await
         .expect(200);
-    bench
+    harness
 }
 
 fn order(provider: Value) -> String {
@@ -44,23 +44,23 @@ fn invoice() -> String {
     order(json!({"provider": "manual"}))
 }
 
-async fn available(bench: &Bench) -> Value {
-    bench.call("GET /store/v1/availability?sku=TEA-1", &[], "").await.expect(200)["data"][0]["available"]
+async fn available(harness: &Harness) -> Value {
+    harness.call("GET /store/v1/availability?sku=TEA-1", &[], "").await.expect(200)["data"][0]["available"]
         .clone()
 }
 
 /// Amounts and their sums are limited to 10^13 minor units.
 #[tokio::test]
 async fn what_a_cart_costs_is_told_within_bounds() {
-    let bench = selling().await;
+    let harness = selling().await;
     let gold = r#"{"title": "Gold", "slug": "gold", "status": "published",
         "variants": [{"sku": "GOLD-1", "backorder": "allow", "prices": [{"amount": 10000000000000, "currency": "EUR"}]}]}"#;
-    bench.admin("POST /admin/v1/products", &[], gold).await.expect(201);
+    harness.admin("POST /admin/v1/products", &[], gold).await.expect(201);
     let cart = async |lines: &[(&str, u32)]| {
         let items: Vec<Value> =
             lines.iter().map(|(sku, quantity)| json!({"sku": sku, "quantity": quantity})).collect();
         let body = json!({"currency": "EUR", "items": items}).to_string();
-        bench.call("POST /store/v1/carts", &[], &body).await.expect(201)
+        harness.call("POST /store/v1/carts", &[], &body).await.expect(201)
     };
     let most = json!({"amount": 10_000_000_000_000u64, "currency": "EUR"});
     let one = cart(&[("GOLD-1", 1)]).await;
@@ -73,18 +73,18 @@ async fn what_a_cart_costs_is_told_within_bounds() {
 
 #[tokio::test]
 async fn what_was_made_is_found_where_its_location_says_also_with_an_umlaut() {
-    let bench = Bench::new();
-    let made = bench.admin("POST /admin/v1/categories", &[], r#"{"title": "Gr\u00fcner Tee"}"#).await;
+    let harness = Harness::new();
+    let made = harness.admin("POST /admin/v1/categories", &[], r#"{"title": "Gr\u00fcner Tee"}"#).await;
     let location = made.header("location").to_owned();
     assert_eq!(location, "/admin/v1/categories/gr%C3%BCner-tee");
-    let found = bench.admin(&format!("GET {location}"), &[], "").await.expect(200);
+    let found = harness.admin(&format!("GET {location}"), &[], "").await.expect(200);
     assert_eq!(found["slug"], "gr\u{fc}ner-tee");
 }
 
 #[tokio::test]
 async fn a_guest_sees_the_order_by_its_token_only() {
-    let bench = selling().await;
-    let placed = bench.call(PLACE, &["idempotency-key: a"], &invoice()).await;
+    let harness = selling().await;
+    let placed = harness.call(PLACE, &["idempotency-key: a"], &invoice()).await;
     assert_eq!(
         placed.header("location"),
         format!("/store/v1/orders/{}", placed.json()["id"].as_str().unwrap())
@@ -95,64 +95,64 @@ async fn a_guest_sees_the_order_by_its_token_only() {
     assert_eq!(order["email"], Value::Null, "stored answers hold nothing personal");
     let path = format!("/store/v1/orders/{}", order["id"].as_str().unwrap());
     let token = format!("shopnode-order-token: {}", order["order_token"].as_str().unwrap());
-    let seen = bench.call(&format!("GET {path}"), &[&token], "").await.expect(200);
+    let seen = harness.call(&format!("GET {path}"), &[&token], "").await.expect(200);
     assert_eq!((&seen["email"], &seen["order_token"]), (&json!("ada@example.com"), &Value::Null));
 
-    let (_, key) = bench.client("orders:place");
+    let (_, key) = harness.client("orders:place");
     let stranger = format!("authorization: Bearer {key}");
     for field in ["shopnode-order-token: x", "accept: */*", &stranger] {
-        assert_eq!(bench.call(&format!("GET {path}"), &[field], "").await.status, 404, "{field}");
-        let cancel = bench.call(&format!("POST {path}/cancel"), &[field, "idempotency-key: c"], "{}").await;
+        assert_eq!(harness.call(&format!("GET {path}"), &[field], "").await.status, 404, "{field}");
+        let cancel = harness.call(&format!("POST {path}/cancel"), &[field, "idempotency-key: c"], "{}").await;
         assert_eq!(cancel.status, 404, "{field}");
     }
-    assert_eq!(available(&bench).await, 8);
+    assert_eq!(available(&harness).await, 8);
     let canceled =
-        bench.call(&format!("POST {path}/cancel"), &[&token, "idempotency-key: c"], "").await.expect(200);
+        harness.call(&format!("POST {path}/cancel"), &[&token, "idempotency-key: c"], "").await.expect(200);
     assert_eq!(canceled["status"], "canceled");
-    assert_eq!(available(&bench).await, 10);
+    assert_eq!(available(&harness).await, 10);
 }
 
 #[tokio::test]
 async fn staff_erase_what_is_personal_in_the_order_of_a_guest() {
-    let bench = selling().await;
-    let order = bench.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
+    let harness = selling().await;
+    let order = harness.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
     let path = format!("/admin/v1/orders/{}", order["id"].as_str().unwrap());
     let erase = format!("POST {path}/erase");
-    let (_, key) = bench.client("orders:place");
-    assert_eq!(bench.call(&erase, &[&format!("authorization: Bearer {key}")], "").await.status, 403);
-    let seen = bench.admin(&format!("GET {path}"), &[], "").await.expect(200);
+    let (_, key) = harness.client("orders:place");
+    assert_eq!(harness.call(&erase, &[&format!("authorization: Bearer {key}")], "").await.status, 403);
+    let seen = harness.admin(&format!("GET {path}"), &[], "").await.expect(200);
     assert_eq!(seen["email"], "ada@example.com");
 
     for _ in ["now", "and again"] {
-        assert_eq!(bench.admin(&erase, &[], "").await.status, 204);
+        assert_eq!(harness.admin(&erase, &[], "").await.status, 204);
     }
-    let seen = bench.admin(&format!("GET {path}"), &[], "").await.expect(200);
+    let seen = harness.admin(&format!("GET {path}"), &[], "").await.expect(200);
     assert_eq!((&seen["email"], &seen["shipping_address"]), (&Value::Null, &Value::Null));
     assert_eq!((&seen["status"], &seen["total"]), (&order["status"], &order["total"]));
     let elsewhere = "POST /admin/v1/orders/ord_06fzz5q2ks5j8v1mcd0p8qf1w0/erase";
-    assert_eq!(bench.admin(elsewhere, &[], "").await.verdict(), (404, "not_found".into()));
+    assert_eq!(harness.admin(elsewhere, &[], "").await.verdict(), (404, "not_found".into()));
 }
 
 #[tokio::test]
 async fn a_client_sees_its_own_orders_and_staff_see_all() {
-    let bench = selling().await;
-    let [one, other] = [bench.client("orders:place").1, bench.client("orders:place").1]
+    let harness = selling().await;
+    let [one, other] = [harness.client("orders:place").1, harness.client("orders:place").1]
         .map(|key| format!("authorization: Bearer {key}"));
-    let order = bench.call(PLACE, &[&one, "idempotency-key: a"], &invoice()).await.expect(201);
+    let order = harness.call(PLACE, &[&one, "idempotency-key: a"], &invoice()).await.expect(201);
     assert_eq!(order["order_token"], Value::Null, "a client needs none");
     let path = format!("GET /store/v1/orders/{}", order["id"].as_str().unwrap());
-    assert_eq!(bench.call(&path, &[&one], "").await.status, 200);
-    assert_eq!(bench.call(&path, &[&other], "").await.status, 404);
+    assert_eq!(harness.call(&path, &[&one], "").await.status, 200);
+    assert_eq!(harness.call(&path, &[&other], "").await.status, 404);
     let own = async |field: &str| {
-        bench.call("GET /store/v1/orders", &[field], "").await.expect(200)["data"].as_array().unwrap().len()
+        harness.call("GET /store/v1/orders", &[field], "").await.expect(200)["data"].as_array().unwrap().len()
     };
     assert_eq!((own(&one).await, own(&other).await), (1, 0));
-    assert_eq!(bench.call("GET /store/v1/orders", &[], "").await.status, 401);
-    assert_eq!(bench.admin(&path, &[], "").await.status, 200);
-    let all = bench.admin("GET /admin/v1/orders?status=open", &[], "").await.expect(200);
+    assert_eq!(harness.call("GET /store/v1/orders", &[], "").await.status, 401);
+    assert_eq!(harness.admin(&path, &[], "").await.status, 200);
+    let all = harness.admin("GET /admin/v1/orders?status=open", &[], "").await.expect(200);
     assert_eq!(all["data"][0]["id"], order["id"]);
-    assert_eq!(bench.call("GET /admin/v1/orders", &[&one], "").await.status, 403);
-    let steps = bench
+    assert_eq!(harness.call("GET /admin/v1/orders", &[&one], "").await.status, 403);
+    let steps = harness
         .admin(&format!("GET /admin/v1/orders/{}/timeline", order["id"].as_str().unwrap()), &[], "")
         .await;
     let steps = steps.expect(200);
@@ -161,42 +161,42 @@ async fn a_client_sees_its_own_orders_and_staff_see_all() {
     assert!(kinds.into_iter().any(|kind| kind == "shopnode.order.placed.v1"), "{steps:#}");
 
     // A cursor of one client's list is not valid for another client.
-    bench.call(PLACE, &[&one, "idempotency-key: b"], &invoice()).await.expect(201);
-    let page = bench.call("GET /store/v1/orders?limit=1", &[&one], "").await.expect(200);
+    harness.call(PLACE, &[&one, "idempotency-key: b"], &invoice()).await.expect(201);
+    let page = harness.call("GET /store/v1/orders?limit=1", &[&one], "").await.expect(200);
     let next = format!("GET /store/v1/orders?cursor={}", page["next_cursor"].as_str().unwrap());
-    assert_eq!(bench.call(&next, &[&one], "").await.expect(200)["data"].as_array().unwrap().len(), 1);
-    assert_eq!(bench.call(&next, &[&other], "").await.verdict(), (400, "invalid_parameter".into()));
+    assert_eq!(harness.call(&next, &[&one], "").await.expect(200)["data"].as_array().unwrap().len(), 1);
+    assert_eq!(harness.call(&next, &[&other], "").await.verdict(), (400, "invalid_parameter".into()));
 }
 
 #[tokio::test]
 async fn placing_again_with_the_key_is_the_same_order() {
-    let bench = selling().await;
-    let first = bench.call(PLACE, &["idempotency-key: a"], &invoice()).await;
+    let harness = selling().await;
+    let first = harness.call(PLACE, &["idempotency-key: a"], &invoice()).await;
     let path = format!("POST /admin/v1/orders/{}/fulfilments", first.json()["id"].as_str().unwrap());
-    bench.admin(&path, &["idempotency-key: f"], "").await.expect(201);
-    let again = bench.call(PLACE, &["idempotency-key: a"], &invoice()).await;
+    harness.admin(&path, &["idempotency-key: f"], "").await.expect(201);
+    let again = harness.call(PLACE, &["idempotency-key: a"], &invoice()).await;
     assert_eq!(
         (again.status.as_u16(), &again.text, again.header("idempotent-replayed")),
         (201, &first.text, "true")
     );
-    let without = bench.call(PLACE, &[], &invoice()).await;
+    let without = harness.call(PLACE, &[], &invoice()).await;
     assert_eq!(without.verdict(), (400, "idempotency_key_missing".into()));
-    let broken = bench.call(PLACE, &[], "{").await;
+    let broken = harness.call(PLACE, &[], "{").await;
     assert_eq!(broken.verdict(), (400, "idempotency_key_missing".into()), "told before the body is read");
 }
 
 #[tokio::test]
 async fn what_is_left_of_a_partly_shipped_order_can_be_canceled() {
-    let bench = selling().await;
-    let placed = bench.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
+    let harness = selling().await;
+    let placed = harness.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
     let path = format!("POST /admin/v1/orders/{}", placed["id"].as_str().unwrap());
     let one = r#"{"lines": [{"line": 0, "quantity": 1}]}"#;
-    bench.admin(&format!("{path}/fulfilments"), &["idempotency-key: f"], one).await.expect(201);
+    harness.admin(&format!("{path}/fulfilments"), &["idempotency-key: f"], one).await.expect(201);
     let cancel = async |key: &str, body: &str| {
-        bench.admin(&format!("{path}/cancel"), &[&format!("idempotency-key: {key}")], body).await
+        harness.admin(&format!("{path}/cancel"), &[&format!("idempotency-key: {key}")], body).await
     };
     assert_eq!(cancel("old", r#"{"rest": true}"#).await.verdict(), (409, "level_too_low".into()));
-    bench.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
+    harness.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
     for whole in ["", "{}"] {
         let refused = cancel("whole", whole).await;
         assert_eq!(refused.verdict(), (409, "conflict".into()));
@@ -209,14 +209,14 @@ async fn what_is_left_of_a_partly_shipped_order_can_be_canceled() {
     let line = &seen["lines"][0];
     assert_eq!((&line["quantity"], &line["shipped"], &line["canceled"]), (&json!(2), &json!(1), &json!(1)));
     assert_eq!((&seen["total"]["amount"], &seen["fulfilment_status"]), (&json!(999), &json!("fulfilled")));
-    assert_eq!(available(&bench).await, 9);
+    assert_eq!(available(&harness).await, 9);
 }
 
 #[tokio::test]
 async fn refusals_point_at_the_line() {
-    let bench = selling().await;
+    let harness = selling().await;
     let check = async |body: Value, status: u16, code: &str, pointer: &str| {
-        let answer = bench.call(PLACE, &["idempotency-key: x"], &body.to_string()).await;
+        let answer = harness.call(PLACE, &["idempotency-key: x"], &body.to_string()).await;
         assert_eq!(answer.verdict(), (status, code.to_owned()), "{}", answer.text);
         assert!(
             answer.json()["errors"][0]["pointer"].as_str().unwrap().starts_with(pointer),
@@ -236,56 +236,56 @@ async fn refusals_point_at_the_line() {
     check(with("/lines/0/quantity", json!([2])), 400, "malformed_body", "/lines/0/quantity").await;
     check(with("/currency", json!("XQX")), 422, "invalid_value", "/currency").await;
     check(with("/email", json!("nobody")), 422, "invalid_value", "/email").await;
-    assert_eq!(available(&bench).await, 10);
+    assert_eq!(available(&harness).await, 10);
 }
 
 #[tokio::test]
 async fn a_cart_is_opened_by_its_token_and_becomes_an_order() {
-    let bench = selling().await;
-    let made = bench.call("POST /store/v1/carts", &[], r#"{"currency": "EUR"}"#).await.expect(201);
+    let harness = selling().await;
+    let made = harness.call("POST /store/v1/carts", &[], r#"{"currency": "EUR"}"#).await.expect(201);
     let path = format!("/store/v1/carts/{}", made["id"].as_str().unwrap());
     let token = format!("shopnode-cart-token: {}", made["cart_token"].as_str().unwrap());
     let add = format!("POST {path}/items");
     let item = r#"{"sku": "TEA-1", "quantity": 1}"#;
-    assert_eq!(bench.call(&add, &[], item).await.status, 404);
-    let filled = bench.call(&add, &[&token], item).await;
+    assert_eq!(harness.call(&add, &[], item).await.status, 404);
+    let filled = harness.call(&add, &[&token], item).await;
     assert_eq!((filled.status.as_u16(), filled.header("etag")), (201, "\"r2\""), "{}", filled.text);
     assert_eq!(filled.json()["total"]["amount"], 999);
-    let (_, key) = bench.client("orders:place");
+    let (_, key) = harness.client("orders:place");
     let stranger = format!("authorization: Bearer {key}");
     assert_eq!(
-        bench.call(&format!("GET {path}"), &[&stranger, &token], "").await.status,
+        harness.call(&format!("GET {path}"), &[&stranger, &token], "").await.status,
         404,
         "a client has its own"
     );
     let body = r#"{"email": "ada@example.com", "payment": {"provider": "manual"}}"#;
     let place = format!("POST {path}/place");
-    let stale = bench.call(&place, &[&token, "idempotency-key: p", "if-match: \"r1\""], body).await;
+    let stale = harness.call(&place, &[&token, "idempotency-key: p", "if-match: \"r1\""], body).await;
     assert_eq!(stale.verdict(), (412, "cart_changed".into()));
-    assert_eq!(bench.call(&place, &["idempotency-key: p"], body).await.status, 404);
+    assert_eq!(harness.call(&place, &["idempotency-key: p"], body).await.status, 404);
     let order =
-        bench.call(&place, &[&token, "idempotency-key: p", "if-match: \"r2\""], body).await.expect(201);
+        harness.call(&place, &[&token, "idempotency-key: p", "if-match: \"r2\""], body).await.expect(201);
     assert_eq!((&order["cart_id"], &order["total"]["amount"]), (&made["id"], &json!(999)));
 }
 
 #[tokio::test]
 async fn a_cart_says_what_has_changed_since_something_was_put_in() {
-    let bench = selling().await;
-    bench.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
+    let harness = selling().await;
+    harness.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
     let body = r#"{"currency": "EUR", "items": [{"sku": "TEA-1", "quantity": 3}]}"#;
-    let made = bench.call("POST /store/v1/carts", &[], body).await.expect(201);
+    let made = harness.call("POST /store/v1/carts", &[], body).await.expect(201);
     assert_eq!(made["items"][0]["problems"], json!([]));
     let token = format!("shopnode-cart-token: {}", made["cart_token"].as_str().unwrap());
     let path = format!("GET /store/v1/carts/{}", made["id"].as_str().unwrap());
-    let listed = bench.admin("GET /admin/v1/products?limit=1", &[], "").await.expect(200);
+    let listed = harness.admin("GET /admin/v1/products?limit=1", &[], "").await.expect(200);
     let product = format!("PATCH /admin/v1/products/{}", listed["data"][0]["id"].as_str().unwrap());
     let stock = async |on_hand: u32| {
         let key = format!("idempotency-key: stock-{on_hand}");
         let body = json!({"sku": "TEA-1", "on_hand": on_hand}).to_string();
-        bench.admin("POST /admin/v1/stock/set", &[&key], &body).await.expect(200);
+        harness.admin("POST /admin/v1/stock/set", &[&key], &body).await.expect(200);
     };
     let check = async |problems: &[&str], sellable: bool| {
-        let cart = bench.call(&path, &[&token], "").await.expect(200);
+        let cart = harness.call(&path, &[&token], "").await.expect(200);
         let item = &cart["items"][0];
         let told: Vec<_> = item["problems"].as_array().unwrap().iter().map(|told| &told["code"]).collect();
         assert_eq!((json!(told), &item["sellable"]), (json!(problems), &json!(sellable)), "{item:#}");
@@ -294,12 +294,12 @@ async fn a_cart_says_what_has_changed_since_something_was_put_in() {
     stock(2).await;
     assert_eq!(check(&["fewer_left"], true).await[0]["left"], 2);
     let dearer = r#"{"variants": [{"sku": "TEA-1", "prices": [{"amount": 1099, "currency": "EUR"}]}]}"#;
-    bench.admin(&product, &["if-match: *"], dearer).await.expect(200);
+    harness.admin(&product, &["if-match: *"], dearer).await.expect(200);
     let told = check(&["fewer_left", "price_changed"], true).await;
     assert_eq!((&told[1]["before"]["amount"], &told[1]["now"]["amount"]), (&json!(999), &json!(1099)));
     stock(0).await;
     check(&["sold_out", "price_changed"], false).await;
-    bench.admin(&product, &["if-match: *"], r#"{"status": "archived"}"#).await.expect(200);
+    harness.admin(&product, &["if-match: *"], r#"{"status": "archived"}"#).await.expect(200);
     check(&["not_sold_any_more"], false).await;
 }
 
@@ -312,9 +312,9 @@ pub fn signed(body: &str, secret: &str, timestamp_s: u64) -> String {
 
 #[tokio::test]
 async fn a_webhook_is_believed_by_its_signature_and_answered_after_the_commit() {
-    let bench = selling().await;
+    let harness = selling().await;
     let card = order(json!({"provider": "stripe", "method": "pm_card_visa"}));
-    let placed = bench.call(PLACE, &["idempotency-key: a"], &card).await.expect(201);
+    let placed = harness.call(PLACE, &["idempotency-key: a"], &card).await.expect(201);
     let attempt = placed["payment_attempt"]["id"].as_str().unwrap();
     let event = json!({
         "id": "evt_1", "object": "event", "type": "payment_intent.succeeded", "created": 1_800_000_000,
@@ -325,7 +325,7 @@ async fn a_webhook_is_believed_by_its_signature_and_answered_after_the_commit() 
         }},
     })
     .to_string();
-    let now_s = bench.app.clock.now_ms() / 1_000;
+    let now_s = harness.app.clock.now_ms() / 1_000;
     let line = "POST /hooks/stripe";
     for field in [
         signed(&event, "another", now_s),
@@ -333,30 +333,30 @@ async fn a_webhook_is_believed_by_its_signature_and_answered_after_the_commit() 
         "stripe-signature: t=1,v1=00".to_owned(),
         "accept: */*".to_owned(),
     ] {
-        let answer = bench.call(line, &[&field], &event).await;
+        let answer = harness.call(line, &[&field], &event).await;
         assert_eq!(answer.verdict(), (400, "webhook_signature".into()), "{field}");
     }
     let path = format!("GET /admin/v1/orders/{}", placed["id"].as_str().unwrap());
-    let seen = async || bench.admin(&path, &[], "").await.expect(200);
+    let seen = async || harness.admin(&path, &[], "").await.expect(200);
     assert_eq!(seen().await["payment_status"], placed["payment_status"], "nothing was believed");
     let right = signed(&event, WEBHOOK_SECRET, now_s);
-    *bench.core.refuse.lock().unwrap() = Some(shopnode_base::unavailable::Unavailable::NoQuorum);
+    *harness.core.refuse.lock().unwrap() = Some(shopnode_base::unavailable::Unavailable::NoQuorum);
     assert_eq!(
-        bench.call(line, &[&right], &event).await.status,
+        harness.call(line, &[&right], &event).await.status,
         503,
         "not committed: the provider sends it again"
     );
-    *bench.core.refuse.lock().unwrap() = None;
+    *harness.core.refuse.lock().unwrap() = None;
     // The attempt is not recorded as sent yet. The provider's report counts all the same.
-    assert_eq!(bench.call(line, &[&right], &event).await.expect(200)["received"], true);
+    assert_eq!(harness.call(line, &[&right], &event).await.expect(200)["received"], true);
     let paid = seen().await;
     assert_eq!((&paid["status"], &paid["payment_status"]), (&json!("open"), &json!("paid")), "{paid:#}");
-    assert_eq!(bench.call(line, &[&right], &event).await.expect(200)["received"], true);
+    assert_eq!(harness.call(line, &[&right], &event).await.expect(200)["received"], true);
     assert_eq!(seen().await, paid, "told twice, noted once");
-    let unmatched = bench.admin("GET /admin/v1/payments/unmatched", &[], "").await.expect(200);
+    let unmatched = harness.admin("GET /admin/v1/payments/unmatched", &[], "").await.expect(200);
     assert_eq!(unmatched["data"], json!([]));
     assert_eq!(
-        bench.call("POST /hooks/sandbox", &[&right], &event).await.status,
+        harness.call("POST /hooks/sandbox", &[&right], &event).await.status,
         404,
         "it is not configured"
     );
@@ -365,20 +365,20 @@ async fn a_webhook_is_believed_by_its_signature_and_answered_after_the_commit() 
 const CSV: &str = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Qty,Variant Price\n\
 sencha,Sencha,Size,100 g,SEN-1,5,7.50\nsencha,,,200 g,SEN-2,x,14.00\nmatcha,Matcha,Size,50 g,MAT-1,3,19.90\n";
 
-async fn import(bench: &Bench, query: &str, key: &str) -> Value {
-    import_of(CSV, bench, query, key).await
+async fn import(harness: &Harness, query: &str, key: &str) -> Value {
+    import_of(CSV, harness, query, key).await
 }
 
-pub(super) async fn import_of(csv: &str, bench: &Bench, query: &str, key: &str) -> Value {
+pub(super) async fn import_of(csv: &str, harness: &Harness, query: &str, key: &str) -> Value {
     let fields = ["content-type: text/csv; charset=utf-8", key];
-    let job = bench.admin(&format!("POST /admin/v1/imports{query}"), &fields, csv).await;
+    let job = harness.admin(&format!("POST /admin/v1/imports{query}"), &fields, csv).await;
     assert_eq!(job.status, 202, "{}", job.text);
-    end_of(bench, job.header("location")).await
+    end_of(harness, job.header("location")).await
 }
 
-pub(super) async fn end_of(bench: &Bench, job: &str) -> Value {
+pub(super) async fn end_of(harness: &Harness, job: &str) -> Value {
     for _ in 0..1_000 {
-        let job = bench.admin(&format!("GET {job}"), &[], "").await.expect(200);
+        let job = harness.admin(&format!("GET {job}"), &[], "").await.expect(200);
         if job["status"] != "running" {
             return job;
         }
@@ -390,7 +390,7 @@ pub(super) async fn end_of(bench: &Bench, job: &str) -> Value {
 /// Each field is within its limit, but together they are too large for one command.
 #[tokio::test]
 async fn a_product_too_large_for_one_command_does_not_keep_the_others_out() {
-    let bench = selling().await;
+    let harness = selling().await;
     let mut csv = String::from(
         "Handle,Title,Body (HTML),Option1 Name,Option1 Value,Option2 Name,Option2 Value,Option3 Name,Option3 Value,Variant SKU,Variant Price\n",
     );
@@ -407,7 +407,7 @@ async fn a_product_too_large_for_one_command_does_not_keep_the_others_out() {
         );
     }
     csv += "sencha,Sencha,,Size,100 g,,,,,SEN-1,7.50\n";
-    let job = import_of(&csv, &bench, "", "idempotency-key: long").await;
+    let job = import_of(&csv, &harness, "", "idempotency-key: long").await;
     assert_eq!((&job["status"], &job["progress"]["created"]), (&json!("completed"), &json!(1)), "{job}");
     assert_eq!(job["progress"]["failed"], 1, "{job}");
     let detail = job["errors"][0]["detail"].as_str().unwrap();
@@ -416,23 +416,24 @@ async fn a_product_too_large_for_one_command_does_not_keep_the_others_out() {
 
 #[tokio::test]
 async fn what_waits_is_counted_in_the_state() {
-    let bench = selling().await;
-    bench.core.active_version.store(shop::LEVELS.most, std::sync::atomic::Ordering::Relaxed);
+    let harness = selling().await;
+    harness.core.active_version.store(shop::VERSIONS.most, std::sync::atomic::Ordering::Relaxed);
     let count = || {
         let (mut backlog, mut part) = (Backlog::default(), Some(Part::FIRST));
         while let Some(next) = part {
-            let view = bench.core.store().view().in_scope(STORE);
-            part = shopnode_workers::backlog::step(&mut backlog, &view, bench.app.clock.now(), next).unwrap();
+            let view = harness.core.store().view().in_scope(STORE);
+            part =
+                shopnode_workers::backlog::step(&mut backlog, &view, harness.app.clock.now(), next).unwrap();
         }
         backlog
     };
-    bench.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
+    harness.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
     let card = order(json!({"provider": "sandbox", "method": "card_ok"}));
-    bench.call(PLACE, &["idempotency-key: b"], &card).await.expect(201);
+    harness.call(PLACE, &["idempotency-key: b"], &card).await.expect(201);
 
     let topic = CreateTopic { name: "acme".into(), partitions: 2, retention_days: None };
-    bench.run(topic);
-    bench.run(JoinGroup { group: "erp".into(), member: "m".into() });
+    harness.run(topic);
+    harness.run(JoinGroup { group: "erp".into(), member: "m".into() });
     let told = json!({"topic": "acme", "kind": "acme.seen.v1", "key": "k", "data": "1"});
     let event = PublishEvent {
         topic: "acme".into(),
@@ -440,14 +441,14 @@ async fn what_waits_is_counted_in_the_state() {
         key: "k".into(),
         data: told.to_string(),
     };
-    bench.run(event);
+    harness.run(event);
     let done = |partitions: &[u16]| {
         let position = |partition| Position { topic: "acme".into(), partition, seq: 2 };
         let positions = partitions.iter().copied().map(position).collect();
-        bench.run(CommitOffsets { group: "erp".into(), epoch: 1, positions });
+        harness.run(CommitOffsets { group: "erp".into(), epoch: 1, positions });
         count()
     };
-    let last = queries::last_seq(&bench.core.store().view().in_scope(STORE)).unwrap();
+    let last = queries::last_seq(&harness.core.store().view().in_scope(STORE)).unwrap();
     assert_eq!(
         done(&[0]).group_lag,
         BTreeMap::from([("erp".to_owned(), last)]),
@@ -462,13 +463,13 @@ async fn what_waits_is_counted_in_the_state() {
 
 #[tokio::test]
 async fn a_file_with_too_many_rows_is_refused_whole() {
-    let bench = selling().await;
+    let harness = selling().await;
     let rows = shopnode_api_types::import::MAX_ROWS as usize;
     let csv = format!(
         "Handle,Title,Variant SKU,Variant Price\nsencha,Sencha,SEN-1,7.50\n{}matcha,Matcha,MAT-1,9.90\n",
         "sencha,,,\n".repeat(rows - 1)
     );
-    let job = import_of(&csv, &bench, "", "idempotency-key: large").await;
+    let job = import_of(&csv, &harness, "", "idempotency-key: large").await;
     assert_eq!((&job["status"], &job["progress"]["created"]), (&json!("failed"), &json!(0)), "{job:#}");
     assert_eq!(
         (&job["progress"]["failed"], &job["errors"][0]["row"]),
@@ -480,8 +481,8 @@ async fn a_file_with_too_many_rows_is_refused_whole() {
 
 #[tokio::test]
 async fn an_import_tells_errors_by_row_and_doing_it_twice_changes_nothing() {
-    let bench = selling().await;
-    let dry = import(&bench, "?dry_run=true", "idempotency-key: dry").await;
+    let harness = selling().await;
+    let dry = import(&harness, "?dry_run=true", "idempotency-key: dry").await;
     assert_eq!(
         (&dry["status"], &dry["dry_run"], &dry["progress"]["failed"]),
         (&json!("completed"), &json!(true), &json!(1))
@@ -491,44 +492,44 @@ async fn an_import_tells_errors_by_row_and_doing_it_twice_changes_nothing() {
         (&json!(3), &json!("Variant Inventory Qty"))
     );
     assert_eq!(
-        bench.admin("GET /admin/v1/products", &[], "").await.json()["data"].as_array().unwrap().len(),
+        harness.admin("GET /admin/v1/products", &[], "").await.json()["data"].as_array().unwrap().len(),
         1
     );
 
-    let first = import(&bench, "", "idempotency-key: i").await;
+    let first = import(&harness, "", "idempotency-key: i").await;
     assert_eq!(
         (&first["progress"]["created"], &first["progress"]["done"]),
         (&json!(1), &first["progress"]["total"])
     );
     assert_eq!(
-        import(&bench, "", "idempotency-key: i").await["id"],
+        import(&harness, "", "idempotency-key: i").await["id"],
         first["id"],
         "the same request is the same job"
     );
-    let before = bench.core.store_digest();
+    let before = harness.core.store_digest();
     let events =
-        bench.admin("GET /admin/v1/events?limit=100", &[], "").await.expect(200)["next_after"].clone();
-    let again = import(&bench, "", "idempotency-key: again").await;
+        harness.admin("GET /admin/v1/events?limit=100", &[], "").await.expect(200)["next_after"].clone();
+    let again = import(&harness, "", "idempotency-key: again").await;
     assert_eq!((&again["progress"]["created"], &again["progress"]["unchanged"]), (&json!(0), &json!(1)));
-    assert_ne!(before, bench.core.store_digest(), "the job itself is new");
+    assert_ne!(before, harness.core.store_digest(), "the job itself is new");
     let line = format!("GET /admin/v1/events?after={events}&limit=100");
-    let news = bench.admin(&line, &[], "").await.expect(200);
+    let news = harness.admin(&line, &[], "").await.expect(200);
     let kinds: Vec<&str> =
         news["data"].as_array().unwrap().iter().filter_map(|event| event["type"].as_str()).collect();
     assert_eq!(kinds, ["shopnode.job.completed.v1"]);
-    let stock = bench.admin("GET /admin/v1/stock?sku=MAT-1", &[], "").await.expect(200);
+    let stock = harness.admin("GET /admin/v1/stock?sku=MAT-1", &[], "").await.expect(200);
     assert_eq!(stock["data"][0]["on_hand"], 3);
 }
 
 /// A product whose SKU belongs to another product is skipped. The stock of that SKU does not change.
 #[tokio::test]
 async fn an_import_leaves_the_stock_of_other_products_alone() {
-    let bench = selling().await;
-    import(&bench, "", "idempotency-key: i").await;
+    let harness = selling().await;
+    import(&harness, "", "idempotency-key: i").await;
     let csv = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Qty,Variant Price\n\
         houjicha,Houjicha,Size,50 g,HOU-1,7,9.90\nhoujicha,,,100 g,MAT-1,99,19.90\nkukicha,Kukicha,Size,50 g,KUK-1,4,6.90\n";
     for (query, key) in [("?dry_run=true", "idempotency-key: dry"), ("", "idempotency-key: other")] {
-        let job = import_of(csv, &bench, query, key).await;
+        let job = import_of(csv, &harness, query, key).await;
         let progress = &job["progress"];
         assert_eq!((&progress["created"], &progress["failed"]), (&json!(1), &json!(1)), "{query}: {job:#}");
         assert_eq!(progress["done"], progress["total"], "{query}: {job:#}");
@@ -536,7 +537,7 @@ async fn an_import_leaves_the_stock_of_other_products_alone() {
         assert_eq!((&error["row"], &error["column"]), (&json!(3), &json!("Variant SKU")), "{query}: {job:#}");
     }
     let on_hand = async |sku: &str| {
-        let stock = bench.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await;
+        let stock = harness.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await;
         stock.json()["data"][0]["on_hand"].clone()
     };
     assert_eq!((on_hand("MAT-1").await, on_hand("KUK-1").await), (json!(3), json!(4)));
@@ -546,8 +547,8 @@ async fn an_import_leaves_the_stock_of_other_products_alone() {
 async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
     use shop::broker::Outcome;
     use shop::job::{CreateJob, JobKind};
-    let bench = Bench::new();
-    let of_node = |node, dry_run| match bench.run(CreateJob {
+    let harness = Harness::new();
+    let of_node = |node, dry_run| match harness.run(CreateJob {
         kind: JobKind::ProductImport,
         node,
         dry_run,
@@ -557,14 +558,14 @@ async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
         other => panic!("{other:?}"),
     };
     let ended = async |id, advice: &str| {
-        shopnode_api::resume_jobs(bench.app.clone()).await;
-        let job = bench.admin(&format!("GET /admin/v1/jobs/{id}"), &[], "").await.expect(200);
+        shopnode_api::resume_jobs(harness.app.clone()).await;
+        let job = harness.admin(&format!("GET /admin/v1/jobs/{id}"), &[], "").await.expect(200);
         assert_eq!(job["status"], "failed");
         assert!(job["detail"].as_str().unwrap().contains(advice), "{job}");
     };
     let (mine, another_s) = (of_node(1, false), of_node(2, true));
     ended(mine, "upload the file again").await;
-    let job = bench.admin(&format!("GET /admin/v1/jobs/{another_s}"), &[], "").await.expect(200);
+    let job = harness.admin(&format!("GET /admin/v1/jobs/{another_s}"), &[], "").await.expect(200);
     assert_eq!(job["status"], "running");
 
     // Another node has received a newer file meanwhile. Jobs of the same millisecond have no order.
@@ -576,10 +577,10 @@ async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
 
 #[tokio::test]
 async fn a_customer_s_export_has_all_orders_page_by_page_and_is_for_staff() {
-    let bench = selling().await;
-    let (_, key) = bench.client("orders:place customers:write customers:read");
+    let harness = selling().await;
+    let (_, key) = harness.client("orders:place customers:write customers:read");
     let client = format!("authorization: Bearer {key}");
-    let made = bench
+    let made = harness
         .call("POST /store/v1/customers", &[&client], r#"{"email": "ada@example.com"}"#)
         .await
         .expect(201);
@@ -588,14 +589,14 @@ async fn a_customer_s_export_has_all_orders_page_by_page_and_is_for_staff() {
     body["lines"][0]["quantity"] = json!(1);
     for key in ["a", "b", "c", "d"] {
         let field = format!("idempotency-key: {key}");
-        bench.call(PLACE, &[&client, &field], &body.to_string()).await.expect(201);
+        harness.call(PLACE, &[&client, &field], &body.to_string()).await.expect(201);
     }
     let path = format!("/admin/v1/customers/{}/export", made["id"].as_str().unwrap());
-    assert_eq!(bench.call(&format!("GET {path}"), &[&client], "").await.status, 403);
+    assert_eq!(harness.call(&format!("GET {path}"), &[&client], "").await.status, 403);
     for limit in [1, 2, 3, 100] {
         let (mut numbers, mut cursor) = (Vec::new(), String::new());
         loop {
-            let page = bench.admin(&format!("GET {path}?limit={limit}{cursor}"), &[], "").await.expect(200);
+            let page = harness.admin(&format!("GET {path}?limit={limit}{cursor}"), &[], "").await.expect(200);
             assert_eq!(page["customer"]["email"], "ada@example.com");
             numbers.extend(
                 page["orders"]["data"]
@@ -613,15 +614,15 @@ async fn a_customer_s_export_has_all_orders_page_by_page_and_is_for_staff() {
         numbers.sort_unstable();
         assert_eq!(numbers, [1001, 1002, 1003, 1004], "by {limit}");
     }
-    let other = bench
+    let other = harness
         .call("POST /store/v1/customers", &[&client], r#"{"email": "eve@example.com"}"#)
         .await
         .expect(201);
-    let page = bench.admin(&format!("GET {path}?limit=1"), &[], "").await.expect(200);
+    let page = harness.admin(&format!("GET {path}?limit=1"), &[], "").await.expect(200);
     let stolen = format!(
         "GET /admin/v1/customers/{}/export?cursor={}",
         other["id"].as_str().unwrap(),
         page["orders"]["next_cursor"].as_str().unwrap()
     );
-    assert_eq!(bench.admin(&stolen, &[], "").await.verdict(), (400, "invalid_parameter".into()));
+    assert_eq!(harness.admin(&stolen, &[], "").await.verdict(), (400, "invalid_parameter".into()));
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::Bench;
+use crate::Harness;
 
-async fn document(bench: &Bench) -> Value {
-    bench.call("GET /openapi.json", &[], "").await.expect(200)
+async fn document(harness: &Harness) -> Value {
+    harness.call("GET /openapi.json", &[], "").await.expect(200)
 }
 
 /// Replaces the parameters of a path by values.
@@ -21,15 +21,15 @@ fn concrete(template: &str) -> String {
 
 #[tokio::test]
 async fn every_documented_operation_has_a_route_and_no_other_method_has() {
-    let bench = Bench::new();
-    let document = document(&bench).await;
+    let harness = Harness::new();
+    let document = document(&harness).await;
     let paths = document["paths"].as_object().unwrap();
     assert!(paths.len() > 15, "only {} paths", paths.len());
     for (template, item) in paths {
         let documented: BTreeSet<String> =
             item.as_object().unwrap().keys().map(|name| name.to_uppercase()).collect();
         // The router lists the methods of a path in `Allow` when a request uses another method.
-        let allow = bench.admin(&format!("BREW {}", concrete(template)), &[], "").await;
+        let allow = harness.admin(&format!("BREW {}", concrete(template)), &[], "").await;
         assert_eq!(allow.status, 405, "{template}");
         let routed = allow.header("allow").split(',').filter(|method| *method != "HEAD").map(str::to_owned);
         assert_eq!(routed.collect::<BTreeSet<_>>(), documented, "{template}");
@@ -38,8 +38,8 @@ async fn every_documented_operation_has_a_route_and_no_other_method_has() {
 
 #[tokio::test]
 async fn every_reference_leads_somewhere_and_ids_are_unique() {
-    let bench = Bench::new();
-    let document = document(&bench).await;
+    let harness = Harness::new();
+    let document = document(&harness).await;
     let mut references = Vec::new();
     collect(&document, &mut references);
     assert!(!references.is_empty());
@@ -74,9 +74,9 @@ fn collect(value: &Value, references: &mut Vec<String>) {
 
 #[tokio::test]
 async fn no_route_answers_what_it_does_not_document() {
-    let bench = Bench::new();
-    let document = document(&bench).await;
-    let (_, poor) = bench.client("cluster:read");
+    let harness = Harness::new();
+    let document = document(&harness).await;
+    let (_, poor) = harness.client("cluster:read");
     let poor = format!("authorization: Bearer {poor}");
     for (template, item) in document["paths"].as_object().unwrap() {
         for (method, operation) in item.as_object().unwrap() {
@@ -94,9 +94,9 @@ async fn no_route_answers_what_it_does_not_document() {
                 for with_key in [false, true] {
                     let answer = if with_key && !fields.iter().any(|field| field.starts_with("authorization"))
                     {
-                        bench.admin(&line, &fields, body).await
+                        harness.admin(&line, &fields, body).await
                     } else {
-                        bench.call(&line, &fields, body).await
+                        harness.call(&line, &fields, body).await
                     };
                     let status = answer.status.as_u16();
                     assert!(

@@ -1,13 +1,13 @@
 //! Every error of every layer is a problem with a code and a request id.
 
-use crate::Bench;
+use crate::Harness;
 
 #[tokio::test]
 async fn every_layer_answers_with_a_problem() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let product = r#"{"title": "Tea", "variants": [{"sku": "A"}]}"#;
     let check = async |line: &str, fields: &[&str], body: &str, expect: (u16, &str)| {
-        let answer = bench.admin(line, fields, body).await;
+        let answer = harness.admin(line, fields, body).await;
         assert_eq!(answer.verdict(), (expect.0, expect.1.to_owned()), "{line} {fields:?}: {}", answer.text);
         let problem = answer.json();
         assert_eq!(problem["request_id"], answer.header("shopnode-request-id"), "{line}");
@@ -57,7 +57,7 @@ async fn every_layer_answers_with_a_problem() {
 #[tokio::test]
 async fn what_the_core_cannot_do_is_told_with_when_to_try_again() {
     use shopnode_base::unavailable::Unavailable;
-    let bench = Bench::new();
+    let harness = Harness::new();
     let body = r#"{"title": "Tea"}"#;
     for (error, code) in [
         (Unavailable::NotReady, "not_ready"),
@@ -67,37 +67,37 @@ async fn what_the_core_cannot_do_is_told_with_when_to_try_again() {
         (Unavailable::Overloaded, "overloaded"),
         (Unavailable::Fault, "storage_fault"),
     ] {
-        *bench.core.refuse.lock().unwrap() = Some(error);
-        let answer = bench.admin("POST /admin/v1/categories", &[], body).await;
+        *harness.core.refuse.lock().unwrap() = Some(error);
+        let answer = harness.admin("POST /admin/v1/categories", &[], body).await;
         assert_eq!(answer.verdict(), (503, code.to_owned()));
         assert_eq!(answer.header("retry-after"), "1");
-        assert_eq!(bench.call("GET /readyz", &[], "").await.status, 503);
-        assert_eq!(bench.call("GET /livez", &[], "").await.status, 200);
+        assert_eq!(harness.call("GET /readyz", &[], "").await.status, 503);
+        assert_eq!(harness.call("GET /livez", &[], "").await.status, 200);
     }
-    *bench.core.refuse.lock().unwrap() = None;
-    assert_eq!(bench.call("GET /readyz", &[], "").await.status, 200);
+    *harness.core.refuse.lock().unwrap() = None;
+    assert_eq!(harness.call("GET /readyz", &[], "").await.status, 200);
 }
 
 #[tokio::test]
 async fn a_full_disk_refuses_new_data_and_the_node_stays_ready() {
     use shopnode_base::unavailable::Unavailable;
-    let bench = Bench::new();
-    let ready = bench.call("GET /readyz", &[], "").await.expect(200);
+    let harness = Harness::new();
+    let ready = harness.call("GET /readyz", &[], "").await.expect(200);
     assert_eq!(ready, serde_json::json!({"status": "ok"}));
-    *bench.core.refuse.lock().unwrap() = Some(Unavailable::DiskFull);
-    let refused = bench.admin("POST /admin/v1/categories", &[], r#"{"title": "Tea"}"#).await;
+    *harness.core.refuse.lock().unwrap() = Some(Unavailable::DiskFull);
+    let refused = harness.admin("POST /admin/v1/categories", &[], r#"{"title": "Tea"}"#).await;
     assert_eq!(refused.verdict(), (507, "disk_full".to_owned()));
     assert_eq!(refused.header("retry-after"), "10");
-    let ready = bench.call("GET /readyz", &[], "").await.expect(200);
+    let ready = harness.call("GET /readyz", &[], "").await.expect(200);
     assert!(ready["refuses"].as_str().unwrap().starts_with("disk_full: "), "{ready}");
 }
 
 #[tokio::test]
 async fn the_answer_to_a_head_has_no_body() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     for (line, status) in [("/livez", 200), ("/nowhere", 404)] {
-        let whole = bench.call(&format!("GET {line}"), &[], "").await;
-        let head = bench.call(&format!("HEAD {line}"), &[], "").await;
+        let whole = harness.call(&format!("GET {line}"), &[], "").await;
+        let head = harness.call(&format!("HEAD {line}"), &[], "").await;
         assert_eq!((head.status.as_u16(), head.text.as_str()), (status, ""), "{line}");
         assert_eq!(head.header("content-length"), whole.text.len().to_string(), "{line}");
     }
@@ -105,23 +105,24 @@ async fn the_answer_to_a_head_has_no_body() {
 
 #[tokio::test]
 async fn every_code_has_a_page() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     for code in shop::Code::ALL {
-        let page = bench.call(&format!("GET /errors/{code}"), &[], "").await.expect(200);
+        let page = harness.call(&format!("GET /errors/{code}"), &[], "").await.expect(200);
         assert_eq!(page["status"], code.status());
     }
-    assert_eq!(bench.call("GET /errors/none", &[], "").await.verdict(), (404, "not_found".into()));
+    assert_eq!(harness.call("GET /errors/none", &[], "").await.verdict(), (404, "not_found".into()));
 }
 
 #[tokio::test]
 async fn a_panic_is_a_problem_and_the_next_request_is_served() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let request = || axum::extract::Request::builder().uri("/").body(axum::body::Body::empty()).unwrap();
     for _ in 0..2 {
         let response =
-            shopnode_gateway::steps::observe::observe(&bench.app, request(), async |_| panic!("boom")).await;
+            shopnode_gateway::steps::observe::observe(&harness.app, request(), async |_| panic!("boom"))
+                .await;
         assert_eq!(response.status(), 500);
         assert_eq!(response.headers()["content-type"], "application/problem+json");
     }
-    assert_eq!(bench.app.metrics.http.in_flight.get(), 0);
+    assert_eq!(harness.app.metrics.http.in_flight.get(), 0);
 }

@@ -7,28 +7,28 @@ use http::Request;
 use serde_json::json;
 use shopnode_gateway::ClientAddress;
 use shopnode_gateway::connection::serve::Peer;
-use shopnode_gateway::testing::Answer;
+use shopnode_gateway::testing::TestResponse;
 use shopnode_workers::fixtures::Log;
 
-use crate::Bench;
+use crate::Harness;
 
 const LIST: &str = "GET /store/v1/products";
 const RULES: &str = "PUT /admin/v1/guard/rules";
 
-fn bench(has_limits: bool) -> Bench {
-    let bench = Bench::with(|config| config.rate_limit.enabled = has_limits);
-    bench.core.active_version.store(8, Ordering::Relaxed);
-    bench
+fn harness(has_limits: bool) -> Harness {
+    let harness = Harness::with(|config| config.rate_limit.enabled = has_limits);
+    harness.core.active_version.store(8, Ordering::Relaxed);
+    harness
 }
 
 /// Sends a request without credentials from an address.
-async fn from(bench: &Bench, address: &str, line: &str) -> Answer {
+async fn from(harness: &Harness, address: &str, line: &str) -> TestResponse {
     let (method, path) = line.split_once(' ').unwrap();
     let request =
         Request::builder().method(method).uri(path).header("host", "shop").header("user-agent", "bot");
     let mut request = request.body(Body::empty()).unwrap();
     request.extensions_mut().insert(Peer(format!("{address}:1234").parse().unwrap()));
-    bench.send(request).await
+    harness.send(request).await
 }
 
 fn rule(action: &str) -> String {
@@ -39,23 +39,23 @@ fn rule(action: &str) -> String {
 
 #[tokio::test]
 async fn a_rule_says_what_it_would_refuse_before_it_does() {
-    let bench = bench(false);
-    assert_eq!(bench.admin(RULES, &[], &rule("block")).await.verdict(), (422, "invalid_value".into()));
-    bench.admin(RULES, &[], &rule("log")).await.expect(204);
+    let harness = harness(false);
+    assert_eq!(harness.admin(RULES, &[], &rule("block")).await.verdict(), (422, "invalid_value".into()));
+    harness.admin(RULES, &[], &rule("log")).await.expect(204);
     for address in ["203.0.113.9", "203.0.113.10", "192.0.2.1"] {
-        assert_eq!(from(&bench, address, LIST).await.status, 200, "{address}");
+        assert_eq!(from(&harness, address, LIST).await.status, 200, "{address}");
     }
-    let seen = bench.admin("GET /admin/v1/guard/rules", &[], "").await.expect(200);
+    let seen = harness.admin("GET /admin/v1/guard/rules", &[], "").await.expect(200);
     assert_eq!(seen["rules"][0]["refused_last_hour"], 2);
 
-    bench.admin(RULES, &[], &rule("block")).await.expect(204);
-    assert_eq!(from(&bench, "203.0.113.9", LIST).await.verdict(), (403, "refused_by_rule".into()));
-    assert_eq!(from(&bench, "192.0.2.1", LIST).await.status, 200);
+    harness.admin(RULES, &[], &rule("block")).await.expect(204);
+    assert_eq!(from(&harness, "203.0.113.9", LIST).await.verdict(), (403, "refused_by_rule".into()));
+    assert_eq!(from(&harness, "192.0.2.1", LIST).await.status, 200);
     // The rule names no path, so it does not reach staff. Without credentials they get another answer.
-    assert_eq!(from(&bench, "203.0.113.9", "GET /admin/v1/orders").await.status, 401);
-    let seen = bench.admin("GET /admin/v1/guard/rules", &[], "").await.expect(200);
+    assert_eq!(from(&harness, "203.0.113.9", "GET /admin/v1/orders").await.status, 401);
+    let seen = harness.admin("GET /admin/v1/guard/rules", &[], "").await.expect(200);
     assert_eq!(seen["rules"][0]["refused_last_hour"], 3, "a changed action keeps the count");
-    let text = bench.app.metrics.render().unwrap();
+    let text = harness.app.metrics.render().unwrap();
     for counted in [r#"{action="log",rule="bots"} 2"#, r#"{action="block",rule="bots"} 1"#] {
         assert!(text.contains(&format!("shopnode_guard_decisions_total{counted}")), "{text}");
     }
@@ -63,107 +63,107 @@ async fn a_rule_says_what_it_would_refuse_before_it_does() {
 
 #[tokio::test]
 async fn the_log_has_each_decision_with_the_id_of_the_answer() {
-    let bench = bench(false);
-    bench.admin(RULES, &[], &rule("log")).await.expect(204);
+    let harness = harness(false);
+    harness.admin(RULES, &[], &rule("log")).await.expect(204);
     let (log, _captures) = Log::begin();
-    let check = |answer: &Answer, action: &str| {
+    let check = |answer: &TestResponse, action: &str| {
         let id = answer.header("shopnode-request-id");
         let line = format!("request_id={id} rule=\"bots\" action=\"{action}\"");
         assert_eq!(log.count(&line), 1, "{line}");
     };
     // The second and the third request meet a kept answer.
     for _ in 0..2 {
-        check(&from(&bench, "203.0.113.9", LIST).await, "log");
+        check(&from(&harness, "203.0.113.9", LIST).await, "log");
     }
-    bench.admin(RULES, &[], &rule("block")).await.expect(204);
-    check(&from(&bench, "203.0.113.9", LIST).await, "block");
+    harness.admin(RULES, &[], &rule("block")).await.expect(204);
+    check(&from(&harness, "203.0.113.9", LIST).await, "block");
 }
 
 #[tokio::test]
 async fn a_rule_is_tried_without_a_request() {
-    let bench = bench(false);
-    bench.admin(RULES, &[], &rule("log")).await.expect(204);
+    let harness = harness(false);
+    harness.admin(RULES, &[], &rule("log")).await.expect(204);
     let test = "GET /admin/v1/guard/test?method=GET&path=/store&header=User-Agent:%20bot&address=";
-    let found = bench.admin(&format!("{test}203.0.113.9"), &[], "").await.expect(200);
+    let found = harness.admin(&format!("{test}203.0.113.9"), &[], "").await.expect(200);
     assert_eq!(found["rules"][0]["name"], "bots");
-    let found = bench.admin(&format!("{test}192.0.2.1"), &[], "").await.expect(200);
+    let found = harness.admin(&format!("{test}192.0.2.1"), &[], "").await.expect(200);
     assert_eq!(found["rules"], json!([]));
-    assert_eq!(bench.admin(&format!("{test}nowhere"), &[], "").await.status, 400);
+    assert_eq!(harness.admin(&format!("{test}nowhere"), &[], "").await.status, 400);
 }
 
 #[tokio::test]
 async fn a_limit_is_for_each_address() {
-    let bench = bench(false);
+    let harness = harness(false);
     let limit = |action: &str| {
         json!({"rules": [{"name": "slow", "action": action, "path": "/store", "per_minute": 6}]}).to_string()
     };
     for action in ["log", "limit"] {
-        bench.admin(RULES, &[], &limit(action)).await.expect(204);
+        harness.admin(RULES, &[], &limit(action)).await.expect(204);
     }
-    assert_eq!(from(&bench, "203.0.113.9", LIST).await.status, 200);
-    let second = from(&bench, "203.0.113.9", LIST).await;
+    assert_eq!(from(&harness, "203.0.113.9", LIST).await.status, 200);
+    let second = from(&harness, "203.0.113.9", LIST).await;
     assert_eq!(second.verdict(), (429, "rate_limited".into()));
     assert!(!second.header("retry-after").is_empty());
-    assert_eq!(from(&bench, "203.0.113.10", LIST).await.status, 200);
+    assert_eq!(from(&harness, "203.0.113.10", LIST).await.status, 200);
 }
 
 #[tokio::test]
 async fn an_address_that_only_collects_refusals_is_slowed_down() {
-    let bench = bench(true);
+    let harness = harness(true);
     let mut statuses = Vec::new();
     for number in 0..40 {
         let line = format!("GET /store/v1/products/no-{number}");
-        statuses.push(from(&bench, "203.0.113.9", &line).await.status.as_u16());
+        statuses.push(from(&harness, "203.0.113.9", &line).await.status.as_u16());
     }
     assert!(statuses[..21].iter().all(|status| *status == 404), "{statuses:?}");
     assert_eq!(statuses[39], 429, "{statuses:?}");
-    assert_eq!(from(&bench, "203.0.113.10", LIST).await.status, 200);
+    assert_eq!(from(&harness, "203.0.113.10", LIST).await.status, 200);
 }
 
 #[tokio::test]
 async fn visitors_begin_to_buy_in_turn() {
     const BUY: &str = "POST /store/v1/carts";
     const ROOM: &str = "PUT /admin/v1/guard/waiting-room";
-    let bench = bench(false);
+    let harness = harness(false);
     // The body is missing, so the answer of the route itself is 415.
-    assert_eq!(bench.call(BUY, &[], "").await.status, 415);
-    bench.admin(ROOM, &[], r#"{"admitted_per_minute": 1}"#).await.expect(204);
-    assert_eq!(bench.call(BUY, &[], "").await.verdict(), (503, "in_waiting_room".into()));
-    assert_eq!(bench.admin(BUY, &[], "").await.status, 415, "a client does not wait");
-    assert_eq!(bench.call(LIST, &[], "").await.status, 200, "the catalogue is open");
+    assert_eq!(harness.call(BUY, &[], "").await.status, 415);
+    harness.admin(ROOM, &[], r#"{"admitted_per_minute": 1}"#).await.expect(204);
+    assert_eq!(harness.call(BUY, &[], "").await.verdict(), (503, "in_waiting_room".into()));
+    assert_eq!(harness.admin(BUY, &[], "").await.status, 415, "a client does not wait");
+    assert_eq!(harness.call(LIST, &[], "").await.status, 200, "the catalogue is open");
 
     let mut tickets = Vec::new();
     for _ in 0..2 {
-        let given = bench.call("GET /store/v1/waiting-room", &[], "").await.expect(200);
+        let given = harness.call("GET /store/v1/waiting-room", &[], "").await.expect(200);
         tickets.push(format!("shopnode-ticket: {}", given["ticket"].as_str().unwrap()));
     }
-    assert_eq!(bench.call(BUY, &[&tickets[0]], "").await.status, 415);
-    let early = bench.call(BUY, &[&tickets[1]], "").await;
+    assert_eq!(harness.call(BUY, &[&tickets[0]], "").await.status, 415);
+    let early = harness.call(BUY, &[&tickets[1]], "").await;
     assert_eq!(early.verdict(), (503, "in_waiting_room".into()));
     assert!((50..=60).contains(&early.header("retry-after").parse::<u64>().unwrap()));
-    let again = bench.call("GET /store/v1/waiting-room", &[&tickets[1]], "").await.expect(200);
+    let again = harness.call("GET /store/v1/waiting-room", &[&tickets[1]], "").await.expect(200);
     assert!(tickets[1].ends_with(again["ticket"].as_str().unwrap()), "a visitor keeps their place");
-    let page = bench.call("GET /waiting-room?next=/tea", &[&tickets[1]], "").await;
+    let page = harness.call("GET /waiting-room?next=/tea", &[&tickets[1]], "").await;
     assert!(page.status == 200 && page.text.contains("You are in the queue"), "{}", page.text);
-    let page = bench.call("GET /waiting-room?next=/tea", &[&tickets[0]], "").await;
+    let page = harness.call("GET /waiting-room?next=/tea", &[&tickets[0]], "").await;
     assert_eq!((page.status.as_u16(), page.header("location")), (303, "/tea"));
 
-    bench.admin(ROOM, &[], r#"{"admitted_per_minute": null}"#).await.expect(204);
-    assert_eq!(bench.call(BUY, &[], "").await.status, 415);
+    harness.admin(ROOM, &[], r#"{"admitted_per_minute": null}"#).await.expect(204);
+    assert_eq!(harness.call(BUY, &[], "").await.status, 415);
 }
 
 #[tokio::test]
 async fn visitors_who_share_an_address_wait_and_still_sign_in() {
-    let bench = bench(true);
+    let harness = harness(true);
     let room = r#"{"admitted_per_minute": 60}"#;
-    bench.admin("PUT /admin/v1/guard/waiting-room", &[], room).await.expect(204);
+    harness.admin("PUT /admin/v1/guard/waiting-room", &[], room).await.expect(204);
     let mut statuses = Vec::new();
     for _ in 0..40 {
-        statuses.push(from(&bench, "203.0.113.9", "GET /store/v1/waiting-room").await.status.as_u16());
+        statuses.push(from(&harness, "203.0.113.9", "GET /store/v1/waiting-room").await.status.as_u16());
     }
     assert!(statuses[..10].iter().all(|status| *status == 200) && statuses.contains(&429), "{statuses:?}");
     let address = ClientAddress("203.0.113.9".parse().unwrap());
-    assert!(bench.app.rate_limits.check_failures(address).is_ok(), "nobody can sign in");
+    assert!(harness.app.rate_limits.check_failures(address).is_ok(), "nobody can sign in");
 }
 
 /// What shops write, and what firewalls with patterns have refused.
@@ -196,15 +196,15 @@ const TEXTS: [&str; 24] = [
 
 #[tokio::test]
 async fn what_shops_write_is_never_refused_and_comes_back_as_it_was() {
-    let bench = bench(true);
-    bench.admin(RULES, &[], &rule("log")).await.expect(204);
+    let harness = harness(true);
+    harness.admin(RULES, &[], &rule("log")).await.expect(204);
     for (number, text) in TEXTS.into_iter().enumerate() {
         let slug = format!("text-{number}");
         let product = json!({"title": text, "description": text, "slug": slug, "status": "published",
             "variants": [{"sku": format!("T-{number}"), "prices": [{"amount": 999, "currency": "EUR"}]}]});
-        let made = bench.admin("POST /admin/v1/products", &[], &product.to_string()).await;
+        let made = harness.admin("POST /admin/v1/products", &[], &product.to_string()).await;
         assert_eq!(made.status, 201, "{text}: {}", made.text);
-        let seen = from(&bench, "203.0.113.9", &format!("GET /store/v1/products/{slug}")).await.expect(200);
+        let seen = from(&harness, "203.0.113.9", &format!("GET /store/v1/products/{slug}")).await.expect(200);
         assert_eq!((&seen["title"], &seen["description"]), (&json!(text), &json!(text)));
     }
 }
@@ -213,6 +213,6 @@ async fn what_shops_write_is_never_refused_and_comes_back_as_it_was() {
 async fn a_script_in_a_description_is_not_stored() {
     let product = json!({"title": "Tea", "description": "<p onclick=\"alert(1)\">Green</p><script>alert(1)</script>",
         "variants": [{"sku": "TEA", "prices": [{"amount": 100, "currency": "EUR"}]}]});
-    let made = bench(false).admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+    let made = harness(false).admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
     assert_eq!(made["description"], "<p>Green</p>");
 }

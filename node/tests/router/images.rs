@@ -13,7 +13,7 @@ use shopnode_gateway::ClientAddress;
 use storage::{BlobHash, MAX_BLOB_BYTES};
 
 use super::commerce::import_of;
-use crate::Bench;
+use crate::Harness;
 
 const UPLOAD: &str = "POST /admin/v1/images";
 const GIF: &str = "GIF89a\u{1}\0\u{1}\0\0\0\0;";
@@ -21,17 +21,17 @@ const IS_GIF: &str = "content-type: image/gif";
 
 #[tokio::test]
 async fn what_was_uploaded_is_shown_to_everybody_and_kept_by_caches() {
-    let bench = Bench::new();
-    let made = bench.admin(UPLOAD, &[IS_GIF], GIF).await;
+    let harness = Harness::new();
+    let made = harness.admin(UPLOAD, &[IS_GIF], GIF).await;
     let view = made.json();
     let url = view["url"].as_str().unwrap();
     assert_eq!((made.status.as_u16(), made.header("location")), (201, url), "{}", made.text);
     assert_eq!(url, format!("/store/v1/images/{}", view["hash"].as_str().unwrap()));
     assert_eq!((&view["content_type"], &view["bytes"]), (&json!("image/gif"), &json!(GIF.len())));
-    let again = bench.admin(UPLOAD, &["content-type: image/GIF; x=y"], GIF).await;
+    let again = harness.admin(UPLOAD, &["content-type: image/GIF; x=y"], GIF).await;
     assert_eq!((again.status.as_u16(), again.json()), (201, view.clone()));
 
-    let shown = bench.call(&format!("GET {url}"), &[], "").await;
+    let shown = harness.call(&format!("GET {url}"), &[], "").await;
     assert_eq!((shown.status.as_u16(), shown.text.as_str()), (200, GIF));
     let tag = format!("\"{}\"", view["hash"].as_str().unwrap());
     for (name, value) in [
@@ -43,9 +43,9 @@ async fn what_was_uploaded_is_shown_to_everybody_and_kept_by_caches() {
     ] {
         assert_eq!(shown.header(name), value, "{name}");
     }
-    let known = bench.call(&format!("GET {url}"), &[&format!("if-none-match: {tag}")], "").await;
+    let known = harness.call(&format!("GET {url}"), &[&format!("if-none-match: {tag}")], "").await;
     assert_eq!((known.status.as_u16(), known.header("etag"), known.text.as_str()), (304, tag.as_str(), ""));
-    let head = bench.call(&format!("HEAD {url}"), &[], "").await;
+    let head = harness.call(&format!("HEAD {url}"), &[], "").await;
     let length = GIF.len().to_string();
     assert_eq!(
         (head.status.as_u16(), head.header("content-length"), head.text.as_str()),
@@ -54,24 +54,24 @@ async fn what_was_uploaded_is_shown_to_everybody_and_kept_by_caches() {
 
     // A browser goes on with an image that broke off, if it is still the same one.
     let part =
-        bench.call(&format!("GET {url}"), &["range: bytes=3-5", &format!("if-range: {tag}")], "").await;
+        harness.call(&format!("GET {url}"), &["range: bytes=3-5", &format!("if-range: {tag}")], "").await;
     assert_eq!((part.status.as_u16(), part.text.as_str()), (206, &GIF[3..6]));
     let range = format!("bytes 3-5/{}", GIF.len());
     assert_eq!((part.header("content-range"), part.header("content-length")), (range.as_str(), "3"));
-    let whole = bench.call(&format!("GET {url}"), &["range: bytes=3-5", "if-range: \"other\""], "").await;
+    let whole = harness.call(&format!("GET {url}"), &["range: bytes=3-5", "if-range: \"other\""], "").await;
     assert_eq!((whole.status.as_u16(), whole.text.as_str()), (200, GIF));
 
     for unknown in ["0".repeat(64), "x".to_owned(), view["hash"].as_str().unwrap().to_uppercase()] {
-        let answer = bench.call(&format!("GET /store/v1/images/{unknown}"), &[], "").await;
+        let answer = harness.call(&format!("GET /store/v1/images/{unknown}"), &[], "").await;
         assert_eq!(answer.verdict(), (404, "not_found".to_owned()), "{unknown}");
     }
 }
 
 #[tokio::test]
 async fn only_images_are_taken_from_those_who_may() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let check = async |fields: &[&str], body: &str, status: u16, code: &str| {
-        let answer = bench.admin(UPLOAD, fields, body).await;
+        let answer = harness.admin(UPLOAD, fields, body).await;
         assert_eq!(answer.verdict(), (status, code.to_owned()), "{fields:?}: {}", answer.text);
     };
     check(&["content-type: image/png"], GIF, 422, "invalid_value").await;
@@ -80,43 +80,43 @@ async fn only_images_are_taken_from_those_who_may() {
     check(&["content-type: application/json"], "{}", 415, "unsupported_media_type").await;
     let large = format!("GIF89a{}", "x".repeat(MAX_BLOB_BYTES - 6));
     check(&[IS_GIF], &format!("{large}x"), 413, "body_too_large").await;
-    assert_eq!(bench.admin(UPLOAD, &[IS_GIF], &large).await.status.as_u16(), 201);
+    assert_eq!(harness.admin(UPLOAD, &[IS_GIF], &large).await.status.as_u16(), 201);
 
-    let (_, key) = bench.client("catalog:read");
+    let (_, key) = harness.client("catalog:read");
     let authorization = format!("authorization: Bearer {key}");
-    assert_eq!(bench.call(UPLOAD, &[IS_GIF, &authorization], GIF).await.status.as_u16(), 403);
-    assert_eq!(bench.call(UPLOAD, &[IS_GIF], GIF).await.status.as_u16(), 401);
-    *bench.core.refuse.lock().unwrap() = Some(Unavailable::NoQuorum);
+    assert_eq!(harness.call(UPLOAD, &[IS_GIF, &authorization], GIF).await.status.as_u16(), 403);
+    assert_eq!(harness.call(UPLOAD, &[IS_GIF], GIF).await.status.as_u16(), 401);
+    *harness.core.refuse.lock().unwrap() = Some(Unavailable::NoQuorum);
     check(&[IS_GIF], GIF, 503, "no_quorum").await;
 }
 
 #[tokio::test]
 async fn a_product_names_images_that_are_there() {
-    let bench = Bench::new();
-    let view = bench.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
+    let harness = Harness::new();
+    let view = harness.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
     let (url, missing) = (view["url"].as_str().unwrap(), format!("/store/v1/images/{}", "0".repeat(64)));
     let product = |images: &[&str]| {
         json!({"title": "Tea", "slug": "tea", "variants": [{"sku": "TEA-1"}], "images": images}).to_string()
     };
-    let refused = |answer: shopnode_gateway::testing::Answer| {
+    let refused = |answer: shopnode_gateway::testing::TestResponse| {
         assert_eq!(answer.verdict(), (422, "invalid_value".to_owned()), "{}", answer.text);
         answer.json()["errors"][0]["pointer"].clone()
     };
     let external = "https://x.example/1.jpg";
-    let created = bench.admin("POST /admin/v1/products", &[], &product(&[external, &missing])).await;
+    let created = harness.admin("POST /admin/v1/products", &[], &product(&[external, &missing])).await;
     assert_eq!(refused(created), "/images/1");
-    let created = bench.admin("POST /admin/v1/products", &[], &product(&[external, url])).await.expect(201);
+    let created = harness.admin("POST /admin/v1/products", &[], &product(&[external, url])).await.expect(201);
     assert_eq!(created["images"], json!([external, url]));
     let path = format!("PATCH /admin/v1/products/{}", created["id"].as_str().unwrap());
     let patch = |images: &[&str]| json!({"images": images}).to_string();
-    assert_eq!(refused(bench.admin(&path, &["if-match: *"], &patch(&[&missing])).await), "/images/0");
-    bench.admin(&path, &["if-match: *"], &patch(&[url])).await.expect(200);
+    assert_eq!(refused(harness.admin(&path, &["if-match: *"], &patch(&[&missing])).await), "/images/0");
+    harness.admin(&path, &["if-match: *"], &patch(&[url])).await.expect(200);
 }
 
 #[tokio::test]
 async fn an_import_refuses_products_whose_images_are_not_there() {
-    let bench = Bench::new();
-    let view = bench.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
+    let harness = Harness::new();
+    let view = harness.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
     let (url, missing) = (view["url"].as_str().unwrap(), format!("/store/v1/images/{}", "0".repeat(64)));
     let csv = format!(
         "Handle,Title,Variant SKU,Variant Price,Image Src\ntea,Tea,TEA-1,9.99,{url}\n\
@@ -124,14 +124,14 @@ async fn an_import_refuses_products_whose_images_are_not_there() {
     );
     for (query, key, products) in [("?dry_run=true", "idempotency-key: a", 0), ("", "idempotency-key: b", 2)]
     {
-        let job = import_of(&csv, &bench, query, key).await;
+        let job = import_of(&csv, &harness, query, key).await;
         assert_eq!(job["progress"]["created"], 2, "{job:#}");
         assert_eq!(
             (&job["progress"]["failed"], &job["errors"][0]["column"]),
             (&json!(1), &json!("Image Src")),
             "{job:#}"
         );
-        let listed = bench.admin("GET /admin/v1/products", &[], "").await.expect(200);
+        let listed = harness.admin("GET /admin/v1/products", &[], "").await.expect(200);
         assert_eq!(listed["data"].as_array().unwrap().len(), products);
     }
 }
@@ -144,71 +144,71 @@ fn photo(green: u8) -> Vec<u8> {
     file.into_inner()
 }
 
-async fn upload(bench: &Bench, photo: &[u8]) -> Value {
-    let (_, key) = bench.client("catalog:write");
+async fn upload(harness: &Harness, photo: &[u8]) -> Value {
+    let (_, key) = harness.client("catalog:write");
     let request = Request::post("/admin/v1/images")
         .header("host", "shop.example")
         .header("authorization", format!("Bearer {key}"))
         .header("content-type", "image/jpeg");
-    bench.send(request.body(Body::from(photo.to_vec())).unwrap()).await.expect(201)
+    harness.send(request.body(Body::from(photo.to_vec())).unwrap()).await.expect(201)
 }
 
-async fn get(bench: &Bench, path: &str) -> (StatusCode, HeaderMap, Bytes) {
+async fn get(harness: &Harness, path: &str) -> (StatusCode, HeaderMap, Bytes) {
     let request = Request::get(path).header("host", "shop.example").body(Body::empty()).unwrap();
-    bench.send_for_bytes(request).await
+    harness.send_for_bytes(request).await
 }
 
 #[tokio::test]
 async fn a_client_finds_its_file_by_its_own_hash() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let photo = photo(0);
     let file = [&photo[..], b"52.5200 N 13.4050 E"].concat();
-    let view = upload(&bench, &file).await;
+    let view = upload(&harness, &file).await;
     let own = BlobHash::of(&file).to_string();
     assert_eq!((&view["hash"], &view["bytes"]), (&json!(own), &json!(file.len())));
     let address = format!("/store/v1/images/{own}");
-    assert_eq!(get(&bench, &address).await.2, file);
-    assert_eq!(get(&bench, view["url"].as_str().unwrap()).await.2, photo, "it tells the place");
+    assert_eq!(get(&harness, &address).await.2, file);
+    assert_eq!(get(&harness, view["url"].as_str().unwrap()).await.2, photo, "it tells the place");
     let product = json!({"title": "Tea", "variants": [{"sku": "TEA-1"}], "images": [address]});
-    bench.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+    harness.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
 }
 
 #[tokio::test]
 async fn storefronts_get_the_width_that_they_request() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let photo = photo(0);
-    let view = upload(&bench, &photo).await;
+    let view = upload(&harness, &photo).await;
     let url = view["url"].as_str().unwrap();
 
     let small = format!("{url}?width=160");
-    let (status, headers, bytes) = get(&bench, &small).await;
+    let (status, headers, bytes) = get(&harness, &small).await;
     let scaled = image::load_from_memory(&bytes).unwrap();
     assert_eq!((status.as_u16(), scaled.width(), scaled.height()), (200, 160, 120));
     assert_eq!(headers["content-type"], "image/jpeg");
     assert_eq!(headers["content-length"], bytes.len().to_string().as_str());
     assert_eq!(headers["cache-control"], "public, max-age=31536000, immutable");
-    assert_eq!(get(&bench, &small).await.2, bytes);
+    assert_eq!(get(&harness, &small).await.2, bytes);
     let tag = headers["etag"].to_str().unwrap();
     assert_ne!(tag, format!("\"{}\"", view["hash"].as_str().unwrap()), "other bytes have another tag");
-    let known = bench.call(&format!("GET {small}"), &[&format!("if-none-match: {tag}")], "").await;
+    let known = harness.call(&format!("GET {small}"), &[&format!("if-none-match: {tag}")], "").await;
     assert_eq!((known.status.as_u16(), known.text.as_str()), (304, ""));
 
-    assert_eq!(get(&bench, &format!("{url}?width=640")).await.2, photo, "it was enlarged");
+    assert_eq!(get(&harness, &format!("{url}?width=640")).await.2, photo, "it was enlarged");
     for strange in ["161", "0", "-160", "", "160&width=320"] {
-        let refused = bench.call(&format!("GET {url}?width={strange}"), &[], "").await;
+        let refused = harness.call(&format!("GET {url}?width={strange}"), &[], "").await;
         assert_eq!(refused.verdict(), (400, "invalid_parameter".to_owned()), "{strange}");
     }
     let unknown = format!("GET /store/v1/images/{}?width=160", "0".repeat(64));
-    assert_eq!(bench.call(&unknown, &[], "").await.verdict(), (404, "not_found".to_owned()));
+    assert_eq!(harness.call(&unknown, &[], "").await.verdict(), (404, "not_found".to_owned()));
 
-    let gif = bench.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
-    let gif = bench.call(&format!("GET {}?width=160", gif["url"].as_str().unwrap()), &[], "").await;
+    let gif = harness.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
+    let gif = harness.call(&format!("GET {}?width=160", gif["url"].as_str().unwrap()), &[], "").await;
     assert_eq!((gif.status.as_u16(), gif.text.as_str()), (200, GIF));
 
     let product = json!({
         "title": "Tea", "slug": "tea", "variants": [{"sku": "TEA-1"}], "images": ["https://x.example/1.jpg", url],
     });
-    let product = bench.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+    let product = harness.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
     let srcset = product["image_srcsets"][1].as_str().unwrap();
     assert!(srcset.starts_with(&format!("{small} 160w, ")), "{srcset}");
     assert_eq!(product["image_srcsets"][0], "");
@@ -216,34 +216,34 @@ async fn storefronts_get_the_width_that_they_request() {
 
 #[tokio::test]
 async fn a_slow_client_needs_no_memory_for_a_whole_image() {
-    let bench = Bench::new();
-    let view = upload(&bench, &photo(0)).await;
+    let harness = Harness::new();
+    let view = upload(&harness, &photo(0)).await;
     let small = format!("{}?width=160", view["url"].as_str().unwrap());
     for _ in 0..2 {
         let request = Request::get(&small).header("host", "shop.example").body(Body::empty()).unwrap();
-        let answer = bench.pipeline.answer(request).await;
+        let answer = harness.pipeline.answer(request).await;
         assert_eq!((answer.status().as_u16(), answer.body().size_hint().exact()), (200, None));
     }
 }
 
 #[tokio::test]
 async fn nobody_uses_up_the_processor_with_sizes() {
-    let bench = Bench::with(|config| config.rate_limit.enabled = true);
-    let view = upload(&bench, &photo(0)).await;
+    let harness = Harness::with(|config| config.rate_limit.enabled = true);
+    let view = upload(&harness, &photo(0)).await;
     let small = format!("{}?width=160", view["url"].as_str().unwrap());
-    let made = get(&bench, &small).await.2;
+    let made = get(&harness, &small).await.2;
     let address = ClientAddress(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
     // On a slow machine the address may scale another image before the request arrives.
     for green in 1..20 {
         let photo = photo(green);
-        let view = upload(&bench, &photo).await;
-        while bench.app.rate_limits.charge_image(address) {}
+        let view = upload(&harness, &photo).await;
+        while harness.app.rate_limits.charge_image(address) {}
         let (status, headers, bytes) =
-            get(&bench, &format!("{}?width=160", view["url"].as_str().unwrap())).await;
+            get(&harness, &format!("{}?width=160", view["url"].as_str().unwrap())).await;
         assert_eq!(status, StatusCode::OK);
         if headers["cache-control"] == "no-store" {
             assert_eq!(bytes, photo);
-            assert_eq!(get(&bench, &small).await.2, made, "what was made costs nothing");
+            assert_eq!(get(&harness, &small).await.2, made, "what was made costs nothing");
             return;
         }
     }

@@ -5,36 +5,36 @@ use shop::ids::RequestId;
 use shopnode_base::clock::random;
 
 use super::commerce::{end_of, selling};
-use crate::Bench;
+use crate::Harness;
 
 const VARIANTS: &str = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\n";
 const SHIRTS: &str = "shirt,Shirt,Size,S,S-S,10\nshirt,,,M,S-M,10\nshirt,,,L,S-L,10\n";
 
-async fn send(bench: &Bench, query: &str, media: &str, file: &[u8]) -> Value {
+async fn send(harness: &Harness, query: &str, media: &str, file: &[u8]) -> Value {
     let request = http::Request::post(format!("/admin/v1/imports{query}"))
         .header("host", "shop.example")
-        .header("authorization", format!("Bearer {}", bench.admin))
+        .header("authorization", format!("Bearer {}", harness.admin))
         .header("idempotency-key", RequestId(random().unwrap()).to_string())
         .header("content-type", media);
-    let accepted = bench.send(request.body(file.to_vec().into()).unwrap()).await;
+    let accepted = harness.send(request.body(file.to_vec().into()).unwrap()).await;
     assert_eq!(accepted.status, 202, "{}", accepted.text);
-    end_of(bench, accepted.header("location")).await
+    end_of(harness, accepted.header("location")).await
 }
 
 /// Imports a file that has no errors.
-async fn import(bench: &Bench, file: impl AsRef<[u8]>) -> Value {
-    let job = send(bench, "", "text/csv", file.as_ref()).await;
+async fn import(harness: &Harness, file: impl AsRef<[u8]>) -> Value {
+    let job = send(harness, "", "text/csv", file.as_ref()).await;
     assert_eq!((&job["status"], &job["errors"]), (&json!("completed"), &json!([])), "{job:#}");
     job
 }
 
-async fn products(bench: &Bench) -> Vec<Value> {
-    let listed = bench.admin("GET /admin/v1/products?limit=100", &[], "").await.expect(200);
+async fn products(harness: &Harness) -> Vec<Value> {
+    let listed = harness.admin("GET /admin/v1/products?limit=100", &[], "").await.expect(200);
     listed["data"].as_array().unwrap().clone()
 }
 
-async fn titled(bench: &Bench, title: &str) -> Value {
-    products(bench).await.into_iter().find(|product| product["title"] == title).expect(title)
+async fn titled(harness: &Harness, title: &str) -> Value {
+    products(harness).await.into_iter().find(|product| product["title"] == title).expect(title)
 }
 
 fn skus(product: &Value) -> Vec<&str> {
@@ -42,8 +42,8 @@ fn skus(product: &Value) -> Vec<&str> {
 }
 
 /// Returns the units on hand at each location.
-async fn stock(bench: &Bench, sku: &str) -> Vec<i64> {
-    let found = bench.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await.expect(200);
+async fn stock(harness: &Harness, sku: &str) -> Vec<i64> {
+    let found = harness.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await.expect(200);
     found["data"].as_array().unwrap().iter().map(|level| level["on_hand"].as_i64().unwrap()).collect()
 }
 
@@ -55,7 +55,7 @@ fn warns(job: &Value, row: u32, words: &str) {
 
 #[tokio::test]
 async fn different_handles_are_different_products() {
-    let bench = selling().await;
+    let harness = selling().await;
     let long = "soft-".repeat(21);
     let rows = [
         format!("{long}red,Red scarf,Colour,Red,R,10\n"),
@@ -66,21 +66,21 @@ async fn different_handles_are_different_products() {
         "a-b,One dash,Size,M,D1,1\n".into(),
         "\u{1f375},Emoji,Size,S,E,1\n".into(),
     ];
-    let job = import(&bench, format!("{VARIANTS}{}", rows.concat())).await;
+    let job = import(&harness, format!("{VARIANTS}{}", rows.concat())).await;
     assert_eq!(job["progress"]["created"], 7, "{job:#}");
     warns(&job, 4, "slug");
-    assert_eq!(titled(&bench, "One dash").await["slug"], "a-b");
+    assert_eq!(titled(&harness, "One dash").await["slug"], "a-b");
     for row in rows {
-        let job = import(&bench, format!("{VARIANTS}{row}")).await;
+        let job = import(&harness, format!("{VARIANTS}{row}")).await;
         assert_eq!(job["progress"]["unchanged"], 1, "a handle alone is the same product: {job:#}");
     }
 }
 
 #[tokio::test]
 async fn a_product_keeps_the_slug_of_an_earlier_import() {
-    let bench = selling().await;
-    import(&bench, format!("{VARIANTS}ข-าว,Rice,Size,1kg,,10\n")).await;
-    let job = import(&bench, format!("{VARIANTS}ข่าว,News,Size,A4,,20\nข้าว,Rice,Size,1kg,,10\n")).await;
+    let harness = selling().await;
+    import(&harness, format!("{VARIANTS}ข-าว,Rice,Size,1kg,,10\n")).await;
+    let job = import(&harness, format!("{VARIANTS}ข่าว,News,Size,A4,,20\nข้าว,Rice,Size,1kg,,10\n")).await;
     assert_eq!(
         (&job["progress"]["created"], &job["progress"]["unchanged"]),
         (&json!(1), &json!(1)),
@@ -90,9 +90,9 @@ async fn a_product_keeps_the_slug_of_an_earlier_import() {
 
 #[tokio::test]
 async fn an_inventory_export_sets_stock_and_nothing_else() {
-    let bench = selling().await;
-    import(&bench, format!("{VARIANTS}{SHIRTS}")).await;
-    let before = titled(&bench, "Shirt").await;
+    let harness = selling().await;
+    import(&harness, format!("{VARIANTS}{SHIRTS}")).await;
+    let before = titled(&harness, "Shirt").await;
     let start = "Handle,Title,Option1 Name,Option1 Value,SKU";
     let states = "Location,Committed (not editable),Available (not editable),On hand (current),On hand (new)";
     for (file, units) in [
@@ -102,43 +102,46 @@ async fn an_inventory_export_sets_stock_and_nothing_else() {
         (format!("{start},{states}\nshirt,Shirt,Size,S,,Shop,0,5,5,9\nshirt,,,S,,Attic,0,2,2,\n"), 11),
         (format!("{start},HS Code,COO,Shop,Attic\nshirt,Shirt,Size,S,S-S,,,4,not stocked\n"), 4),
     ] {
-        let job = import(&bench, &file).await;
-        assert_eq!(stock(&bench, "S-S").await, [units], "{job:#}");
-        assert_eq!((titled(&bench, "Shirt").await, &job["progress"]["updated"]), (before.clone(), &json!(1)));
+        let job = import(&harness, &file).await;
+        assert_eq!(stock(&harness, "S-S").await, [units], "{job:#}");
+        assert_eq!(
+            (titled(&harness, "Shirt").await, &job["progress"]["updated"]),
+            (before.clone(), &json!(1))
+        );
     }
 
-    bench.admin("POST /admin/v1/locations", &[], r#"{"name": "Attic"}"#).await.expect(201);
+    harness.admin("POST /admin/v1/locations", &[], r#"{"name": "Attic"}"#).await.expect(201);
     let rows = "shirt,,,M,S-M,Main,1\nshirt,,,M,S-M,attic,2\nshirt,,,XL,S-XL,Main,3\nhat,Hat,,,HAT,Main,4\n";
-    let job = send(&bench, "", "text/csv", format!("{start},Location,On hand\n{rows}").as_bytes()).await;
+    let job = send(&harness, "", "text/csv", format!("{start},Location,On hand\n{rows}").as_bytes()).await;
     let wrong: Vec<&Value> = job["errors"].as_array().unwrap().iter().map(|error| &error["row"]).collect();
     assert_eq!(wrong, [4, 5], "{job:#}");
-    assert_eq!((stock(&bench, "S-M").await, products(&bench).await.len()), (vec![1, 2], 2));
+    assert_eq!((stock(&harness, "S-M").await, products(&harness).await.len()), (vec![1, 2], 2));
 }
 
 #[tokio::test]
 async fn a_repeated_sku_is_made_unique_the_same_way_each_time() {
-    let bench = selling().await;
+    let harness = selling().await;
     let (small, medium, cap) =
         ("top,Top,Size,S,TOP,10\n", "top,Top,Size,M,TOP,10\n", "cap,Cap,Size,S,TOP,5\n");
-    let job = import(&bench, [VARIANTS, small, medium, cap].concat()).await;
+    let job = import(&harness, [VARIANTS, small, medium, cap].concat()).await;
     warns(&job, 3, "SKU TOP");
     warns(&job, 4, "SKU TOP");
-    let (top, other) = (titled(&bench, "Top").await, titled(&bench, "Cap").await);
+    let (top, other) = (titled(&harness, "Top").await, titled(&harness, "Cap").await);
     let first = [skus(&top), skus(&other)].concat();
     assert!(first[0] == "TOP" && first[1].starts_with("TOP-") && first[2].starts_with("TOP-"), "{first:?}");
 
     // Neither another order, nor a new row above, nor a part of the file moves a SKU and its stock.
-    import(&bench, [VARIANTS, "hat,Hat,Size,S,TOP,5\n", cap, medium, small].concat()).await;
-    import(&bench, [VARIANTS, cap].concat()).await;
-    let (top, other) = (titled(&bench, "Top").await, titled(&bench, "Cap").await);
+    import(&harness, [VARIANTS, "hat,Hat,Size,S,TOP,5\n", cap, medium, small].concat()).await;
+    import(&harness, [VARIANTS, cap].concat()).await;
+    let (top, other) = (titled(&harness, "Top").await, titled(&harness, "Cap").await);
     assert_eq!([skus(&top), skus(&other)].concat(), [first[1], first[0], first[2]]);
-    import(&bench, "Handle,Option1 Value,SKU,On hand\ntop,M,TOP,6\ntop,S,TOP,5\n").await;
-    assert_eq!((stock(&bench, first[0]).await, stock(&bench, first[1]).await), (vec![5], vec![6]));
+    import(&harness, "Handle,Option1 Value,SKU,On hand\ntop,M,TOP,6\ntop,S,TOP,5\n").await;
+    assert_eq!((stock(&harness, first[0]).await, stock(&harness, first[1]).await), (vec![5], vec![6]));
 }
 
 #[tokio::test]
 async fn what_shopify_accepts_arrives_and_what_is_cut_is_a_warning() {
-    let bench = selling().await;
+    let harness = selling().await;
     let tags = |count| (0..count).map(|number| format!("t{number}")).collect::<Vec<_>>().join(", ");
     let (sku, text) = ("X".repeat(70), "<p>Grüner <b>Tee</b></p>".repeat(2_000));
     let file = format!(
@@ -149,27 +152,27 @@ async fn what_shopify_accepts_arrives_and_what_is_cut_is_a_warning() {
         tags(251),
         "y".repeat(200),
     );
-    let job = import(&bench, &file).await;
+    let job = import(&harness, &file).await;
     assert_eq!(job["progress"]["created"], 7, "{job:#}");
     for (row, words) in [(3, "250"), (4, "64"), (6, "control"), (7, "32 KiB"), (8, "control"), (8, "100")] {
         warns(&job, row, words);
     }
-    assert_eq!(titled(&bench, "Tags").await["tags"].as_array().unwrap().len(), 250);
-    assert_eq!(titled(&bench, "Control").await["description"], "one two");
-    let description = titled(&bench, "Long text").await["description"].as_str().unwrap().to_owned();
+    assert_eq!(titled(&harness, "Tags").await["tags"].as_array().unwrap().len(), 250);
+    assert_eq!(titled(&harness, "Control").await["description"], "one two");
+    let description = titled(&harness, "Long text").await["description"].as_str().unwrap().to_owned();
     assert!(description.len() > 25_000 && description.starts_with("<p>Grüner <b>Tee</b></p>"));
-    titled(&bench, "Two words").await;
-    assert_eq!(import(&bench, &file).await["progress"]["unchanged"], 7);
+    titled(&harness, "Two words").await;
+    assert_eq!(import(&harness, &file).await["progress"]["unchanged"], 7);
 }
 
 #[tokio::test]
 async fn a_gift_card_is_a_draft() {
-    let bench = selling().await;
+    let harness = selling().await;
     for (is_gift_card, status) in [("true", "draft"), ("false", "published"), ("true", "draft")] {
         let published = if status == "published" { ",Published" } else { "" };
         let file = format!("Handle,Title,SKU,Price,Gift Card{published}\ng,Voucher,G,50,{is_gift_card}\n");
-        let job = import(&bench, file).await;
-        assert_eq!(titled(&bench, "Voucher").await["status"], status);
+        let job = import(&harness, file).await;
+        assert_eq!(titled(&harness, "Voucher").await["status"], status);
         if status == "draft" {
             warns(&job, 2, "gift card");
         }
@@ -178,48 +181,48 @@ async fn a_gift_card_is_a_draft() {
 
 #[tokio::test]
 async fn tracked_variants_without_a_quantity_are_a_warning() {
-    let bench = selling().await;
-    let job = import(&bench, format!("{VARIANTS}{SHIRTS}")).await;
+    let harness = selling().await;
+    let job = import(&harness, format!("{VARIANTS}{SHIRTS}")).await;
     warns(&job, 2, "out of stock");
     assert!(job["detail"].as_str().unwrap().contains("3 new variants have no stock"), "{job:#}");
 }
 
 #[tokio::test]
 async fn the_encoding_is_detected_and_named() {
-    let bench = selling().await;
+    let harness = selling().await;
     let file = b"Handle;Title;SKU;Price\r\nkanne;Kanne;K;9,90\r\ntee;Gr\xfcner Tee, gro\xdfe Dose;T;4,50\r\n";
-    let job = import(&bench, file).await;
-    titled(&bench, "Grüner Tee, große Dose").await;
+    let job = import(&harness, file).await;
+    titled(&harness, "Grüner Tee, große Dose").await;
     let detail = job["detail"].as_str().unwrap();
     assert!(detail.contains("windows-1252") && detail.contains("Grüner"), "{detail}");
-    send(&bench, "?encoding=macintosh", "text/csv", b"Handle,Title\nk,K\x8ase\n").await;
-    titled(&bench, "Käse").await;
+    send(&harness, "?encoding=macintosh", "text/csv", b"Handle,Title\nk,K\x8ase\n").await;
+    titled(&harness, "Käse").await;
 }
 
 #[tokio::test]
 async fn a_file_that_cannot_be_read_to_its_end_changes_nothing() {
-    let bench = selling().await;
+    let harness = selling().await;
     for (query, rows, words) in [
         ("", &b"a,K\xc3\xa4se\nb,Gr\xfcn\n"[..], "UTF-8"),
         ("?encoding=utf-8", b"a,Tea\nb,Gr\xfcn\n", "utf-8"),
         ("", b"a,Tea\nb,\"Pot\nc,Cup\n", "quote"),
     ] {
-        let job = send(&bench, query, "text/csv", &[b"Handle,Title\n", rows].concat()).await;
+        let job = send(&harness, query, "text/csv", &[b"Handle,Title\n", rows].concat()).await;
         assert_eq!((&job["status"], &job["errors"][0]["row"]), (&json!("failed"), &json!(3)), "{job:#}");
         assert!(job["errors"][0]["detail"].as_str().unwrap().contains(words), "{job:#}");
-        assert_eq!(products(&bench).await.len(), 1);
+        assert_eq!(products(&harness).await.len(), 1);
     }
 }
 
 #[tokio::test]
 async fn a_workbook_is_read() {
-    let bench = selling().await;
+    let harness = selling().await;
     let media = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
-    let job = send(&bench, "", media, include_bytes!("products.xlsx")).await;
-    let tea = titled(&bench, "Grüner Tee").await;
+    let job = send(&harness, "", media, include_bytes!("products.xlsx")).await;
+    let tea = titled(&harness, "Grüner Tee").await;
     assert_eq!((skus(&tea), &tea["description"]), (vec!["00042"], &json!("first\nflush")));
     assert_eq!(tea["variants"][0]["prices"][0]["amount"], 330, "1.1 * 3 is 3.30");
-    assert_eq!(stock(&bench, "00042").await, [1_200]);
+    assert_eq!(stock(&harness, "00042").await, [1_200]);
     assert_eq!(job["errors"][0]["row"], 5, "rows are those of the worksheet: {job:#}");
     assert!(job["detail"].as_str().unwrap().contains("worksheet \"Products\""), "{job:#}");
 }

@@ -14,7 +14,7 @@ use shopnode_base::clock::random;
 use shopnode_gateway::state::spool::Spool;
 
 use super::commerce::{end_of, import_of, selling};
-use crate::Bench;
+use crate::Harness;
 
 /// Shopify's columns since 2026: a product without inventory tracking, one that may be oversold, and one with an
 /// error.
@@ -26,11 +26,11 @@ const CSV: &str = "Title,URL handle,SKU,Barcode,Price,Inventory tracker,Inventor
 
 #[tokio::test]
 async fn a_dry_run_says_what_the_import_does_then() {
-    let bench = selling().await;
+    let harness = selling().await;
     for (query, key, done) in
         [("?dry_run=true", "idempotency-key: a", "would be set"), ("", "idempotency-key: b", "was set")]
     {
-        let job = import_of(CSV, &bench, query, key).await;
+        let job = import_of(CSV, &harness, query, key).await;
         let progress = &job["progress"];
         assert_eq!((&progress["created"], &progress["failed"]), (&json!(3), &json!(1)), "{job:#}");
         assert_eq!(progress["done"], progress["total"], "{job:#}");
@@ -48,7 +48,7 @@ async fn a_dry_run_says_what_the_import_does_then() {
         }
     }
     let orderable = async |sku: &str| {
-        let found = bench.call(&format!("GET /store/v1/availability?sku={sku}"), &[], "").await.expect(200);
+        let found = harness.call(&format!("GET /store/v1/availability?sku={sku}"), &[], "").await.expect(200);
         found["data"].as_array().unwrap().iter().map(|view| view["orderable"].clone()).collect::<Vec<_>>()
     };
     assert_eq!(orderable("GIFT-1").await, [true], "nobody counts it");
@@ -58,17 +58,17 @@ async fn a_dry_run_says_what_the_import_does_then() {
 
 #[tokio::test]
 async fn a_file_is_read_as_the_request_says() {
-    let bench = selling().await;
+    let harness = selling().await;
     let latin = b"Handle;Title;SKU;Price\ntee;Gr\xfcner Tee;TEE-1;1.250\n";
     let send = async |query: &str, media: &str, key: &str| {
         let request = http::Request::post(format!("/admin/v1/imports{query}"))
             .header("host", "shop.example")
-            .header("authorization", format!("Bearer {}", bench.admin))
+            .header("authorization", format!("Bearer {}", harness.admin))
             .header("idempotency-key", key)
             .header("content-type", media);
-        let accepted = bench.send(request.body(latin.to_vec().into()).unwrap()).await;
+        let accepted = harness.send(request.body(latin.to_vec().into()).unwrap()).await;
         assert_eq!(accepted.status, 202, "{}", accepted.text);
-        end_of(&bench, accepted.header("location")).await
+        end_of(&harness, accepted.header("location")).await
     };
     let refused = send("", "text/csv", "a").await;
     assert_eq!((&refused["errors"][0]["row"], &refused["errors"][0]["column"]), (&json!(2), &json!("Price")));
@@ -76,7 +76,7 @@ async fn a_file_is_read_as_the_request_says() {
     assert!(refused["errors"][0]["detail"].as_str().unwrap().contains("1.250"), "{refused:#}");
     let done = send("?decimal=comma", "text/csv; charset=\"ISO-8859-1\"", "c").await;
     assert_eq!(done["progress"]["created"], 1, "{done:#}");
-    let listed = bench.admin("GET /admin/v1/products?limit=1", &[], "").await.expect(200);
+    let listed = harness.admin("GET /admin/v1/products?limit=1", &[], "").await.expect(200);
     let tea = &listed["data"][0];
     assert_eq!(
         (&tea["title"], &tea["variants"][0]["prices"][0]["amount"]),
@@ -84,19 +84,19 @@ async fn a_file_is_read_as_the_request_says() {
     );
     let request = http::Request::post("/admin/v1/imports")
         .header("host", "shop.example")
-        .header("authorization", format!("Bearer {}", bench.admin))
+        .header("authorization", format!("Bearer {}", harness.admin))
         .header("idempotency-key", "e")
         .header("content-type", "text/csv; charset=latin1");
     let utf8 = "Handle,Title,SKU,Price\nkaese,K\u{e4}se,KAE-1,1.25\n";
-    let accepted = bench.send(request.body(utf8.into()).unwrap()).await;
-    let done = end_of(&bench, accepted.header("location")).await;
+    let accepted = harness.send(request.body(utf8.into()).unwrap()).await;
+    let done = end_of(&harness, accepted.header("location")).await;
     assert_eq!(done["progress"]["created"], 1, "{done:#}");
     assert_eq!(
-        product(&bench, "kaese").await["title"],
+        product(&harness, "kaese").await["title"],
         "K\u{e4}se",
         "what is UTF-8 is read so, whatever it is called"
     );
-    let wrong = bench.admin("POST /admin/v1/imports?decimal=dot", &["idempotency-key: d"], "x").await;
+    let wrong = harness.admin("POST /admin/v1/imports?decimal=dot", &["idempotency-key: d"], "x").await;
     assert_eq!(wrong.verdict(), (400, "invalid_parameter".into()));
 }
 
@@ -106,9 +106,9 @@ fn many() -> String {
     ["Handle,Title,SKU,Price,Inventory quantity\n".to_owned()].into_iter().chain((0..120).map(row)).collect()
 }
 
-fn begun(bench: &Bench, dry_run: bool) -> JobId {
+fn begun(harness: &Harness, dry_run: bool) -> JobId {
     let command = CreateJob { kind: JobKind::ProductImport, node: 1, dry_run, total: 240 };
-    match bench.run(command) {
+    match harness.run(command) {
         shop::Outcome::Broker(Outcome::Job { id }) => id,
         other => panic!("{other:?}"),
     }
@@ -128,14 +128,14 @@ fn keep(spool: &Spool, job: JobId) {
 
 #[tokio::test]
 async fn an_import_that_a_stop_has_interrupted_goes_on_where_it_was() {
-    let bench = selling().await;
-    let job = begun(&bench, false);
-    keep(&bench.app.spool, job);
+    let harness = selling().await;
+    let job = begun(&harness, false);
+    keep(&harness.app.spool, job);
     // The first batch was complete: 50 products and their stock.
     let progress = Progress { total: 240, done: 100, created: 50, ..Progress::default() };
-    bench.run(ReportJob { id: job, progress, errors: Vec::new() });
-    resume_jobs(bench.app.clone()).await;
-    let ended = end_of(&bench, &format!("/admin/v1/jobs/{job}")).await;
+    harness.run(ReportJob { id: job, progress, errors: Vec::new() });
+    resume_jobs(harness.app.clone()).await;
+    let ended = end_of(&harness, &format!("/admin/v1/jobs/{job}")).await;
     assert_eq!(ended["status"], "completed", "{ended:#}");
     assert_eq!(
         ended["progress"],
@@ -143,13 +143,13 @@ async fn an_import_that_a_stop_has_interrupted_goes_on_where_it_was() {
     );
     // A completed batch is not repeated, because staff may have changed its products since.
     let stock = async |sku: &str| {
-        let found = bench.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await.expect(200);
+        let found = harness.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await.expect(200);
         found["data"][0]["on_hand"].clone()
     };
     assert_eq!((stock("P-49").await, stock("P-50").await), (Value::Null, json!(50)));
     let left = async || {
         for _ in 0..1_000 {
-            if bench.app.spool.find(job).is_none() {
+            if harness.app.spool.find(job).is_none() {
                 return false;
             }
             tokio::time::sleep(std::time::Duration::from_millis(5)).await;
@@ -161,13 +161,13 @@ async fn an_import_that_a_stop_has_interrupted_goes_on_where_it_was() {
 
 #[tokio::test]
 async fn a_dry_run_that_a_stop_has_interrupted_looks_again() {
-    let bench = selling().await;
-    let job = begun(&bench, true);
-    keep(&bench.app.spool, job);
+    let harness = selling().await;
+    let job = begun(&harness, true);
+    keep(&harness.app.spool, job);
     let progress = Progress { total: 240, done: 100, created: 50, ..Progress::default() };
-    bench.run(ReportJob { id: job, progress, errors: Vec::new() });
-    resume_jobs(bench.app.clone()).await;
-    let ended = end_of(&bench, &format!("/admin/v1/jobs/{job}")).await;
+    harness.run(ReportJob { id: job, progress, errors: Vec::new() });
+    resume_jobs(harness.app.clone()).await;
+    let ended = end_of(&harness, &format!("/admin/v1/jobs/{job}")).await;
     assert_eq!(
         (&ended["progress"]["created"], &ended["progress"]["done"]),
         (&json!(120), &json!(240)),
@@ -178,19 +178,19 @@ async fn a_dry_run_that_a_stop_has_interrupted_looks_again() {
 /// After an hour, the stock in the file may have been sold.
 #[tokio::test]
 async fn an_import_that_waited_for_too_long_is_ended() {
-    let bench = selling().await;
-    bench.core.behind_ms.store(2 * 60 * 60 * 1_000, std::sync::atomic::Ordering::Relaxed);
-    let job = begun(&bench, false);
-    keep(&bench.app.spool, job);
-    resume_jobs(bench.app.clone()).await;
-    let ended = end_of(&bench, &format!("/admin/v1/jobs/{job}")).await;
+    let harness = selling().await;
+    harness.core.behind_ms.store(2 * 60 * 60 * 1_000, std::sync::atomic::Ordering::Relaxed);
+    let job = begun(&harness, false);
+    keep(&harness.app.spool, job);
+    resume_jobs(harness.app.clone()).await;
+    let ended = end_of(&harness, &format!("/admin/v1/jobs/{job}")).await;
     assert!(ended["detail"].as_str().unwrap().contains("upload the file again"), "{ended:#}");
-    assert!(bench.app.spool.find(job).is_none(), "its file is of no use any more");
+    assert!(harness.app.spool.find(job).is_none(), "its file is of no use any more");
 }
 
 /// The shirt as staff have created it: archived, with prices in two currencies.
-async fn with_a_shirt() -> Bench {
-    let bench = selling().await;
+async fn with_a_shirt() -> Harness {
+    let harness = selling().await;
     let shirt = json!({
         "title": "Shirt", "slug": "shirt", "status": "archived", "description": "Of wool", "vendor": "Acme",
         "category": "clothes", "tags": ["warm"], "images": ["https://x.example/1.jpg"], "options": ["Size"],
@@ -199,12 +199,12 @@ async fn with_a_shirt() -> Bench {
             "prices": [{"amount": 1000, "currency": "USD"}, {"amount": 900, "currency": "EUR"}],
         }))),
     });
-    bench.admin("POST /admin/v1/products", &[], &shirt.to_string()).await.expect(201);
-    bench
+    harness.admin("POST /admin/v1/products", &[], &shirt.to_string()).await.expect(201);
+    harness
 }
 
-async fn product(bench: &Bench, slug: &str) -> Value {
-    let listed = bench.admin("GET /admin/v1/products?limit=10", &[], "").await.expect(200);
+async fn product(harness: &Harness, slug: &str) -> Value {
+    let listed = harness.admin("GET /admin/v1/products?limit=10", &[], "").await.expect(200);
     let found = listed["data"].as_array().unwrap().iter().find(|product| product["slug"] == slug);
     let mut found = found.cloned().unwrap();
     for passing in ["revision", "updated_at"] {
@@ -215,33 +215,33 @@ async fn product(bench: &Bench, slug: &str) -> Value {
 
 #[tokio::test]
 async fn a_list_of_prices_changes_prices_and_nothing_else() {
-    let bench = with_a_shirt().await;
-    let mut expect = product(&bench, "shirt").await;
+    let harness = with_a_shirt().await;
+    let mut expect = product(&harness, "shirt").await;
     let prices = "Handle,Title,SKU,Price\nshirt,Shirt,SHIRT-L,9.50\nshirt,,SHIRT-M,9.20\n";
     for (query, key) in [("?dry_run=true", "idempotency-key: a"), ("", "idempotency-key: b")] {
-        assert_eq!(product(&bench, "shirt").await, expect);
-        let job = import_of(prices, &bench, query, key).await;
+        assert_eq!(product(&harness, "shirt").await, expect);
+        let job = import_of(prices, &harness, query, key).await;
         assert_eq!((&job["progress"]["updated"], &job["detail"]), (&json!(1), &Value::Null), "{job:#}");
     }
     expect["variants"][1]["prices"][1]["amount"] = json!(920);
     expect["variants"][2]["prices"][1]["amount"] = json!(950);
-    assert_eq!(product(&bench, "shirt").await, expect);
-    let job = import_of(prices, &bench, "", "idempotency-key: c").await;
+    assert_eq!(product(&harness, "shirt").await, expect);
+    let job = import_of(prices, &harness, "", "idempotency-key: c").await;
     assert_eq!(job["progress"]["unchanged"], 1, "{job:#}");
 
     // Without SKUs, the options identify a variant, and a file with options has all variants.
     let sizes = "Handle,Title,Option1 Name,Option1 Value\nshirt,Shirt,Size,S\nshirt,,,L\n";
-    let job = import_of(sizes, &bench, "", "idempotency-key: d").await;
+    let job = import_of(sizes, &harness, "", "idempotency-key: d").await;
     assert_eq!(job["detail"], "1 variant not in the file was removed", "{job:#}");
     expect["variants"].as_array_mut().unwrap().remove(1);
-    assert_eq!(product(&bench, "shirt").await, expect);
+    assert_eq!(product(&harness, "shirt").await, expect);
 }
 
 #[tokio::test]
 async fn new_variants_that_nothing_tells_apart_are_refused_with_their_row() {
-    let bench = with_a_shirt().await;
+    let harness = with_a_shirt().await;
     let rows = "Handle,Title,SKU,Price\nshirt,Shirt,SHIRT-M,9\nshirt,,SHIRT-XL,9\nhat,Hat,HAT-1,9\nhat,,HAT-2,9\ncap,Cap,CAP-1,\n";
-    let job = import_of(rows, &bench, "", "idempotency-key: a").await;
+    let job = import_of(rows, &harness, "", "idempotency-key: a").await;
     let told = |kind: &str| {
         let of = |told: &Value| (told["row"].as_u64().unwrap(), told["column"].as_str().unwrap().to_owned());
         job[kind].as_array().unwrap().iter().map(of).collect::<Vec<_>>()
@@ -257,18 +257,18 @@ async fn new_variants_that_nothing_tells_apart_are_refused_with_their_row() {
 
 #[tokio::test]
 async fn stock_is_what_the_file_says_unless_it_is_kept() {
-    let bench = selling().await;
+    let harness = selling().await;
     let file = "Handle,Title,SKU,Price,Inventory quantity\ncup,Cup,CUP-1,9,7\ntea,Tea,TEA-1,9,12\n";
     let stock = async |sku: &str| {
-        let found = bench.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await.expect(200);
+        let found = harness.admin(&format!("GET /admin/v1/stock?sku={sku}"), &[], "").await.expect(200);
         found["data"][0]["on_hand"].clone()
     };
-    let job = import_of(file, &bench, "?keep_stock=true", "idempotency-key: a").await;
+    let job = import_of(file, &harness, "?keep_stock=true", "idempotency-key: a").await;
     assert_eq!(job["detail"], "the stock of 1 variant was set, 7 units in total", "{job:#}");
     assert_eq!((stock("CUP-1").await, stock("TEA-1").await), (json!(7), json!(10)));
-    let job = import_of(file, &bench, "", "idempotency-key: b").await;
+    let job = import_of(file, &harness, "", "idempotency-key: b").await;
     assert_eq!(job["detail"], "the stock of 1 variant was set, 12 units in total", "{job:#}");
     assert_eq!((stock("CUP-1").await, stock("TEA-1").await), (json!(7), json!(12)));
-    let job = import_of(file, &bench, "", "idempotency-key: c").await;
+    let job = import_of(file, &harness, "", "idempotency-key: c").await;
     assert_eq!(job["detail"], Value::Null, "{job:#}");
 }

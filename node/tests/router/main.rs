@@ -35,7 +35,7 @@ use axum::response::Response;
 use shopnode_gateway::testing::Site;
 use shopnode_gateway::{App, Problem, Reader};
 
-type Bench = shopnode_gateway::testing::Bench<ApiAndPages>;
+type Harness = shopnode_gateway::testing::Harness<ApiAndPages>;
 
 struct ApiAndPages;
 

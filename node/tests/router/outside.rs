@@ -12,11 +12,11 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use reqwest::Url;
 use serde_json::{Value, json};
 use shopnode_base::config::{Config, SecretFile};
-use shopnode_gateway::testing::Answer;
+use shopnode_gateway::testing::TestResponse;
 use tokio::net::TcpListener;
 
-use super::pages::{Browser, bench_with, mailed_code};
-use crate::Bench;
+use super::pages::{Browser, harness_with, mailed_code};
+use crate::Harness;
 
 /// A provider on this machine.
 pub struct Provider {
@@ -54,7 +54,7 @@ impl Provider {
     }
 
     /// Returns a shop that knows the provider, and the directory with the secret.
-    fn shop(&self) -> (Bench, tempfile::TempDir) {
+    fn shop(&self) -> (Harness, tempfile::TempDir) {
         self.shop_with(|config, issuer, secret| {
             config.sign_in.issuer = Some(issuer);
             config.sign_in.name = Some("Example".to_owned());
@@ -64,14 +64,14 @@ impl Provider {
     }
 
     /// Returns a shop whose settings have the provider's issuer and the file with the secret, and the directory of the file.
-    pub fn shop_with(&self, set: impl FnOnce(&mut Config, Url, SecretFile)) -> (Bench, tempfile::TempDir) {
+    pub fn shop_with(&self, set: impl FnOnce(&mut Config, Url, SecretFile)) -> (Harness, tempfile::TempDir) {
         let directory = tempfile::tempdir().unwrap();
         let secret = directory.path().join("secret");
         std::fs::write(&secret, "s").unwrap();
         std::fs::set_permissions(&secret, std::fs::Permissions::from_mode(0o600)).unwrap();
         let secret = SecretFile::new(secret.to_str().unwrap());
-        let bench = bench_with(|config| set(config, self.issuer.parse().unwrap(), secret));
-        (bench, directory)
+        let harness = harness_with(|config| set(config, self.issuer.parse().unwrap(), secret));
+        (harness, directory)
     }
 
     /// Signs in at the provider as `person`, and returns to the shop. `change` changes the claims.
@@ -81,7 +81,7 @@ impl Provider {
         person: &str,
         now_s: u64,
         change: impl FnOnce(&mut Value),
-    ) -> Answer {
+    ) -> TestResponse {
         let path = "/login/provider?next=%2Faccount%2Forders";
         self.visit_from(browser, path, person, now_s, change).await
     }
@@ -94,7 +94,7 @@ impl Provider {
         person: &str,
         now_s: u64,
         change: impl FnOnce(&mut Value),
-    ) -> Answer {
+    ) -> TestResponse {
         let back = format!("{}/back", path.split('?').next().unwrap());
         let sent = browser.open(path).await;
         assert_eq!(sent.status, 303, "{}", sent.text);
@@ -116,15 +116,15 @@ impl Provider {
 #[tokio::test]
 async fn an_account_elsewhere_signs_in_after_one_mailed_code() {
     let provider = Provider::start().await;
-    let (bench, _directory) = provider.shop();
-    let now_s = bench.app.clock.now_ms() / 1_000;
-    let mut browser = Browser::new(&bench);
+    let (harness, _directory) = provider.shop();
+    let now_s = harness.app.clock.now_ms() / 1_000;
+    let mut browser = Browser::new(&harness);
     assert!(browser.page("/login?next=%2Fx").await.contains("provider?next=%2Fx"));
     let known = provider.visit(&mut browser, "ada", now_s, |_| {}).await;
     assert!(known.status == 200 && known.text.contains("value=\"ada@example.com\""), "{}", known.text);
     assert_eq!(browser.open("/account").await.status, 303, "nobody is signed in yet");
     browser.send("/login", &[("email", "ada@example.com"), ("next", "/account/orders")]).await;
-    let code = mailed_code(&bench);
+    let code = mailed_code(&harness);
     let signed_in =
         browser.send("/login/code", &[("code", code.as_str()), ("next", "/account/orders")]).await;
     assert_eq!((signed_in.status.as_u16(), signed_in.header("location")), (303, "/account/orders"));
@@ -132,7 +132,7 @@ async fn an_account_elsewhere_signs_in_after_one_mailed_code() {
     let list = browser.page("/account/passkeys").await.replace("&#x2f;", "/");
     assert!(list.contains(&provider.issuer), "{list}");
 
-    let mut other = Browser::new(&bench);
+    let mut other = Browser::new(&harness);
     let arrived = provider.visit(&mut other, "ada", now_s, |_| {}).await;
     assert_eq!((arrived.status.as_u16(), arrived.header("location")), (303, "/account/orders"));
     assert!(other.page("/account").await.contains("ada@example.com"));
@@ -140,7 +140,7 @@ async fn an_account_elsewhere_signs_in_after_one_mailed_code() {
     let list = other.page("/account/passkeys").await;
     let id = list.split("name=\"account\" value=\"").nth(1).unwrap().split('"').next().unwrap();
     assert_eq!(other.send("/account/unlink", &[("account", id)]).await.status, 303);
-    let mut third = Browser::new(&bench);
+    let mut third = Browser::new(&harness);
     assert_eq!(provider.visit(&mut third, "ada", now_s, |_| {}).await.status, 200, "it is nobody's again");
 }
 
@@ -149,8 +149,8 @@ type Change = fn(&mut Value);
 #[tokio::test]
 async fn a_token_with_one_thing_wrong_signs_nobody_in() {
     let provider = Provider::start().await;
-    let (bench, _directory) = provider.shop();
-    let now_s = bench.app.clock.now_ms() / 1_000;
+    let (harness, _directory) = provider.shop();
+    let now_s = harness.app.clock.now_ms() / 1_000;
     let changes: [Change; 9] = [
         |claims| claims["nonce"] = json!("other"),
         |claims| claims["nonce"] = Value::Null,
@@ -163,16 +163,16 @@ async fn a_token_with_one_thing_wrong_signs_nobody_in() {
         |claims| claims["sub"] = json!(""),
     ];
     for (number, change) in changes.into_iter().enumerate() {
-        let mut browser = Browser::new(&bench);
+        let mut browser = Browser::new(&harness);
         let refused = provider.visit(&mut browser, "ada", now_s, change).await;
         assert_eq!(refused.status, 422, "{number}: {}", refused.text);
     }
-    let mut browser = Browser::new(&bench);
+    let mut browser = Browser::new(&harness);
     let good = provider.visit(&mut browser, "ada", now_s, |_| {}).await;
     assert_eq!(good.status, 200, "{}", good.text);
     // Another browser has not begun this sign-in.
     for path in ["?code=c&state=x", "?error=access_denied&state=x", "", "?code=c"] {
-        for browser in [&mut browser, &mut Browser::new(&bench)] {
+        for browser in [&mut browser, &mut Browser::new(&harness)] {
             assert_eq!(browser.open(&format!("/login/provider/back{path}")).await.status, 422, "{path}");
         }
     }

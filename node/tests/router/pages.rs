@@ -12,60 +12,60 @@ use shopnode_base::config::Config;
 use shopnode_base::terms::STORE;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::services::Core;
-use shopnode_gateway::testing::Answer;
+use shopnode_gateway::testing::TestResponse;
 
-use crate::Bench;
+use crate::Harness;
 
 const PAGE: &str = "accept: text/html,application/xhtml+xml,*/*;q=0.8";
 const OWN_PAGE: &str = "sec-fetch-site: same-origin";
 const FORM: &str = "content-type: application/x-www-form-urlencoded";
 
-pub fn bench_with(change: impl FnOnce(&mut Config)) -> Bench {
-    let bench = Bench::with(|config| {
+pub fn harness_with(change: impl FnOnce(&mut Config)) -> Harness {
+    let harness = Harness::with(|config| {
         config.http.public_url = Some("https://shop.example".parse().unwrap());
         config.mail.smtp_url = Some("smtp://127.0.0.1:1".parse().unwrap());
         change(config);
     });
-    bench.core.active_version.store(8, Ordering::Relaxed);
-    bench
+    harness.core.active_version.store(8, Ordering::Relaxed);
+    harness
 }
 
-pub fn mailed_code(bench: &Bench) -> String {
-    let mails = account_mails(&bench.core.store().view().in_scope(STORE), 100).unwrap();
-    match bench.app.keys.account_mails.open(&mails.last().unwrap().1.sealed).unwrap().message {
+pub fn mailed_code(harness: &Harness) -> String {
+    let mails = account_mails(&harness.core.store().view().in_scope(STORE), 100).unwrap();
+    match harness.app.keys.account_mails.open(&mails.last().unwrap().1.sealed).unwrap().message {
         Message::SignInCode(code) => code,
         _ => panic!("the newest mail has no code"),
     }
 }
 
 pub struct Browser<'a> {
-    bench: &'a Bench,
+    harness: &'a Harness,
     language: &'static str,
     cookies: BTreeMap<String, String>,
 }
 
 impl<'a> Browser<'a> {
-    pub fn new(bench: &'a Bench) -> Self {
-        Self { bench, language: "accept-language: en", cookies: BTreeMap::new() }
+    pub fn new(harness: &'a Harness) -> Self {
+        Self { harness, language: "accept-language: en", cookies: BTreeMap::new() }
     }
 
     /// Signs in with a mailed code.
-    pub async fn signed_in(bench: &'a Bench, email: &str) -> Self {
-        let mut browser = Self::new(bench);
+    pub async fn signed_in(harness: &'a Harness, email: &str) -> Self {
+        let mut browser = Self::new(harness);
         let asked = browser.send("/login", &[("email", email)]).await;
         assert_eq!(asked.status, 303, "{}", asked.text);
-        let signed_in = browser.send("/login/code", &[("code", mailed_code(bench).as_str())]).await;
+        let signed_in = browser.send("/login/code", &[("code", mailed_code(harness).as_str())]).await;
         assert_eq!((signed_in.status.as_u16(), signed_in.header("location")), (303, "/account"));
         browser
     }
 
-    async fn request(&mut self, line: &str, fields: &[&str], body: &str) -> Answer {
+    async fn request(&mut self, line: &str, fields: &[&str], body: &str) -> TestResponse {
         let jar: Vec<String> = self.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let jar = format!("cookie: {}", jar.join("; "));
         let mut all = vec![PAGE, self.language];
         all.extend(fields);
         all.extend((!self.cookies.is_empty()).then_some(jar.as_str()));
-        let answer = self.bench.call(line, &all, body).await;
+        let answer = self.harness.call(line, &all, body).await;
         for field in answer.headers.get_all("set-cookie") {
             let (name, rest) = field.to_str().unwrap().split_once('=').unwrap();
             let value = rest.split(';').next().unwrap();
@@ -78,12 +78,12 @@ impl<'a> Browser<'a> {
         answer
     }
 
-    pub async fn open(&mut self, path: &str) -> Answer {
+    pub async fn open(&mut self, path: &str) -> TestResponse {
         self.request(&format!("GET {path}"), &[], "").await
     }
 
     /// Sends a form. It waits first, because mails are ordered by the millisecond of their request.
-    pub async fn send(&mut self, path: &str, form: &[(&str, &str)]) -> Answer {
+    pub async fn send(&mut self, path: &str, form: &[(&str, &str)]) -> TestResponse {
         tokio::time::sleep(Duration::from_millis(2)).await;
         let encode = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
         let pairs: Vec<String> =
@@ -107,8 +107,8 @@ fn hidden<'a>(page: &'a str, name: &str) -> &'a str {
 
 #[tokio::test]
 async fn a_customer_signs_in_and_goes_on_to_the_page_that_was_asked_for() {
-    let bench = bench_with(|_| {});
-    let mut browser = Browser::new(&bench);
+    let harness = harness_with(|_| {});
+    let mut browser = Browser::new(&harness);
     let sent_on = browser.open("/account/orders?cursor=1").await;
     let login = "/login?next=%2Faccount%2Forders%3Fcursor%3D1";
     assert_eq!((sent_on.status.as_u16(), sent_on.header("location")), (303, login));
@@ -134,7 +134,7 @@ async fn a_customer_signs_in_and_goes_on_to_the_page_that_was_asked_for() {
 
     let refused = browser.send("/login/code", &[("code", "1"), next]).await;
     assert!(refused.status == 422 && refused.text.contains("The code has 8 digits"), "{}", refused.text);
-    let code = mailed_code(&bench);
+    let code = mailed_code(&harness);
     let guess = if code == "00000000" { "00000001" } else { "00000000" };
     let refused = browser.send("/login/code", &[("code", guess), next]).await;
     assert!(refused.status == 422 && refused.text.contains("id=\"code-error\""), "{}", refused.text);
@@ -154,10 +154,10 @@ async fn a_customer_signs_in_and_goes_on_to_the_page_that_was_asked_for() {
 
 #[tokio::test]
 async fn a_code_is_good_only_where_it_was_asked_for_and_leads_to_no_other_site() {
-    let bench = bench_with(|_| {});
-    let (mut browser, mut other) = (Browser::new(&bench), Browser::new(&bench));
+    let harness = harness_with(|_| {});
+    let (mut browser, mut other) = (Browser::new(&harness), Browser::new(&harness));
     browser.send("/login", &[("email", "ada@example.com")]).await;
-    let code = mailed_code(&bench);
+    let code = mailed_code(&harness);
     assert!(other.page("/login/code").await.contains("has not requested a code"));
     let refused = other.send("/login/code", &[("code", code.as_str())]).await;
     assert!(refused.status == 422 && other.cookies.is_empty(), "{}", refused.text);
@@ -169,8 +169,8 @@ async fn a_code_is_good_only_where_it_was_asked_for_and_leads_to_no_other_site()
 
 #[tokio::test]
 async fn a_customer_changes_the_account() {
-    let bench = bench_with(|_| {});
-    let mut browser = Browser::signed_in(&bench, "ada@example.com").await;
+    let harness = harness_with(|_| {});
+    let mut browser = Browser::signed_in(&harness, "ada@example.com").await;
     let saved = browser.send("/account/details", &[("name", "Ada L"), ("phone", "+49 30 901820")]).await;
     assert_eq!(saved.status, 303, "{}", saved.text);
     let refused = browser.send("/account/details", &[("name", "Ada"), ("phone", "12")]).await;
@@ -203,9 +203,9 @@ async fn a_customer_changes_the_account() {
 
 #[tokio::test]
 async fn sessions_end_and_the_account_is_erased() {
-    let bench = bench_with(|_| {});
-    let mut browser = Browser::signed_in(&bench, "ada@example.com").await;
-    let mut phone = Browser::signed_in(&bench, "ada@example.com").await;
+    let harness = harness_with(|_| {});
+    let mut browser = Browser::signed_in(&harness, "ada@example.com").await;
+    let mut phone = Browser::signed_in(&harness, "ada@example.com").await;
     let sessions = browser.page("/account/sessions").await;
     let other = hidden(&sessions, "session");
     assert_eq!(browser.send("/account/sessions/end", &[("session", other)]).await.status, 303);
@@ -216,7 +216,7 @@ async fn sessions_end_and_the_account_is_erased() {
     assert!(late.text.contains("href=\"&#x2f;login\""), "{}", late.text);
     assert_eq!(phone.send("/login", &[("email", "ada@example.com")]).await.status, 303);
 
-    let mut third = Browser::signed_in(&bench, "ada@example.com").await;
+    let mut third = Browser::signed_in(&harness, "ada@example.com").await;
     assert_eq!(browser.send("/account/sessions/end", &[]).await.status, 303);
     assert_eq!(third.open("/account").await.status, 303);
     browser.page("/account").await;
@@ -230,20 +230,20 @@ async fn sessions_end_and_the_account_is_erased() {
 
 #[tokio::test]
 async fn orders_are_listed_and_a_guest_s_order_is_added() {
-    let bench = bench_with(|_| {});
-    bench.admin("POST /admin/v1/locations", &[], r#"{"name": "Main"}"#).await.expect(201);
+    let harness = harness_with(|_| {});
+    harness.admin("POST /admin/v1/locations", &[], r#"{"name": "Main"}"#).await.expect(201);
     let product = r#"{"title": "Tea", "slug": "tea", "status": "published",
         "variants": [{"sku": "TEA-1", "prices": [{"amount": 999, "currency": "EUR"}]}]}"#;
-    bench.admin("POST /admin/v1/products", &[], product).await.expect(201);
+    harness.admin("POST /admin/v1/products", &[], product).await.expect(201);
     let stock = r#"{"sku": "TEA-1", "on_hand": 10}"#;
-    bench.admin("POST /admin/v1/stock/set", &["idempotency-key: stock"], stock).await.expect(200);
+    harness.admin("POST /admin/v1/stock/set", &["idempotency-key: stock"], stock).await.expect(200);
     let order =
         json!({"currency": "EUR", "email": "x@example.com", "lines": [{"sku": "TEA-1", "quantity": 2}]});
     let placed: Value =
-        bench.call("POST /store/v1/orders", &["idempotency-key: a"], &order.to_string()).await.expect(201);
+        harness.call("POST /store/v1/orders", &["idempotency-key: a"], &order.to_string()).await.expect(201);
     let [id, token] = [&placed["id"], &placed["order_token"]].map(|text| text.as_str().unwrap());
 
-    let mut browser = Browser::signed_in(&bench, "ada@example.com").await;
+    let mut browser = Browser::signed_in(&harness, "ada@example.com").await;
     browser.language = "accept-language: de-AT";
     assert!(browser.page("/account/orders").await.contains("noch keine Bestellungen"));
     let refused = browser.send("/account/orders", &[("order", id), ("token", "x")]).await;
@@ -259,7 +259,7 @@ async fn orders_are_listed_and_a_guest_s_order_is_added() {
     own["shipping_address"] = json!({
         "name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE",
     });
-    bench.call("POST /store/v1/orders", &["idempotency-key: b"], &own.to_string()).await.expect(201);
+    harness.call("POST /store/v1/orders", &["idempotency-key: b"], &own.to_string()).await.expect(201);
     let found = browser.page("/account/orders").await;
     assert!(found.contains("Bestellung 1002") && !found.contains("Main St"), "{found}");
     let by_code = |code| [("number", "1002"), ("postal_code", code)];
@@ -272,22 +272,25 @@ async fn orders_are_listed_and_a_guest_s_order_is_added() {
 
 #[tokio::test]
 async fn browsers_get_error_pages_and_programs_get_problems() {
-    let bench = bench_with(|config| {
+    let harness = harness_with(|config| {
         config.rate_limit.enabled = true;
         config.rate_limit.auth.burst = 2;
     });
-    let mut browser = Browser::new(&bench);
+    let mut browser = Browser::new(&harness);
     browser.language = "accept-language: de";
     let missing = browser.open("/nothing").await;
     assert_eq!((missing.status.as_u16(), missing.header("content-type")), (404, "text/html; charset=utf-8"));
     assert!(missing.text.contains("Diese Seite gibt es nicht"), "{}", missing.text);
     assert!(missing.text.contains(missing.header("shopnode-request-id")), "{}", missing.text);
     assert!(missing.header("content-security-policy").contains("default-src 'none'"));
-    assert_eq!(bench.call("GET /nothing", &[], "").await.verdict(), (404, "not_found".into()));
+    assert_eq!(harness.call("GET /nothing", &[], "").await.verdict(), (404, "not_found".into()));
     // Java's client accepts HTML by default.
     let java = "accept: text/html, image/gif, image/jpeg, */*; q=0.2";
-    assert_eq!(bench.call("GET /store/v1/me", &[java], "").await.verdict(), (401, "unauthenticated".into()));
-    assert_eq!(bench.call("GET /account", &[], "").await.verdict(), (401, "unauthenticated".into()));
+    assert_eq!(
+        harness.call("GET /store/v1/me", &[java], "").await.verdict(),
+        (401, "unauthenticated".into())
+    );
+    assert_eq!(harness.call("GET /account", &[], "").await.verdict(), (401, "unauthenticated".into()));
 
     let foreign = browser.request("POST /login", &[FORM], "email=a%40b.example").await;
     assert!(foreign.status == 403 && foreign.text.contains("anderen Website"), "{}", foreign.text);
@@ -302,16 +305,16 @@ async fn browsers_get_error_pages_and_programs_get_problems() {
     for (fields, body, expect) in
         [(&form, "email=\u{e9}%ff&&=&%", 422), (&form, long.as_str(), 413), (&json, "{}", 415)]
     {
-        let refused = Browser::new(&bench_with(|_| {})).request("POST /login", fields, body).await;
+        let refused = Browser::new(&harness_with(|_| {})).request("POST /login", fields, body).await;
         assert!(refused.status == expect && refused.text.contains("<h1>"), "{expect}: {}", refused.text);
     }
 
-    let off = bench_with(|config| config.mail.smtp_url = None);
+    let off = harness_with(|config| config.mail.smtp_url = None);
     let mut browser = Browser::new(&off);
     let page = browser.open("/login").await;
     assert!(page.status == 409 && page.text.contains("mail.smtp_url"), "{}", page.text);
 
-    let cut_off = bench_with(|_| {});
+    let cut_off = harness_with(|_| {});
     *cut_off.core.refuse.lock().unwrap() = Some(Unavailable::NoQuorum);
     let refused = Browser::new(&cut_off).send("/login", &[("email", "a@b.example")]).await;
     assert!(refused.status == 503 && refused.text.contains("not available right now"), "{}", refused.text);

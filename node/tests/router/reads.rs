@@ -1,32 +1,32 @@
 //! The freshness of reads, and answers that need not be sent again.
 
-use crate::Bench;
+use crate::Harness;
 
 const TEA: &str = r#"{"title": "Tea", "slug": "tea", "status": "published", "variants": [{"sku": "TEA-1"}]}"#;
 
 #[tokio::test]
 async fn every_answer_from_the_state_says_at_which_index() {
-    let bench = Bench::new();
-    let made = bench.admin("POST /admin/v1/products", &[], TEA).await;
+    let harness = Harness::new();
+    let made = harness.admin("POST /admin/v1/products", &[], TEA).await;
     let index: u64 = made.header("shopnode-index").parse().unwrap();
-    let list = bench.call("GET /store/v1/products", &[], "").await;
+    let list = harness.call("GET /store/v1/products", &[], "").await;
     assert!(list.header("shopnode-index").parse::<u64>().unwrap() >= index);
     assert_eq!(list.header("shopnode-lag"), "7");
     let min = format!("shopnode-min-index: {index}");
-    assert_eq!(bench.call("GET /store/v1/products", &[&min], "").await.status, 200);
+    assert_eq!(harness.call("GET /store/v1/products", &[&min], "").await.status, 200);
     let later = format!("shopnode-min-index: {}", index + 1_000);
-    let late = bench.call("GET /store/v1/products", &[&later], "").await;
+    let late = harness.call("GET /store/v1/products", &[&later], "").await;
     assert_eq!((late.verdict(), late.header("retry-after")), ((503, "index_not_reached".into()), "1"));
     for level in ["linearizable", "lease", "local"] {
         let field = format!("consistency: {level}");
-        assert_eq!(bench.call("GET /store/v1/products", &[&field], "").await.status, 200);
+        assert_eq!(harness.call("GET /store/v1/products", &[&field], "").await.status, 200);
     }
 }
 
 #[tokio::test]
 async fn the_catalogue_has_strong_tags() {
-    let bench = Bench::new();
-    let made = bench.admin("POST /admin/v1/products", &[], TEA).await.expect(201);
+    let harness = Harness::new();
+    let made = harness.admin("POST /admin/v1/products", &[], TEA).await.expect(201);
     let id = made["id"].as_str().unwrap();
     for path in [
         "/store/v1/products".to_owned(),
@@ -34,17 +34,17 @@ async fn the_catalogue_has_strong_tags() {
         format!("/admin/v1/products/{id}"),
     ] {
         let line = format!("GET {path}");
-        let first = bench.admin(&line, &[], "").await;
+        let first = harness.admin(&line, &[], "").await;
         let etag = first.header("etag");
         assert!(etag.starts_with('"') && etag.len() > 3, "{path}: {etag}");
         let known = format!("if-none-match: {etag}");
-        let again = bench.admin(&line, &[&known], "").await;
+        let again = harness.admin(&line, &[&known], "").await;
         assert_eq!(
             (again.status.as_u16(), again.text.as_str(), again.header("etag")),
             (304, "", etag),
             "{path}"
         );
-        bench
+        harness
             .admin(
                 &format!("PATCH /admin/v1/products/{id}"),
                 &["if-match: *"],
@@ -52,7 +52,7 @@ async fn the_catalogue_has_strong_tags() {
             )
             .await
             .expect(200);
-        let changed = bench.admin(&line, &[&known], "").await;
+        let changed = harness.admin(&line, &[&known], "").await;
         assert_eq!(changed.status, 200, "{path}: it has changed");
     }
 }
@@ -60,13 +60,13 @@ async fn the_catalogue_has_strong_tags() {
 /// RFC 9110, section 13.1.1.
 #[tokio::test]
 async fn of_several_tags_one_has_to_be_the_current_one() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let priced = TEA.replace(r#""TEA-1""#, r#""TEA-1", "prices": [{"amount": 999, "currency": "EUR"}]"#);
-    let made = bench.admin("POST /admin/v1/products", &[], &priced).await.expect(201);
+    let made = harness.admin("POST /admin/v1/products", &[], &priced).await.expect(201);
     let path = format!("/admin/v1/products/{}", made["id"].as_str().unwrap());
     let patch = async |fields: &[&str], title: &str| {
         let body = format!(r#"{{"title": "{title}"}}"#);
-        bench.admin(&format!("PATCH {path}"), fields, &body).await
+        harness.admin(&format!("PATCH {path}"), fields, &body).await
     };
     for (fields, title) in [
         (&["if-match: \"r7\", \"r1\""][..], "2"),
@@ -81,16 +81,16 @@ async fn of_several_tags_one_has_to_be_the_current_one() {
     for stale in ["if-match: \"r1\", \"r2\"", "if-match: W/\"r4\", \"r3\""] {
         assert_eq!(patch(&[stale], "x").await.verdict(), (412, "precondition_failed".into()), "{stale}");
     }
-    let get = async |field: &str| bench.admin(&format!("GET {path}"), &[field], "").await;
+    let get = async |field: &str| harness.admin(&format!("GET {path}"), &[field], "").await;
     assert_eq!(get("if-match: \"r3\", \"r4\"").await.expect(200)["title"], "4");
     assert_eq!(get("if-match: \"r3\"").await.verdict(), (412, "precondition_failed".into()));
 
-    let made = bench.call("POST /store/v1/carts", &[], r#"{"currency": "EUR"}"#).await.expect(201);
+    let made = harness.call("POST /store/v1/carts", &[], r#"{"currency": "EUR"}"#).await.expect(201);
     let token = format!("shopnode-cart-token: {}", made["cart_token"].as_str().unwrap());
     let cart = format!("/store/v1/carts/{}", made["id"].as_str().unwrap());
     let check = async |line: &str, tags: &str, body: &str, expect: u16| {
         let fields = [&token, "idempotency-key: p", &format!("if-match: {tags}")];
-        let answer = bench.call(&format!("POST {cart}/{line}"), &fields, body).await;
+        let answer = harness.call(&format!("POST {cart}/{line}"), &fields, body).await;
         assert_eq!(answer.status.as_u16(), expect, "{line} {tags}: {}", answer.text);
     };
     let line = r#"{"sku": "TEA-1", "quantity": 1}"#;
@@ -103,30 +103,30 @@ async fn of_several_tags_one_has_to_be_the_current_one() {
 
 #[tokio::test]
 async fn a_change_needs_the_tag_of_what_it_changes() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let draft = TEA.replace("published", "draft");
-    let made = bench.admin("POST /admin/v1/products", &[], &draft).await;
+    let made = harness.admin("POST /admin/v1/products", &[], &draft).await;
     let (id, etag) = (made.json()["id"].as_str().unwrap().to_owned(), made.header("etag").to_owned());
     let delete = format!("DELETE /admin/v1/products/{id}");
-    assert_eq!(bench.admin(&delete, &[], "").await.verdict(), (428, "precondition_required".into()));
+    assert_eq!(harness.admin(&delete, &[], "").await.verdict(), (428, "precondition_required".into()));
     assert_eq!(
-        bench.admin(&delete, &["if-match: \"r7\""], "").await.verdict(),
+        harness.admin(&delete, &["if-match: \"r7\""], "").await.verdict(),
         (412, "precondition_failed".into())
     );
     assert_eq!(
-        bench.admin(&delete, &["if-match: W/\"r1\""], "").await.verdict(),
+        harness.admin(&delete, &["if-match: W/\"r1\""], "").await.verdict(),
         (412, "precondition_failed".into())
     );
-    assert_eq!(bench.admin(&delete, &[&format!("if-match: {etag}")], "").await.status, 204);
-    assert_eq!(bench.admin(&delete, &["if-match: *"], "").await.verdict(), (404, "not_found".into()));
+    assert_eq!(harness.admin(&delete, &[&format!("if-match: {etag}")], "").await.status, 204);
+    assert_eq!(harness.admin(&delete, &["if-match: *"], "").await.verdict(), (404, "not_found".into()));
 }
 
 #[tokio::test]
 async fn only_what_is_published_is_in_the_store() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let draft = TEA.replace("published", "draft");
-    bench.admin("POST /admin/v1/products", &[], &draft).await.expect(201);
-    assert_eq!(bench.call("GET /store/v1/products", &[], "").await.json()["data"], serde_json::json!([]));
-    assert_eq!(bench.call("GET /store/v1/products/tea", &[], "").await.status, 404);
-    assert_eq!(bench.admin("GET /admin/v1/products", &[], "").await.json()["data"][0]["slug"], "tea");
+    harness.admin("POST /admin/v1/products", &[], &draft).await.expect(201);
+    assert_eq!(harness.call("GET /store/v1/products", &[], "").await.json()["data"], serde_json::json!([]));
+    assert_eq!(harness.call("GET /store/v1/products/tea", &[], "").await.status, 404);
+    assert_eq!(harness.admin("GET /admin/v1/products", &[], "").await.json()["data"][0]["slug"], "tea");
 }

@@ -4,23 +4,23 @@ use serde_json::json;
 use shop::broker::Outcome;
 use shop::job::{CreateJob, JobKind};
 
-use crate::Bench;
+use crate::Harness;
 
 /// Returns the header field of staff with only these scopes.
-fn staff(bench: &Bench, scopes: &str) -> String {
-    format!("authorization: Bearer {}", bench.key(None, scopes.parse().unwrap()))
+fn staff(harness: &Harness, scopes: &str) -> String {
+    format!("authorization: Bearer {}", harness.key(None, scopes.parse().unwrap()))
 }
 
 #[tokio::test]
 async fn staff_need_orders_read_to_see_orders() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let body = json!({"email": "ada@example.com"}).to_string();
-    let customer = bench.admin("POST /store/v1/customers", &[], &body).await.expect(201);
+    let customer = harness.admin("POST /store/v1/customers", &[], &body).await.expect(201);
     let export = format!("GET /admin/v1/customers/{}/export", customer["id"].as_str().unwrap());
     let mut found = Vec::new();
     for (line, scope) in [("GET /store/v1/orders", "orders:place"), (&export, "customers:read")] {
         for scopes in [scope.to_owned(), format!("{scope} orders:read")] {
-            found.push(bench.call(line, &[&staff(&bench, &scopes)], "").await.status);
+            found.push(harness.call(line, &[&staff(&harness, &scopes)], "").await.status);
         }
     }
     assert_eq!(found, [403, 200, 403, 200]);
@@ -28,34 +28,34 @@ async fn staff_need_orders_read_to_see_orders() {
 
 #[tokio::test]
 async fn nobody_revokes_credentials_that_may_do_more() {
-    let bench = Bench::new();
-    let keeper = staff(&bench, "clients:write catalog:read");
-    let (stronger, weaker) = (bench.client("payments:write"), bench.client("catalog:read"));
+    let harness = Harness::new();
+    let keeper = staff(&harness, "clients:write catalog:read");
+    let (stronger, weaker) = (harness.client("payments:write"), harness.client("catalog:read"));
     let mut found = Vec::new();
     for path in [
-        format!("keys/{}", Bench::key_id(&bench.admin)),
-        format!("keys/{}", Bench::key_id(&stronger.1)),
+        format!("keys/{}", Harness::key_id(&harness.admin)),
+        format!("keys/{}", Harness::key_id(&stronger.1)),
         format!("clients/{}", stronger.0),
-        format!("keys/{}", Bench::key_id(&weaker.1)),
+        format!("keys/{}", Harness::key_id(&weaker.1)),
         format!("clients/{}", weaker.0),
     ] {
-        found.push(bench.call(&format!("DELETE /admin/v1/{path}"), &[&keeper], "").await.status);
+        found.push(harness.call(&format!("DELETE /admin/v1/{path}"), &[&keeper], "").await.status);
     }
     assert_eq!(found, [403, 403, 403, 204, 204]);
 }
 
 #[tokio::test]
 async fn a_storefront_sees_no_backups() {
-    let bench = Bench::new();
+    let harness = Harness::new();
     let shop::Outcome::Broker(Outcome::Job { id }) =
-        bench.run(CreateJob { kind: JobKind::Backup, node: 7, dry_run: false, total: 0 })
+        harness.run(CreateJob { kind: JobKind::Backup, node: 7, dry_run: false, total: 0 })
     else {
         panic!("no job")
     };
     for (scopes, listed, status) in [("catalog:read", 0, 404), ("catalog:read backups:write", 1, 200)] {
-        let client = format!("authorization: Bearer {}", bench.client(scopes).1);
-        let jobs = bench.call("GET /admin/v1/jobs", &[&client], "").await.expect(200);
+        let client = format!("authorization: Bearer {}", harness.client(scopes).1);
+        let jobs = harness.call("GET /admin/v1/jobs", &[&client], "").await.expect(200);
         assert_eq!(jobs["data"].as_array().unwrap().len(), listed);
-        bench.call(&format!("GET /admin/v1/jobs/{id}"), &[&client], "").await.expect(status);
+        harness.call(&format!("GET /admin/v1/jobs/{id}"), &[&client], "").await.expect(status);
     }
 }

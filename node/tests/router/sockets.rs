@@ -13,7 +13,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::Bench;
+use crate::Harness;
 
 /// The longest time that a test waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -22,7 +22,7 @@ pub(super) struct Server {
     pub address: SocketAddr,
     stop: Option<oneshot::Sender<()>>,
     task: JoinHandle<()>,
-    pub bench: Bench,
+    pub harness: Harness,
 }
 
 impl Server {
@@ -34,15 +34,15 @@ impl Server {
         listener: impl FnOnce(TcpListener) -> Listener,
         change: impl FnOnce(&mut Config),
     ) -> Self {
-        let bench = Bench::with(change);
+        let harness = Harness::with(change);
         let socket = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = socket.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
         let shutdown = async {
             let _ = stopped.await;
         };
-        let task = tokio::spawn(serve(listener(socket), bench.app.clone(), shutdown));
-        Self { address, stop: Some(stop), task, bench }
+        let task = tokio::spawn(serve(listener(socket), harness.app.clone(), shutdown));
+        Self { address, stop: Some(stop), task, harness }
     }
 
     pub async fn connect(&self) -> TcpStream {
@@ -157,7 +157,7 @@ async fn a_slow_body_is_told_so_and_does_not_stop_others() {
     let server = Server::start(|config| config.http.request_timeout_ms = 800).await;
     let head = format!(
         "POST /admin/v1/categories HTTP/1.1\r\n{CLOSE}Authorization: Bearer {}\r\nContent-Type: application/json\r\n",
-        server.bench.admin
+        server.harness.admin
     );
     for framing in ["Content-Length: 100\r\n\r\n{", "Transfer-Encoding: chunked\r\n\r\n64\r\n{"] {
         let mut slow = server.connect().await;
@@ -173,7 +173,7 @@ async fn a_broken_chunked_body_is_told_so() {
     let server = Server::start(|config| config.http.request_timeout_ms = 2_000).await;
     let request = format!(
         "POST /admin/v1/categories HTTP/1.1\r\n{CLOSE}Authorization: Bearer {}\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
-        server.bench.admin
+        server.harness.admin
     );
     check(&server.exchange(request.as_bytes()).await, "400", "bad_request");
 }
@@ -195,7 +195,7 @@ async fn bodies_pass_whole_and_connections_are_used_again() {
         };
         let request = format!(
             "POST /admin/v1/categories HTTP/1.1\r\nHost: shop\r\nAuthorization: Bearer {}\r\nContent-Type: application/json\r\n{framed}",
-            server.bench.admin
+            server.harness.admin
         );
         // In small pieces: the server finds heads and chunks wherever they are split.
         for piece in request.as_bytes().chunks(7) {
@@ -251,16 +251,16 @@ async fn a_header_list_that_is_too_large_is_told_so() {
 #[tokio::test]
 async fn a_request_under_way_is_answered_before_the_end() {
     let mut server = Server::start(|_| {}).await;
-    let closed = server.bench.core.gate.clone().write_owned().await;
+    let closed = server.harness.core.gate.clone().write_owned().await;
     let mut stream = server.connect().await;
     let body = r#"{"title": "Tea"}"#;
     let request = format!(
         "POST /admin/v1/categories HTTP/1.1\r\nHost: shop\r\nAuthorization: Bearer {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
-        server.bench.admin,
+        server.harness.admin,
         body.len()
     );
     stream.write_all(request.as_bytes()).await.unwrap();
-    while server.bench.app.metrics.http.in_flight.get() == 0 {
+    while server.harness.app.metrics.http.in_flight.get() == 0 {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     let _ = server.stop.take().unwrap().send(());
@@ -277,21 +277,21 @@ async fn a_request_under_way_is_answered_before_the_end() {
 #[tokio::test]
 async fn what_is_left_at_the_end_of_the_drain_time_is_cut() {
     let mut server = Server::start(|config| config.http.drain_timeout_ms = 50).await;
-    let _closed = server.bench.core.gate.clone().write_owned().await;
+    let _closed = server.harness.core.gate.clone().write_owned().await;
     let mut stream = server.connect().await;
     let idle = server.connect().await;
     let request = format!(
         "POST /admin/v1/categories HTTP/1.1\r\nHost: shop\r\nAuthorization: Bearer {}\r\nContent-Type: application/json\r\nContent-Length: 15\r\n\r\n{{\"title\": \"Te\"}}",
-        server.bench.admin
+        server.harness.admin
     );
     stream.write_all(request.as_bytes()).await.unwrap();
-    while server.bench.app.metrics.http.in_flight.get() == 0 {
+    while server.harness.app.metrics.http.in_flight.get() == 0 {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     let _ = server.stop.take().unwrap().send(());
     tokio::time::timeout(PATIENCE, server.task).await.expect("the server ends").unwrap();
     drop(idle);
-    assert_eq!(server.bench.app.metrics.http.in_flight.get(), 0);
+    assert_eq!(server.harness.app.metrics.http.in_flight.get(), 0);
 }
 
 #[tokio::test]
@@ -300,7 +300,7 @@ async fn a_body_that_is_too_large_is_told_so_to_who_still_sends_it() {
     let size = 8 * 1024 * 1024;
     let head = format!(
         "POST /admin/v1/categories HTTP/1.1\r\n{CLOSE}Authorization: Bearer {}\r\nContent-Type: application/json\r\nContent-Length: {size}\r\n\r\n",
-        server.bench.admin
+        server.harness.admin
     );
     let mut stream = server.connect().await;
     stream.write_all(head.as_bytes()).await.unwrap();
@@ -330,7 +330,7 @@ async fn says_that_it_ends(server: &Server, fields: &str, body: &[u8], status: &
 #[tokio::test]
 async fn an_answer_that_leaves_the_body_says_that_the_connection_ends() {
     let server = Server::start(|_| {}).await;
-    let admin = format!("Authorization: Bearer {}\r\n", server.bench.admin);
+    let admin = format!("Authorization: Bearer {}\r\n", server.harness.admin);
     let (small, large, too_large) = (vec![b' '; 100], vec![b' '; 100_000], vec![b' '; 2 << 20]);
     assert!(says_that_it_ends(&server, &admin, &too_large, "413").await);
     assert!(says_that_it_ends(&server, "", &large, "401").await);
@@ -420,11 +420,11 @@ async fn a_request_that_takes_long_is_not_cut() {
         config.http.idle_timeout_ms = 100;
     })
     .await;
-    let closed = server.bench.core.gate.clone().write_owned().await;
+    let closed = server.harness.core.gate.clone().write_owned().await;
     let body = r#"{"title": "Tea"}"#;
     let request = format!(
         "POST /admin/v1/categories HTTP/1.1\r\n{CLOSE}Authorization: Bearer {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
-        server.bench.admin,
+        server.harness.admin,
         body.len()
     );
     let mut stream = server.connect().await;

@@ -14,7 +14,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
 use tokio::time::sleep;
 
-use super::sign_in::{OWN_PAGE, bench_with, browser};
+use super::sign_in::{OWN_PAGE, browser, harness_with};
 use super::sockets::{CLOSE, Server, read_all};
 
 /// Longer than each timeout of [`impatient`], and than the time that an idle connection gets to close.
@@ -59,40 +59,40 @@ async fn impatient() -> Server {
 #[tokio::test]
 async fn the_shop_keeps_only_its_own_assets_and_error_pages() {
     let address = storefront().await;
-    let bench = bench_with(|config| config.edge.upstream.addresses = vec![address]);
+    let harness = harness_with(|config| config.edge.upstream.addresses = vec![address]);
     for line in
         ["GET /assets/app.js", "GET /assets/app.js?v=3", "POST /assets/upload", "GET /errors/404.html?a=b"]
     {
-        let answer = bench.call(line, &[], "").await;
+        let answer = harness.call(line, &[], "").await;
         assert!(answer.text.starts_with(line.split_once(' ').unwrap().1), "{line}: {}", answer.text);
     }
-    let page = bench.call("GET /login", &[], "").await.text.replace("&#x2f;", "/");
+    let page = harness.call("GET /login", &[], "").await.text.replace("&#x2f;", "/");
     let own = page.split('"').find(|part| part.starts_with("/assets/style-")).unwrap();
-    let style = bench.call(&format!("GET {own}"), &[], "").await;
+    let style = harness.call(&format!("GET {own}"), &[], "").await;
     assert_eq!(style.header("content-type"), "text/css; charset=utf-8");
-    assert_eq!(bench.call("GET /errors/not_found", &[], "").await.json()["status"], 404);
+    assert_eq!(harness.call("GET /errors/not_found", &[], "").await.json()["status"], 404);
 }
 
 #[tokio::test]
 async fn a_form_of_the_storefront_works_after_the_shop_s_session_has_ended() {
     let address = storefront().await;
-    let bench = bench_with(|config| config.edge.upstream.addresses = vec![address]);
-    let session = browser(&bench, "ada@example.com").await;
+    let harness = harness_with(|config| config.edge.upstream.addresses = vec![address]);
+    let session = browser(&harness, "ada@example.com").await;
     let fields = [session.as_str(), OWN_PAGE];
-    bench.call("DELETE /store/v1/session", &fields, "").await.expect(204);
-    assert_eq!(bench.call("POST /newsletter", &fields, "{}").await.text, "/newsletter None {}");
-    assert_eq!(bench.call("POST /store/v1/carts", &fields, "{}").await.status, 401);
+    harness.call("DELETE /store/v1/session", &fields, "").await.expect(204);
+    assert_eq!(harness.call("POST /newsletter", &fields, "{}").await.text, "/newsletter None {}");
+    assert_eq!(harness.call("POST /store/v1/carts", &fields, "{}").await.status, 401);
 }
 
 #[tokio::test]
 async fn the_storefront_gets_a_password_only_with_the_other_credentials() {
     for (forwards, expect) in [(false, "/ None "), (true, "/ Some(\"Basic eDp5\") ")] {
         let address = storefront().await;
-        let bench = bench_with(|config| {
+        let harness = harness_with(|config| {
             config.edge.upstream.addresses = vec![address];
             config.edge.upstream.forward_credentials = forwards;
         });
-        assert_eq!(bench.call("GET /", &["authorization: Basic eDp5"], "").await.text, expect);
+        assert_eq!(harness.call("GET /", &["authorization: Basic eDp5"], "").await.text, expect);
     }
 }
 

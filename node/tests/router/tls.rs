@@ -87,7 +87,7 @@ async fn a_silent_handshake_ends_with_the_time_for_a_first_request() {
     next.write_all(format!("GET /livez HTTP/1.1\r\n{CLOSE}\r\n").as_bytes()).await.unwrap();
     assert!(read_all(&mut next).await.starts_with("HTTP/1.1 200"));
     assert_eq!(silent.read(&mut [0; 16]).await.unwrap_or(0), 0, "it was closed");
-    assert_eq!(server.bench.app.metrics.tls.handshakes_failed.get(), 1);
+    assert_eq!(server.harness.app.metrics.tls.handshakes_failed.get(), 1);
 }
 
 #[tokio::test]

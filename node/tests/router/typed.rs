@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use shopnode_api_types::{Phone, phone};
 
 use super::commerce::selling;
-use crate::Bench;
+use crate::Harness;
 
 /// Values of a body by their JSON pointers.
 type Fields = Value;
@@ -25,14 +25,14 @@ fn order(typed: &Fields) -> String {
 }
 
 /// Places the order as a client, because guests may not place so many at once.
-async fn check(bench: &Bench, row: &str, typed: Fields, right: Result<Fields, &str>) {
-    let client = format!("authorization: Bearer {}", bench.client("orders:place").1);
+async fn check(harness: &Harness, row: &str, typed: Fields, right: Result<Fields, &str>) {
+    let client = format!("authorization: Bearer {}", harness.client("orders:place").1);
     let key = format!("idempotency-key: {row}");
-    let answer = bench.call("POST /store/v1/orders", &[&client, &key], &order(&typed)).await;
+    let answer = harness.call("POST /store/v1/orders", &[&client, &key], &order(&typed)).await;
     match right {
         Ok(right) => {
             let id = answer.expect(201)["id"].as_str().unwrap().to_owned();
-            let seen = bench.admin(&format!("GET /admin/v1/orders/{id}"), &[], "").await.expect(200);
+            let seen = harness.admin(&format!("GET /admin/v1/orders/{id}"), &[], "").await.expect(200);
             for (pointer, value) in right.as_object().unwrap() {
                 assert_eq!(seen.pointer(pointer), Some(value), "{row}: {pointer}");
             }
@@ -52,14 +52,14 @@ async fn check(bench: &Bench, row: &str, typed: Fields, right: Result<Fields, &s
 
 #[tokio::test]
 async fn fields_are_read_as_people_type_them() {
-    let bench = selling().await;
+    let harness = selling().await;
     let stock = r#"{"sku": "TEA-1", "on_hand": "1000.0"}"#;
-    bench.admin("POST /admin/v1/stock/set", &["idempotency-key: more"], stock).await.expect(200);
+    harness.admin("POST /admin/v1/stock/set", &["idempotency-key: more"], stock).await.expect(200);
     let one = async |row: &str, pointer: &str, typed: Value, right: Value| {
-        check(&bench, row, json!({pointer: typed}), Ok(json!({pointer: right}))).await;
+        check(&harness, row, json!({pointer: typed}), Ok(json!({pointer: right}))).await;
     };
     let refused = async |row: &str, pointer: &str, typed: Value| {
-        check(&bench, row, json!({pointer: typed}), Err(pointer)).await;
+        check(&harness, row, json!({pointer: typed}), Err(pointer)).await;
     };
 
     let country = "/shipping_address/country";
@@ -87,18 +87,23 @@ async fn fields_are_read_as_people_type_them() {
     let (line1, line2) = ("/shipping_address/line1", "/shipping_address/line2");
     let two = "1 Main St\r\nBack door";
     let apart = json!({line1: "1 Main St", line2: "Back door"});
-    check(&bench, "line1 of two lines", json!({line1: two}), Ok(apart)).await;
+    check(&harness, "line1 of two lines", json!({line1: two}), Ok(apart)).await;
     let together = json!({line1: "1 Main St, Back door", line2: "3rd floor"});
-    check(&bench, "line1 of two, and a line2", json!({line1: two, line2: "3rd floor"}), Ok(together)).await;
+    check(&harness, "line1 of two, and a line2", json!({line1: two, line2: "3rd floor"}), Ok(together)).await;
     one("line1 with a tab", line1, json!("1\tMain St"), json!("1 Main St")).await;
     let postal_code = "/shipping_address/postal_code";
     let full = json!({country: "JP", postal_code: "１００-０００１"});
-    check(&bench, "postal code in full width", full, Ok(json!({postal_code: "100-0001"}))).await;
+    check(&harness, "postal code in full width", full, Ok(json!({postal_code: "100-0001"}))).await;
     one("postal code with a space", postal_code, json!("10115\u{a0}"), json!("10115")).await;
     let city = "/shipping_address/city";
     for code in ["SG", "MC", "VA"] {
-        check(&bench, &format!("no city in {code}"), json!({country: code, city: ""}), Ok(json!({city: ""})))
-            .await;
+        check(
+            &harness,
+            &format!("no city in {code}"),
+            json!({country: code, city: ""}),
+            Ok(json!({city: ""})),
+        )
+        .await;
     }
 
     let number = "/shipping_address/phone";
@@ -112,15 +117,15 @@ async fn fields_are_read_as_people_type_them() {
 
 #[tokio::test]
 async fn a_sku_that_two_have_but_for_letter_case_is_not_guessed() {
-    let bench = selling().await;
+    let harness = selling().await;
     for (slug, sku) in [("pot-1", "Pot"), ("pot-2", "POT")] {
         let product = json!({"title": "Pot", "slug": slug,
             "status": "published", "variants": [{"sku": sku, "prices": [{"amount": 999, "currency": "EUR"}]}]});
-        bench.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+        harness.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
     }
     let place = async |key: &str, sku: &str| {
         let key = format!("idempotency-key: {key}");
-        bench.call("POST /store/v1/orders", &[&key], &order(&json!({"/lines/0/sku": sku}))).await
+        harness.call("POST /store/v1/orders", &[&key], &order(&json!({"/lines/0/sku": sku}))).await
     };
     assert_eq!(place("a", "pot").await.verdict(), (422, "sku_not_sellable".into()));
     let first = place("b", "tea-1").await;
@@ -128,11 +133,11 @@ async fn a_sku_that_two_have_but_for_letter_case_is_not_guessed() {
     assert_eq!(again.header("idempotent-replayed"), "true");
     assert_eq!(first.expect(201)["id"], again.expect(201)["id"]);
 
-    let available = bench.call("GET /store/v1/availability?sku=tea-1", &[], "").await.expect(200);
+    let available = harness.call("GET /store/v1/availability?sku=tea-1", &[], "").await.expect(200);
     assert_eq!(available["data"][0]["sku"], "TEA-1");
-    let rows = bench.admin("GET /admin/v1/stock?sku=tea-1", &[], "").await.expect(200);
+    let rows = harness.admin("GET /admin/v1/stock?sku=tea-1", &[], "").await.expect(200);
     assert_eq!(rows["data"][0]["sku"], "TEA-1");
     let cart = r#"{"currency": "eur", "items": [{"sku": "tea-1", "quantity": "1"}]}"#;
-    let cart = bench.call("POST /store/v1/carts", &[], cart).await.expect(201);
+    let cart = harness.call("POST /store/v1/carts", &[], cart).await.expect(201);
     assert_eq!(cart["items"][0]["sku"], "TEA-1");
 }

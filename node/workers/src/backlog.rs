@@ -17,10 +17,10 @@ use storage::{Fault, Read, Span, View};
 use super::payments::is_due;
 
 /// The most records counted of each list. A metric at this value means: at least so many.
-const MOST_COUNTED: usize = 5_000;
+const MAX_COUNTED: usize = 5_000;
 /// Records read in one step. An open view delays the applier.
 const RECORDS_PER_STEP: usize = 250;
-const MOST_GROUPS: usize = 200;
+const MAX_GROUPS: usize = 200;
 const GROUPS_PER_STEP: usize = 10;
 /// The maximum number of payment warnings of one kind. Further ones appear as these are dealt with.
 const MAX_WARNINGS: usize = 20;
@@ -49,7 +49,7 @@ impl Place {
     /// Returns the position after `last`, unless the list or the limit is reached.
     fn next(self, last: Option<OrderId>, found: usize) -> Option<Place> {
         let counted = self.1 + found;
-        (found == RECORDS_PER_STEP && counted < MOST_COUNTED).then_some(Place(last, counted))
+        (found == RECORDS_PER_STEP && counted < MAX_COUNTED).then_some(Place(last, counted))
     }
 }
 
@@ -94,14 +94,14 @@ pub fn step(
                 backlog.group_lag.insert(name.clone(), lag(view, queries::offsets(view, name)?)?);
             }
             let counted = counted + found.items.len();
-            found.next.filter(|_| counted < MOST_GROUPS).map(|last| Part::Groups(Some(last), counted))
+            found.next.filter(|_| counted < MAX_GROUPS).map(|last| Part::Groups(Some(last), counted))
         }
     })
 }
 
 fn count_listed(backlog: &mut Backlog, view: &View<'_>) -> Result<(), Fault> {
     for state in State::OPEN {
-        let listed = view.scan::<PaymentsByState>(Span::prefix(&state.key())).take(MOST_COUNTED);
+        let listed = view.scan::<PaymentsByState>(Span::prefix(&state.key())).take(MAX_COUNTED);
         let count = listed.map(|entry| entry.map(drop)).collect::<Result<Vec<()>, Fault>>()?.len();
         backlog.payments.insert(state.as_str(), count as u64);
     }
@@ -109,12 +109,12 @@ fn count_listed(backlog: &mut Backlog, view: &View<'_>) -> Result<(), Fault> {
 }
 
 fn count_refunds(backlog: &mut Backlog, view: &View<'_>) -> Result<(), Fault> {
-    for entry in view.scan::<RefundsToSend>(Span::all()).take(MOST_COUNTED) {
+    for entry in view.scan::<RefundsToSend>(Span::all()).take(MAX_COUNTED) {
         entry?;
         backlog.refunds_to_send += 1;
     }
     if failed_refunds_are_indexed(view)? {
-        for entry in view.scan::<FailedRefunds>(Span::all()).take(MOST_COUNTED) {
+        for entry in view.scan::<FailedRefunds>(Span::all()).take(MAX_COUNTED) {
             entry?;
             backlog.refunds_failed += 1;
         }

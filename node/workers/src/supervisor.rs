@@ -8,7 +8,7 @@ use futures::future::{BoxFuture, join_all};
 use raft::NodeId;
 use shop::lease::{Fence, Lease, TakeLease};
 use shop::{Outcome, broker};
-use shopnode_cluster::peers::{LiveMembers, OutsideService};
+use shopnode_cluster::peers::{ExternalService, LiveMembers};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, info, info_span, warn};
@@ -65,7 +65,7 @@ pub trait Reconciler: Send {
     }
 
     /// The outside service that its work needs. Nodes without it leave the work to those that have it.
-    fn needs(&self) -> Option<OutsideService> {
+    fn needs(&self) -> Option<ExternalService> {
         None
     }
 

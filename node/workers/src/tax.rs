@@ -11,7 +11,7 @@ use shop::ids::OrderId;
 use shop::lease::Fence;
 use shop::pricing::ReportTaxCall;
 use shop::pricing::tax::transactions::{QUEUE, TaxCall, TaxCalls};
-use shopnode_cluster::peers::OutsideService;
+use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::stripe::Stripe;
 use storage::{Read, Span};
 use tracing::warn;
@@ -63,8 +63,8 @@ impl Reconciler for TaxTransactions {
         QUEUE
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Cards)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Cards)
     }
 
     fn pass<'a>(

@@ -26,7 +26,7 @@ pub(super) struct Node {
     pub id: u64,
     pub name: String,
     pub version: String,
-    levels: Option<Levels>,
+    levels: Option<VersionRange>,
     started_at: Option<String>,
     pub standing: String,
     pub state: String,
@@ -36,7 +36,7 @@ pub(super) struct Node {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-struct Levels {
+struct VersionRange {
     least: u32,
     most: u32,
 }
@@ -61,7 +61,7 @@ impl Upgrade {
                 Cell::number(node.id),
                 Cell::text(&node.name),
                 Cell::text(&node.version),
-                Cell::text(node.levels.map_or_else(|| "?".to_owned(), Levels::text)),
+                Cell::text(node.levels.map_or_else(|| "?".to_owned(), VersionRange::text)),
                 Cell::state(&node.standing),
                 Cell::text(format!("{}{leads}", node.state)),
                 Cell::number(node.lag),
@@ -84,7 +84,7 @@ impl Upgrade {
     }
 }
 
-impl Levels {
+impl VersionRange {
     fn text(self) -> String {
         match self {
             Self { least, most } if least == most => most.to_string(),

@@ -105,7 +105,7 @@ impl FeedView {
 mod tests {
     use serde_json::json;
     use shop::broker::{CreateTopic, queries};
-    use shop::testing::{Bench, STORE};
+    use shop::testing::{Harness, STORE};
     use utoipa::PartialSchema;
 
     use super::{FeedQuery, FeedView, PublishInput};
@@ -113,13 +113,13 @@ mod tests {
 
     #[test]
     fn what_is_published_is_read_as_a_cloud_event() {
-        let mut bench = Bench::new();
-        bench.ok(CreateTopic { name: "acme".into(), partitions: 1, retention_days: None });
+        let mut harness = Harness::new();
+        harness.ok(CreateTopic { name: "acme".into(), partitions: 1, retention_days: None });
         let body = json!({"type": "acme.seen.v1", "subject": "p-1", "data": {"n": [1, null]}});
-        bench.ok(from_value::<PublishInput>(body).unwrap().command("acme".into()).unwrap());
+        harness.ok(from_value::<PublishInput>(body).unwrap().command("acme".into()).unwrap());
         let query = FeedQuery { partition: Some(0), ..FeedQuery::default() };
         let (filter, after, limit) = query.read(Some(("acme", 1))).unwrap();
-        let page = queries::feed(&bench.view(), &filter, after, limit).unwrap();
+        let page = queries::feed(&harness.view(), &filter, after, limit).unwrap();
         let view = serde_json::to_value(FeedView::of(STORE, &page)).unwrap();
         assert_eq!(view["last_seq"], 2);
         let event = &view["data"][0];
@@ -136,15 +136,15 @@ mod tests {
 
     #[test]
     fn data_is_any_json_value_and_documented_as_such() {
-        let mut bench = Bench::new();
-        bench.ok(CreateTopic { name: "acme".into(), partitions: 1, retention_days: None });
+        let mut harness = Harness::new();
+        harness.ok(CreateTopic { name: "acme".into(), partitions: 1, retention_days: None });
         let values = [json!({}), json!([null, null]), json!("seen"), json!(-1), json!(true), json!(null)];
         for data in &values {
             let body = json!({"type": "acme.seen.v1", "subject": "p-1", "data": data});
-            bench.ok(from_value::<PublishInput>(body).unwrap().command("acme".into()).unwrap());
+            harness.ok(from_value::<PublishInput>(body).unwrap().command("acme".into()).unwrap());
         }
         let (filter, after, limit) = FeedQuery::default().read(Some(("acme", 1))).unwrap();
-        let page = queries::feed(&bench.view(), &filter, after, limit).unwrap();
+        let page = queries::feed(&harness.view(), &filter, after, limit).unwrap();
         let read: Vec<_> = FeedView::of(STORE, &page).data.into_iter().map(|event| event.data).collect();
         assert_eq!(read, values);
 

@@ -21,7 +21,7 @@ const STYLES: &str = "background-color border border-collapse color float font-f
 const ACTIVE: &str = "body button form frameset head html iframe input math noembed noframes noscript object plaintext \
                       script select style svg template textarea title xmp";
 const FORMATTING: &str = "a b big code em font i nobr s small strike strong tt u";
-const MOST_REPEATED_BYTES: usize = 8 << 20;
+const MAX_REPEATED_BYTES: usize = 8 << 20;
 
 static CLEANER: LazyLock<Builder<'static>> = LazyLock::new(|| {
     let mut cleaner = Builder::default();
@@ -78,7 +78,7 @@ pub(crate) fn is_too_tangled(html: &str) -> bool {
     };
     let bytes = |rest: &str| tag_of(rest).map_or(html.len(), str::len);
     let repeated: usize = html.split('<').skip(1).filter(is_formatting).map(bytes).sum();
-    repeated.saturating_mul(html.matches('<').count()) > MOST_REPEATED_BYTES
+    repeated.saturating_mul(html.matches('<').count()) > MAX_REPEATED_BYTES
 }
 
 /// Returns the tag with which a text behind a `<` begins; `None` if its end is uncertain.

@@ -151,7 +151,7 @@ impl VariantInput {
 }
 
 /// The maximum number of variants with equal options that one variant is compared with.
-const MOST_ALIKE: usize = 10;
+const MAX_ALIKE: usize = 10;
 
 /// Checks the limits of a product. They are the same for the API and for imports.
 pub fn check_content(content: &Content, checks: &mut Checks) {
@@ -197,7 +197,7 @@ pub fn check_content(content: &Content, checks: &mut Checks) {
         for other in alike.iter().filter(|other| **other != &variant.sku) {
             checks.fail(format!("{pointer}/options"), format!("SKU {other} has the same options"));
         }
-        if alike.len() < MOST_ALIKE {
+        if alike.len() < MAX_ALIKE {
             alike.push(&variant.sku);
         }
     }
@@ -266,7 +266,7 @@ mod tests {
     use serde_json::{Value, json};
     use shop::catalog::Status;
     use shop::catalog::fixtures::{create, tea};
-    use shop::testing::Bench;
+    use shop::testing::Harness;
 
     use super::{ProductInput, patch_product};
     use crate::from_value;
@@ -339,8 +339,8 @@ mod tests {
 
     #[test]
     fn a_patch_changes_what_it_names() {
-        let mut bench = Bench::new();
-        let (id, product) = create(&mut bench, tea("green-tea", "TEA-1"));
+        let mut harness = Harness::new();
+        let (id, product) = create(&mut harness, tea("green-tea", "TEA-1"));
         let command = patch_product(id, &product, json!({"title": "Sencha", "category": null})).unwrap();
         assert_eq!((command.if_revision, command.content.title.as_str()), (1, "Sencha"));
         assert_eq!(command.content.category, None);

@@ -6,7 +6,7 @@ use shop::catalog::{Backorder, Content, MAX_IMAGES, MAX_VARIANTS, Status, Upsert
 use shop::codes::Code;
 use shop::job::JobError;
 use shop::money::{Currency, Money};
-use shop::testing::Bench;
+use shop::testing::Harness;
 
 use super::{Counted, Decimal, Hints, MAX_ROWS, Products, Survey};
 use crate::Checks;
@@ -317,24 +317,24 @@ fn a_large_product_is_whole() {
         (import.products[0].variants.len(), import.products[0].images.len()),
         (MAX_VARIANTS, MAX_IMAGES)
     );
-    let mut bench = Bench::new();
+    let mut harness = Harness::new();
     let chunk = |import: Import| UpsertProducts::chunks(import.products).remove(0);
-    assert_eq!(bench.refused(chunk(import)).code, Code::CommandTooLarge, "earlier programs refuse it");
-    bench.active_version = 8;
-    bench.ok(chunk(read(&rows)));
+    assert_eq!(harness.refused(chunk(import)).code, Code::CommandTooLarge, "earlier programs refuse it");
+    harness.active_version = 8;
+    harness.ok(chunk(read(&rows)));
     // All SKUs are replaced, by the longest possible ones.
     let renamed = rows.replace(",A-", &format!(",{}-", "B".repeat(59)));
-    bench.ok(chunk(read(&renamed)));
+    harness.ok(chunk(read(&renamed)));
 }
 
 #[test]
 fn the_same_file_twice_changes_nothing() {
-    let mut bench = Bench::new();
+    let mut harness = Harness::new();
     let mut import = || {
         for chunk in UpsertProducts::chunks(read(SHOP).products) {
-            bench.ok(chunk);
+            harness.ok(chunk);
         }
-        bench.store.digest()
+        harness.store.digest()
     };
     assert_eq!(import(), import());
 }
@@ -374,9 +374,9 @@ fn what_is_accepted_is_within_bounds() {
             check_content(content, &mut checks);
             assert_eq!(checks.finish(), Ok(()), "{rows}");
         }
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for chunk in UpsertProducts::chunks(import.products) {
-            bench.ok(chunk);
+            harness.ok(chunk);
         }
     }
     // Otherwise the loop tested nothing.

@@ -2,7 +2,7 @@ use serde::{Deserialize, Serialize};
 use shop::actor::Caller;
 use shop::ids::OrderId;
 use shop::order::{CancelOrder, CancelUnits};
-use shop::payment::GivesBack;
+use shop::payment::LimitedCommand;
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
 
@@ -25,7 +25,7 @@ pub struct CancelInput {
 
 impl CancelInput {
     /// Returns the command for the cancellation by staff.
-    pub fn command(self, order: OrderId) -> Result<GivesBack, Rejection> {
+    pub fn command(self, order: OrderId) -> Result<LimitedCommand, Rejection> {
         let mut checks = Checks::new();
         if let Some(lines) = &self.lines {
             check_lines(&mut checks, lines);
@@ -35,8 +35,8 @@ impl CancelInput {
         }
         checks.finish()?;
         Ok(match self.lines {
-            None if !self.rest => GivesBack::Cancel(CancelOrder { order, caller: Caller::Staff }),
-            lines => GivesBack::CancelUnits(CancelUnits { order, lines: positions(lines) }),
+            None if !self.rest => LimitedCommand::Cancel(CancelOrder { order, caller: Caller::Staff }),
+            lines => LimitedCommand::CancelUnits(CancelUnits { order, lines: positions(lines) }),
         })
     }
 }

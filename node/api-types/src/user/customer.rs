@@ -242,7 +242,7 @@ mod tests {
     use serde_json::json;
     use shop::ids::CustomerId;
     use shop::private::Private;
-    use shop::testing::Bench;
+    use shop::testing::Harness;
     use shop::user::fixtures::create_customer;
     use shop::user::{Address, Customer, Personal, customer};
 
@@ -262,15 +262,15 @@ mod tests {
 
     #[test]
     fn a_patch_keeps_the_rest() {
-        let mut bench = Bench::new();
-        let id: CustomerId = create_customer(&mut bench, None, "ada@example.com");
-        let before = customer(&bench.view(), id, None).unwrap().unwrap();
+        let mut harness = Harness::new();
+        let id: CustomerId = create_customer(&mut harness, None, "ada@example.com");
+        let before = customer(&harness.view(), id, None).unwrap().unwrap();
         let command =
             patch_customer(id, &before, None, json!({"phone": "+49 30 901820", "name": null})).unwrap();
         let personal = command.personal.reveal();
         assert_eq!((personal.email.as_str(), personal.name.as_deref()), ("ada@example.com", None));
-        bench.ok(command);
-        let view = CustomerView::of(id, &customer(&bench.view(), id, None).unwrap().unwrap());
+        harness.ok(command);
+        let view = CustomerView::of(id, &customer(&harness.view(), id, None).unwrap().unwrap());
         assert!(!format!("{view:?}").contains("+49"));
         assert_eq!(serde_json::to_value(&view).unwrap()["phone"], "+49 30 901820");
     }
@@ -299,9 +299,9 @@ mod tests {
             internal: Default::default(),
             terms: Default::default(),
         };
-        let mut bench = Bench::new();
-        let id = create_customer(&mut bench, None, "ada@example.com");
-        let before = customer(&bench.view(), id, None).unwrap().unwrap();
+        let mut harness = Harness::new();
+        let id = create_customer(&mut harness, None, "ada@example.com");
+        let before = customer(&harness.view(), id, None).unwrap().unwrap();
         let before = Customer { personal: Some(Private(personal.clone())), ..before };
         let patch = |patch| patch_customer(id, &before, None, patch);
         let patched = patch(json!({"email": "Ada <new@example.com>"})).unwrap();

@@ -7,28 +7,28 @@ use serde_json::Value;
 use shop::catalog::CreateCategory;
 use shopnode_base::config::SecretFile;
 
-use crate::testing::Bench;
+use crate::testing::Harness;
 
-fn bench() -> (tempfile::TempDir, Bench) {
+fn harness() -> (tempfile::TempDir, Harness) {
     let home = tempfile::tempdir().unwrap();
     let file = home.path().join("passphrase");
     let mut options = std::fs::OpenOptions::new();
     let mut out = options.write(true).create_new(true).mode(0o600).open(&file).unwrap();
     std::io::Write::write_all(&mut out, b"correct horse battery\n").unwrap();
-    let bench = Bench::with(|config| {
+    let harness = Harness::with(|config| {
         config.backup.directory = Some(home.path().join("backups").to_string_lossy().into_owned());
         config.backup.passphrase_file = Some(SecretFile::new(file.to_string_lossy()));
         config.backup.keep = 2;
     });
-    bench.run(CreateCategory { slug: "tea".parse().unwrap(), title: "Tea".to_owned() });
-    (home, bench)
+    harness.run(CreateCategory { slug: "tea".parse().unwrap(), title: "Tea".to_owned() });
+    (home, harness)
 }
 
-async fn ended(bench: &Bench, accepted: &Value) -> Value {
+async fn ended(harness: &Harness, accepted: &Value) -> Value {
     let line = format!("GET /admin/v1/jobs/{}", accepted["id"].as_str().unwrap());
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
-        let job = bench.admin(&line, &[], "").await.expect(200);
+        let job = harness.admin(&line, &[], "").await.expect(200);
         if job["status"] != "running" {
             return job;
         }
@@ -39,14 +39,14 @@ async fn ended(bench: &Bench, accepted: &Value) -> Value {
 
 #[tokio::test]
 async fn a_backup_is_made_listed_and_verified() {
-    let (home, bench) = bench();
+    let (home, harness) = harness();
     let key = ["idempotency-key: once"];
-    let accepted = bench.admin("POST /admin/v1/backups", &key, "").await.expect(202);
-    let job = ended(&bench, &accepted).await;
+    let accepted = harness.admin("POST /admin/v1/backups", &key, "").await.expect(202);
+    let job = ended(&harness, &accepted).await;
     assert_eq!((&job["status"], &job["kind"]), (&"completed".into(), &"backup".into()), "{job}");
-    let again = bench.admin("POST /admin/v1/backups", &key, "").await.expect(202);
+    let again = harness.admin("POST /admin/v1/backups", &key, "").await.expect(202);
     assert_eq!(again, accepted);
-    let list = bench.admin("GET /admin/v1/backups", &[], "").await.expect(200);
+    let list = harness.admin("GET /admin/v1/backups", &[], "").await.expect(200);
     let (backup, data) = (&list["data"][0], list["data"].as_array().unwrap());
     assert_eq!(data.len(), 1, "repeated once, made once");
     let name = backup["name"].as_str().unwrap();
@@ -56,7 +56,7 @@ async fn a_backup_is_made_listed_and_verified() {
     assert!(backup["manifest"]["index"].as_u64().unwrap() > 0);
 
     let verify = format!("POST /admin/v1/backups/{name}/verify");
-    let job = ended(&bench, &bench.admin(&verify, &[], "").await.expect(202)).await;
+    let job = ended(&harness, &harness.admin(&verify, &[], "").await.expect(202)).await;
     assert_eq!(job["status"], "completed", "{job}");
     assert_eq!((&job["progress"]["done"], &job["progress"]["total"]), (records, records), "{job}");
     let file = home.path().join(format!("backups/{name}.shopbackup"));
@@ -64,26 +64,26 @@ async fn a_backup_is_made_listed_and_verified() {
     let last = bytes.len() - 20;
     bytes[last] ^= 1;
     std::fs::write(&file, bytes).unwrap();
-    let job = ended(&bench, &bench.admin(&verify, &[], "").await.expect(202)).await;
+    let job = ended(&harness, &harness.admin(&verify, &[], "").await.expect(202)).await;
     assert_eq!(job["status"], "failed");
     assert!(job["detail"].as_str().unwrap().starts_with("backup_damaged: "), "{job}");
 }
 
 #[tokio::test]
 async fn a_request_names_no_path_and_needs_the_scope() {
-    let (home, bench) = bench();
+    let (home, harness) = harness();
     std::fs::write(home.path().join("secret.shopbackup"), b"x").unwrap();
     for name in ["..%2Fsecret", "%2Fetc%2Fpasswd", "..", "nothing"] {
-        let answer = bench.admin(&format!("POST /admin/v1/backups/{name}/verify"), &[], "").await;
+        let answer = harness.admin(&format!("POST /admin/v1/backups/{name}/verify"), &[], "").await;
         assert!([400, 404].contains(&answer.status.as_u16()), "{name}: {}", answer.text);
     }
-    let answer = bench.admin("POST /admin/v1/backups", &[], r#"{"directory": "/tmp"}"#).await;
+    let answer = harness.admin("POST /admin/v1/backups", &[], r#"{"directory": "/tmp"}"#).await;
     assert_eq!(answer.status, 400, "{}", answer.text);
-    let (_, partner) = bench.client("backups:write");
+    let (_, partner) = harness.client("backups:write");
     let authorization = format!("authorization: Bearer {partner}");
-    assert_eq!(bench.call("GET /admin/v1/backups", &[&authorization], "").await.status, 403);
+    assert_eq!(harness.call("GET /admin/v1/backups", &[&authorization], "").await.status, 403);
 
-    let without = Bench::new();
+    let without = Harness::new();
     let refused = without.admin("POST /admin/v1/backups", &[], "").await;
     assert_eq!(refused.verdict(), (409, "backup_not_configured".to_owned()));
     let list = without.admin("GET /admin/v1/backups", &[], "").await.expect(200);
@@ -92,29 +92,29 @@ async fn a_request_names_no_path_and_needs_the_scope() {
 
 #[tokio::test]
 async fn a_backup_that_fails_before_it_begins_is_a_finding() {
-    let findings = async |bench: &Bench| {
-        bench.admin("GET /admin/v1/cluster/findings", &[], "").await.expect(200)["data"].clone()
+    let findings = async |harness: &Harness| {
+        harness.admin("GET /admin/v1/cluster/findings", &[], "").await.expect(200)["data"].clone()
     };
-    let (home, bench) = bench();
-    bench.admin("POST /admin/v1/backups/nothing/verify", &[], "").await;
-    assert_eq!(findings(&bench).await, serde_json::json!([]));
+    let (home, harness) = harness();
+    harness.admin("POST /admin/v1/backups/nothing/verify", &[], "").await;
+    assert_eq!(findings(&harness).await, serde_json::json!([]));
 
     let (file, away) = (home.path().join("passphrase"), home.path().join("away"));
     std::fs::rename(&file, &away).unwrap();
     let key = ["idempotency-key: nightly"];
-    let refused = bench.admin("POST /admin/v1/backups", &key, "").await;
+    let refused = harness.admin("POST /admin/v1/backups", &key, "").await;
     assert_eq!(refused.verdict(), (503, "backup_unusable".to_owned()));
-    let found = findings(&bench).await;
+    let found = findings(&harness).await;
     assert_eq!(found[0]["code"], "backup_failed", "{found}");
     assert!(found[0]["cause"].as_str().unwrap().contains("backup_passphrase_unreadable"), "{found}");
 
     std::fs::rename(&away, &file).unwrap();
     // Jobs of the same millisecond have no order.
     tokio::time::sleep(Duration::from_millis(5)).await;
-    ended(&bench, &bench.admin("POST /admin/v1/backups", &key, "").await.expect(202)).await;
-    assert_eq!(findings(&bench).await, serde_json::json!([]));
+    ended(&harness, &harness.admin("POST /admin/v1/backups", &key, "").await.expect(202)).await;
+    assert_eq!(findings(&harness).await, serde_json::json!([]));
 
-    let without = Bench::new();
+    let without = Harness::new();
     without.admin("POST /admin/v1/backups", &[], "").await.expect(409);
     assert_eq!(findings(&without).await, serde_json::json!([]), "this node makes no backups");
 }

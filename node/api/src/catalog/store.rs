@@ -9,7 +9,7 @@ use shop::ids::ProductId;
 use shopnode_api_types::Page;
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductView, StoreProductsQuery};
 use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
-use shopnode_gateway::{Call, GoodUntil, PathId, Policy, Problem, Query, ReadResult, Routes};
+use shopnode_gateway::{Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil};
 use utoipa_axum::routes;
 
 use super::products::missing;
@@ -70,7 +70,7 @@ fn answer(
     let ReadResult { value: (value, until), index } = seen;
     let mut response = ReadResult { value, index }.answer_public(call, shows)?;
     if let Some(until) = until {
-        response.extensions_mut().insert(GoodUntil(until));
+        response.extensions_mut().insert(ValidUntil(until));
         call.app.response_cache.outside.end_in(until.since(call.app.clock.now()), response.headers_mut());
     }
     Ok(response)

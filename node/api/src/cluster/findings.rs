@@ -20,11 +20,11 @@ use storage::{Fault, Read, Span, Table, View};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use self::rules::{Backups, FailedBackup, MOST_FAILED, Messages, Work};
+use self::rules::{Backups, FailedBackup, MAX_FAILED, Messages, Work};
 use crate::probes;
 
 /// The maximum number of jobs, newest first, that are searched for the last backup.
-const MOST_JOBS: usize = 5_000;
+const MAX_JOBS: usize = 5_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::only(Scope::ClusterRead).stateless())
@@ -63,12 +63,12 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
 
 /// Reads all but the backlog.
 fn work(view: &View<'_>) -> Result<Work, Fault> {
-    let mails = email::queries::list(view, Some(email::Status::Failed), None, MOST_FAILED + 1)?;
+    let mails = email::queries::list(view, Some(email::Status::Failed), None, MAX_FAILED + 1)?;
     let mail_failed = mails.items.iter().filter_map(|(_, mail)| match &mail.state {
         email::State::Failed { at, .. } => Some(*at),
         _ => None,
     });
-    let texts = sms::queries::list(view, Some(sms::Status::Failed), None, MOST_FAILED + 1)?;
+    let texts = sms::queries::list(view, Some(sms::Status::Failed), None, MAX_FAILED + 1)?;
     let text_failed = texts.items.iter().filter_map(|(_, text)| text.state.ended_at());
     Ok(Work {
         mails: Messages { due: oldest::<NotificationsDue>(view)?, failed: mail_failed.collect() },
@@ -87,7 +87,7 @@ fn oldest<T: Table<Key = (Timestamp, u64)>>(view: &View<'_>) -> Result<Option<Ti
 fn backups(view: &View<'_>) -> Result<Backups, Fault> {
     let founded = cluster::nodes(view)?.iter().map(|(_, node)| node.joined_at).min();
     let mut backups = Backups { last: founded, failed: None };
-    for entry in view.scan::<Jobs>(Span::all().reversed()).take(MOST_JOBS) {
+    for entry in view.scan::<Jobs>(Span::all().reversed()).take(MAX_JOBS) {
         let (_, job) = entry?;
         match job.status {
             _ if job.kind != JobKind::Backup => {}
@@ -113,21 +113,21 @@ mod tests {
     use shop::broker::Outcome;
     use shop::job::{CreateJob, FinishJob, JobKind, JobStatus};
 
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[tokio::test]
     async fn the_last_backup_counts() {
-        let bench = Bench::new();
-        let found = async || bench.admin("GET /admin/v1/cluster/findings", &[], "").await.expect(200);
+        let harness = Harness::new();
+        let found = async || harness.admin("GET /admin/v1/cluster/findings", &[], "").await.expect(200);
         assert_eq!(found().await, json!({"data": []}));
         let ends = async |kind, status| {
             // Jobs of the same millisecond have no order.
             tokio::time::sleep(Duration::from_millis(5)).await;
-            let id = match bench.run(CreateJob { kind, node: 7, dry_run: false, total: 0 }) {
+            let id = match harness.run(CreateJob { kind, node: 7, dry_run: false, total: 0 }) {
                 shop::Outcome::Broker(Outcome::Job { id }) => id,
                 other => panic!("{other:?}"),
             };
-            bench.run(FinishJob { id, status, detail: Some("no room".into()) });
+            harness.run(FinishJob { id, status, detail: Some("no room".into()) });
         };
         ends(JobKind::Backup, JobStatus::Failed).await;
         ends(JobKind::ProductImport, JobStatus::Completed).await;

@@ -5,7 +5,7 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use shop::cluster::{self, RaiseActiveVersion, Standing};
 use shop::user::Scope;
-use shop::{Code, Levels, Timestamp};
+use shop::{Code, Timestamp, VersionRange};
 use shopnode_base::terms::Consistency;
 use shopnode_cluster::view::{ClusterView, NodeState, NodeView};
 use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json};
@@ -61,7 +61,7 @@ pub struct UpgradeNode {
     /// The release that the node runs, as last reported.
     pub version: String,
     /// The active versions that the node supports; null if it is unreachable.
-    pub levels: Option<Levels>,
+    pub levels: Option<VersionRange>,
     /// When the node's process started, by its own clock; null if the node does not report it.
     pub started_at: Option<Timestamp>,
     pub standing: Standing,
@@ -238,7 +238,7 @@ async fn view(call: &Call) -> Result<UpgradeView, Problem> {
 
 #[cfg(test)]
 mod tests {
-    use shop::Levels;
+    use shop::VersionRange;
     use shop::cluster::Standing;
     use shopnode_cluster::peers::CertificateExpiry;
     use shopnode_cluster::view::NodeRole;
@@ -256,7 +256,7 @@ mod tests {
             http: String::new(),
             cluster: String::new(),
             version: "1".into(),
-            levels: most.map(|most| Levels { least: 1, most }),
+            levels: most.map(|most| VersionRange { least: 1, most }),
             started_at: None,
             applied_index: 1,
             lag: 0,

@@ -9,11 +9,11 @@ use shop::user::Scope;
 use shopnode_gateway::{Call, PathId, Policy, Routes};
 use shopnode_telemetry::store::{Condition, Kind, Query, Test, text_of};
 
-use super::{Answer, BASE, Parameters, SERVICE, success};
+use super::{BASE, Parameters, SERVICE, TestResponse, success};
 use crate::telemetry::nodes::{Merged, members};
 use crate::telemetry::traces::{self, BEGINNINGS, SpanView, TraceView};
 
-const MOST_TRACES: usize = 100;
+const MAX_TRACES: usize = 100;
 /// Several spans of one trace may meet the conditions.
 const SPANS_PER_TRACE: usize = 8;
 
@@ -30,11 +30,11 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 /// Grafana reads the first trace without checking, so the response has one trace or is a 404.
-async fn one(call: Call, PathId(id): PathId<String>) -> Answer {
+async fn one(call: Call, PathId(id): PathId<String>) -> TestResponse {
     success([trace(&traces::find(&call.app, &id).await?)], [])
 }
 
-async fn search(call: Call, asked: Parameters) -> Answer {
+async fn search(call: Call, asked: Parameters) -> TestResponse {
     if asked.text("service").is_some_and(|service| service != SERVICE) {
         return success(json!([]), []);
     }
@@ -63,7 +63,7 @@ async fn search(call: Call, asked: Parameters) -> Answer {
     ));
     let (since_us, until_us) =
         (asked.time_us("start")?.unwrap_or(0), asked.time_us("end")?.unwrap_or(u64::MAX));
-    let limit = asked.limit(20, MOST_TRACES)?;
+    let limit = asked.limit(20, MAX_TRACES)?;
     let query =
         Query { since_us, until_us, conditions, ..Query::newest(Kind::Spans, limit * SPANS_PER_TRACE) };
     let mut merged = Merged::of(&call.app, &nodes, &query).await;

@@ -8,12 +8,12 @@
 
 use shopnode_telemetry::store::{Condition, Test};
 
-use super::MOST_US;
+use super::MAX_US;
 use crate::telemetry::parameters::duration_us;
 
 /// The label that has a metric's name.
 pub const NAME: &str = "__name__";
-const MOST_CONDITIONS: usize = 32;
+const MAX_CONDITIONS: usize = 32;
 
 #[derive(Debug, PartialEq)]
 pub enum Expression {
@@ -113,7 +113,7 @@ impl<'a> Parser<'a> {
     /// Reads items with commas between them; there may be none.
     fn list<T>(&mut self, read: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
         let mut items = Vec::new();
-        while !self.0.trim_start().starts_with([')', '}']) && items.len() < MOST_CONDITIONS {
+        while !self.0.trim_start().starts_with([')', '}']) && items.len() < MAX_CONDITIONS {
             items.push(read(self)?);
             if self.sign(",").is_none() {
                 break;
@@ -167,7 +167,7 @@ impl<'a> Parser<'a> {
         }
         self.within(["(", ")"], |it| {
             let selection = it.selector()?;
-            let range_us = it.within(["[", "]"], |it| it.word(duration_us))?.clamp(1, MOST_US);
+            let range_us = it.within(["[", "]"], |it| it.word(duration_us))?.clamp(1, MAX_US);
             Some(Selection { counted: Some(Counted { range_us, per_second }), ..selection })
         })
     }
@@ -177,7 +177,7 @@ impl<'a> Parser<'a> {
         if conditions.is_empty() || self.0.trim_start().starts_with('{') {
             conditions.extend(self.within(["{", "}"], |it| it.list(Self::matcher))?);
         }
-        while conditions.len() < MOST_CONDITIONS
+        while conditions.len() < MAX_CONDITIONS
             && let Some(sign) = self.one_of(&["|=", "!=", "|~", "!~", "|"])
         {
             if sign != "|" {

@@ -11,7 +11,7 @@ use shopnode_telemetry::store::{Condition, Kind, Query, Wanted};
 
 use super::language::{Counted, Expression, Selection, parse};
 use super::series::{Data, Labels, Series, Steps, aggregated};
-use super::{Answer, BASE, Parameters, Refusal, SERVICE, success};
+use super::{BASE, Parameters, Refusal, SERVICE, TestResponse, success};
 use crate::telemetry::logs::{LogLineView, of_levels};
 use crate::telemetry::nodes::{Merged, members};
 
@@ -19,8 +19,8 @@ const LABELS: [&str; 4] = ["level", "node", "service_name", "target"];
 /// Newer versions of Grafana ask for the level under this name.
 const DETECTED_LEVEL: &str = "detected_level";
 /// As in Loki.
-const MOST_LINES: usize = 5_000;
-const MOST_POINTS: usize = 250_000;
+const MAX_LINES: usize = 5_000;
+const MAX_POINTS: usize = 250_000;
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::LogsRead).takes_any_query();
@@ -85,12 +85,16 @@ async fn streams(app: &App, asked: &Parameters, selector: &str) -> Result<BTreeS
     Ok(merged.counts.into_iter().map(|(node, count)| labels(node, &LABELS, count.values)).collect())
 }
 
-async fn values(call: Call, PathId(name): PathId<String>, asked: Parameters) -> Answer {
+async fn values(call: Call, PathId(name): PathId<String>, asked: Parameters) -> TestResponse {
     let streams = streams(&call.app, &asked, "query").await?;
     success(BTreeSet::from_iter(streams.iter().filter_map(|labels| labels.get(&name))), [])
 }
 
-async fn query(app: &App, asked: &Parameters, steps: fn(&Parameters) -> Result<Steps, Refusal>) -> Answer {
+async fn query(
+    app: &App,
+    asked: &Parameters,
+    steps: fn(&Parameters) -> Result<Steps, Refusal>,
+) -> TestResponse {
     match parse(asked.text("query").unwrap_or_default())? {
         Expression::Constant { value, is_vector } => success(steps(asked)?.constant(value, is_vector), []),
         Expression::Selection(selection) => match selection.counted {
@@ -103,12 +107,12 @@ async fn query(app: &App, asked: &Parameters, steps: fn(&Parameters) -> Result<S
     }
 }
 
-async fn lines(app: &App, asked: &Parameters, selection: &Selection) -> Answer {
+async fn lines(app: &App, asked: &Parameters, selection: &Selection) -> TestResponse {
     let is_forward =
         asked.text("direction").is_some_and(|direction| direction.eq_ignore_ascii_case("forward"));
     let wanted = if is_forward { Wanted::Oldest } else { Wanted::Newest };
     let range_us = asked.range_us()?;
-    let merged = search(app, &selection.conditions, range_us, wanted(asked.limit(100, MOST_LINES)?)).await?;
+    let merged = search(app, &selection.conditions, range_us, wanted(asked.limit(100, MAX_LINES)?)).await?;
     let mut streams: BTreeMap<Labels, Vec<[String; 2]>> = BTreeMap::new();
     let mut add = |node, values, time_us: u64, line| {
         streams
@@ -131,7 +135,7 @@ async fn lines(app: &App, asked: &Parameters, selection: &Selection) -> Answer {
 }
 
 /// Counts for each step the lines of the range that ends with it.
-async fn count(app: &App, selection: &Selection, counted: Counted, steps: Steps) -> Answer {
+async fn count(app: &App, selection: &Selection, counted: Counted, steps: Steps) -> TestResponse {
     // Nodes count in slices of which both a step and a range consist.
     let slice_us = common_divisor(counted.range_us, steps.step_us.unwrap_or(0));
     let since_us = (steps.start_us + 1)
@@ -154,7 +158,7 @@ async fn count(app: &App, selection: &Selection, counted: Counted, steps: Steps)
         let points =
             counts.filter(|(_, lines)| *lines > 0).map(|(time_us, lines)| (time_us, lines as f64 / divisor));
         size += 100 + series.entry(labels).or_insert(points.collect()).len();
-        if size > MOST_POINTS {
+        if size > MAX_POINTS {
             return Err("the result is too large: group by fewer labels, or increase `step`"
                 .to_owned()
                 .into());

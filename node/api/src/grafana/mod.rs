@@ -24,16 +24,16 @@ const BASE: &str = "/admin/v1/grafana";
 /// The one service, and the label that all log lines have.
 const SERVICE: &str = "shopnode";
 /// No time or duration is larger, so sums of a few cannot overflow.
-const MOST_US: u64 = 1 << 56;
+const MAX_US: u64 = 1 << 56;
 
 pub fn routes(routes: Routes) -> Routes {
     prometheus::routes(loki::routes(jaeger::routes(routes)))
 }
 
-type Answer = Result<Response, Refusal>;
+type TestResponse = Result<Response, Refusal>;
 
 /// Responds in the format of Prometheus and Loki. Jaeger's clients read only `data`.
-fn success(data: impl Serialize, missing: impl IntoIterator<Item = MissingNode>) -> Answer {
+fn success(data: impl Serialize, missing: impl IntoIterator<Item = MissingNode>) -> TestResponse {
     #[derive(Serialize)]
     struct Success<T> {
         status: &'static str,
@@ -110,7 +110,7 @@ impl Parameters {
                 Ok(micros) if text.len() > 10 => Some(micros),
                 _ => seconds_us(text).or_else(|| time_us(text)),
             };
-            Some(time_us?.min(MOST_US))
+            Some(time_us?.min(MAX_US))
         })
     }
 
@@ -122,7 +122,7 @@ impl Parameters {
 
     fn duration_us(&self, name: &str) -> Result<Option<u64>, Problem> {
         self.read(name, "a duration like 15s", |text| {
-            Some(seconds_us(text).or_else(|| duration_us(text))?.min(MOST_US))
+            Some(seconds_us(text).or_else(|| duration_us(text))?.min(MAX_US))
         })
     }
 

@@ -12,7 +12,7 @@ use shopnode_telemetry::store::Condition;
 
 use super::language::{Expression, NAME, parse};
 use super::series::{Labels, Series, Steps, aggregated};
-use super::{Answer, BASE, Parameters, Refusal, success};
+use super::{BASE, Parameters, Refusal, TestResponse, success};
 use crate::telemetry::metrics;
 use crate::telemetry::nodes::members;
 
@@ -64,14 +64,14 @@ fn matching(app: &App, asked: &Parameters) -> Result<Vec<Labels>, Refusal> {
     selected(app, &asked.selector("match[]")?)
 }
 
-async fn values(call: Call, PathId(name): PathId<String>, asked: Parameters) -> Answer {
+async fn values(call: Call, PathId(name): PathId<String>, asked: Parameters) -> TestResponse {
     success(
         BTreeSet::from_iter(matching(&call.app, &asked)?.iter().filter_map(|labels| labels.get(&name))),
         [],
     )
 }
 
-async fn query(app: &App, asked: &Parameters, steps: Steps) -> Answer {
+async fn query(app: &App, asked: &Parameters, steps: Steps) -> TestResponse {
     let selection = match parse(asked.text("query").unwrap_or_default())? {
         Expression::Constant { value, is_vector } => return success(steps.constant(value, is_vector), []),
         Expression::Selection(selection) if selection.counted.is_none() => selection,

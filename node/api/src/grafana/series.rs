@@ -10,7 +10,7 @@ use super::language::Aggregate;
 use super::{Parameters, Refusal};
 
 /// As in Prometheus.
-const MOST_STEPS: u64 = 11_000;
+const MAX_STEPS: u64 = 11_000;
 
 pub type Labels = BTreeMap<String, String>;
 /// The value at each time, by the labels of its series.
@@ -36,8 +36,8 @@ impl Steps {
         let length_us = end_us.checked_sub(start_us).ok_or("`end` is before `start`".to_owned())?;
         let step_us = asked.duration_us("step")?.unwrap_or((length_us / 250 + 1).next_multiple_of(1_000_000));
         match length_us.checked_div(step_us) {
-            Some(..=MOST_STEPS) => Ok(Steps { start_us, end_us, step_us: Some(step_us) }),
-            _ => Err(format!("the time range has more than {MOST_STEPS} steps: increase `step`").into()),
+            Some(..=MAX_STEPS) => Ok(Steps { start_us, end_us, step_us: Some(step_us) }),
+            _ => Err(format!("the time range has more than {MAX_STEPS} steps: increase `step`").into()),
         }
     }
 

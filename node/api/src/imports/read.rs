@@ -9,9 +9,9 @@ use shopnode_api_types::import::{Found, Inventory, Notes, Products, Survey};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
 /// The size from which a batch takes no further product: products, variants, and items in all.
-const MOST_PRODUCTS: usize = 50;
-const MOST_VARIANTS: usize = 400;
-const MOST_ITEMS: u32 = 1_000;
+const MAX_PRODUCTS: usize = 50;
+const MAX_VARIANTS: usize = 400;
+const MAX_ITEMS: u32 = 1_000;
 
 /// Consecutive products of a file, with their errors and warnings.
 #[derive(Debug, Default)]
@@ -47,9 +47,9 @@ fn read(
     let mut batch = Batch::default();
     while let Some(part) = products.next_part()? {
         // Lines that belong to no product stay with the batch before: progress cannot report a batch without items.
-        let is_full = batch.products.len() >= MOST_PRODUCTS
-            || batch.variants >= MOST_VARIANTS
-            || batch.items >= MOST_ITEMS;
+        let is_full = batch.products.len() >= MAX_PRODUCTS
+            || batch.variants >= MAX_VARIANTS
+            || batch.items >= MAX_ITEMS;
         if part.items > 0 && is_full && sender.blocking_send(Ok(std::mem::take(&mut batch))).is_err() {
             // The import has ended and needs no more batches.
             return Ok(());

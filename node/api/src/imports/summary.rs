@@ -3,9 +3,9 @@ use std::collections::BTreeSet;
 use shopnode_api_types::import::{Counted, Notes, Survey};
 
 /// The number of warnings that are reported, so that there is room for errors.
-const MOST_WARNINGS: usize = 30;
+const MAX_WARNINGS: usize = 30;
 /// The length to which a list of names is cut.
-const MOST_CHARS: usize = 2_000;
+const MAX_CHARS: usize = 2_000;
 /// The number of unknown locations that are named.
 const MAX_LOCATIONS: usize = 20;
 
@@ -29,7 +29,7 @@ pub struct Summary {
 impl Summary {
     /// Counts warnings. Returns how many of them to report.
     pub fn note(&mut self, notes: &Notes) -> usize {
-        let room = MOST_WARNINGS.saturating_sub(self.warnings as usize);
+        let room = MAX_WARNINGS.saturating_sub(self.warnings as usize);
         self.warnings = self.warnings.saturating_add(notes.warning_count);
         notes.warnings.len().min(room)
     }
@@ -90,7 +90,7 @@ impl Summary {
 
 fn list<'a>(names: impl Iterator<Item = &'a String>) -> String {
     let mut names = names.map(String::as_str).collect::<Vec<_>>().join(", ");
-    if let Some((end, _)) = names.char_indices().nth(MOST_CHARS) {
+    if let Some((end, _)) = names.char_indices().nth(MAX_CHARS) {
         names.truncate(end);
         names.push('\u{2026}');
     }

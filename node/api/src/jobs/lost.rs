@@ -20,7 +20,7 @@ const BEGIN_AGAIN: &str = "the node stopped during this job: start it again";
 /// counts.
 const GOES_ON_WITHIN: Duration = Duration::from_secs(60 * 60);
 /// The number of pages of jobs that are read at most.
-const MOST_PIECES: usize = 1_000;
+const MAX_PIECES: usize = 1_000;
 const PAUSE: Duration = Duration::from_millis(100);
 const SUBMIT_WITHIN: Duration = Duration::from_secs(5);
 
@@ -56,7 +56,7 @@ async fn try_all(app: &App, resumed: &mut BTreeSet<JobId>) -> Result<usize, Prob
     let (mut after, mut ended) = (None, 0);
     // Jobs come newest first. An earlier import must not overwrite what a later one has written.
     let mut is_replaced = false;
-    for _ in 0..MOST_PIECES {
+    for _ in 0..MAX_PIECES {
         let node = app.node;
         let found = app.read_local(move |view| Ok(shop::job::jobs(view, after, 100)?)).await?.value;
         for (id, job) in &found.items {

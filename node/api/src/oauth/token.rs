@@ -282,7 +282,7 @@ async fn signed(
     Ok(TokenView {
         access_token,
         token_type: "Bearer".to_owned(),
-        expires_in: token::MOST_LIFETIME_S,
+        expires_in: token::MAX_LIFETIME_S,
         scope,
         refresh_token: None,
         id_token: None,

@@ -6,7 +6,7 @@ use shop::actor::Caller;
 use shop::ids::OrderId;
 use shop::order::CancelOrder;
 use shop::order::queries::{self, OwnedKey};
-use shop::payment::{GivesBack, OpenAttempt};
+use shop::payment::{LimitedCommand, OpenAttempt};
 use shop::user::Scope;
 use shop::{Code, Outcome, payment};
 use shopnode_api_types::order::{OrderView, OwnOrdersQuery, PlaceOrderInput};
@@ -133,7 +133,7 @@ async fn cancel(
     body: MaybeJson<Empty>,
 ) -> Result<Response, Problem> {
     let caller = caller(&call, order, Scope::OrdersWrite).await?;
-    let change = GivesBack::Cancel(CancelOrder { order, caller });
+    let change = LimitedCommand::Cancel(CancelOrder { order, caller });
     let done = give_back(&call, change, body.fingerprint).await?;
     let (id, order) = order_of(&done)?;
     done.answer(StatusCode::OK, &OrderView::of(id, order))

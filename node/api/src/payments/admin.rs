@@ -5,7 +5,7 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::order::{self, Order, queries as orders};
-use shop::payment::{self, GivesBack, RequestVoid, ResolveUnmatched, State, queries};
+use shop::payment::{self, LimitedCommand, RequestVoid, ResolveUnmatched, State, queries};
 use shop::user::Scope;
 use shop::{Code, Outcome};
 use shopnode_api_types::payment::{
@@ -164,7 +164,7 @@ async fn refund(
 ) -> Result<Response, Problem> {
     let order = order_of(&call, id).await?;
     let command = body.value.unwrap_or_default().command(id, order.currency)?;
-    let done = give_back(&call, GivesBack::Refund(command), body.fingerprint).await?;
+    let done = give_back(&call, LimitedCommand::Refund(command), body.fingerprint).await?;
     match &done.outcome {
         Outcome::Payment(payment::Outcome::Refund(refund, order)) => {
             let view = RefundView::of(*refund, order).ok_or_else(|| unexpected(&done.outcome))?;
@@ -192,7 +192,7 @@ async fn refund_order(
     let missing = || Problem::new(Code::NotFound, format!("order {id} not found"));
     let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(missing)).await?.value;
     let command = body.value.unwrap_or_default().command(id, order.currency)?;
-    let done = give_back(&call, GivesBack::RefundOrder(command), body.fingerprint).await?;
+    let done = give_back(&call, LimitedCommand::RefundOrder(command), body.fingerprint).await?;
     match &done.outcome {
         Outcome::Payment(payment::Outcome::Refund(_, order)) => {
             done.answer(StatusCode::OK, &shopnode_api_types::order::OrderView::of(id, order))

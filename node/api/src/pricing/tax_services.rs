@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use shop::order::PlaceOrder;
 use shop::pricing::tax::problems::TaxProblemKind;
-use shop::pricing::tax::{TaxProvider, TaxQuestion, TaxTable, VatCheck, VatResult, transactions};
+use shop::pricing::tax::{TaxProvider, TaxRequest, TaxTable, VatCheck, VatResult, transactions};
 use shop::pricing::{Area, Priced, ReportTaxProblem};
 use shop::{Actor, Code, Rejection};
 use shopnode_gateway::{Call, ClientAddress, Problem};
@@ -105,7 +105,7 @@ pub(super) async fn ask(
 }
 
 /// Returns the rejection of the address that the provider cannot locate.
-fn unlocated(order: &PlaceOrder, question: &TaxQuestion) -> Rejection {
+fn unlocated(order: &PlaceOrder, question: &TaxRequest) -> Rejection {
     let personal = order.personal.reveal();
     let is_shipping = match &personal.shipping_address {
         Some(address) => Area::of(address) == question.place,

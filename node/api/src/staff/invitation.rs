@@ -29,7 +29,7 @@ use utoipa_axum::routes;
 use zeroize::Zeroizing;
 
 use super::me::{new_recovery_codes, totp_view};
-use super::outside::Errand;
+use super::outside::Intent;
 use super::sign_in::SignedIn;
 use super::{busy, check_is_on, check_passwords, not_made, not_sealed};
 use crate::passkeys::{Person, creation_options, verified_new};
@@ -162,8 +162,8 @@ impl Invitation {
     }
 
     /// Returns the intent with which the person joins at the company's provider.
-    pub fn errand(&self) -> Errand {
-        Errand::Join(self.secret_sha256)
+    pub fn intent(&self) -> Intent {
+        Intent::Join(self.secret_sha256)
     }
 
     /// Returns the options for a passkey with which the person joins, or `None` in a shop that cannot have passkeys.

@@ -28,7 +28,7 @@ const ERRAND: &str = "staff/errand";
 
 /// What a member wants at the provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Errand {
+pub enum Intent {
     SignIn,
     /// To accept the invitation whose secret has this SHA-256.
     Join([u8; 32]),
@@ -51,13 +51,13 @@ pub enum Arrival {
 ///
 /// # Errors
 /// When the intent cannot be sealed.
-pub fn way(call: &Call, errand: Errand) -> Result<Option<(String, String)>, Problem> {
+pub fn way(call: &Call, intent: Intent) -> Result<Option<(String, String)>, Problem> {
     let Some(provider) = &call.app.staff_provider else { return Ok(None) };
-    let errand = outside::sealed(call, ERRAND, &errand)?;
-    Ok(Some((provider.name().to_owned(), format!("/console/login/provider?errand={errand}"))))
+    let intent = outside::sealed(call, ERRAND, &intent)?;
+    Ok(Some((provider.name().to_owned(), format!("/console/login/provider?errand={intent}"))))
 }
 
-/// Returns the address at which the member signs in, and the cookie that the browser needs when it comes back. `errand` is the text that
+/// Returns the address at which the member signs in, and the cookie that the browser needs when it comes back. `intent` is the text that
 /// [`way`] has sealed. Without one, the member only signs in.
 ///
 /// # Errors
@@ -65,12 +65,12 @@ pub fn way(call: &Call, errand: Errand) -> Result<Option<(String, String)>, Prob
 pub async fn begin(
     call: &Call,
     address: ClientAddress,
-    errand: Option<&str>,
+    intent: Option<&str>,
     next: &str,
 ) -> Result<(String, HeaderValue), Problem> {
     let provider = provider(call)?;
-    let errand = match errand {
-        None => Errand::SignIn,
+    let intent = match intent {
+        None => Intent::SignIn,
         Some(text) => outside::opened(call, ERRAND, text).ok_or_else(|| {
             Problem::new(
                 Code::OutsideSignInFailed,
@@ -78,7 +78,7 @@ pub async fn begin(
             )
         })?,
     };
-    outside::begin(call, address, provider, cookies::STAFF_PROVIDER, (errand, short(next))).await
+    outside::begin(call, address, provider, cookies::STAFF_PROVIDER, (intent, short(next))).await
 }
 
 /// Verifies the provider's response, and does what the member wanted there.
@@ -89,11 +89,11 @@ pub async fn begin(
 pub async fn finish(call: &Call, address: ClientAddress, returned: &Returned) -> Result<Arrival, Problem> {
     let provider = provider(call)?;
     let arrived =
-        arrive::<(Errand, String)>(call, address, provider, cookies::STAFF_PROVIDER, returned).await?;
-    let (person, (errand, next)) = arrived;
+        arrive::<(Intent, String)>(call, address, provider, cookies::STAFF_PROVIDER, returned).await?;
+    let (person, (intent, next)) = arrived;
     let (account, issuer) = (person.account, provider.issuer().to_owned());
-    match errand {
-        Errand::SignIn => {
+    match intent {
+        Intent::SignIn => {
             let command = SignInWithoutPassword {
                 proof: Proof::Account(account),
                 replaces: present_session(call),
@@ -102,13 +102,13 @@ pub async fn finish(call: &Call, address: ClientAddress, returned: &Returned) ->
             let done = call.execute(command, call.no_body()).await?;
             Ok(Arrival::SignedIn { signed_in: SignedIn::found(call, done).await?, next })
         }
-        Errand::Join(secret_sha256) => {
+        Intent::Join(secret_sha256) => {
             let found = Invitation::of_secret(call, address, secret_sha256).await?;
             let way = FirstWay::Account { account, issuer };
             let (signed_in, codes) = found.accept_with(call, way, call.no_body()).await?;
             Ok(Arrival::Joined { signed_in, codes })
         }
-        Errand::Add(session) => {
+        Intent::Add(session) => {
             let member = match call.principal {
                 Principal::Staff { id, session: Some(present), .. } if present.0 == session => id,
                 _ => {

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use shop::Code;
-use shop::payment::{GiveBackWithinLimit, GivesBack};
+use shop::payment::{GiveBackWithinLimit, LimitedCommand};
 use shop::staff::settings;
 use shop::user::Scope;
 use shopnode_api_types::staff::StaffSettings;
@@ -42,7 +42,7 @@ async fn put(call: Call, body: Json<StaffSettings>) -> Result<Response, Problem>
 /// `recent_sign_in_needed`, and as [`Call::execute`].
 pub async fn give_back(
     call: &Call,
-    change: GivesBack,
+    change: LimitedCommand,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
     match recent_staff(&call.principal, call.app.clock.now()) {

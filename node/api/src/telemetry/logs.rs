@@ -16,9 +16,9 @@ use utoipa_axum::routes;
 use super::nodes::{Merged, MissingNode, Record, members};
 use super::parameters::{SearchQuery, invalid, timestamp};
 
-const LEVELS: [&str; 5] = ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
+const VERSIONS: [&str; 5] = ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
 /// Of an order or a SKU, the traces of so many recent spans of each node are searched.
-const MOST_SPANS: usize = 100;
+const MAX_SPANS: usize = 100;
 /// Such a span may have begun so long before its lines.
 const EARLIER_US: u64 = 600_000_000;
 
@@ -100,7 +100,7 @@ pub async fn search(app: &App, asked: &SearchQuery, level: &LevelQuery) -> Resul
     let subjects = asked.subjects(app).await?;
     let mut merged = Merged::default();
     if !subjects.is_empty() {
-        let spans = store::Query::newest(Kind::Spans, MOST_SPANS);
+        let spans = store::Query::newest(Kind::Spans, MAX_SPANS);
         let spans = store::Query {
             conditions: subjects.clone(),
             since_us: query.since_us.saturating_sub(EARLIER_US),
@@ -124,13 +124,13 @@ pub async fn search(app: &App, asked: &SearchQuery, level: &LevelQuery) -> Resul
 }
 
 fn at_least(level: &str) -> Result<Condition, Problem> {
-    let place = LEVELS.iter().position(|known| known.eq_ignore_ascii_case(level));
+    let place = VERSIONS.iter().position(|known| known.eq_ignore_ascii_case(level));
     let place = place.ok_or_else(|| invalid("level", level, "error, warn, info, debug or trace"))?;
-    Ok(of_levels(|level| LEVELS[..=place].iter().any(|severe| severe.eq_ignore_ascii_case(level))))
+    Ok(of_levels(|level| VERSIONS[..=place].iter().any(|severe| severe.eq_ignore_ascii_case(level))))
 }
 
 /// Returns the condition for the levels that `is_wanted` takes, by their names in lower case.
 pub fn of_levels(is_wanted: impl Fn(&str) -> bool) -> Condition {
-    let levels = LEVELS.into_iter().filter(|level| is_wanted(&level.to_lowercase()));
+    let levels = VERSIONS.into_iter().filter(|level| is_wanted(&level.to_lowercase()));
     Condition::of("level", Test::OneOf(levels.map(str::to_owned).collect()))
 }

@@ -20,9 +20,9 @@ use super::parameters::{moment, timestamp};
 use crate::names::NodeId;
 
 const USUAL_POINTS: u64 = 360;
-const MOST_POINTS: u64 = 2_000;
+const MAX_POINTS: u64 = 2_000;
 /// More than a node keeps of each kind.
-const MOST_SAMPLES: usize = 12_000;
+const MAX_SAMPLES: usize = 12_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(get), Policy::only(Scope::ClusterRead).stateless())
@@ -91,7 +91,7 @@ pub async fn between(
     step_us: u64,
 ) -> MetricsRangeView {
     let (kind, step_us) = resolution(since_us, until_us, step_us, wall_us());
-    let all = store::Query::newest(kind, MOST_SAMPLES);
+    let all = store::Query::newest(kind, MAX_SAMPLES);
     let merged =
         Merged::of(app, nodes, &store::Query { since_us, until_us: until_us.saturating_add(1), ..all }).await;
     let mut steps: BTreeMap<(u64, u64), Vec<&str>> = BTreeMap::new();
@@ -118,7 +118,7 @@ pub async fn between(
 
 /// Returns which samples cover a range, and a step that is a multiple of theirs.
 fn resolution(since_us: u64, until_us: u64, step_us: u64, now_us: u64) -> (Kind, u64) {
-    let step_us = step_us.max(until_us.saturating_sub(since_us) / MOST_POINTS).clamp(1, 30 * DAY_US);
+    let step_us = step_us.max(until_us.saturating_sub(since_us) / MAX_POINTS).clamp(1, 30 * DAY_US);
     if step_us < ROLLUP_US && now_us.saturating_sub(since_us) < DAY_US {
         (Kind::Samples, step_us.next_multiple_of(SAMPLE_US))
     } else {

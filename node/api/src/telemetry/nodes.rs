@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use shop::Code;
 use shop::cluster::{self, NodeRecord};
 use shopnode_api_types::Reference;
-use shopnode_cluster::peers::Searched;
+use shopnode_cluster::peers::SearchResult;
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::store::{Count, Query, SEARCH_LIMIT, Wanted, text_of};
 use tokio::time::{Instant, timeout_at};
@@ -85,7 +85,7 @@ impl Merged {
         self.gather(nodes, |node| app.cluster.search(node, query)).await;
     }
 
-    async fn gather<F: Future<Output = Searched>>(&mut self, nodes: &[u64], search: impl Fn(u64) -> F) {
+    async fn gather<F: Future<Output = SearchResult>>(&mut self, nodes: &[u64], search: impl Fn(u64) -> F) {
         let now = Instant::now();
         let deadline = (*self.began.get_or_insert(now) + ALL_QUERIES).max(now + LAST_QUERY);
         let nodes = nodes.iter().copied().filter(|node| !self.failed.contains(node));

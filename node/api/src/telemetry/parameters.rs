@@ -11,7 +11,7 @@ use utoipa::IntoParams;
 
 use crate::names::{Nameable, NodeId};
 
-const MOST_RECORDS: usize = 1_000;
+const MAX_RECORDS: usize = 1_000;
 
 /// The parameters shared by log and trace searches.
 #[derive(Debug, Clone, Default, Deserialize, IntoParams)]
@@ -45,7 +45,7 @@ impl SearchQuery {
     /// Returns the query without the conditions of [`SearchQuery::subjects`].
     pub fn read(&self, kind: Kind) -> Result<Query, Problem> {
         let limit = self.limit.unwrap_or(100);
-        if !(1..=MOST_RECORDS).contains(&limit) {
+        if !(1..=MAX_RECORDS).contains(&limit) {
             return Err(invalid("limit", &limit.to_string(), "a number from 1 to 1000"));
         }
         let mut query = Query::newest(kind, limit);

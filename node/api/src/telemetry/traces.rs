@@ -21,7 +21,7 @@ use super::tree::connect;
 /// The spans with which a piece of work begins.
 pub const BEGINNINGS: [&str; 5] = ["http.request", "job", "notification", "payment", "text_message"];
 /// The maximum number of spans that one node adds to a result.
-const MOST_SPANS: usize = 5_000;
+const MAX_SPANS: usize = 5_000;
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::LogsRead).stateless();
@@ -138,14 +138,13 @@ pub async fn find(app: &App, id: &str) -> Result<TraceView, Problem> {
 
 /// Returns those of these traces of which any node has a span. `merged` knows which nodes are missing.
 pub async fn whole(app: &App, ids: Vec<String>, merged: &mut Merged) -> Result<Vec<TraceView>, Problem> {
-    let (conditions, wanted) =
-        (vec![Condition::of("trace_id", Test::OneOf(ids))], Wanted::Oldest(MOST_SPANS));
+    let (conditions, wanted) = (vec![Condition::of("trace_id", Test::OneOf(ids))], Wanted::Oldest(MAX_SPANS));
     let nodes = members(app, None)?;
     merged
         .add(app, &nodes, &store::Query { conditions, wanted, ..store::Query::newest(Kind::Spans, 0) })
         .await;
     let has_more =
-        |node: &u64| merged.records.iter().filter(|record| record.node == *node).count() >= MOST_SPANS;
+        |node: &u64| merged.records.iter().filter(|record| record.node == *node).count() >= MAX_SPANS;
     merged.missing.extend(
         nodes
             .into_iter()

@@ -209,18 +209,18 @@ mod tests {
     use serde_json::json;
     use shop::user::{Scope, Scopes};
 
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[tokio::test]
     async fn nobody_sets_the_app_of_a_client_that_may_do_more() {
-        let bench = Bench::new();
-        bench.core.active_version.store(8, Ordering::Relaxed);
-        let (id, _) = bench.client("*");
+        let harness = Harness::new();
+        harness.core.active_version.store(8, Ordering::Relaxed);
+        let (id, _) = harness.client("*");
         let line = format!("PUT /admin/v1/clients/{id}/app");
         let body = json!({"redirect_uris": ["https://app.example/cb"]}).to_string();
-        let key = bench.key(None, Scopes::of(&[Scope::ClientsWrite]));
-        let answer = bench.call(&line, &[&format!("authorization: Bearer {key}")], &body).await;
+        let key = harness.key(None, Scopes::of(&[Scope::ClientsWrite]));
+        let answer = harness.call(&line, &[&format!("authorization: Bearer {key}")], &body).await;
         assert_eq!(answer.verdict(), (403, "forbidden".to_owned()));
-        bench.admin(&line, &[], &body).await.expect(200);
+        harness.admin(&line, &[], &body).await.expect(200);
     }
 }

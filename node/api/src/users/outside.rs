@@ -17,7 +17,7 @@ use shop::user::{
 use shop::{Code, Timestamp};
 use shopnode_gateway::cookies::{self, set_cookie};
 use shopnode_gateway::{Call, ClientAddress, Problem, unexpected};
-use shopnode_integrations::openid::{OpenId, OutsidePerson};
+use shopnode_integrations::openid::{ExternalIdentity, OpenId};
 
 use super::session::{check_is_on, user_agent};
 use crate::outside::{Returned, arrive, opened_cookie, sealed_cookie, short};
@@ -54,7 +54,7 @@ pub async fn begin(
 /// it at the provider.
 pub async fn finish(call: &Call, address: ClientAddress, returned: &Returned) -> Result<Arrival, Problem> {
     let arrived = arrive::<String>(call, address, provider(call)?, cookies::PROVIDER, returned).await?;
-    let (OutsidePerson { account, email }, next) = arrived;
+    let (ExternalIdentity { account, email }, next) = arrived;
     let command = SignInWithAccount { account, user_agent: Private(user_agent(&call.headers)) };
     let done = match call.carry_on(command).await {
         Err(problem) if problem.code() == Code::NotFound => {

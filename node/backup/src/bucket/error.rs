@@ -9,7 +9,7 @@ use shopnode_base::config::BucketUrl;
 /// The most characters of a server's message that an error shows.
 const MAX_DETAIL_CHARS: usize = 240;
 /// The most causes of an error that are read.
-const MOST_CAUSES: usize = 16;
+const MAX_CAUSES: usize = 16;
 
 /// The action that failed, the object, and the reason.
 #[derive(Debug, thiserror::Error)]
@@ -161,7 +161,7 @@ impl Causes {
     fn of(error: &object_store::Error) -> Causes {
         let mut causes = Causes { texts: Vec::new(), kind: None };
         let mut next: Option<&(dyn Error + 'static)> = Some(error);
-        while let Some(error) = next.filter(|_| causes.texts.len() < MOST_CAUSES) {
+        while let Some(error) = next.filter(|_| causes.texts.len() < MAX_CAUSES) {
             causes.texts.push(error.to_string());
             let kind = error.downcast_ref::<HttpError>().map(HttpError::kind);
             causes.kind = causes.kind.or(kind);

@@ -39,7 +39,7 @@ use error::Reason;
 use upload::Upload;
 
 /// The most objects that a list may have. A longer list is a bucket with other uses.
-const MOST_OBJECTS: usize = 100_000;
+const MAX_OBJECTS: usize = 100_000;
 /// The number of manifests that are read at once.
 const HEADS_AT_ONCE: usize = 8;
 
@@ -155,7 +155,7 @@ impl Bucket {
             let (mut all, mut seen) = (Vec::new(), 0);
             while let Some(object) = objects.try_next().await? {
                 seen += 1;
-                if seen > MOST_OBJECTS {
+                if seen > MAX_OBJECTS {
                     return Ok(None);
                 }
                 // Objects with a longer path are not backups of this shop.
@@ -169,7 +169,7 @@ impl Bucket {
             Ok(Some(all))
         };
         let Some(mut all) = self.wait("list", &self.url, listed)? else {
-            return Err(BucketError::new("list", &self.url, Reason::TooManyObjects(MOST_OBJECTS)).into());
+            return Err(BucketError::new("list", &self.url, Reason::TooManyObjects(MAX_OBJECTS)).into());
         };
         all.sort();
         Ok(all)

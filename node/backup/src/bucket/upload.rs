@@ -11,7 +11,7 @@ use super::error::{BucketError, Reason};
 /// The size of a part. S3 accepts 5 MiB to 5 GiB.
 const PART_BYTES: usize = 16 * 1024 * 1024;
 /// The most parts that S3 accepts. It limits a backup to 156 GiB.
-const MOST_PARTS: usize = 10_000;
+const MAX_PARTS: usize = 10_000;
 /// The most parts in flight. With the part being filled, this limits memory to 48 MiB.
 const AT_ONCE: usize = 2;
 
@@ -64,11 +64,11 @@ impl Upload {
     }
 
     fn send_part(&mut self) -> Result<(), BucketError> {
-        if self.sent_parts == MOST_PARTS {
+        if self.sent_parts == MAX_PARTS {
             return Err(BucketError::new(
                 "write",
                 &self.object.url,
-                Reason::TooLarge(PART_BYTES * MOST_PARTS),
+                Reason::TooLarge(PART_BYTES * MAX_PARTS),
             ));
         }
         self.wait_for_fewer_than(AT_ONCE)?;

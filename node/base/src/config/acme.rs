@@ -13,7 +13,7 @@ use super::unset;
 /// The production directory of Let's Encrypt (<https://letsencrypt.org/docs/acme-protocol-updates/>).
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 /// The most names of one certificate at Let's Encrypt (<https://letsencrypt.org/docs/rate-limits/>).
-const MOST_NAMES: usize = 100;
+const MAX_NAMES: usize = 100;
 
 /// The authority, and what to order from it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -110,11 +110,11 @@ impl Acme {
                 "is not a host name like shop.example; for wildcards and IP addresses, use certificate files";
             problems.value(&format!("{section}.names"), format_args!("contains {name:?}, which {text}"));
         }
-        if self.names.len() > MOST_NAMES {
+        if self.names.len() > MAX_NAMES {
             let count = self.names.len();
             problems.value(
                 &format!("{section}.names"),
-                format_args!("has {count} names, but the maximum is {MOST_NAMES}"),
+                format_args!("has {count} names, but the maximum is {MAX_NAMES}"),
             );
         }
         if let Some(contact) = &self.contact

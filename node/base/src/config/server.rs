@@ -147,7 +147,7 @@ impl Http {
 }
 
 /// The number of addresses in `cluster.seeds`.
-const MOST_SEEDS: usize = 16;
+const MAX_SEEDS: usize = 16;
 
 /// The cluster's name, and this node's address for its peers.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -183,10 +183,10 @@ impl Cluster {
                 problems.value(key, format_args!("must be HOST:PORT, got {address:?}"));
             }
         }
-        if self.seeds.len() > MOST_SEEDS {
+        if self.seeds.len() > MAX_SEEDS {
             problems.value(
                 "cluster.seeds",
-                format_args!("has {} addresses, but the maximum is {MOST_SEEDS}", self.seeds.len()),
+                format_args!("has {} addresses, but the maximum is {MAX_SEEDS}", self.seeds.len()),
             );
         }
     }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use net::NodeId;
 
 /// A clock that is further from the median of all clocks is wrong.
-pub const MOST_OFFSET_MS: u64 = 5_000;
+pub const MAX_OFFSET_MS: u64 = 5_000;
 /// The smallest number of clocks, this node's own included, that can show which clock is wrong.
 pub const FEWEST_CLOCKS: usize = 3;
 
@@ -65,13 +65,13 @@ pub fn compare(readings: &[Reading]) -> Option<Comparison> {
     let error_ms = readings.iter().map(|reading| reading.error_ms).max().unwrap_or(0);
     let from_median = |offset: i64| offset.abs_diff(median);
     let is_right = |reading: &&Reading| {
-        from_median(reading.ahead_ms).saturating_add(reading.error_ms + error_ms) <= MOST_OFFSET_MS
+        from_median(reading.ahead_ms).saturating_add(reading.error_ms + error_ms) <= MAX_OFFSET_MS
     };
     let mut right: Vec<&Reading> = readings.iter().filter(is_right).collect();
     right.sort_by_key(|reading| from_median(reading.ahead_ms));
     Some(Comparison {
         ahead_ms: median.saturating_neg(),
-        is_wrong: from_median(0) > MOST_OFFSET_MS.saturating_add(error_ms),
+        is_wrong: from_median(0) > MAX_OFFSET_MS.saturating_add(error_ms),
         right: right.into_iter().map(|reading| reading.node).collect(),
     })
 }

@@ -19,7 +19,7 @@ use raft::{Role, Status};
 use tokio::time::{Instant, sleep};
 
 pub use self::clocks::Clocks;
-pub use self::compare::MOST_OFFSET_MS;
+pub use self::compare::MAX_OFFSET_MS;
 use shopnode_base::clock::SystemClock;
 use shopnode_telemetry::Metrics;
 
@@ -96,7 +96,7 @@ impl ClockSkewWatch {
     /// Logs a step of the machine's wall clock. The node's own clock does not follow such a step.
     fn log_step(&mut self) {
         let stepped_ms = self.clock.stepped_ms();
-        let is_off = stepped_ms.unsigned_abs() > MOST_OFFSET_MS;
+        let is_off = stepped_ms.unsigned_abs() > MAX_OFFSET_MS;
         if is_off && !self.logged_step {
             tracing::warn!(
                 stepped_ms,

@@ -11,7 +11,7 @@ use net::{BoxFuture, CertificateRequest, ClusterId, Registrar};
 use sha2::{Digest, Sha256};
 use shop::cluster::{self, NodeRecord, RedeemJoinToken};
 use shop::codes::Code;
-use shop::{Actor, Levels, Outcome, Rejection};
+use shop::{Actor, Outcome, Rejection, VersionRange};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
@@ -66,7 +66,7 @@ impl JoinServer {
         }
         let active = raft::active_version(&self.store.view())?;
         if !request.levels.has(active) {
-            let Levels { least, most } = request.levels;
+            let VersionRange { least, most } = request.levels;
             let detail = format!(
                 "the cluster's active version is {active}, but shopnode {} supports {least} to {most}: \
                  install the version that the cluster's nodes run ({})",

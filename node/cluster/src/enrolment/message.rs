@@ -9,7 +9,7 @@ use net::ClusterId;
 use serde::{Deserialize, Serialize};
 use shop::cluster::NodeInfo;
 use shop::ids::JoinTokenId;
-use shop::{LEVELS, Levels};
+use shop::{VERSIONS, VersionRange};
 use zeroize::Zeroize;
 
 const VERSION: u8 = 1;
@@ -29,12 +29,12 @@ pub struct Request {
     pub info: NodeInfo,
     /// The levels that its program supports. They follow the other fields on the wire.
     #[serde(skip, default = "own_levels")]
-    pub levels: Levels,
+    pub levels: VersionRange,
 }
 
 /// Returns the levels that a request has until its end was read.
-fn own_levels() -> Levels {
-    LEVELS
+fn own_levels() -> VersionRange {
+    VERSIONS
 }
 
 impl Drop for Request {
@@ -112,7 +112,7 @@ impl Request {
         match bytes.split_first() {
             Some((&WITH_LEVELS, body)) => {
                 let (mut request, levels) =
-                    storage::decode::<(Self, Levels)>(body).map_err(|_| MessageError::Damaged)?;
+                    storage::decode::<(Self, VersionRange)>(body).map_err(|_| MessageError::Damaged)?;
                 request.levels = levels;
                 Ok(request)
             }
@@ -144,7 +144,7 @@ pub fn decode<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, Message
 
 #[cfg(test)]
 mod tests {
-    use shop::Levels;
+    use shop::VersionRange;
     use shop::cluster::NodeInfo;
     use shop::ids::JoinTokenId;
 
@@ -169,7 +169,7 @@ mod tests {
             cluster: [3; 16],
             certificate_request: vec![4, 5],
             info: info(),
-            levels: Levels { least: 3, most: 4 },
+            levels: VersionRange { least: 3, most: 4 },
         };
         let expect =
             [&[2][..], &[1; 16], &[2; 32], &[3; 16], &[2, 4, 5], b"\x01b\x01z\x03h:1\x03h:2\x011\x03\x04"]

@@ -24,7 +24,7 @@ pub use self::gossip_view::GossipView;
 use shopnode_base::terms::{STORE, SUBMIT_TIMEOUT};
 
 use crate::autopilot::Autopilot;
-use crate::peers::membership::{ChangeRefused, MembershipChange, ORDER_LIMIT};
+use crate::peers::membership::{ChangeRejected, MembershipChange, ORDER_LIMIT};
 use crate::replica::Replica;
 
 /// How long a change waits for a leader. It covers several elections, and a client without a quorum gets an answer
@@ -88,7 +88,7 @@ impl Membership {
     /// # Errors
     /// When the change was rejected, or `outcome_unknown` when it may have been executed. Repeating a change does no
     /// harm.
-    pub async fn order(&self, order: MembershipChange, deadline: Instant) -> Result<(), ChangeRefused> {
+    pub async fn order(&self, order: MembershipChange, deadline: Instant) -> Result<(), ChangeRejected> {
         let began = Instant::now();
         let deadline = deadline.min(began + ORDER_LIMIT);
         let search_until = deadline.min(began + SEARCH_LIMIT);
@@ -104,7 +104,7 @@ impl Membership {
                         order.execute(&self.replica.host, deadline).await
                     }
                     Some(leader) => order.send(&self.replica.peers, leader, deadline).await,
-                    None => Err(ChangeRefused::not_leader(None)),
+                    None => Err(ChangeRejected::not_leader(None)),
                 }
             };
             let result = tokio::select! {
@@ -112,14 +112,14 @@ impl Membership {
                 result = taken => result,
                 () = self.out_of_touch() => {
                     let detail = "this node lost contact with the cluster before the leader confirmed the change";
-                    Err(ChangeRefused::new(Code::OutcomeUnknown, detail))
+                    Err(ChangeRejected::new(Code::OutcomeUnknown, detail))
                 }
             };
             match result {
                 Err(refusal) if refusal.code == Code::NotLeader => {
                     if Instant::now() + RETRY_AFTER >= search_until {
                         let detail = "no leader accepted the change in time; nothing was changed";
-                        return Err(ChangeRefused::new(Code::NoQuorum, detail));
+                        return Err(ChangeRejected::new(Code::NoQuorum, detail));
                     }
                     hint = refusal.leader.filter(|leader| *leader != self.node);
                     sleep(RETRY_AFTER).await;
@@ -134,13 +134,13 @@ impl Membership {
     ///
     /// # Errors
     /// When the node does not vote, does not answer, or does not become the leader.
-    pub async fn confirm_clock(&self, node: NodeId, deadline: Instant) -> Result<(), ChangeRefused> {
+    pub async fn confirm_clock(&self, node: NodeId, deadline: Instant) -> Result<(), ChangeRejected> {
         let status = self.replica.host.status();
         match status.members.iter().find(|member| member.id == node) {
-            None => return Err(ChangeRefused::new(Code::MemberUnknown, format!("there is no node {node}"))),
+            None => return Err(ChangeRejected::new(Code::MemberUnknown, format!("there is no node {node}"))),
             Some(member) if !member.voter => {
                 let detail = format!("node {node} is not a voter, so it cannot become the leader");
-                return Err(ChangeRefused::new(Code::MemberNotVoter, detail));
+                return Err(ChangeRejected::new(Code::MemberNotVoter, detail));
             }
             Some(_) => {}
         }
@@ -149,7 +149,7 @@ impl Membership {
         } else {
             let told = self.replica.peers.confirm_clock(node, deadline).await;
             told.map_err(|error| {
-                ChangeRefused::new(
+                ChangeRejected::new(
                     Code::MemberSilent,
                     format!("node {node} did not receive the confirmation: {error}"),
                 )

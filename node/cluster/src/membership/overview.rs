@@ -139,7 +139,7 @@ mod tests {
 
     use super::{Reports, common_index, digest, state};
     use crate::peers::{
-        CertificateExpiry, Condition, DigestAt, OutsideServices, Program, Report, Unanswered,
+        CertificateExpiry, Condition, DigestAt, ExternalServices, Release, Report, Unanswered,
     };
     use crate::view::NodeState;
 
@@ -155,7 +155,7 @@ mod tests {
             works: true,
             unready: Vec::new(),
             load_per_mille: 0,
-            services: OutsideServices::default(),
+            services: ExternalServices::default(),
             disk: None,
             certificates: CertificateExpiry::default(),
         };
@@ -167,7 +167,7 @@ mod tests {
             applied_index: 9,
             silence_ms: Some(1),
             digests: digests.collect(),
-            program: Program::default(),
+            program: Release::default(),
         }
     }
 

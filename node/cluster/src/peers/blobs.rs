@@ -31,7 +31,7 @@ use super::{Peers, kind};
 
 const VERSION: u8 = 1;
 /// The largest number of hashes in a request or an answer.
-pub const MOST_HASHES: usize = 1_000;
+pub const MAX_HASHES: usize = 1_000;
 const PIECE_BYTES: usize = 256 * 1024;
 /// How long a transfer may stand still before it fails.
 const STALL: Duration = Duration::from_millis(1_800);
@@ -135,7 +135,7 @@ impl BlobServer {
     /// Answers with a page of this node's blobs.
     pub(super) fn list(&self, question: &[u8]) -> Result<Bytes, String> {
         let after = hashes_in(question).ok_or("unknown format of a blob request")?;
-        Ok(hashes_after(&self.store.list(after.first().copied(), MOST_HASHES)))
+        Ok(hashes_after(&self.store.list(after.first().copied(), MAX_HASHES)))
     }
 
     /// Stores a blob that a peer sends. If the channel is dropped, the peer knows that the blob was not stored.
@@ -234,7 +234,7 @@ fn hashes_after(hashes: &[BlobHash]) -> Bytes {
 fn hashes_in(body: &[u8]) -> Option<Vec<BlobHash>> {
     let (&VERSION, rest) = body.split_first()? else { return None };
     let (hashes, rest) = rest.as_chunks::<32>();
-    (rest.is_empty() && hashes.len() <= MOST_HASHES).then(|| hashes.iter().copied().map(BlobHash).collect())
+    (rest.is_empty() && hashes.len() <= MAX_HASHES).then(|| hashes.iter().copied().map(BlobHash).collect())
 }
 
 fn giving(hash: BlobHash, length: usize) -> Bytes {
@@ -271,7 +271,7 @@ fn bounded(length: &[u8]) -> Option<usize> {
 mod tests {
     use storage::{BlobHash, MAX_BLOB_BYTES};
 
-    use super::{MOST_HASHES, given, giving, hashes_after, hashes_in, taken, taken_length};
+    use super::{MAX_HASHES, given, giving, hashes_after, hashes_in, taken, taken_length};
 
     #[test]
     fn the_bytes_are_pinned() {
@@ -290,7 +290,7 @@ mod tests {
     #[test]
     fn strange_bytes_are_refused() {
         let hash = BlobHash([1; 32]);
-        let long = hashes_after(&vec![hash; MOST_HASHES + 1]);
+        let long = hashes_after(&vec![hash; MAX_HASHES + 1]);
         for strange in [&[][..], &[2], &[1, 1], &hashes_after(&[hash])[..32], &long] {
             assert_eq!(hashes_in(strange), None);
         }

@@ -41,33 +41,33 @@ pub enum MembershipChange {
 
 /// The reason why a change was not executed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ChangeRefused {
+pub struct ChangeRejected {
     pub code: Code,
     pub detail: String,
     /// The current leader, with [`Code::NotLeader`].
     pub leader: Option<NodeId>,
 }
 
-impl ChangeRefused {
-    pub fn new(code: Code, detail: impl Into<String>) -> ChangeRefused {
-        ChangeRefused { code, detail: detail.into(), leader: None }
+impl ChangeRejected {
+    pub fn new(code: Code, detail: impl Into<String>) -> ChangeRejected {
+        ChangeRejected { code, detail: detail.into(), leader: None }
     }
 
-    pub(crate) fn not_leader(leader: Option<NodeId>) -> ChangeRefused {
-        ChangeRefused { leader, ..ChangeRefused::new(Code::NotLeader, "this node is not the leader") }
+    pub(crate) fn not_leader(leader: Option<NodeId>) -> ChangeRejected {
+        ChangeRejected { leader, ..ChangeRejected::new(Code::NotLeader, "this node is not the leader") }
     }
 }
 
-impl From<MembershipError> for ChangeRefused {
-    fn from(error: MembershipError) -> ChangeRefused {
+impl From<MembershipError> for ChangeRejected {
+    fn from(error: MembershipError) -> ChangeRejected {
         match error {
-            MembershipError::Submit(SubmitError::NotLeader { leader }) => ChangeRefused::not_leader(leader),
+            MembershipError::Submit(SubmitError::NotLeader { leader }) => ChangeRejected::not_leader(leader),
             MembershipError::Submit(SubmitError::Stopped) => {
-                ChangeRefused::new(Code::NotReady, "the leader is stopping")
+                ChangeRejected::new(Code::NotReady, "the leader is stopping")
             }
             error => {
                 let code = Code::find(error.code()).unwrap_or(Code::MembershipRefused);
-                ChangeRefused::new(code, error.to_string())
+                ChangeRejected::new(code, error.to_string())
             }
         }
     }
@@ -75,7 +75,7 @@ impl From<MembershipError> for ChangeRefused {
 
 impl MembershipChange {
     /// Executes the change on this node, which must be the leader.
-    pub(crate) async fn execute(self, host: &Host, deadline: Instant) -> Result<(), ChangeRefused> {
+    pub(crate) async fn execute(self, host: &Host, deadline: Instant) -> Result<(), ChangeRejected> {
         let done = match self {
             MembershipChange::Promote { node, max_lag } => host.promote(node, max_lag, deadline).await,
             MembershipChange::Demote { node } => host.demote(node, deadline).await,
@@ -84,7 +84,7 @@ impl MembershipChange {
             MembershipChange::Transfer { to: Some(to) } => host.transfer_leader(to, deadline).await,
             MembershipChange::Transfer { to: None } => host.hand_over(deadline).await.map(drop),
         };
-        done.map_err(ChangeRefused::from)
+        done.map_err(ChangeRejected::from)
     }
 
     /// Sends the change to `leader`, and returns its answer.
@@ -93,15 +93,15 @@ impl MembershipChange {
         peers: &Peers,
         leader: NodeId,
         deadline: Instant,
-    ) -> Result<(), ChangeRefused> {
+    ) -> Result<(), ChangeRejected> {
         let remaining = deadline.saturating_duration_since(Instant::now());
         let answer = peers.order(leader, self.encode(remaining), deadline).await;
         match answer {
             Ok(answer) => decode_answer(answer),
             // The change was never sent. The caller may soon know another leader.
-            Err(NetError::Unreachable { .. }) => Err(ChangeRefused::not_leader(None)),
-            Err(NetError::Refused { why, .. }) => Err(ChangeRefused::new(Code::NotReady, why)),
-            Err(error) => Err(ChangeRefused::new(Code::OutcomeUnknown, error.to_string())),
+            Err(NetError::Unreachable { .. }) => Err(ChangeRejected::not_leader(None)),
+            Err(NetError::Refused { why, .. }) => Err(ChangeRejected::new(Code::NotReady, why)),
+            Err(error) => Err(ChangeRejected::new(Code::OutcomeUnknown, error.to_string())),
         }
     }
 
@@ -148,7 +148,7 @@ pub(crate) async fn serve(host: &Host, body: Bytes) -> Result<Bytes, String> {
     Ok(encode_answer(&done))
 }
 
-fn encode_answer(done: &Result<(), ChangeRefused>) -> Bytes {
+fn encode_answer(done: &Result<(), ChangeRejected>) -> Bytes {
     let mut out = BytesMut::new();
     out.put_u8(VERSION);
     match done {
@@ -168,12 +168,12 @@ fn encode_answer(done: &Result<(), ChangeRefused>) -> Bytes {
     out.freeze()
 }
 
-fn decode_answer(body: Bytes) -> Result<(), ChangeRefused> {
-    let strange = || ChangeRefused::new(Code::OutcomeUnknown, "unknown format of the leader's response");
+fn decode_answer(body: Bytes) -> Result<(), ChangeRejected> {
+    let strange = || ChangeRejected::new(Code::OutcomeUnknown, "unknown format of the leader's response");
     read_answer(body).unwrap_or_else(|| Err(strange()))
 }
 
-fn read_answer(mut body: Bytes) -> Option<Result<(), ChangeRefused>> {
+fn read_answer(mut body: Bytes) -> Option<Result<(), ChangeRejected>> {
     if body.try_get_u8().ok()? != VERSION {
         return None;
     }
@@ -181,14 +181,14 @@ fn read_answer(mut body: Bytes) -> Option<Result<(), ChangeRefused>> {
         0 => Some(Ok(())),
         1 => {
             let leader = body.try_get_u64().ok()?;
-            Some(Err(ChangeRefused::not_leader(Some(leader).filter(|leader| *leader != 0))))
+            Some(Err(ChangeRejected::not_leader(Some(leader).filter(|leader| *leader != 0))))
         }
         2 => {
             let length = usize::from(body.try_get_u8().ok()?);
             let code = (body.len() >= length).then(|| body.split_to(length))?;
             let code =
                 std::str::from_utf8(&code).ok().and_then(Code::find).unwrap_or(Code::MembershipRefused);
-            Some(Err(ChangeRefused::new(code, String::from_utf8_lossy(&body))))
+            Some(Err(ChangeRejected::new(code, String::from_utf8_lossy(&body))))
         }
         _ => None,
     }
@@ -226,14 +226,14 @@ mod tests {
 
     #[test]
     fn the_bytes_of_an_answer_are_pinned() {
-        let check = |done: Result<(), ChangeRefused>, expect: &[u8]| {
+        let check = |done: Result<(), ChangeRejected>, expect: &[u8]| {
             assert_eq!(encode_answer(&done).as_ref(), expect, "{done:?}");
             assert_eq!(decode_answer(Bytes::copy_from_slice(expect)), done);
         };
         check(Ok(()), &[1, 0]);
-        check(Err(ChangeRefused::not_leader(Some(2))), &[1, 1, 0, 0, 0, 0, 0, 0, 0, 2]);
-        check(Err(ChangeRefused::not_leader(None)), &[1, 1, 0, 0, 0, 0, 0, 0, 0, 0]);
-        check(Err(ChangeRefused::new(Code::LastVoter, "why")), b"\x01\x02\x0alast_voterwhy");
+        check(Err(ChangeRejected::not_leader(Some(2))), &[1, 1, 0, 0, 0, 0, 0, 0, 0, 2]);
+        check(Err(ChangeRejected::not_leader(None)), &[1, 1, 0, 0, 0, 0, 0, 0, 0, 0]);
+        check(Err(ChangeRejected::new(Code::LastVoter, "why")), b"\x01\x02\x0alast_voterwhy");
         for strange in [&[][..], &[2, 0], &[1, 3], &[1, 2, 9, b'x']] {
             let answer = decode_answer(Bytes::copy_from_slice(strange)).unwrap_err();
             assert_eq!(answer.code, Code::OutcomeUnknown);
@@ -257,7 +257,7 @@ mod tests {
             MembershipError::Submit(SubmitError::OutcomeUnknown { why: "w" }),
         ];
         for error in all {
-            assert_eq!(ChangeRefused::from(error.clone()).code.as_str(), error.code());
+            assert_eq!(ChangeRejected::from(error.clone()).code.as_str(), error.code());
         }
     }
 }

@@ -32,17 +32,17 @@ use shopnode_base::quarantine::Quarantine;
 use tokio::time::Instant;
 
 use blobs::BlobServer;
-pub use blobs::{MOST_HASHES, put as put_blob};
+pub use blobs::{MAX_HASHES, put as put_blob};
 use forward_batcher::ForwardBatchers;
 use load_cache::LoadCache;
 pub use load_cache::PeerLoad;
-use read::AnswerReads;
-pub use read::{Fields, MOST_ANSWER_BYTES, NotRead, ReadAnswer, ReadQuestion};
-pub use search::Searched;
+use read::ServeReads;
+pub use read::{Fields, MAX_RESPONSE_BYTES, NotRead, ReadRequest, ReadResponse};
+pub use search::SearchResult;
 use service::NodeService;
 use status::{Cache, StatusRequest};
 pub use status::{
-    CertificateExpiry, Condition, DigestAt, OutsideService, OutsideServices, Program, Report, Unanswered,
+    CertificateExpiry, Condition, DigestAt, ExternalService, ExternalServices, Release, Report, Unanswered,
     namesake,
 };
 pub use watch::LiveMembers;
@@ -73,10 +73,10 @@ struct Shared {
     disk_reserve: DiskReserve,
     clock: SystemClock,
     transport: Arc<dyn Transport>,
-    program: Program,
+    program: Release,
     condition: OnceLock<OwnCondition>,
     on_usage: OnceLock<OnUsage>,
-    answer_reads: OnceLock<AnswerReads>,
+    answer_reads: OnceLock<ServeReads>,
     on_compact: OnceLock<OnCompact>,
     on_heartbeat: OnceLock<OnHeartbeat>,
     own_authority: OnceLock<OwnAuthority>,
@@ -93,7 +93,7 @@ impl Peers {
     pub fn new(
         host: Host,
         transport: Arc<dyn Transport>,
-        program: Program,
+        program: Release,
         clock: SystemClock,
         quarantine: Quarantine,
     ) -> Peers {

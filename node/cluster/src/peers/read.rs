@@ -27,14 +27,14 @@ use super::{Peers, kind};
 const VERSION: u8 = 1;
 /// The largest body of an answer. A larger one is left to the sender, so that it does not delay the messages of the
 /// log.
-pub const MOST_ANSWER_BYTES: usize = 1024 * 1024;
+pub const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
 
 /// Header fields, in order.
 pub type Fields = Vec<(Bytes, Bytes)>;
 
 /// A read that is passed on.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ReadQuestion {
+pub struct ReadRequest {
     /// The time that is left until the deadline.
     pub remaining: Duration,
     pub least_index: u64,
@@ -47,7 +47,7 @@ pub struct ReadQuestion {
 
 /// The answer of another node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ReadAnswer {
+pub struct ReadResponse {
     /// The other node's load, in thousandths of its limit.
     pub load_per_mille: u16,
     pub status: u16,
@@ -68,15 +68,15 @@ pub enum NotRead {
 }
 
 /// Answers reads that other nodes pass on. `Err` has the reason for a refusal.
-pub(super) type AnswerReads =
-    Box<dyn Fn(ReadQuestion) -> BoxFuture<'static, Result<ReadAnswer, String>> + Send + Sync>;
+pub(super) type ServeReads =
+    Box<dyn Fn(ReadRequest) -> BoxFuture<'static, Result<ReadResponse, String>> + Send + Sync>;
 
 impl Peers {
     /// Sets the function that answers reads of other nodes. It runs on `runtime`, so that reads do not occupy the
     /// network's threads. Only the first call has an effect.
     pub fn answer_reads<F>(&self, runtime: Handle, answer: F)
     where
-        F: Fn(ReadQuestion) -> BoxFuture<'static, Result<ReadAnswer, String>> + Send + Sync + 'static,
+        F: Fn(ReadRequest) -> BoxFuture<'static, Result<ReadResponse, String>> + Send + Sync + 'static,
     {
         let answer = move |question| {
             let task = runtime.spawn(answer(question));
@@ -95,9 +95,9 @@ impl Peers {
     pub async fn read(
         &self,
         node: NodeId,
-        question: &ReadQuestion,
+        question: &ReadRequest,
         deadline: Instant,
-    ) -> Result<ReadAnswer, NotRead> {
+    ) -> Result<ReadResponse, NotRead> {
         let question =
             question.encode().ok_or_else(|| NotRead::Refused("the request is too long".to_owned()))?;
         let answer = self.call(node, kind::READ, question, deadline).await.map_err(|error| match error {
@@ -105,14 +105,14 @@ impl Peers {
             NetError::Refused { why, .. } => NotRead::Refused(why),
             error => NotRead::Failed(error.to_string()),
         })?;
-        let answer = ReadAnswer::decode(answer)
+        let answer = ReadResponse::decode(answer)
             .ok_or_else(|| NotRead::Refused("unknown format of a read response".to_owned()))?;
         self.0.loads.note_load(node, u32::from(answer.load_per_mille));
         Ok(answer)
     }
 }
 
-impl ReadQuestion {
+impl ReadRequest {
     /// Returns `None` when a field is longer than the format allows.
     fn encode(&self) -> Option<Bytes> {
         let mut out = BytesMut::with_capacity(64 + self.target.len());
@@ -136,7 +136,7 @@ impl ReadQuestion {
     }
 
     /// Returns the read, or `Err` with what is wrong with the bytes.
-    pub(super) fn decode(body: Bytes) -> Result<ReadQuestion, String> {
+    pub(super) fn decode(body: Bytes) -> Result<ReadRequest, String> {
         match body.first() {
             Some(&VERSION) => {}
             version => {
@@ -148,7 +148,7 @@ impl ReadQuestion {
         Self::decode_first(body).ok_or_else(|| "a read request has the wrong length".to_owned())
     }
 
-    fn decode_first(mut body: Bytes) -> Option<ReadQuestion> {
+    fn decode_first(mut body: Bytes) -> Option<ReadRequest> {
         body.advance(1);
         let remaining = Duration::from_millis(u64::from(body.try_get_u32().ok()?));
         let least_index = body.try_get_u64().ok()?;
@@ -160,12 +160,12 @@ impl ReadQuestion {
         };
         let target = take_bytes(&mut body)?;
         let fields = take_fields(&mut body)?;
-        let question = ReadQuestion { remaining, least_index, request, address, target, fields };
+        let question = ReadRequest { remaining, least_index, request, address, target, fields };
         body.is_empty().then_some(question)
     }
 }
 
-impl ReadAnswer {
+impl ReadResponse {
     /// Returns `None` when a field is longer than the format allows.
     pub(super) fn encode(&self) -> Option<Bytes> {
         let mut out = BytesMut::with_capacity(256 + self.body.len());
@@ -174,16 +174,16 @@ impl ReadAnswer {
         out.put_u16(self.status);
         put_fields(&mut out, &self.fields)?;
         out.put_slice(&self.body);
-        (self.body.len() <= MOST_ANSWER_BYTES).then(|| out.freeze())
+        (self.body.len() <= MAX_RESPONSE_BYTES).then(|| out.freeze())
     }
 
-    fn decode(mut body: Bytes) -> Option<ReadAnswer> {
+    fn decode(mut body: Bytes) -> Option<ReadResponse> {
         if body.try_get_u8().ok()? != VERSION {
             return None;
         }
         let (load_per_mille, status) = (body.try_get_u16().ok()?, body.try_get_u16().ok()?);
         let fields = take_fields(&mut body)?;
-        Some(ReadAnswer { load_per_mille, status, fields, body })
+        Some(ReadResponse { load_per_mille, status, fields, body })
     }
 }
 
@@ -217,11 +217,11 @@ mod tests {
 
     use bytes::Bytes;
 
-    use super::{ReadAnswer, ReadQuestion};
+    use super::{ReadRequest, ReadResponse};
 
     #[test]
     fn the_bytes_of_a_question_are_pinned() {
-        let question = |address: &str| ReadQuestion {
+        let question = |address: &str| ReadRequest {
             remaining: Duration::from_millis(258),
             least_index: 3,
             request: [7; 16],
@@ -234,20 +234,20 @@ mod tests {
         let check = |address: &str, middle: &[u8]| {
             let bytes = [&head[..], middle, &tail].concat();
             assert_eq!(question(address).encode().unwrap(), bytes);
-            assert_eq!(ReadQuestion::decode(bytes.clone().into()), Ok(question(address)));
+            assert_eq!(ReadRequest::decode(bytes.clone().into()), Ok(question(address)));
             for end in 0..bytes.len() {
-                assert!(ReadQuestion::decode(bytes[..end].to_vec().into()).is_err(), "{end}");
+                assert!(ReadRequest::decode(bytes[..end].to_vec().into()).is_err(), "{end}");
             }
-            assert!(ReadQuestion::decode([&bytes[..], &[0]].concat().into()).is_err());
+            assert!(ReadRequest::decode([&bytes[..], &[0]].concat().into()).is_err());
         };
         check("192.0.2.1", &[4, 192, 0, 2, 1]);
         check("::2", &[6, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2]);
-        assert!(ReadQuestion::decode(Bytes::from_static(&[2])).unwrap_err().contains("version"));
+        assert!(ReadRequest::decode(Bytes::from_static(&[2])).unwrap_err().contains("version"));
     }
 
     #[test]
     fn the_bytes_of_an_answer_are_pinned() {
-        let answer = ReadAnswer {
+        let answer = ReadResponse {
             load_per_mille: 258,
             status: 200,
             fields: vec![(Bytes::from_static(b"n"), Bytes::new())],
@@ -255,17 +255,17 @@ mod tests {
         };
         let bytes = [1, 1, 2, 0, 200, 0, 1, 0, 1, b'n', 0, 0, b'{', b'}'];
         assert_eq!(answer.encode().unwrap().as_ref(), bytes);
-        assert_eq!(ReadAnswer::decode(Bytes::copy_from_slice(&bytes)), Some(answer));
-        assert_eq!(ReadAnswer::decode(Bytes::from_static(&[2])), None);
-        assert_eq!(ReadAnswer::decode(Bytes::from_static(&[1, 0, 0, 0, 200, 0, 1])), None);
+        assert_eq!(ReadResponse::decode(Bytes::copy_from_slice(&bytes)), Some(answer));
+        assert_eq!(ReadResponse::decode(Bytes::from_static(&[2])), None);
+        assert_eq!(ReadResponse::decode(Bytes::from_static(&[1, 0, 0, 0, 200, 0, 1])), None);
     }
 
     #[test]
     fn what_is_too_long_is_not_sent() {
         let field = (Bytes::from_static(b"n"), Bytes::from(vec![b'v'; 70_000]));
-        let answer = ReadAnswer { load_per_mille: 0, status: 200, fields: vec![field], body: Bytes::new() };
+        let answer = ReadResponse { load_per_mille: 0, status: 200, fields: vec![field], body: Bytes::new() };
         assert_eq!(answer.encode(), None);
-        let body = Bytes::from(vec![0; super::MOST_ANSWER_BYTES + 1]);
-        assert_eq!(ReadAnswer { fields: Vec::new(), body, ..answer }.encode(), None);
+        let body = Bytes::from(vec![0; super::MAX_RESPONSE_BYTES + 1]);
+        assert_eq!(ReadResponse { fields: Vec::new(), body, ..answer }.encode(), None);
     }
 }

@@ -1,6 +1,6 @@
 //! Searches the logs, spans and samples that a node keeps.
 //!
-//! The request is a version byte and a [`Query`] as JSON. The response is a [`Searched`] as JSON.
+//! The request is a version byte and a [`Query`] as JSON. The response is a [`SearchResult`] as JSON.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ const VERSION: u8 = 1;
 const PATIENCE: Duration = Duration::from_millis(750);
 
 /// What a node has found, or why not. The reason continues "node 2 …".
-pub type Searched = Result<Found, String>;
+pub type SearchResult = Result<Found, String>;
 
 impl Peers {
     /// Lets all nodes search this node's store. Only the first call has an effect.
@@ -26,7 +26,7 @@ impl Peers {
     }
 
     /// Searches at `node`, which may be this one.
-    pub async fn search(&self, node: NodeId, query: &Query) -> Searched {
+    pub async fn search(&self, node: NodeId, query: &Query) -> SearchResult {
         if node == self.node() {
             return self.0.search(query.clone()).await;
         }
@@ -47,7 +47,7 @@ impl Peers {
 }
 
 impl Shared {
-    async fn search(&self, query: Query) -> Searched {
+    async fn search(&self, query: Query) -> SearchResult {
         self.telemetry
             .get()
             .ok_or("stores no logs or traces: its telemetry.keep_mb is 0")?
@@ -71,7 +71,7 @@ pub(super) async fn answer(shared: &Shared, body: &[u8]) -> Result<Bytes, String
 mod tests {
     use shopnode_telemetry::store::{Condition, Count, Found, Kind, Query, Test, Wanted};
 
-    use super::{Searched, encode};
+    use super::{SearchResult, encode};
 
     fn json(value: impl serde::Serialize) -> String {
         serde_json::to_string(&value).unwrap()
@@ -93,7 +93,7 @@ mod tests {
         assert_eq!(json(tests), r#"[{"Contains":""},{"ContainsAnyCase":""},{"Matches":""}]"#);
         assert_eq!(json(Test::Between(1.0, 2.0)), r#"{"Between":[1.0,2.0]}"#);
         let counts = vec![Count { values: Vec::new(), step: 2, records: 3 }];
-        let found: Searched = Ok(Found { records: vec![(1, "{}".into())], counts, is_cut: true });
+        let found: SearchResult = Ok(Found { records: vec![(1, "{}".into())], counts, is_cut: true });
         let golden =
             r#"{"Ok":{"records":[[1,"{}"]],"counts":[{"values":[],"step":2,"records":3}],"is_cut":true}}"#;
         assert_eq!(json(found), golden);

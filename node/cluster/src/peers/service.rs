@@ -18,7 +18,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::time::Instant;
 use tracing::{Instrument, info_span};
 
-use super::read::ReadQuestion;
+use super::read::ReadRequest;
 use super::status::StatusRequest;
 use super::submit::{Answer, Request};
 use super::{Shared, authority, clock, compact, forward_batcher, heartbeat, kind, membership, search};
@@ -187,7 +187,7 @@ impl Service for NodeService {
                 }
                 kind::ORDER => membership::serve(&shared.host, body).await,
                 kind::READ => {
-                    let question = ReadQuestion::decode(body)?;
+                    let question = ReadRequest::decode(body)?;
                     let answer = shared.answer_reads.get().ok_or("this node is not serving yet")?;
                     answer(question).await?.encode().ok_or_else(|| "the response is too long".to_owned())
                 }

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use net::{GroupId, NodeId, QuicTransport};
 use raft::Host;
 use serde::{Deserialize, Serialize};
-use shop::{LEVELS, Levels, Timestamp};
+use shop::{Timestamp, VERSIONS, VersionRange};
 use shopnode_base::disk_space::DiskSpace;
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -61,7 +61,7 @@ pub struct Condition {
     pub load_per_mille: u32,
     /// Reported since version 3.
     #[serde(skip)]
-    pub services: OutsideServices,
+    pub services: ExternalServices,
     /// Reported since version 4. `None` if the node does not report it.
     #[serde(skip)]
     pub disk: Option<DiskSpace>,
@@ -82,7 +82,7 @@ pub struct CertificateExpiry {
 /// The outside services that a node is configured for. Other nodes do the work that needs a service which this node
 /// lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OutsideServices {
+pub struct ExternalServices {
     pub cards: bool,
     pub mail: bool,
     pub sms: bool,
@@ -92,31 +92,31 @@ pub struct OutsideServices {
 
 /// An outside service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum OutsideService {
+pub enum ExternalService {
     Cards,
     Mail,
     Sms,
     Certificates,
 }
 
-impl OutsideServices {
+impl ExternalServices {
     /// Returns the services that the node lacks.
-    pub fn lacking(self) -> impl Iterator<Item = OutsideService> {
+    pub fn lacking(self) -> impl Iterator<Item = ExternalService> {
         [
-            (self.cards, OutsideService::Cards),
-            (self.mail, OutsideService::Mail),
-            (self.sms, OutsideService::Sms),
-            (self.certificates, OutsideService::Certificates),
+            (self.cards, ExternalService::Cards),
+            (self.mail, ExternalService::Mail),
+            (self.sms, ExternalService::Sms),
+            (self.certificates, ExternalService::Certificates),
         ]
         .into_iter()
         .filter_map(|(has, service)| (!has).then_some(service))
     }
 }
 
-impl Default for OutsideServices {
+impl Default for ExternalServices {
     /// The services of a node that does not report them. It may have all of them, but its program orders no certificates.
-    fn default() -> OutsideServices {
-        OutsideServices { cards: true, mail: true, sms: true, certificates: false }
+    fn default() -> ExternalServices {
+        ExternalServices { cards: true, mail: true, sms: true, certificates: false }
     }
 }
 
@@ -130,7 +130,7 @@ impl Condition {
             works: false,
             unready: vec!["this node is starting".to_owned()],
             load_per_mille: 0,
-            services: OutsideServices::default(),
+            services: ExternalServices::default(),
             disk: None,
             certificates: CertificateExpiry::default(),
         }
@@ -139,23 +139,23 @@ impl Condition {
 
 /// A node's program: the levels that it supports, and its start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Program {
-    pub levels: Levels,
+pub struct Release {
+    pub levels: VersionRange,
     /// When the program started, by the node's own clock.
     pub started_ms: u64,
 }
 
-impl Program {
+impl Release {
     /// Returns this program.
-    pub fn current(started_ms: u64) -> Program {
-        Program { levels: LEVELS, started_ms }
+    pub fn current(started_ms: u64) -> Release {
+        Release { levels: VERSIONS, started_ms }
     }
 }
 
-impl Default for Program {
+impl Default for Release {
     /// Returns the value that a report has until its end was read.
-    fn default() -> Program {
-        Program::current(0)
+    fn default() -> Release {
+        Release::current(0)
     }
 }
 
@@ -183,14 +183,14 @@ pub struct Report {
     pub digests: Vec<DigestAt>,
     /// It follows the other fields on the wire.
     #[serde(skip)]
-    pub program: Program,
+    pub program: Release,
 }
 
 impl Report {
     pub(super) fn new(
         host: &Host,
         mut condition: Condition,
-        program: Program,
+        program: Release,
         asked: StatusRequest,
     ) -> Report {
         let status = host.status();
@@ -387,10 +387,10 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
-    use shop::{Levels, Timestamp};
+    use shop::{Timestamp, VersionRange};
     use shopnode_base::disk_space::{DiskSpace, Room};
 
-    use super::{CertificateExpiry, Condition, DigestAt, OutsideServices, Program, Report, StatusRequest};
+    use super::{CertificateExpiry, Condition, DigestAt, ExternalServices, Release, Report, StatusRequest};
 
     #[test]
     fn the_bytes_are_pinned() {
@@ -416,7 +416,7 @@ mod tests {
                 works: false,
                 unready: vec!["u".into()],
                 load_per_mille: 3,
-                services: OutsideServices::default(),
+                services: ExternalServices::default(),
                 disk: None,
                 certificates: CertificateExpiry::default(),
             },
@@ -426,7 +426,7 @@ mod tests {
             applied_index: 7,
             silence_ms: Some(8),
             digests: vec![DigestAt { index: 9, overall: 10, tables: vec![(0x20, 11)] }],
-            program: Program { levels: Levels { least: 2, most: 3 }, started_ms: 12 },
+            program: Release { levels: VersionRange { least: 2, most: 3 }, started_ms: 12 },
         };
         let bytes = report.encode(old(true)).unwrap();
         let expect =
@@ -437,7 +437,7 @@ mod tests {
 
         let mut report = report;
         report.condition.services =
-            OutsideServices { cards: true, mail: false, sms: true, certificates: true };
+            ExternalServices { cards: true, mail: false, sms: true, certificates: true };
         let bytes = report.encode(StatusRequest { with_digests: true, newest: 3 }).unwrap();
         assert_eq!(bytes.as_ref(), [&[3][..], &expect[1..], &[1, 0, 1, 1]].concat());
         assert_eq!(Report::decode(&bytes), Ok(report.clone()));

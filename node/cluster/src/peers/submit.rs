@@ -35,7 +35,7 @@ const DISK_FULL: u8 = 1;
 
 /// The leader answers before the deadline of the node that asks, so that the answer arrives in time. The margin is an
 /// eighth of the remaining time, and at most this.
-const MOST_RESERVED: Duration = Duration::from_millis(100);
+const MAX_RESERVED: Duration = Duration::from_millis(100);
 
 /// The outcome of a forwarded command, or the reason why there is none.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -73,7 +73,7 @@ impl Request {
     /// Makes a request that the leader must answer before `deadline`.
     pub(super) fn within(deadline: Instant, envelope: Bytes) -> Request {
         let left = deadline.saturating_duration_since(Instant::now());
-        Request { remaining: left - (left / 8).min(MOST_RESERVED), envelope }
+        Request { remaining: left - (left / 8).min(MAX_RESERVED), envelope }
     }
 
     pub(super) fn encode(&self) -> Bytes {

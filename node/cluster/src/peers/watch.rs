@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::Peers;
-use super::status::{OutsideService, Report, StatusRequest};
+use super::status::{ExternalService, Report, StatusRequest};
 
 /// The time between two rounds of requests.
 const ROUND: Duration = Duration::from_millis(500);
@@ -28,12 +28,12 @@ pub struct LiveMembers {
     /// copy of the state could not take a lease, and its share of the work would wait.
     pub willing: BTreeSet<NodeId>,
     /// For each outside service, the willing members that lack it.
-    pub lacking: BTreeMap<OutsideService, BTreeSet<NodeId>>,
+    pub lacking: BTreeMap<ExternalService, BTreeSet<NodeId>>,
 }
 
 impl LiveMembers {
     /// Returns the members that take work for this service: those that have it, or all willing ones if none has it.
-    pub fn willing_with(&self, service: Option<OutsideService>) -> BTreeSet<NodeId> {
+    pub fn willing_with(&self, service: Option<ExternalService>) -> BTreeSet<NodeId> {
         let lacking = service.and_then(|service| self.lacking.get(&service));
         let able: BTreeSet<NodeId> = self
             .willing

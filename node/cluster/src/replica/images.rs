@@ -22,7 +22,7 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 
-use crate::peers::{MOST_HASHES, Peers, put_blob};
+use crate::peers::{MAX_HASHES, Peers, put_blob};
 
 /// How long a node may take to answer which blobs it has.
 const ASK_LIMIT: Duration = Duration::from_millis(500);
@@ -136,7 +136,7 @@ impl Blobs {
     /// As [`Blobs::keep`] and [`Blobs::image`].
     pub async fn confirm(&self, hashes: Vec<BlobHash>) -> Result<Vec<BlobHash>, Unavailable> {
         let mut missing = Vec::new();
-        for hashes in hashes.chunks(MOST_HASHES) {
+        for hashes in hashes.chunks(MAX_HASHES) {
             let all = |found: &BlobHolders| found.holders.iter().all(|holders| self.is_majority(holders));
             let found = self.ask(hashes, all).await;
             for (hash, holders) in hashes.iter().copied().zip(found.holders) {

@@ -18,7 +18,7 @@ use std::time::Duration;
 use net::Transport;
 use raft::{Host, NodeInfo, Role, Status, Timings};
 use shop::version::FOUNDED_AT;
-use shop::{LEVELS, cluster};
+use shop::{VERSIONS, cluster};
 use shopnode_auth::CredentialCache;
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::{Config, Http, RaftProfile};
@@ -32,7 +32,7 @@ use shopnode_telemetry::metrics::RaftSample;
 use storage::Store;
 
 use self::catch_up::CatchUp;
-use crate::peers::{Peers, Program};
+use crate::peers::{Peers, Release};
 use crate::replica::changes::Changes;
 use crate::replica::machine::{AppliedHook, ShopMachine};
 use crate::replica::proposer::Proposer;
@@ -167,7 +167,7 @@ impl Replica {
         let settings = raft::Config {
             timings: timings(config.raft.profile),
             observer: Arc::new(metrics.clone()),
-            supported_versions: LEVELS.least..=LEVELS.most,
+            supported_versions: VERSIONS.least..=VERSIONS.most,
             initial_version: FOUNDED_AT,
             log_mark: Some(directory.log_mark()),
             refetch: fresh_copy::pending(directory.root())
@@ -177,7 +177,7 @@ impl Replica {
         let took_copy = settings.refetch.is_some();
         if !took_copy {
             // Raft checks the version again, also for a copy. Only the state can say which program is needed.
-            version::check(&store, LEVELS)??;
+            version::check(&store, VERSIONS)??;
         }
         let host = Host::start(
             settings,
@@ -191,7 +191,7 @@ impl Replica {
         if took_copy {
             fresh_copy::done(directory.root())?;
         }
-        let program = Program::current(clock.now_ms());
+        let program = Release::current(clock.now_ms());
         let quarantine = Quarantine::default();
         let peers = Peers::new(host.clone(), transport, program, clock, quarantine.clone());
         let proposer = Proposer::new(host.clone(), peers.clone(), clock, metrics.clone());

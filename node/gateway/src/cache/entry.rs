@@ -31,7 +31,7 @@ const OF_EACH_HIT: [HeaderName; 5] = [INDEX, LAG, AGE, REQUEST_ID, CACHE_STATUS]
 
 /// An extension of a response that shows a scheduled price: the time at which it changes without a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct GoodUntil(pub shop::Timestamp);
+pub struct ValidUntil(pub shop::Timestamp);
 
 /// The state of the log from which a response was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub struct MadeAt {
     pub index: u64,
     /// [`Changes::states`] before the state was read.
     pub states: u64,
-    pub until: Option<GoodUntil>,
+    pub until: Option<ValidUntil>,
 }
 
 /// A body in one encoding, with its header fields. Each has a strong tag of its own (RFC 9110, section 8.8.3.3).
@@ -70,7 +70,7 @@ impl Entry {
         let tag = text(&ETAG).map_or_else(|| body_tag(&body), str::to_owned);
         let slots = text(&SURROGATE_KEY).into_iter().flat_map(str::split_whitespace).map(Slot::of).collect();
         let is_text = encoding::is_text(&headers);
-        let is_compressible = is_text && body.len() >= encoding::LEAST_BYTES;
+        let is_compressible = is_text && body.len() >= encoding::MIN_BYTES;
         if is_text {
             headers.insert(VARY, HeaderValue::from(ACCEPT_ENCODING));
         }

@@ -25,7 +25,7 @@ use shopnode_proxy::Builders;
 use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 
-pub use entry::{CACHE_STATUS, Entry, GoodUntil, MadeAt, SURROGATE_KEY};
+pub use entry::{CACHE_STATUS, Entry, MadeAt, SURROGATE_KEY, ValidUntil};
 
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config;
@@ -36,7 +36,7 @@ use self::memory::Memory;
 use self::outside::Outside;
 
 /// The largest body that is kept. A page of products has at most some hundred kilobytes.
-pub const MOST_BODY_BYTES: u64 = 1 << 20;
+pub const MAX_BODY_BYTES: u64 = 1 << 20;
 
 /// The cached responses of this node.
 #[derive(Debug)]

@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
 /// The longest rest of a header. The addresses take 36 bytes; further fields are skipped.
-const MOST_BYTES: u16 = 4_096;
+const MAX_BYTES: u16 = 4_096;
 /// Version 2, for a connection of the proxy itself, such as a health check.
 const LOCAL: u8 = 0x20;
 /// Version 2, for the connection of a client.
@@ -27,7 +27,7 @@ pub async fn client(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<
     stream.read_exact(&mut head).await?;
     let [command, family, high, low] = [head[12], head[13], head[14], head[15]];
     let length = u16::from_be_bytes([high, low]);
-    if head[..12] != SIGNATURE || !matches!(command, LOCAL | PROXY) || length > MOST_BYTES {
+    if head[..12] != SIGNATURE || !matches!(command, LOCAL | PROXY) || length > MAX_BYTES {
         return Err(invalid("a trusted proxy did not send a PROXY protocol version 2 header"));
     }
     let mut rest = vec![0; usize::from(length)];

@@ -15,7 +15,7 @@ use shopnode_api_types::{IfMatch, entity_tags, etag, if_match};
 use super::problem::Problem;
 
 /// The most tags in one header field.
-const MOST_TAGS: usize = 16;
+const MAX_TAGS: usize = 16;
 
 /// Returns the strong tag of a body.
 pub fn body_tag(body: &[u8]) -> String {
@@ -66,7 +66,7 @@ fn tags<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Vec<&'a str>, P
         let opaque = tag.trim_start_matches("W/");
         **tag == *"*" || (opaque.len() >= 2 && opaque.starts_with('"') && opaque.ends_with('"'))
     };
-    if tags.len() > MOST_TAGS || !tags.iter().all(sound) {
+    if tags.len() > MAX_TAGS || !tags.iter().all(sound) {
         return Err(invalid());
     }
     Ok(tags)

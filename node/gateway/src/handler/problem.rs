@@ -8,7 +8,7 @@ use http::{HeaderMap, StatusCode};
 use shop::rejection::At;
 use shop::{Code, Rejection};
 use shopnode_api_types::Problem as Body9457;
-use shopnode_cluster::peers::membership::ChangeRefused;
+use shopnode_cluster::peers::membership::ChangeRejected;
 
 use super::reader::Reader;
 use crate::state::app::App;
@@ -170,8 +170,8 @@ impl From<Rejection> for Problem {
     }
 }
 
-impl From<ChangeRefused> for Problem {
-    fn from(refusal: ChangeRefused) -> Self {
+impl From<ChangeRejected> for Problem {
+    fn from(refusal: ChangeRejected) -> Self {
         let problem = Self::new(refusal.code, refusal.detail);
         if problem.status() == StatusCode::SERVICE_UNAVAILABLE { problem.retry_after(1) } else { problem }
     }

@@ -38,12 +38,12 @@ use crate::steps::idempotency::InFlight;
 use crate::steps::load::Load;
 use crate::steps::rate_limit::RateLimits;
 use crate::steps::waiting_room::Queue;
-use crate::upstream::Storefront;
+use crate::upstream::UpstreamProxy;
 
 /// The most reads of the state that run at once. Further reads wait for a free slot until their deadline.
-const READS_AT_ONCE: usize = 32;
+const MAX_CONCURRENT_READS: usize = 32;
 /// The most image uploads at once. Each image is held in memory as a whole.
-const UPLOADS_AT_ONCE: usize = 8;
+const MAX_CONCURRENT_UPLOADS: usize = 8;
 /// The peak number of requests that ask a payment provider at once.
 const PROVIDERS_ASKED_AT_ONCE: usize = 8;
 /// The most requests with unknown credentials that wait at once until this node has caught up with the cluster.
@@ -106,7 +106,7 @@ pub struct Resources {
     /// The images that this node has scaled.
     pub scaled_images: ScaledImages,
     /// The merchant's own storefront behind this node.
-    pub storefront: Option<Storefront>,
+    pub storefront: Option<UpstreamProxy>,
     pub tax: TaxServices,
 }
 
@@ -155,7 +155,7 @@ impl App {
         let rate_limits = Arc::new(RateLimits::new(&resources.rate_limit));
         let balancer = Arc::new(Balance::new(&resources.balance, resources.metrics.clone()));
         let response_cache = Cache::new(&resources.cache, resources.clock, resources.metrics.clone());
-        let admission = Arc::new(Semaphore::new(crate::steps::limits::REQUESTS_AT_ONCE));
+        let admission = Arc::new(Semaphore::new(crate::steps::limits::MAX_CONCURRENT_REQUESTS));
         Self(Arc::new(Shared {
             resources,
             public_base,
@@ -166,8 +166,8 @@ impl App {
             response_cache,
             device_polls: Polls::default(),
             origins: Origins::default(),
-            reads: Arc::new(Semaphore::new(READS_AT_ONCE)),
-            uploads: Semaphore::new(UPLOADS_AT_ONCE),
+            reads: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
+            uploads: Semaphore::new(MAX_CONCURRENT_UPLOADS),
             unknown_callers: Semaphore::new(UNKNOWN_CALLERS_AT_ONCE),
             providers_asked: Semaphore::new(PROVIDERS_ASKED_AT_ONCE),
             counted: tokio::sync::Mutex::default(),

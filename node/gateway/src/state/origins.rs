@@ -15,7 +15,7 @@ const KEPT: Duration = Duration::from_secs(2);
 /// How long a request waits for them. It has no deadline yet.
 const READ_LIMIT: Duration = Duration::from_secs(2);
 /// The most apps that are read. Pages of further ones cannot call the shop.
-const MOST_APPS: usize = 10_000;
+const MAX_APPS: usize = 10_000;
 
 /// The origins of all apps, and when they were read.
 #[derive(Debug, Default)]
@@ -27,7 +27,7 @@ impl Origins {
     pub async fn has(&self, app: &App, origin: &str) -> bool {
         let mut known = self.0.lock().await;
         if known.as_ref().is_none_or(|(read_at, _)| read_at.elapsed() >= KEPT) {
-            let reading = app.read_local(|view| Ok(redirect_uris(view, MOST_APPS)?));
+            let reading = app.read_local(|view| Ok(redirect_uris(view, MAX_APPS)?));
             match tokio::time::timeout(READ_LIMIT, reading).await {
                 Ok(Ok(read)) => {
                     let origins = read.value.iter().filter_map(|uri| origin_of(uri)).collect();

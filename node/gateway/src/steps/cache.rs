@@ -23,7 +23,7 @@ use super::balance::NODE;
 use super::observe::{Arrival, REQUEST_ID, proxy_request_id};
 use super::route::{CONSISTENCY, MIN_INDEX, RouteName, min_index};
 use super::{authenticate, guard, https, hygiene, limits, rate_limit};
-use crate::cache::{CACHE_STATUS, Entry, Found, MOST_BODY_BYTES, MadeAt, SURROGATE_KEY};
+use crate::cache::{CACHE_STATUS, Entry, Found, MAX_BODY_BYTES, MadeAt, SURROGATE_KEY};
 use crate::handler::conditional::tagged;
 use crate::handler::problem::Problem;
 use crate::handler::response::{INDEX, LAG};
@@ -169,7 +169,7 @@ enum Made {
 async fn made(asked: &Asked, response: Response, before: MadeAt) -> Made {
     let Some(made_at) = made_at(asked, &response, before) else { return Made::Other(response) };
     let (parts, body) = response.into_parts();
-    match to_bytes(body, MOST_BODY_BYTES as usize).await {
+    match to_bytes(body, MAX_BODY_BYTES as usize).await {
         Ok(body) => Made::Entry(Entry::new(asked.route.clone(), made_at, parts.headers, body)),
         Err(error) => {
             tracing::error!(%error, "a response was interrupted");
@@ -181,7 +181,7 @@ async fn made(asked: &Asked, response: Response, before: MadeAt) -> Made {
 /// Returns the state that a response shows, or `None` if the response is not to be kept.
 fn made_at(asked: &Asked, response: &Response, before: MadeAt) -> Option<MadeAt> {
     let headers = response.headers();
-    let is_small = response.body().size_hint().exact().is_some_and(|bytes| bytes <= MOST_BODY_BYTES);
+    let is_small = response.body().size_hint().exact().is_some_and(|bytes| bytes <= MAX_BODY_BYTES);
     // Another node's response may be from a later state than this node's.
     let is_others = headers.contains_key(NODE);
     if response.status() != StatusCode::OK || !is_small || is_others || headers.contains_key(SET_COOKIE) {

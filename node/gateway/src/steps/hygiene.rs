@@ -32,7 +32,7 @@ const HOP_BY_HOP: [HeaderName; 8] = [
     HeaderName::from_static("proxy-authorization"),
 ];
 /// The most addresses of `X-Forwarded-For` that are read.
-const MOST_PROXIES: usize = 16;
+const MAX_PROXIES: usize = 16;
 
 /// Rejects a request, or removes the fields that it must not have.
 ///
@@ -133,7 +133,7 @@ fn client_address(peer: IpAddr, headers: &HeaderMap, trusted: &[Cidr]) -> IpAddr
     // As bytes, because the client writes the first elements, and must not make the proxy's unreadable.
     let fields = headers.get_all(FORWARDED_FOR).iter().rev();
     let elements = fields.flat_map(|field| field.as_bytes().rsplit(|byte| *byte == b','));
-    for element in elements.map(<[u8]>::trim_ascii).filter(|element| !element.is_empty()).take(MOST_PROXIES) {
+    for element in elements.map(<[u8]>::trim_ascii).filter(|element| !element.is_empty()).take(MAX_PROXIES) {
         let Some(next) = forwarded_address(element) else { break };
         address = next.to_canonical();
         if !is_trusted(address) {

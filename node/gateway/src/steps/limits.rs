@@ -23,7 +23,7 @@ use crate::state::app::App;
 
 /// The peak number of requests that are served at once. The next one is answered `overloaded`. The number is high enough to
 /// keep the disk busy with group commits. Under load, `load.rs` allows fewer.
-pub const REQUESTS_AT_ONCE: usize = 1024;
+pub const MAX_CONCURRENT_REQUESTS: usize = 1024;
 /// The longest request target.
 pub const URI_BYTES: usize = 8 * 1024;
 /// The largest body of any route: a file of products. Most routes allow less.
@@ -116,7 +116,7 @@ fn enter(app: &App, importance: Importance) -> Result<OwnedSemaphorePermit, Prob
 /// Returns how many requests this node works on. Those that wait for another node are no load here.
 fn under_way(app: &App) -> usize {
     let waiting = usize::try_from(app.metrics.balance.waiting.get()).unwrap_or(0);
-    (REQUESTS_AT_ONCE - app.admission.available_permits()).saturating_sub(waiting)
+    (MAX_CONCURRENT_REQUESTS - app.admission.available_permits()).saturating_sub(waiting)
 }
 
 /// The route that accepts such files.

@@ -23,7 +23,7 @@ use axum::extract::Request;
 use shopnode_telemetry::Metrics;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::limits::REQUESTS_AT_ONCE;
+use super::limits::MAX_CONCURRENT_REQUESTS;
 use super::rate_limit::RouteClass;
 use super::route::{CONSISTENCY, MIN_INDEX};
 use crate::handler::cookies::{self, cookie};
@@ -46,9 +46,9 @@ const WINDOW: Duration = Duration::from_millis(100);
 /// A limit is given up when no window has ended for so long: too few reads say whether it is still right.
 const OLD: Duration = Duration::from_secs(10);
 /// The fewest reads that say something about a window. With fewer, it goes on.
-const LEAST_READS: usize = 20;
+const MIN_READS: usize = 20;
 /// The most reads of a window that are compared.
-const MOST_READS: usize = 512;
+const MAX_READS: usize = 512;
 /// The windows with few requests in flight that are remembered.
 const CALM_WINDOWS: usize = 60;
 /// Reads that take no longer are no overload. On a small machine other work alone can make them take several times as long as
@@ -85,8 +85,8 @@ impl Importance {
     fn share_of(self, limit: usize) -> usize {
         match self {
             Self::Browsing => (limit - limit / 4).max(LEAST),
-            Self::Shopping => limit.min(REQUESTS_AT_ONCE - KEPT_FOR_ORDERS),
-            Self::Paying => REQUESTS_AT_ONCE,
+            Self::Shopping => limit.min(MAX_CONCURRENT_REQUESTS - KEPT_FOR_ORDERS),
+            Self::Paying => MAX_CONCURRENT_REQUESTS,
         }
     }
 
@@ -137,16 +137,16 @@ struct Measured {
 
 impl Load {
     pub fn new(metrics: Metrics) -> Self {
-        metrics.http.limit.set(REQUESTS_AT_ONCE as i64);
+        metrics.http.limit.set(MAX_CONCURRENT_REQUESTS as i64);
         let measured = Measured {
             window_began: Instant::now(),
             reads_us: Vec::new(),
             peak: 0,
             calm_us: VecDeque::new(),
         };
-        let (turns, paying) = (Semaphore::new(TURNS), Semaphore::new(REQUESTS_AT_ONCE));
+        let (turns, paying) = (Semaphore::new(TURNS), Semaphore::new(MAX_CONCURRENT_REQUESTS));
         Self {
-            limit: AtomicUsize::new(REQUESTS_AT_ONCE),
+            limit: AtomicUsize::new(MAX_CONCURRENT_REQUESTS),
             turns,
             paying,
             refused_s: AtomicU64::new(0),
@@ -186,12 +186,12 @@ impl Load {
 
     /// Returns how many of the requests in flight are no orders. Many orders alone must not close carts and the console.
     fn besides_orders(&self, under_way: usize) -> usize {
-        under_way.saturating_sub(REQUESTS_AT_ONCE - self.paying.available_permits())
+        under_way.saturating_sub(MAX_CONCURRENT_REQUESTS - self.paying.available_permits())
     }
 
     /// Returns whether a request may be served. `under_way` counts it, too.
     pub fn admits(&self, importance: Importance, under_way: usize, now: Instant) -> bool {
-        if under_way > importance.share_of(REQUESTS_AT_ONCE) {
+        if under_way > importance.share_of(MAX_CONCURRENT_REQUESTS) {
             return false;
         }
         let under_way = self.besides_orders(under_way);
@@ -207,7 +207,7 @@ impl Load {
         if now.saturating_duration_since(measured.window_began) >= OLD {
             measured.reads_us.clear();
             (measured.peak, measured.window_began) = (0, now);
-            self.set_limit(REQUESTS_AT_ONCE);
+            self.set_limit(MAX_CONCURRENT_REQUESTS);
         }
     }
 
@@ -226,11 +226,11 @@ impl Load {
         // A read that meets another one here is left out. The others say enough.
         let Ok(mut measured) = self.measured.try_lock() else { return };
         measured.peak = measured.peak.max(self.besides_orders(under_way));
-        if measured.reads_us.len() < MOST_READS {
+        if measured.reads_us.len() < MAX_READS {
             measured.reads_us.push(took.as_micros().try_into().unwrap_or(u32::MAX));
         }
         let is_over = now.saturating_duration_since(measured.window_began) >= WINDOW;
-        if is_over && measured.reads_us.len() >= LEAST_READS {
+        if is_over && measured.reads_us.len() >= MIN_READS {
             let limit = measured.end_window(self.limit.load(Ordering::Relaxed), now);
             self.set_limit(limit);
         }
@@ -262,7 +262,7 @@ impl Measured {
             let per_mille = (u64::from(fair_us) * 1_000 / u64::from(slowest_us)).max(500) as usize;
             from * per_mille / 1_000 + from.isqrt()
         };
-        next.clamp(LEAST, REQUESTS_AT_ONCE)
+        next.clamp(LEAST, MAX_CONCURRENT_REQUESTS)
     }
 }
 
@@ -274,7 +274,7 @@ mod tests {
     use axum::extract::Request;
     use shopnode_telemetry::Metrics;
 
-    use super::{Importance, LEAST, Load, OLD, REQUESTS_AT_ONCE, WINDOW, is_measured};
+    use super::{Importance, LEAST, Load, MAX_CONCURRENT_REQUESTS, OLD, WINDOW, is_measured};
 
     /// A node that answers two reads a millisecond, however many are in flight. Time passes only here.
     struct Node {
@@ -314,7 +314,7 @@ mod tests {
         node.serve(400, 200);
         assert!((LEAST..128).contains(&node.limit()), "{}", node.limit());
         assert!(node.load.room(Importance::Browsing) < node.limit());
-        assert_eq!(node.load.room(Importance::Paying), REQUESTS_AT_ONCE);
+        assert_eq!(node.load.room(Importance::Paying), MAX_CONCURRENT_REQUESTS);
         node.serve(4, 200);
         assert_eq!(node.limit(), highest);
     }

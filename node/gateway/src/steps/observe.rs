@@ -93,7 +93,7 @@ pub async fn observe(
         span.record("proxy_request_id", given);
     }
     adopt(&span, trace_of_caller(request.headers()).as_ref());
-    let _under_way = UnderWay::begin(app);
+    let _under_way = InFlightRequest::begin(app);
     let answer = AssertUnwindSafe(next(request)).catch_unwind().instrument(span.clone()).await;
     let answer = answer.unwrap_or_else(|_| {
         // The panic hook has logged the message and the place.
@@ -174,16 +174,16 @@ fn list<'a>(skus: impl Iterator<Item = &'a Sku>) -> String {
 }
 
 /// Counts a request until it ends, also if the client disconnects.
-pub struct UnderWay<'a>(&'a App);
+pub struct InFlightRequest<'a>(&'a App);
 
-impl<'a> UnderWay<'a> {
+impl<'a> InFlightRequest<'a> {
     pub fn begin(app: &'a App) -> Self {
         app.metrics.http.in_flight.inc();
         Self(app)
     }
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for InFlightRequest<'_> {
     fn drop(&mut self) {
         self.0.metrics.http.in_flight.dec();
     }
@@ -196,15 +196,16 @@ mod tests {
 
     use super::proxy_request_id;
     use crate::connection::serve::Peer;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn only_trusted_proxies_name_requests() {
-        let bench = <Bench>::with(|config| config.http.trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()]);
+        let harness =
+            <Harness>::with(|config| config.http.trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()]);
         let check = |peer: &str, given: &str, expect| {
             let mut request = Request::builder().header("x-request-id", given).body(Body::empty()).unwrap();
             request.extensions_mut().insert(Peer(peer.parse().unwrap()));
-            assert_eq!(proxy_request_id(&bench.app, &request), expect, "{peer} {given}");
+            assert_eq!(proxy_request_id(&harness.app, &request), expect, "{peer} {given}");
         };
         check("10.0.0.1:9", "a-1_B", Some("a-1_B"));
         check("192.0.2.1:9", "a-1_B", None);

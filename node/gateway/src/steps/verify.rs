@@ -256,7 +256,7 @@ pub async fn reload(app: &App) -> Result<Arc<SigningKeys>, Problem> {
 }
 
 fn verifies_until(retired_at: Timestamp) -> Timestamp {
-    retired_at.plus_millis(token::MOST_LIFETIME_S * 1_000)
+    retired_at.plus_millis(token::MAX_LIFETIME_S * 1_000)
 }
 
 /// Returns the signing keys, and makes the first one if there is none.

@@ -1,8 +1,8 @@
 //! Tests of the adapter with the sandbox, over real HTTP: each behaviour of the card processor, and what the
 //! adapter concludes.
 
-mod bench;
 mod declines;
+mod harness;
 mod idempotency;
 mod lifecycle;
 mod lookup;

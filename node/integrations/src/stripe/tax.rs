@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use shop::pricing::Area;
-use shop::pricing::tax::{OutsideTax, TaxLine, TaxQuestion, Taxable};
+use shop::pricing::tax::{ExternalTax, TaxLine, TaxRequest, Taxable};
 use shop::{Currency, Money};
 
 use super::Stripe;
@@ -28,11 +28,11 @@ impl Stripe {
     }
 
     /// Returns the tax, or why there is none.
-    pub async fn tax(&self, question: &TaxQuestion) -> Result<OutsideTax, TaxError> {
+    pub async fn tax(&self, question: &TaxRequest) -> Result<ExternalTax, TaxError> {
         let unusable = |why: &str| TaxError::Unavailable(why.to_owned());
         if are_goods_free(question) && question.shipping.amount == 0 {
             let (id, lines, taxes) = (String::new(), vec![0; question.lines.len()], Vec::new());
-            return Ok(OutsideTax {
+            return Ok(ExternalTax {
                 id,
                 question: question.hash(),
                 lines,
@@ -52,12 +52,12 @@ impl Stripe {
     }
 }
 
-fn are_goods_free(question: &TaxQuestion) -> bool {
+fn are_goods_free(question: &TaxRequest) -> bool {
     question.lines.iter().all(|line| line.amount == 0)
 }
 
-fn form(question: &TaxQuestion) -> Option<Vec<(String, String)>> {
-    let TaxQuestion { currency, place, lines, shipping, is_delivered } = question;
+fn form(question: &TaxRequest) -> Option<Vec<(String, String)>> {
+    let TaxRequest { currency, place, lines, shipping, is_delivered } = question;
     let mut form = vec![("currency".to_owned(), currency.as_str().to_ascii_lowercase())];
     let mut add = |object: &str, name: &str, value: &str| {
         if !value.is_empty() {
@@ -135,7 +135,7 @@ pub(super) fn line_item<'a>(lines: &'a Value, reference: &str) -> Option<&'a Val
     lines["data"].as_array()?.iter().find(|line| line["reference"] == reference)
 }
 
-fn read(question: &TaxQuestion, id: &str, calculation: &Value, lines: &Value) -> Option<OutsideTax> {
+fn read(question: &TaxRequest, id: &str, calculation: &Value, lines: &Value) -> Option<ExternalTax> {
     let tax_of = |object: &Value| from_stripe(object["amount_tax"].as_i64()?, question.currency);
     let line = |(at, line): (usize, &Taxable)| match line.amount {
         0 => Some(0),
@@ -145,7 +145,7 @@ fn read(question: &TaxQuestion, id: &str, calculation: &Value, lines: &Value) ->
         tax_of(line_item(lines, DELIVERY_LINE).unwrap_or(&calculation["shipping_cost"])).unwrap_or(0);
     let within_price = shipping.min(question.shipping.amount);
     let taxes = calculation["tax_breakdown"].as_array()?.iter().filter(|tax| tax["amount"] != 0);
-    Some(OutsideTax {
+    Some(ExternalTax {
         id: id.to_owned(),
         question: question.hash(),
         lines: question.lines.iter().enumerate().map(line).collect::<Option<_>>()?,
@@ -169,13 +169,13 @@ fn tax_line(tax: &Value, currency: Currency) -> Option<TaxLine> {
 #[cfg(test)]
 mod tests {
     use shop::Currency;
-    use shop::pricing::tax::{TaxQuestion, Taxable};
+    use shop::pricing::tax::{TaxRequest, Taxable};
 
     #[test]
     fn a_territory_without_an_iso_code_is_sent_under_its_country() {
         for (place, country) in [("XI/BT1 1AA", "GB"), ("IC/35001", "ES"), ("JE/JE3 8DB", "JE")] {
             let line = Taxable { amount: 100, quantity: 1, is_gross: false, category: None };
-            let question = TaxQuestion {
+            let question = TaxRequest {
                 currency: Currency::EUR,
                 place: place.parse().unwrap(),
                 lines: vec![line.clone()],

@@ -59,7 +59,7 @@ struct Second {
 impl Second {
     fn of(call: &Call, found: &Invitation, form: Form) -> Result<Self, Problem> {
         let (email, role) = (found.email().to_owned(), found.member.role.clone());
-        let provider = way(call, found.errand())?;
+        let provider = way(call, found.intent())?;
         Ok(Self {
             form,
             email,

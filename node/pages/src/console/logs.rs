@@ -25,7 +25,7 @@ const FIELDS: [&str; 12] = [
     "min_ms",
 ];
 /// The most rows of a waterfall. An import has more; `shopctl trace` shows them.
-const MOST_SPANS: usize = 300;
+const MAX_SPANS: usize = 300;
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::LogsRead);
@@ -47,7 +47,7 @@ async fn spans(call: Call, uri: Uri) -> Result<Response, Problem> {
 
 async fn waterfall(call: Call, uri: Uri, PathId(id): PathId<String>) -> Result<Response, Problem> {
     let content = traces::find(&call.app, &id).await.map(|trace| {
-        let (spans, others) = trace.spans.split_at(trace.spans.len().min(MOST_SPANS));
+        let (spans, others) = trace.spans.split_at(trace.spans.len().min(MAX_SPANS));
         let start_us = spans.iter().map(|span| span.time_us).min().unwrap_or(0);
         let length_us = spans.iter().map(|span| span.time_us - start_us + span.duration_us).fold(1, u64::max);
         json!({

@@ -25,7 +25,7 @@ use crate::{Form, see_other};
 const PER_PAGE: usize = 50;
 const MAX_REFUNDS_LISTED: usize = 10;
 /// Each client may have a customer with the same address.
-const MOST_CUSTOMERS: usize = 10;
+const MAX_CUSTOMERS: usize = 10;
 
 /// How long before an order its request may have begun, by the clock of any node.
 const EARLIER_MS: u64 = 10 * 60 * 1_000;
@@ -82,7 +82,7 @@ fn by_email(view: &View<'_>, text: &str) -> Result<Vec<(OrderId, Order)>, Fault>
     let Ok(email) = user::normalize_email(text) else { return Ok(Vec::new()) };
     let mut found = unclaimed(view, &email, None, PER_PAGE)?.items;
     let filter = user::Filter { email: Some(email), owner: None, newest_first: true };
-    for (id, customer) in user::customers(view, &filter, None, MOST_CUSTOMERS)?.items {
+    for (id, customer) in user::customers(view, &filter, None, MAX_CUSTOMERS)?.items {
         found.extend(queries::list_of_owner(view, customer.owner, Some(id), true, None, PER_PAGE)?.items);
     }
     found.sort_by_key(|(_, order)| std::cmp::Reverse(order.number));

@@ -31,8 +31,8 @@ async fn leave(
     Extension(address): Extension<ClientAddress>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let (errand, next) = (parameter(&uri, "errand"), parameter(&uri, "next").unwrap_or_default());
-    match begin(&call, address, errand.as_deref(), &next).await {
+    let (intent, next) = (parameter(&uri, "errand"), parameter(&uri, "next").unwrap_or_default());
+    match begin(&call, address, intent.as_deref(), &next).await {
         Ok((url, cookie)) => {
             let mut response = see_other(&url);
             response.headers_mut().append(SET_COOKIE, cookie);

@@ -8,7 +8,7 @@ use shop::Code;
 use shop::ids::PasskeyId;
 use shop::private::Private;
 use shopnode_api::passkeys::{list, remove, rename};
-use shopnode_api::staff::outside::{Errand, accounts, unlink, way};
+use shopnode_api::staff::outside::{Intent, accounts, unlink, way};
 use shopnode_api::staff::passkeys::person;
 use shopnode_api::users::outside::LinkedAccount;
 use shopnode_api_types::passkey::{PasskeyNameInput, PasskeyView};
@@ -45,7 +45,7 @@ struct List {
 impl List {
     async fn of(call: &Call, form: Form) -> Result<Self, Problem> {
         let person = person(call)?;
-        let provider = way(call, Errand::Add(person.session))?;
+        let provider = way(call, Intent::Add(person.session))?;
         Ok(Self {
             form,
             passkeys: list(call, person.owner).await?.value.data,

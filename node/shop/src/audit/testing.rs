@@ -8,11 +8,11 @@ use std::path::PathBuf;
 use crate::cluster::RaiseActiveVersion;
 use crate::command::Dedupe;
 use crate::ids::StaffId;
-use crate::testing::Bench;
+use crate::testing::Harness;
 use crate::{Actor, Command, EntryInfo, Envelope, Shop};
 
 /// Applies each golden log as if a staff member had sent it, and calls `check` with the resulting shop and the commands.
-pub fn replay_golden_logs(mut check: impl FnMut(&Bench, &[Command])) {
+pub fn replay_golden_logs(mut check: impl FnMut(&Harness, &[Command])) {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     for file in fs::read_dir(folder).unwrap() {
         let log = recorded(&fs::read_to_string(file.unwrap().path()).unwrap());
@@ -20,9 +20,10 @@ pub fn replay_golden_logs(mut check: impl FnMut(&Bench, &[Command])) {
         // A log that raises the active version has commands before it that are refused there. Other commands are in no log behind
         // a raise. So each log is played with its own first version, and with each later one from its beginning.
         let raised_at = log.iter().position(|(_, _, envelope)| raises(&envelope.command)).unwrap_or(0) as u64;
-        for (last_at_7, later) in (8..=crate::LEVELS.most).flat_map(|later| [(0, later), (raised_at, later)])
+        for (last_at_7, later) in
+            (8..=crate::VERSIONS.most).flat_map(|later| [(0, later), (raised_at, later)])
         {
-            let bench = Bench::new();
+            let harness = Harness::new();
             let (mut shop, mut sent) = (Shop::default(), Vec::new());
             let raise = RaiseActiveVersion { to: later + 1, program: "next".into() }.into();
             let raise =
@@ -34,12 +35,12 @@ pub fn replay_golden_logs(mut check: impl FnMut(&Bench, &[Command])) {
                 let envelope = Envelope { actor: Actor::Staff(StaffId(seed)), ..envelope };
                 let active_version = if index <= last_at_7 { 7 } else { later };
                 let entry = EntryInfo { index, now_ms, seed, active_version };
-                let mut tx = bench.store.begin();
+                let mut tx = harness.store.begin();
                 shop.apply_envelope(&mut tx, &entry, &envelope).unwrap();
-                bench.store.commit(tx).unwrap();
+                harness.store.commit(tx).unwrap();
                 sent.push(envelope.command);
             }
-            check(&bench, &sent);
+            check(&harness, &sent);
         }
     }
 }

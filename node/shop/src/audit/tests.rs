@@ -17,27 +17,27 @@ use crate::ids::{ApiKeyId, ClientId, CustomerId, RequestId, StaffId};
 use crate::lease::Fence;
 use crate::order::testing::{Desk, lines};
 use crate::tables;
-use crate::testing::Bench;
+use crate::testing::Harness;
 use crate::user::UpdateCustomer;
 use crate::user::commands::fixtures::{create_customer, personal};
 
 const KEY: Actor = Actor::ApiKey(ApiKeyId([1; 16]));
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
-fn bench() -> Bench {
-    let mut bench = Bench::new();
-    bench.active_version = 8;
-    bench.actor = KEY;
-    bench.address = Some(IpAddr::from([192, 0, 2, 7]));
-    bench
+fn harness() -> Harness {
+    let mut harness = Harness::new();
+    harness.active_version = 8;
+    harness.actor = KEY;
+    harness.address = Some(IpAddr::from([192, 0, 2, 7]));
+    harness
 }
 
-fn entries(bench: &Bench) -> Vec<(u64, Entry)> {
-    bench.view().scan::<Trail>(Span::all()).map(|row| row.unwrap()).collect()
+fn entries(harness: &Harness) -> Vec<(u64, Entry)> {
+    harness.view().scan::<Trail>(Span::all()).map(|row| row.unwrap()).collect()
 }
 
-fn changes(bench: &Bench) -> Vec<Change> {
-    bench.view().scan::<Changes>(Span::all()).map(|row| row.unwrap().1).collect()
+fn changes(harness: &Harness) -> Vec<Change> {
+    harness.view().scan::<Changes>(Span::all()).map(|row| row.unwrap().1).collect()
 }
 
 fn category(title: &str) -> CreateCategory {
@@ -46,18 +46,18 @@ fn category(title: &str) -> CreateCategory {
 
 #[test]
 fn an_entry_says_who_changed_what() {
-    let mut bench = bench();
-    bench.ok(category("Tea"));
+    let mut harness = harness();
+    harness.ok(category("Tea"));
     let update =
         UpdateCategory { slug: "tea".parse().unwrap(), if_revision: None, title: "Green tea".into() };
-    bench.ok(update);
-    let entries = entries(&bench);
+    harness.ok(update);
+    let entries = entries(&harness);
     let (index, entry) = &entries[1];
     assert_eq!((entries.len(), *index, entry.actor, entry.commands, entry.records), (2, 2, KEY, 1, 1));
     assert_eq!(entry.command, "catalog.update_category");
     assert_eq!(entry.objects, ["categories/tea"]);
-    assert_eq!(entry.address, bench.address);
-    let changes = changes(&bench);
+    assert_eq!(entry.address, harness.address);
+    let changes = changes(&harness);
     assert_eq!(changes.len(), 2);
     assert_eq!(changes[0].before, Kept::Absent);
     assert_eq!(changes[0].after, changes[1].before);
@@ -67,10 +67,10 @@ fn an_entry_says_who_changed_what() {
 #[test]
 fn only_changes_by_staff_and_clients_are_told() {
     let check = |actor, active_version, expect| {
-        let mut bench = bench();
-        (bench.actor, bench.active_version) = (actor, active_version);
-        bench.ok(category("Tea"));
-        assert_eq!(entries(&bench).len(), expect, "{actor:?} at {active_version}");
+        let mut harness = harness();
+        (harness.actor, harness.active_version) = (actor, active_version);
+        harness.ok(category("Tea"));
+        assert_eq!(entries(&harness).len(), expect, "{actor:?} at {active_version}");
     };
     check(KEY, 8, 1);
     check(Actor::Client(ClientId([2; 16])), 8, 1);
@@ -85,41 +85,41 @@ fn only_changes_by_staff_and_clients_are_told() {
 
 #[test]
 fn what_changes_nothing_leaves_no_entry() {
-    let mut bench = bench();
-    bench.ok(category("Tea"));
-    bench.refused(category("Tea"));
-    bench.ok(SetRetention { days: DEFAULT_DAYS });
-    assert_eq!(entries(&bench).len(), 1);
+    let mut harness = harness();
+    harness.ok(category("Tea"));
+    harness.refused(category("Tea"));
+    harness.ok(SetRetention { days: DEFAULT_DAYS });
+    assert_eq!(entries(&harness).len(), 1);
 }
 
 #[test]
 fn an_operation_is_told_although_it_changes_no_record() {
-    let mut bench = bench();
+    let mut harness = harness();
     let tell = |node| TellOperation { operation: Operation::Promote, node };
-    bench.ok(tell(Some(3)));
-    bench.ok(tell(None));
-    let found = entries(&bench);
+    harness.ok(tell(Some(3)));
+    harness.ok(tell(None));
+    let found = entries(&harness);
     assert_eq!(found.len(), 2);
     let (index, entry) = &found[0];
     assert_eq!(
         (entry.command.as_str(), entry.actor, entry.address),
-        ("cluster.promote_node", KEY, bench.address)
+        ("cluster.promote_node", KEY, harness.address)
     );
     assert_eq!((entry.objects.as_slice(), entry.records), (["cluster/nodes/3".to_owned()].as_slice(), 0));
     let filter = queries::Filter { object: Some("cluster/nodes/3".into()), ..Default::default() };
-    let listed = queries::list(&bench.view(), filter, None, 9).unwrap();
+    let listed = queries::list(&harness.view(), filter, None, 9).unwrap();
     assert_eq!(listed.items.iter().map(|(index, _)| *index).collect::<Vec<_>>(), [*index]);
 }
 
 #[test]
 fn orders_are_told_of_once_staff_change_them() {
     let mut desk = Desk::new();
-    desk.bench.active_version = 8;
-    desk.bench.actor = KEY;
+    desk.harness.active_version = 8;
+    desk.harness.actor = KEY;
     let order = desk.place(lines(&[("TEA-1", 1)]));
-    assert_eq!(entries(&desk.bench).len(), 0);
-    desk.bench.ok(crate::order::CancelOrder { order, caller: crate::actor::Caller::Staff });
-    let entries = entries(&desk.bench);
+    assert_eq!(entries(&desk.harness).len(), 0);
+    desk.harness.ok(crate::order::CancelOrder { order, caller: crate::actor::Caller::Staff });
+    let entries = entries(&desk.harness);
     assert_eq!(entries.len(), 1);
     // The order comes first, although its stock was released before it was stored.
     assert_eq!(entries[0].1.objects, [order.to_string(), "stock/TEA-1".to_owned()]);
@@ -127,41 +127,41 @@ fn orders_are_told_of_once_staff_change_them() {
 
 #[test]
 fn an_import_is_one_entry_with_a_count_and_the_first_records() {
-    let mut bench = bench();
-    bench.request = Some(RequestId([9; 16]));
+    let mut harness = harness();
+    harness.request = Some(RequestId([9; 16]));
     for part in 0..3 {
         let product = |number| tea(&format!("tea-{part}-{number}"), &format!("TEA-{part}-{number}"));
-        bench.ok(UpsertProducts { products: (0..7).map(product).collect() });
+        harness.ok(UpsertProducts { products: (0..7).map(product).collect() });
     }
-    let found = entries(&bench);
+    let found = entries(&harness);
     let (index, entry) = &found[0];
     // 21 products, and their category.
     assert_eq!((found.len(), *index, entry.commands, entry.records), (1, 1, 3, 22));
-    assert_eq!(changes(&bench).len(), usize::from(MAX_CHANGES));
+    assert_eq!(changes(&harness).len(), usize::from(MAX_CHANGES));
     assert_eq!(entry.objects.len(), usize::from(MAX_CHANGES));
-    bench.request = None;
-    create(&mut bench, tea("another", "ANOTHER"));
-    assert_eq!(entries(&bench).len(), 2);
+    harness.request = None;
+    create(&mut harness, tea("another", "ANOTHER"));
+    assert_eq!(entries(&harness).len(), 2);
 }
 
 #[test]
 fn of_a_large_record_only_the_change_is_told() {
-    let mut bench = bench();
+    let mut harness = harness();
     let mut content = tea("tea", "TEA-1");
     content.images =
         (0..200).map(|number| format!("https://example.com/{number}/{}", "x".repeat(300))).collect();
-    create(&mut bench, content);
-    let product = changes(&bench).into_iter().find(|change| change.table == tables::PRODUCTS).unwrap();
+    create(&mut harness, content);
+    let product = changes(&harness).into_iter().find(|change| change.table == tables::PRODUCTS).unwrap();
     assert_eq!((product.before, product.after), (Kept::Absent, Kept::Omitted));
 }
 
 #[test]
 fn of_personal_data_only_the_names_of_members_are_told() {
-    let mut bench = bench();
-    let id = create_customer(&mut bench, None, "ada@example.com");
+    let mut harness = harness();
+    let id = create_customer(&mut harness, None, "ada@example.com");
     let personal = personal("ada@new.example");
-    bench.ok(UpdateCustomer { id, client: None, if_revision: 1, personal });
-    let changes = changes(&bench);
+    harness.ok(UpdateCustomer { id, client: None, if_revision: 1, personal });
+    let changes = changes(&harness);
     assert_eq!(changes.len(), 2);
     assert_eq!(changes[0].private, ["email", "name"]);
     assert_eq!(changes[1].private, ["email"]);
@@ -169,48 +169,48 @@ fn of_personal_data_only_the_names_of_members_are_told() {
 
 #[test]
 fn old_addresses_are_cut_and_old_entries_deleted() {
-    let mut bench = bench();
-    bench.lease("retention");
-    bench.ok(category("Tea"));
+    let mut harness = harness();
+    harness.lease("retention");
+    harness.ok(category("Tea"));
     let trim = || TrimTrail { fence: Fence { queue: "retention".into(), epoch: 1 } };
-    let is_due = |bench: &Bench| queries::is_due(&bench.view(), bench.now()).unwrap();
-    bench.ok(trim());
-    assert!(!is_due(&bench) && entries(&bench)[0].1.address.is_some());
+    let is_due = |harness: &Harness| queries::is_due(&harness.view(), harness.now()).unwrap();
+    harness.ok(trim());
+    assert!(!is_due(&harness) && entries(&harness)[0].1.address.is_some());
 
-    bench.pass_millis(ADDRESS_MILLIS);
-    bench.ok(SetRetention { days: 100 });
-    assert!(is_due(&bench));
-    bench.ok(trim());
-    assert!(!is_due(&bench));
-    let addresses: Vec<bool> = entries(&bench).iter().map(|(_, entry)| entry.address.is_some()).collect();
+    harness.pass_millis(ADDRESS_MILLIS);
+    harness.ok(SetRetention { days: 100 });
+    assert!(is_due(&harness));
+    harness.ok(trim());
+    assert!(!is_due(&harness));
+    let addresses: Vec<bool> = entries(&harness).iter().map(|(_, entry)| entry.address.is_some()).collect();
     assert_eq!(addresses, [false, true]);
 
-    bench.pass_millis(11 * DAY_MILLIS);
-    assert!(is_due(&bench));
-    bench.ok(trim());
-    let left = entries(&bench);
+    harness.pass_millis(11 * DAY_MILLIS);
+    assert!(is_due(&harness));
+    harness.ok(trim());
+    let left = entries(&harness);
     assert_eq!((left.len(), left[0].1.command.as_str()), (1, "audit.set_retention"));
-    assert_eq!((changes(&bench).len(), bench.view().scan::<TrailBySubject>(Span::all()).count()), (1, 2));
-    let kept: Retention = bench.view().get::<RetentionTable>(&()).unwrap().unwrap();
+    assert_eq!((changes(&harness).len(), harness.view().scan::<TrailBySubject>(Span::all()).count()), (1, 2));
+    let kept: Retention = harness.view().get::<RetentionTable>(&()).unwrap().unwrap();
     assert_eq!(kept.days, 100);
 }
 
 #[test]
 fn entries_are_found_by_time() {
-    let mut bench = bench();
+    let mut harness = harness();
     for number in 0..20 {
         let slug = format!("tea-{number}").parse().unwrap();
-        bench.ok(CreateCategory { slug, title: "Tea".into() });
-        bench.pass_millis(999);
+        harness.ok(CreateCategory { slug, title: "Tea".into() });
+        harness.pass_millis(999);
         // Other commands lie between the entries.
-        bench.actor = Actor::System;
-        bench.ok(SetAutopilot { autopilot: crate::cluster::Autopilot::default() });
-        bench.actor = KEY;
-        bench.pass_millis(999);
+        harness.actor = Actor::System;
+        harness.ok(SetAutopilot { autopilot: crate::cluster::Autopilot::default() });
+        harness.actor = KEY;
+        harness.pass_millis(999);
     }
-    let times: Vec<_> = entries(&bench).into_iter().map(|(_, entry)| entry.at).collect();
+    let times: Vec<_> = entries(&harness).into_iter().map(|(_, entry)| entry.at).collect();
     for (place, time) in times.iter().enumerate() {
-        let count = |filter| queries::list(&bench.view(), filter, None, 100).unwrap().items.len();
+        let count = |filter| queries::list(&harness.view(), filter, None, 100).unwrap().items.len();
         assert_eq!(count(queries::Filter { until: Some(*time), ..Default::default() }), place);
         assert_eq!(count(queries::Filter { since: Some(*time), ..Default::default() }), times.len() - place);
     }
@@ -316,14 +316,14 @@ fn found_in(bytes: &[u8]) -> Option<String> {
 #[test]
 fn no_entry_has_personal_data_secrets_or_hashes() {
     let (mut sent, mut told) = (BTreeSet::new(), BTreeSet::new());
-    replay_golden_logs(|bench, commands| {
+    replay_golden_logs(|harness, commands| {
         let audited = commands.iter().filter(|command| command.properties().audited);
         sent.extend(audited.map(|command| told_as(command).to_owned()));
-        for (index, entry) in entries(bench) {
+        for (index, entry) in entries(harness) {
             assert_eq!(found_in(&entry.encode().unwrap()), None, "entry {index}, {}", entry.command);
             told.insert(entry.command);
         }
-        for change in changes(bench) {
+        for change in changes(harness) {
             // The fingerprint of its public key is the name of an authority.
             let key = if change.table == tables::AUTHORITIES { Vec::new() } else { change.key.clone() };
             let found = found_in(&Change { key, ..change.clone() }.encode().unwrap());

@@ -24,7 +24,7 @@ fn cart(outcome: crate::Outcome) -> (CartId, Cart) {
 }
 
 fn create(desk: &mut Desk, owner: Option<ClientId>) -> CartId {
-    cart(desk.bench.ok(CreateCart { owner, currency: Currency::EUR, items: vec![line("TEA-1", 1)] })).0
+    cart(desk.harness.ok(CreateCart { owner, currency: Currency::EUR, items: vec![line("TEA-1", 1)] })).0
 }
 
 #[test]
@@ -33,22 +33,22 @@ fn items_are_added_changed_and_removed_under_revisions() {
     let id = create(&mut desk, None);
     let caller = Caller::Shopper(None);
     let add = |revision, item| AddItem { cart: id, caller, revision, item };
-    assert_eq!(desk.bench.refused(add(Some(2), line("TEA-1", 1))).code, Code::PreconditionFailed);
-    let (_, found) = cart(desk.bench.ok(add(Some(1), line("TEA-1", 2))));
+    assert_eq!(desk.harness.refused(add(Some(2), line("TEA-1", 1))).code, Code::PreconditionFailed);
+    let (_, found) = cart(desk.harness.ok(add(Some(1), line("TEA-1", 2))));
     assert_eq!((found.revision, found.items.len(), found.items[0].quantity), (2, 1, 3));
-    let (_, found) = cart(desk.bench.ok(add(None, line("POT-1", 1))));
+    let (_, found) = cart(desk.harness.ok(add(None, line("POT-1", 1))));
     let pot = found.items[1].id;
     let change = |quantity| ChangeItem { cart: id, caller, revision: None, item: pot, quantity };
-    assert_eq!(desk.bench.refused(change(0)).code, Code::InvalidValue);
-    assert_eq!(desk.bench.refused(change(10_001)).code, Code::InvalidValue);
-    let (_, found) = cart(desk.bench.ok(change(5)));
+    assert_eq!(desk.harness.refused(change(0)).code, Code::InvalidValue);
+    assert_eq!(desk.harness.refused(change(10_001)).code, Code::InvalidValue);
+    let (_, found) = cart(desk.harness.ok(change(5)));
     assert_eq!(found.items[1].quantity, 5);
     let items = vec![line("CUP-1", 1), line("POT-1", 1), line("CUP-1", 1)];
-    let (_, found) = cart(desk.bench.ok(ReplaceItems { cart: id, caller, revision: None, items }));
+    let (_, found) = cart(desk.harness.ok(ReplaceItems { cart: id, caller, revision: None, items }));
     assert_eq!((found.items.len(), found.items[0].quantity, found.items[1].id), (2, 2, pot));
     let remove = || RemoveItem { cart: id, caller, revision: None, item: pot };
-    desk.bench.ok(remove());
-    assert_eq!(desk.bench.refused(remove()).code, Code::NotFound);
+    desk.harness.ok(remove());
+    assert_eq!(desk.harness.refused(remove()).code, Code::NotFound);
 }
 
 #[test]
@@ -57,12 +57,12 @@ fn bounds_and_strangers_are_refused() {
     let id = create(&mut desk, None);
     let caller = Caller::Shopper(None);
     let add = |item| AddItem { cart: id, caller, revision: None, item };
-    assert_eq!(desk.bench.refused(add(line("NONE-1", 1))).code, Code::SkuNotSellable);
-    assert_eq!(desk.bench.refused(add(line("TEA-1", 10_000))).code, Code::InvalidValue);
-    assert_eq!(desk.bench.refused(add(line("TEA-1", 0))).code, Code::InvalidValue);
+    assert_eq!(desk.harness.refused(add(line("NONE-1", 1))).code, Code::SkuNotSellable);
+    assert_eq!(desk.harness.refused(add(line("TEA-1", 10_000))).code, Code::InvalidValue);
+    assert_eq!(desk.harness.refused(add(line("TEA-1", 0))).code, Code::InvalidValue);
     let items = vec![line("TEA-1", 1); 101];
     let many = ReplaceItems { cart: id, caller, revision: None, items };
-    assert_eq!(desk.bench.refused(many).code, Code::InvalidValue);
+    assert_eq!(desk.harness.refused(many).code, Code::InvalidValue);
 }
 
 #[test]
@@ -72,14 +72,14 @@ fn carts_of_others_are_not_there() {
     let id = create(&mut desk, Some(owner));
     let add = |caller| AddItem { cart: id, caller, revision: None, item: line("TEA-1", 1) };
     for caller in [Caller::Shopper(None), Caller::Shopper(Some(ClientId([2; 16])))] {
-        assert_eq!(desk.bench.refused(add(caller)).code, Code::NotFound);
+        assert_eq!(desk.harness.refused(add(caller)).code, Code::NotFound);
     }
     let mut place = lines(&[]);
     place.wanted = Wanted::Cart { cart: id, revision: None };
-    assert_eq!(desk.bench.refused(place.clone()).code, Code::NotFound);
+    assert_eq!(desk.harness.refused(place.clone()).code, Code::NotFound);
     place.owner = Some(owner);
     desk.place(place);
-    assert_eq!(desk.bench.refused(add(Caller::Shopper(Some(owner)))).code, Code::Conflict);
+    assert_eq!(desk.harness.refused(add(Caller::Shopper(Some(owner)))).code, Code::Conflict);
 }
 
 #[test]
@@ -89,31 +89,31 @@ fn forgotten_carts_are_trimmed_and_placed_ones_sooner() {
     let mut place = lines(&[]);
     place.wanted = Wanted::Cart { cart: placed, revision: Some(1) };
     desk.place(place);
-    desk.bench.pass_millis(8 * DAY_MILLIS);
+    desk.harness.pass_millis(8 * DAY_MILLIS);
     let young = create(&mut desk, None);
-    let trim = |desk: &mut Desk| match desk.bench.ok(TrimCarts { fence: fence(), after: None }) {
+    let trim = |desk: &mut Desk| match desk.harness.ok(TrimCarts { fence: fence(), after: None }) {
         crate::Outcome::Cart(Outcome::Trimmed { removed, next }) => (removed, next),
         other => panic!("{other:?}"),
     };
     assert_eq!(trim(&mut desk), (1, None));
-    desk.bench.pass_millis(23 * DAY_MILLIS);
+    desk.harness.pass_millis(23 * DAY_MILLIS);
     assert_eq!(trim(&mut desk), (1, None));
-    let left = |id| queries::get(&desk.bench.view(), id).unwrap().is_some();
+    let left = |id| queries::get(&desk.harness.view(), id).unwrap().is_some();
     assert_eq!((left(old), left(placed), left(young)), (false, false, true));
 }
 
 #[test]
 fn a_cart_remembers_the_customer_who_has_made_it() {
     let mut desk = Desk::new();
-    desk.bench.active_version = 8;
+    desk.harness.active_version = 8;
     let customer = CustomerId([7; 16]);
-    desk.bench.actor = Actor::Customer(customer);
+    desk.harness.actor = Actor::Customer(customer);
     let own = create(&mut desk, None);
-    desk.bench.actor = Actor::Guest;
+    desk.harness.actor = Actor::Guest;
     let other = create(&mut desk, None);
-    let of = |desk: &Desk, id| queries::customer(&desk.bench.view(), id).unwrap();
+    let of = |desk: &Desk, id| queries::customer(&desk.harness.view(), id).unwrap();
     assert_eq!((of(&desk, own), of(&desk, other)), (Some(customer), None));
-    desk.bench.pass_millis(40 * DAY_MILLIS);
-    desk.bench.ok(TrimCarts { fence: fence(), after: None });
+    desk.harness.pass_millis(40 * DAY_MILLIS);
+    desk.harness.ok(TrimCarts { fence: fence(), after: None });
     assert_eq!(of(&desk, own), None);
 }

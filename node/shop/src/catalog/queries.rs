@@ -133,26 +133,26 @@ mod tests {
     use super::{Filter, categories, product_by_slug, products};
     use crate::catalog::Status;
     use crate::catalog::commands::fixtures::{create, tea};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::time::Timestamp;
 
     /// Makes twelve products: with each status in turn, and every second one in category `b`.
-    fn shop() -> Bench {
-        let mut bench = Bench::new();
+    fn shop() -> Harness {
+        let mut harness = Harness::new();
         for number in 0..12 {
             let mut content = tea(&format!("tea-{number}"), &format!("TEA-{number}"));
             content.status = Status::ALL[number % 3];
             content.category = Some(["a", "b"][number % 2].parse().unwrap());
-            create(&mut bench, content);
-            bench.pass_millis(999);
+            create(&mut harness, content);
+            harness.pass_millis(999);
         }
-        bench
+        harness
     }
 
-    fn listed(bench: &Bench, filter: &Filter, limit: usize) -> Vec<String> {
+    fn listed(harness: &Harness, filter: &Filter, limit: usize) -> Vec<String> {
         let (mut all, mut after) = (Vec::new(), None);
         loop {
-            let found = products(&bench.view(), filter, after, limit).unwrap();
+            let found = products(&harness.view(), filter, after, limit).unwrap();
             all.extend(found.items.iter().map(|(_, product)| product.slug.to_string()[4..].to_owned()));
             after = found.next;
             if after.is_none() {
@@ -163,13 +163,13 @@ mod tests {
 
     #[test]
     fn filters_pages_and_order() {
-        let bench = shop();
+        let harness = shop();
         let check = |filter: Filter, expect: &[&str]| {
             let newest = Filter { newest_first: true, ..filter.clone() };
             let backwards: Vec<&str> = expect.iter().rev().copied().collect();
             for limit in [1, 2, 5, 100] {
-                assert_eq!(listed(&bench, &filter, limit), expect, "{filter:?} by {limit}");
-                assert_eq!(listed(&bench, &newest, limit), backwards, "{newest:?} by {limit}");
+                assert_eq!(listed(&harness, &filter, limit), expect, "{filter:?} by {limit}");
+                assert_eq!(listed(&harness, &newest, limit), backwards, "{newest:?} by {limit}");
             }
         };
         let at = |second: u64| Some(Timestamp::from_millis(crate::testing::BEGIN_MILLIS + second * 1_000));
@@ -187,12 +187,12 @@ mod tests {
 
     #[test]
     fn by_slug_and_categories() {
-        let bench = shop();
-        let found = product_by_slug(&bench.view(), &"tea-7".parse().unwrap()).unwrap();
+        let harness = shop();
+        let found = product_by_slug(&harness.view(), &"tea-7".parse().unwrap()).unwrap();
         assert_eq!(found.unwrap().1.variants[0].sku.as_str(), "TEA-7");
-        assert!(product_by_slug(&bench.view(), &"tea-99".parse().unwrap()).unwrap().is_none());
-        let first = categories(&bench.view(), None, 1).unwrap();
+        assert!(product_by_slug(&harness.view(), &"tea-99".parse().unwrap()).unwrap().is_none());
+        let first = categories(&harness.view(), None, 1).unwrap();
         assert_eq!(first.items[0].0.as_str(), "a");
-        assert_eq!(categories(&bench.view(), first.next, 1).unwrap().items[0].0.as_str(), "b");
+        assert_eq!(categories(&harness.view(), first.next, 1).unwrap().items[0].0.as_str(), "b");
     }
 }

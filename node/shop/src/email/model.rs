@@ -4,7 +4,7 @@ use crate::ids::OrderId;
 use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
-use crate::version::FIRST_LEVEL;
+use crate::version::FIRST_VERSION;
 
 /// The findings that operators got an email about, and that are not over: each code, with the node that it is
 /// about.
@@ -90,9 +90,9 @@ impl Kind {
 
     /// Returns the lowest active version at which such a notification may exist: older releases cannot read
     /// it.
-    pub const fn needs_level(self) -> u32 {
+    pub const fn min_active_version(self) -> u32 {
         match self {
-            Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_LEVEL,
+            Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_VERSION,
             Self::Canceled | Self::PartlyCanceled => 8,
         }
     }

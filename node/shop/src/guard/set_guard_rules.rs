@@ -34,16 +34,16 @@ mod tests {
     use super::SetGuardRules;
     use crate::codes::Code;
     use crate::guard::guard;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn rules_replace_those_that_they_were_compared_with() {
-        let mut bench = Bench::new();
-        bench.active_version = 8;
+        let mut harness = Harness::new();
+        harness.active_version = 8;
         let set = |if_revision| SetGuardRules { if_revision, rules: Vec::new() };
-        bench.ok(set(0));
-        assert_eq!(bench.refused(set(0)).code, Code::PreconditionFailed);
-        bench.ok(set(1));
-        assert_eq!(guard(&bench.view()).unwrap().revision, 2);
+        harness.ok(set(0));
+        assert_eq!(harness.refused(set(0)).code, Code::PreconditionFailed);
+        harness.ok(set(1));
+        assert_eq!(guard(&harness.view()).unwrap().revision, 2);
     }
 }

@@ -28,16 +28,16 @@ impl Execute for SetWaitingRoom {
 mod tests {
     use super::SetWaitingRoom;
     use crate::guard::{SetGuardRules, guard};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_room_keeps_its_begin_until_it_closes() {
-        let mut bench = Bench::new();
-        bench.active_version = 8;
+        let mut harness = Harness::new();
+        harness.active_version = 8;
         let mut set = |admitted_per_minute| {
-            bench.pass_millis(1_000);
-            bench.ok(SetWaitingRoom { admitted_per_minute });
-            guard(&bench.view()).unwrap()
+            harness.pass_millis(1_000);
+            harness.ok(SetWaitingRoom { admitted_per_minute });
+            guard(&harness.view()).unwrap()
         };
         let first = set(Some(60)).waiting_room.unwrap();
         let faster = set(Some(600)).waiting_room.unwrap();
@@ -45,7 +45,7 @@ mod tests {
         assert_eq!(set(None).waiting_room, None);
         let again = set(Some(60));
         assert!(again.waiting_room.unwrap().opened_at > first.opened_at);
-        bench.ok(SetGuardRules { if_revision: again.revision, rules: Vec::new() });
-        assert_eq!(guard(&bench.view()).unwrap().waiting_room, again.waiting_room);
+        harness.ok(SetGuardRules { if_revision: again.revision, rules: Vec::new() });
+        assert_eq!(guard(&harness.view()).unwrap().waiting_room, again.waiting_room);
     }
 }

@@ -7,6 +7,6 @@ mod trim_replies;
 mod trim_replies_by_epoch;
 
 pub use expired::{expired_replies, expired_replies_by_epoch};
-pub use model::{Kept, Replies, RepliesByEpoch, StoredReply};
+pub use model::{Replies, RepliesByEpoch, StoredOutcome, StoredReply};
 pub use trim_replies::{MAX_TRIMMED_REPLIES, TrimReplies};
 pub use trim_replies_by_epoch::TrimRepliesByEpoch;

@@ -24,12 +24,12 @@ pub struct StoredReply {
     /// How long after `at` the response is kept, in milliseconds of log time.
     pub kept_millis: u64,
     pub fingerprint: [u8; 32],
-    pub answer: Kept,
+    pub answer: StoredOutcome,
 }
 
 /// The place where a response is kept.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Kept {
+pub enum StoredOutcome {
     Here(Outcome),
     /// In the batch of events under this sequence number.
     InBatch(u64),
@@ -42,17 +42,21 @@ impl Value for StoredReply {
     fn encode(&self) -> Result<Vec<u8>, Fault> {
         let Self { at, index, kept_millis, fingerprint, answer } = self;
         match answer {
-            Kept::Here(outcome) => {
+            StoredOutcome::Here(outcome) => {
                 codec::encode_versioned(1, &(at, index, kept_millis, fingerprint, outcome))
             }
-            Kept::InBatch(seq) => codec::encode_versioned(2, &(at, index, kept_millis, fingerprint, seq)),
+            StoredOutcome::InBatch(seq) => {
+                codec::encode_versioned(2, &(at, index, kept_millis, fingerprint, seq))
+            }
         }
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, Fault> {
         let ((at, index, kept_millis, fingerprint), answer) = match codec::split_version(bytes)? {
-            (1, body) => storage::decode(body).map(|(front, outcome)| (front, Kept::Here(outcome)))?,
-            (2, body) => storage::decode(body).map(|(front, seq)| (front, Kept::InBatch(seq)))?,
+            (1, body) => {
+                storage::decode(body).map(|(front, outcome)| (front, StoredOutcome::Here(outcome)))?
+            }
+            (2, body) => storage::decode(body).map(|(front, seq)| (front, StoredOutcome::InBatch(seq)))?,
             (found, _) => return Err(codec::unknown_version::<Self>(found, Self::VERSION)),
         };
         Ok(Self { at, index, kept_millis, fingerprint, answer })

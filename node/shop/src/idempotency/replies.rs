@@ -9,7 +9,7 @@ use crate::apply::{KEY_KEPT_MILLIS, REQUEST_KEPT_MILLIS};
 use crate::broker::Events;
 use crate::command::{Dedupe, Envelope};
 use crate::event::Counters;
-use crate::idempotency::{Kept, Replies, RepliesByEpoch, StoredReply};
+use crate::idempotency::{Replies, RepliesByEpoch, StoredOutcome, StoredReply};
 use crate::outcome::Outcome;
 
 /// An epoch is 2^18 sequence numbers. It is part of keys: a format.
@@ -101,10 +101,10 @@ fn newest(tx: &impl Read, current: u64, hash: [u8; 32]) -> Result<Option<(u64, S
 }
 
 /// Reads a response from the place where it is kept.
-pub fn kept(tx: &Txn<'_>, answer: Kept) -> Result<Outcome, Fault> {
+pub fn kept(tx: &Txn<'_>, answer: StoredOutcome) -> Result<Outcome, Fault> {
     match answer {
-        Kept::Here(outcome) => Ok(outcome),
-        Kept::InBatch(seq) => {
+        StoredOutcome::Here(outcome) => Ok(outcome),
+        StoredOutcome::InBatch(seq) => {
             let batch = tx.get::<Events>(&seq)?.and_then(|batch| batch.answer);
             let missing = || {
                 Fault::corrupt("a stored reply", format!("no response is stored with the events at {seq}"))

@@ -6,7 +6,7 @@ use crate::broker::{Events, Outcome};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::idempotency::{Kept, Replies, StoredReply};
+use crate::idempotency::{Replies, StoredOutcome, StoredReply};
 use crate::lease::Fence;
 use crate::rejection::{Halt, Rejection};
 
@@ -51,7 +51,7 @@ pub(super) fn trim<T: Table<Value = StoredReply>>(
         }
         // Deletes only this reply's response: a newer reply under the same hash has its response in another
         // batch.
-        if let Kept::InBatch(seq) = stored.answer
+        if let StoredOutcome::InBatch(seq) = stored.answer
             && let Some(mut batch) = ctx.tx.get::<Events>(&seq)?
         {
             batch.answer = None;
@@ -75,12 +75,12 @@ mod tests {
     use crate::idempotency::{RepliesByEpoch, TrimRepliesByEpoch};
     use crate::lease::{AcquireLease, Fence};
     use crate::settings::{UpdateSettings, settings};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
-    fn bench() -> (Bench, Fence) {
-        let mut bench = Bench::new();
-        bench.ok(AcquireLease { queue: "retention".into(), holder: 1 });
-        (bench, Fence { queue: "retention".into(), epoch: 1 })
+    fn harness() -> (Harness, Fence) {
+        let mut harness = Harness::new();
+        harness.ok(AcquireLease { queue: "retention".into(), holder: 1 });
+        (harness, Fence { queue: "retention".into(), epoch: 1 })
     }
 
     fn topic(name: &str) -> CreateTopic {
@@ -90,75 +90,76 @@ mod tests {
     #[test]
     fn an_answer_stays_with_its_events_as_long_as_it_is_remembered() {
         let day = 24 * 60 * 60 * 1_000;
-        let (mut bench, fence) = bench();
-        let events = bench.view().scan::<Events>(Span::all()).count();
+        let (mut harness, fence) = harness();
+        let events = harness.view().scan::<Events>(Span::all()).count();
         let key = Dedupe::Key { scope: [1; 32], fingerprint: [7; 32] };
-        let first = bench.reply(topic("t"), key.clone());
-        bench.ok(topic("u"));
-        let answers = |bench: &Bench| {
-            let view = bench.view();
+        let first = harness.reply(topic("t"), key.clone());
+        harness.ok(topic("u"));
+        let answers = |harness: &Harness| {
+            let view = harness.view();
             let batches = view.scan::<Events>(Span::all()).map(|entry| entry.unwrap().1);
             batches.filter(|batch| batch.answer.is_some()).count()
         };
-        assert_eq!(answers(&bench), 1);
+        assert_eq!(answers(&harness), 1);
 
         // The settings say 30 days by default; with 1 day the events could go before the response.
-        let mut settings = settings(&bench.view()).unwrap();
+        let mut settings = settings(&harness.view()).unwrap();
         settings.event_days = 1;
-        bench.ok(UpdateSettings { settings, if_revision: None });
-        bench.pass_millis(KEY_KEPT_MILLIS - day);
+        harness.ok(UpdateSettings { settings, if_revision: None });
+        harness.pass_millis(KEY_KEPT_MILLIS - day);
         let trim_events = TrimEvents { fence: fence.clone(), below: u64::MAX };
-        bench.ok(trim_events.clone());
-        let again = bench.reply(topic("t"), key);
+        harness.ok(trim_events.clone());
+        let again = harness.reply(topic("t"), key);
         assert!(again.replayed && again.result == first.result, "{again:?}");
         assert_eq!((again.index, again.at), (first.index, first.at));
         let other = Dedupe::Key { scope: [1; 32], fingerprint: [8; 32] };
-        assert_eq!(bench.reply(topic("t"), other).result.unwrap_err().code, Code::IdempotencyKeyReused);
+        assert_eq!(harness.reply(topic("t"), other).result.unwrap_err().code, Code::IdempotencyKeyReused);
 
-        bench.pass_millis(2 * day);
-        bench.ok(TrimRepliesByEpoch { fence, keys: vec![(0, [1; 32])] });
-        let stored = bench.view().get::<RepliesByEpoch>(&(0, [1; 32])).unwrap();
-        assert_eq!((stored, answers(&bench)), (None, 0));
-        bench.ok(trim_events);
-        assert!(bench.view().scan::<Events>(Span::all()).count() <= events + 1, "only the last one stays");
+        harness.pass_millis(2 * day);
+        harness.ok(TrimRepliesByEpoch { fence, keys: vec![(0, [1; 32])] });
+        let stored = harness.view().get::<RepliesByEpoch>(&(0, [1; 32])).unwrap();
+        assert_eq!((stored, answers(&harness)), (None, 0));
+        harness.ok(trim_events);
+        assert!(harness.view().scan::<Events>(Span::all()).count() <= events + 1, "only the last one stays");
     }
 
     #[test]
     fn an_answer_whose_key_was_used_anew_holds_up_nothing() {
-        let (mut bench, fence) = bench();
+        let (mut harness, fence) = harness();
         let key = Dedupe::Key { scope: [1; 32], fingerprint: [7; 32] };
-        bench.reply(topic("t"), key.clone()).result.unwrap();
-        bench.pass_millis(KEY_KEPT_MILLIS);
+        harness.reply(topic("t"), key.clone()).result.unwrap();
+        harness.pass_millis(KEY_KEPT_MILLIS);
         // Before any sweep.
-        let anew = bench.reply(topic("u"), key);
+        let anew = harness.reply(topic("u"), key);
         assert!(!anew.replayed && anew.result.is_ok(), "{anew:?}");
-        bench.ok(topic("v"));
-        bench.pass_millis(40 * 24 * 60 * 60 * 1_000);
-        bench.ok(TrimRepliesByEpoch { fence: fence.clone(), keys: vec![(0, [1; 32])] });
-        bench.ok(TrimEvents { fence, below: u64::MAX });
-        assert_eq!(bench.view().scan::<Events>(Span::all()).count(), 1, "only the last one stays");
+        harness.ok(topic("v"));
+        harness.pass_millis(40 * 24 * 60 * 60 * 1_000);
+        harness.ok(TrimRepliesByEpoch { fence: fence.clone(), keys: vec![(0, [1; 32])] });
+        harness.ok(TrimEvents { fence, below: u64::MAX });
+        assert_eq!(harness.view().scan::<Events>(Span::all()).count(), 1, "only the last one stays");
     }
 
     #[test]
     fn only_what_is_over_goes() {
-        let (mut bench, fence) = bench();
+        let (mut harness, fence) = harness();
         // The first log entry acquired the lease.
         let key = |index: u8| {
             let mut key = [0; 32];
             key[15] = index;
             key
         };
-        bench.reply(topic("t2"), Dedupe::Request).result.unwrap();
-        bench.pass_millis(REQUEST_KEPT_MILLIS / 2);
-        bench.reply(topic("t3"), Dedupe::Request).result.unwrap();
-        bench.pass_millis(REQUEST_KEPT_MILLIS / 2);
-        let now = bench.now();
-        let expired = |bench: &Bench| crate::idempotency::expired_replies(&bench.view(), now, None).unwrap();
-        assert_eq!(expired(&bench), (vec![key(2)], None));
+        harness.reply(topic("t2"), Dedupe::Request).result.unwrap();
+        harness.pass_millis(REQUEST_KEPT_MILLIS / 2);
+        harness.reply(topic("t3"), Dedupe::Request).result.unwrap();
+        harness.pass_millis(REQUEST_KEPT_MILLIS / 2);
+        let now = harness.now();
+        let expired =
+            |harness: &Harness| crate::idempotency::expired_replies(&harness.view(), now, None).unwrap();
+        assert_eq!(expired(&harness), (vec![key(2)], None));
         let trim = TrimReplies { fence, keys: vec![key(2), key(3), key(4)] };
-        assert_eq!(bench.ok(trim.clone()), Outcome::Trimmed { removed: 1, more: false }.into());
-        assert_eq!(expired(&bench), (vec![], None));
-        bench.ok(AcquireLease { queue: "retention".into(), holder: 2 });
-        assert_eq!(bench.refused(trim).code.as_str(), "stale_epoch");
+        assert_eq!(harness.ok(trim.clone()), Outcome::Trimmed { removed: 1, more: false }.into());
+        assert_eq!(expired(&harness), (vec![], None));
+        harness.ok(AcquireLease { queue: "retention".into(), holder: 2 });
+        assert_eq!(harness.refused(trim).code.as_str(), "stale_epoch");
     }
 }

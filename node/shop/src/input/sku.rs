@@ -102,22 +102,22 @@ mod tests {
     use crate::inventory::SetStock;
     use crate::money::Currency;
     use crate::order::LineRequest;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
-    fn bench(skus: &[&str]) -> Bench {
-        let mut bench = Bench::new();
-        bench.active_version = crate::LEVELS.most;
+    fn harness(skus: &[&str]) -> Harness {
+        let mut harness = Harness::new();
+        harness.active_version = crate::VERSIONS.most;
         for (number, sku) in skus.iter().enumerate() {
-            create(&mut bench, tea(&format!("tea-{number}"), sku));
+            create(&mut harness, tea(&format!("tea-{number}"), sku));
         }
-        bench
+        harness
     }
 
     #[test]
     fn one_that_differs_by_case_alone_is_meant() {
-        let bench = bench(&["TEA-1", "TEA 1", "TEA", "Pot", "POT", "Gr\u{fc}n-5", "pot-2", "Pot-1"]);
+        let harness = harness(&["TEA-1", "TEA 1", "TEA", "Pot", "POT", "Gr\u{fc}n-5", "pot-2", "Pot-1"]);
         let check = |typed: &str, expect: Option<&str>| {
-            let meant = sku(&bench.view(), &typed.parse().unwrap()).unwrap();
+            let meant = sku(&harness.view(), &typed.parse().unwrap()).unwrap();
             assert_eq!(meant.as_ref().map(Sku::as_str), expect, "{typed}");
         };
         check("TEA-1", Some("TEA-1"));
@@ -136,14 +136,14 @@ mod tests {
 
     #[test]
     fn a_command_gets_the_skus_that_are_meant() {
-        let bench = bench(&["TEA-1"]);
+        let harness = harness(&["TEA-1"]);
         let cart = |sku: &str| {
             let items = vec![LineRequest { sku: sku.parse().unwrap(), quantity: 1 }];
             Command::from(CreateCart { owner: None, currency: Currency::EUR, items })
         };
         for (typed, meant) in [("tea-1", "TEA-1"), ("TEA-1", "TEA-1"), ("tea-2", "tea-2")] {
             let mut command = cart(typed);
-            assert_eq!(correct_skus(&bench.view(), &mut command).unwrap(), typed != meant, "{typed}");
+            assert_eq!(correct_skus(&harness.view(), &mut command).unwrap(), typed != meant, "{typed}");
             assert_eq!(command, cart(meant));
         }
         let sku: Sku = "tea-1".parse().unwrap();

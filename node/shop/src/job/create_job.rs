@@ -57,11 +57,11 @@ mod tests {
     use crate::broker::Outcome;
     use crate::ids::JobId;
     use crate::job::{FinishJob, JobError, JobKind, JobStatus, MAX_JOB_ERRORS, Progress, ReportJob};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
-    fn create(bench: &mut Bench) -> JobId {
+    fn create(harness: &mut Harness) -> JobId {
         let command = CreateJob { kind: JobKind::ProductImport, node: 1, dry_run: false, total: 200 };
-        match bench.ok(command) {
+        match harness.ok(command) {
             crate::Outcome::Broker(Outcome::Job { id }) => id,
             other => panic!("{other:?}"),
         }
@@ -69,38 +69,38 @@ mod tests {
 
     #[test]
     fn a_job_from_its_beginning_to_its_end() {
-        let mut bench = Bench::new();
-        let id = create(&mut bench);
+        let mut harness = Harness::new();
+        let id = create(&mut harness);
         let error = |row| JobError { row, column: "Variant Price".into(), detail: "no number".into() };
         let report = |done: u32| ReportJob {
             id,
             progress: Progress { total: 200, done, created: done, failed: done, ..Progress::default() },
             errors: (0..60).map(error).collect(),
         };
-        bench.ok(report(60));
-        let before = bench.store.digest();
-        bench.ok(report(60));
-        assert_eq!(before, bench.store.digest(), "told twice");
-        bench.ok(report(120));
-        let job = crate::job::job(&bench.view(), id).unwrap().unwrap();
+        harness.ok(report(60));
+        let before = harness.store.digest();
+        harness.ok(report(60));
+        assert_eq!(before, harness.store.digest(), "told twice");
+        harness.ok(report(120));
+        let job = crate::job::job(&harness.view(), id).unwrap().unwrap();
         assert_eq!((job.progress.done, job.errors.len()), (120, MAX_JOB_ERRORS));
         let finish = FinishJob { id, status: JobStatus::Completed, detail: None };
-        bench.ok(finish.clone());
-        bench.ok(FinishJob { status: JobStatus::Failed, ..finish });
-        assert_eq!(bench.refused(report(200)).code.as_str(), "conflict");
-        let job = crate::job::job(&bench.view(), id).unwrap().unwrap();
+        harness.ok(finish.clone());
+        harness.ok(FinishJob { status: JobStatus::Failed, ..finish });
+        assert_eq!(harness.refused(report(200)).code.as_str(), "conflict");
+        let job = crate::job::job(&harness.view(), id).unwrap().unwrap();
         assert!(job.status == JobStatus::Completed && job.finished_at.is_some());
-        assert_eq!(bench.event_kinds(), ["shopnode.job.completed.v1"]);
+        assert_eq!(harness.event_kinds(), ["shopnode.job.completed.v1"]);
     }
 
     #[test]
     fn finished_jobs_go_after_a_while() {
-        let mut bench = Bench::new();
-        let (done, running) = (create(&mut bench), create(&mut bench));
-        bench.ok(FinishJob { id: done, status: JobStatus::Completed, detail: None });
-        bench.pass_millis(FINISHED_KEPT_MILLIS);
-        create(&mut bench);
-        assert!(crate::job::job(&bench.view(), done).unwrap().is_none());
-        assert!(crate::job::job(&bench.view(), running).unwrap().is_some());
+        let mut harness = Harness::new();
+        let (done, running) = (create(&mut harness), create(&mut harness));
+        harness.ok(FinishJob { id: done, status: JobStatus::Completed, detail: None });
+        harness.pass_millis(FINISHED_KEPT_MILLIS);
+        create(&mut harness);
+        assert!(crate::job::job(&harness.view(), done).unwrap().is_none());
+        assert!(crate::job::job(&harness.view(), running).unwrap().is_some());
     }
 }

@@ -44,18 +44,18 @@ pub(super) fn check_queue(queue: &str) -> Result<(), Rejection> {
 mod tests {
     use crate::broker::Outcome;
     use crate::lease::{AcquireLease, Fence};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_new_lease_ends_the_old_one() {
-        let mut bench = Bench::new();
-        let mut acquire = |holder| bench.ok(AcquireLease { queue: "mail".into(), holder });
+        let mut harness = Harness::new();
+        let mut acquire = |holder| harness.ok(AcquireLease { queue: "mail".into(), holder });
         assert_eq!(acquire(1), crate::Outcome::Broker(Outcome::Lease(1)));
         assert_eq!(acquire(2), crate::Outcome::Broker(Outcome::Lease(2)));
         let fence = |epoch| Fence { queue: "mail".into(), epoch };
-        assert!(fence(2).check(&bench.view()).is_ok());
+        assert!(fence(2).check(&harness.view()).is_ok());
         for stale in [0, 1, 3] {
-            assert!(fence(stale).check(&bench.view()).is_err(), "{stale}");
+            assert!(fence(stale).check(&harness.view()).is_err(), "{stale}");
         }
     }
 }

@@ -39,7 +39,7 @@ mod tests {
     use crate::Code;
     use crate::broker::Outcome;
     use crate::lease::{Fence, TakeLease};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     fn take(holder: u64, after_epoch: u64) -> TakeLease {
         TakeLease { queue: "mail".into(), holder, after_epoch }
@@ -47,22 +47,22 @@ mod tests {
 
     #[test]
     fn of_two_who_take_over_one_is_refused() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let granted = |epoch| crate::Outcome::Broker(Outcome::Lease(epoch));
-        assert_eq!(bench.ok(take(1, 0)), granted(1));
-        assert_eq!(bench.ok(take(2, 1)), granted(2));
-        assert_eq!(bench.refused(take(3, 1)).code, Code::StaleEpoch);
-        let lease = crate::lease::lease(&bench.view(), "mail").unwrap().unwrap();
+        assert_eq!(harness.ok(take(1, 0)), granted(1));
+        assert_eq!(harness.ok(take(2, 1)), granted(2));
+        assert_eq!(harness.refused(take(3, 1)).code, Code::StaleEpoch);
+        let lease = crate::lease::lease(&harness.view(), "mail").unwrap().unwrap();
         assert_eq!((lease.holder, lease.epoch), (2, 2));
     }
 
     #[test]
     fn who_gave_its_lease_back_acts_no_more() {
-        let mut bench = Bench::new();
-        bench.ok(take(1, 0));
-        bench.ok(take(0, 1));
+        let mut harness = Harness::new();
+        harness.ok(take(1, 0));
+        harness.ok(take(0, 1));
         let fence = Fence { queue: "mail".into(), epoch: 1 };
-        assert!(fence.check(&bench.view()).is_err());
-        assert_eq!(crate::lease::lease(&bench.view(), "mail").unwrap().unwrap().holder, 0);
+        assert!(fence.check(&harness.view()).is_err());
+        assert_eq!(crate::lease::lease(&harness.view(), "mail").unwrap().unwrap().holder, 0);
     }
 }

@@ -31,7 +31,7 @@ pub use event::Event;
 pub use id_token_key::{IdTokenKey, IdTokenKeys, id_token_keys};
 pub use misuse::{MisuseNotice, MisuseNotices, misuse_notices};
 pub use model::{
-    CODE_MILLIS, Consent, Consents, Grant, Grants, GrantsByPerson, KEPT_MILLIS, MAX_GRANTS, MOST_MILLIS,
+    CODE_MILLIS, Consent, Consents, Grant, Grants, GrantsByPerson, KEPT_MILLIS, MAX_GRANTS, MAX_MILLIS,
     ONCE_MILLIS, Person, REPEAT_MILLIS, apps_of, consent, end_all_grants, grant, grants_of,
 };
 pub use outcome::Outcome;

@@ -23,7 +23,7 @@ pub const ONCE_MILLIS: u64 = 16 * 60 * 1_000;
 /// How long a grant lasts after its last refresh: 90 days.
 pub const KEPT_MILLIS: u64 = 90 * 24 * 60 * 60 * 1_000;
 /// How long a grant lasts at most: a year.
-pub const MOST_MILLIS: u64 = 365 * 24 * 60 * 60 * 1_000;
+pub const MAX_MILLIS: u64 = 365 * 24 * 60 * 60 * 1_000;
 /// The maximum number of open grants of one person. One more ends the oldest.
 pub const MAX_GRANTS: usize = 50;
 

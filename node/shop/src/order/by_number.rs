@@ -10,7 +10,7 @@ use crate::time::Timestamp;
 /// An id has so many bytes of time.
 const TIME_BYTES: usize = 6;
 /// More orders than this never share a millisecond while the leader's clock runs.
-const MOST_AT_ONCE: usize = 5_000;
+const MAX_CONCURRENT: usize = 5_000;
 
 pub fn by_number(read: &impl Read, number: u64) -> Result<Option<(OrderId, Order)>, Fault> {
     let least = |millis| OrderId::least_at(Timestamp::from_millis(millis));
@@ -25,7 +25,7 @@ pub fn by_number(read: &impl Read, number: u64) -> Result<Option<(OrderId, Order
     // The orders of one millisecond stand in any order. So the order is among those on either side of this time.
     for span in [Span::<Orders>::from(&least(low)), Span::all().until(&least(low)).reversed()] {
         let mut nearest = None;
-        for entry in read.scan(span).take(MOST_AT_ONCE) {
+        for entry in read.scan(span).take(MAX_CONCURRENT) {
             let (id, order) = entry?;
             if order.number == number {
                 return Ok(Some((id, order)));
@@ -53,12 +53,12 @@ mod tests {
         let first = desk.place(lines(&[("JAM", 1)]));
         let (order, mut ids) = (desk.order(first), vec![first]);
         for later in 1..40u8 {
-            let mut id = OrderId::least_at(desk.bench.now().plus_millis(1 + u64::from(later / 5).pow(3)));
+            let mut id = OrderId::least_at(desk.harness.now().plus_millis(1 + u64::from(later / 5).pow(3)));
             id.0[15] = later.wrapping_mul(101);
             desk.write::<Orders>(&id, &Order { number: order.number + u64::from(later), ..order.clone() });
             ids.push(id);
         }
-        let found = |number| by_number(&desk.bench.view(), number).unwrap().map(|(id, _)| id);
+        let found = |number| by_number(&desk.harness.view(), number).unwrap().map(|(id, _)| id);
         for (number, id) in (order.number..).zip(ids) {
             assert_eq!(found(number), Some(id));
         }

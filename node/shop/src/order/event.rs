@@ -11,18 +11,18 @@ use crate::money::Money;
 pub enum Event {
     Placed(Placed),
     /// The order is paid, or needs no payment: it can be shipped.
-    Confirmed(Told),
+    Confirmed(OrderChanged),
     /// The order is to be canceled, but a payment is in flight.
-    CancelRequested(Told),
-    Canceled(Told),
-    Expired(Told),
-    Completed(Told),
+    CancelRequested(OrderChanged),
+    Canceled(OrderChanged),
+    Expired(OrderChanged),
+    Completed(OrderChanged),
     /// Money arrived for a canceled or expired order, and its stock could be reserved again.
-    Reopened(Told),
+    Reopened(OrderChanged),
     Shipped(Shipped),
     Delivered(Delivered),
     /// The personal data of the order was erased.
-    Erased(Told),
+    Erased(OrderChanged),
     /// Units that had not shipped were canceled; the rest of the order stays.
     UnitsCanceled(UnitsCanceled),
 }
@@ -39,7 +39,7 @@ pub struct Placed {
 
 /// An order's state has changed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Told {
+pub struct OrderChanged {
     pub order_id: OrderId,
     pub number: u64,
 }
@@ -77,13 +77,13 @@ impl Event {
             Self::Shipped(shipped) => shipped.order_id,
             Self::Delivered(delivered) => delivered.order_id,
             Self::UnitsCanceled(canceled) => canceled.order_id,
-            Self::Confirmed(told)
-            | Self::CancelRequested(told)
-            | Self::Canceled(told)
-            | Self::Expired(told)
-            | Self::Completed(told)
-            | Self::Reopened(told)
-            | Self::Erased(told) => told.order_id,
+            Self::Confirmed(changed)
+            | Self::CancelRequested(changed)
+            | Self::Canceled(changed)
+            | Self::Expired(changed)
+            | Self::Completed(changed)
+            | Self::Reopened(changed)
+            | Self::Erased(changed) => changed.order_id,
         }
     }
 }

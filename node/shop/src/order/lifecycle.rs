@@ -4,7 +4,7 @@ use crate::catalog::{Sku, Skus};
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
-use crate::order::event::Told;
+use crate::order::event::OrderChanged;
 use crate::order::record::Draft;
 use crate::order::{self, Hold, Order, Status};
 use crate::pricing::promotion::uses;
@@ -12,8 +12,8 @@ use crate::rejection::Halt;
 use storage::Read;
 
 /// Emits an event about the order.
-pub(crate) fn emit(ctx: &mut Ctx<'_, '_>, draft: &Draft, event: impl FnOnce(Told) -> order::Event) {
-    let told = Told { order_id: draft.id, number: draft.order.number };
+pub(crate) fn emit(ctx: &mut Ctx<'_, '_>, draft: &Draft, event: impl FnOnce(OrderChanged) -> order::Event) {
+    let told = OrderChanged { order_id: draft.id, number: draft.order.number };
     ctx.emit(Event::Order(event(told)));
 }
 

@@ -29,7 +29,7 @@ use crate::time::Timestamp;
 pub use by_number::by_number;
 pub use commands::*;
 pub use delivery::{Deliveries, Delivery};
-pub use event::{Delivered, Event, Placed, Shipped, Told, UnitsCanceled};
+pub use event::{Delivered, Event, OrderChanged, Placed, Shipped, UnitsCanceled};
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};
 pub use model::{
     Fulfilment, FulfilmentStatus, Hold, Line, MAX_FULFILMENTS, MAX_HISTORY, MAX_LINES, MAX_QUANTITY, Order,

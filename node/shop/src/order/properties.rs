@@ -28,8 +28,8 @@ use crate::payment::{
     RefundState, RefundStatus, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused,
     RequestCapture, RequestRefund, RequestVoid, Source, State, Step, has_failed_refund, next_step,
 };
-use crate::testing::Bench;
-use crate::version::LEVELS;
+use crate::testing::Harness;
+use crate::version::VERSIONS;
 
 const SKUS: [&str; 3] = ["TEA-1", "POT-1", "CUP-1"];
 
@@ -146,7 +146,7 @@ fn action() -> impl Strategy<Value = Action> {
 
 /// The active version at the beginning: in half of the cases the newest.
 fn level() -> impl Strategy<Value = u32> {
-    prop_oneof![1 => LEVELS.least..LEVELS.most, 1 => Just(LEVELS.most)]
+    prop_oneof![1 => VERSIONS.least..VERSIONS.most, 1 => Just(VERSIONS.most)]
 }
 
 struct World {
@@ -159,9 +159,9 @@ struct World {
 impl World {
     fn new(active_version: u32) -> Self {
         let mut desk = Desk::new();
-        desk.bench.active_version = active_version;
+        desk.harness.active_version = active_version;
         desk.settings(|settings| settings.manual_payments = true);
-        let outcome = desk.bench.ok(CreateLocation { name: "Second".into() });
+        let outcome = desk.harness.ok(CreateLocation { name: "Second".into() });
         let crate::Outcome::Inventory(inventory::Outcome::LocationCreated(second)) = outcome else {
             panic!("{outcome:?}")
         };
@@ -170,11 +170,11 @@ impl World {
 
     /// Runs a command, and checks that a rejection changes nothing.
     fn run(&mut self, command: impl Into<crate::Command>) -> Option<crate::Outcome> {
-        let before = self.desk.bench.store.digest();
-        match self.desk.bench.run(command) {
+        let before = self.desk.harness.store.digest();
+        match self.desk.harness.run(command) {
             Ok(outcome) => Some(outcome),
             Err(_) => {
-                assert_eq!(before, self.desk.bench.store.digest(), "a refused command changed the state");
+                assert_eq!(before, self.desk.harness.store.digest(), "a refused command changed the state");
                 None
             }
         }
@@ -199,10 +199,10 @@ impl World {
                     self.orders.push(id);
                 }
             }
-            Action::Wait(millis) => self.desk.bench.pass_millis(*millis),
+            Action::Wait(millis) => self.desk.harness.pass_millis(*millis),
             Action::Upgrade => {
-                let version = &mut self.desk.bench.active_version;
-                *version = (*version + 1).min(LEVELS.most);
+                let version = &mut self.desk.harness.active_version;
+                *version = (*version + 1).min(VERSIONS.most);
             }
             Action::Index(orders) => {
                 self.run(IndexStates { fence: fence(), orders: *orders });
@@ -327,7 +327,7 @@ impl World {
         let by_staff = before.refunds.iter().filter(|refund| {
             let counts =
                 refund.cause == payment::RefundCause::Requested && refund.state != RefundState::Failed;
-            counts && self.desk.bench.active_version >= 9
+            counts && self.desk.harness.active_version >= 9
         });
         let owes = (after.totals.total - by_staff.map(|refund| refund.amount).sum::<i64>()).max(0);
         assert_eq!(returned, cheaper.min(kept - owes).max(0), "{before:?}\n{after:?}");
@@ -335,7 +335,7 @@ impl World {
 
     /// Runs one pass of a payment worker.
     fn work(&mut self, order: OrderId, answer: Answer) {
-        let Some(step) = next_step(order, &self.desk.order(order), self.desk.bench.now()) else {
+        let Some(step) = next_step(order, &self.desk.order(order), self.desk.harness.now()) else {
             return;
         };
         let call = match &step {
@@ -408,11 +408,11 @@ impl World {
     }
 
     fn check(&self) {
-        let view = self.desk.bench.view();
+        let view = self.desk.harness.view();
         let orders: BTreeMap<OrderId, Order> =
             view.scan(Span::<Orders>::all()).map(|found| found.expect("an order")).collect();
-        check_feed(&self.desk.bench, &orders);
-        check_stock(&self.desk.bench, &orders);
+        check_feed(&self.desk.harness, &orders);
+        check_stock(&self.desk.harness, &orders);
         check_gift_cards(&view, &orders);
         for (id, order) in &orders {
             check_money(*id, order);
@@ -421,15 +421,15 @@ impl World {
         }
         let indexed = view.scan(Span::<OrdersByStatus>::all()).count();
         assert_eq!(indexed, orders.len(), "an order is listed under two statuses");
-        check_states(&self.desk.bench, &orders);
-        check_failed_refunds(&self.desk.bench, &orders);
+        check_states(&self.desk.harness, &orders);
+        check_failed_refunds(&self.desk.harness, &orders);
     }
 }
 
 /// Checks that sequence numbers and order numbers have no gaps, and that the events about money match the
 /// orders.
-fn check_feed(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
-    let view = bench.view();
+fn check_feed(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
+    let view = harness.view();
     let mut next_seq = 1;
     let mut captured: BTreeMap<OrderId, i64> = BTreeMap::new();
     let mut refunds: BTreeMap<OrderId, usize> = BTreeMap::new();
@@ -462,8 +462,8 @@ fn check_feed(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
 
 /// Checks that each row is the sum of its opening levels and its movements, that its claims match the orders,
 /// and that no missing unit is sold.
-fn check_stock(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
-    let view = bench.view();
+fn check_stock(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
+    let view = harness.view();
     let mut moved: BTreeMap<(Sku, LocationId), (Levels, u64)> = BTreeMap::new();
     for recorded in view.scan(Span::<Events>::all()) {
         let (first, batch) = recorded.expect("a batch");
@@ -579,8 +579,8 @@ fn check_queues(view: &storage::View<'_>, id: OrderId, order: &Order) {
 }
 
 /// Checks that the index of payments by state matches the orders, and that the lists find them.
-fn check_states(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
-    let view = bench.view();
+fn check_states(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
+    let view = harness.view();
     let listed: BTreeSet<(u8, OrderId)> =
         view.scan(Span::<PaymentsByState>::all()).map(|entry| entry.expect("an entry").0).collect();
     let is_queued = |order: &Order, state| match state {
@@ -614,8 +614,8 @@ fn check_states(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
 }
 
 /// Checks that the list of failed refunds is complete at any time, and that its index has no other orders.
-fn check_failed_refunds(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
-    let view = bench.view();
+fn check_failed_refunds(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
+    let view = harness.view();
     let said: Vec<OrderId> =
         orders.iter().filter(|(_, order)| has_failed_refund(order)).map(|(id, _)| *id).collect();
     let filter = order::queries::Filter { refund_failed: true, ..Default::default() };
@@ -623,7 +623,7 @@ fn check_failed_refunds(bench: &Bench, orders: &BTreeMap<OrderId, Order>) {
     assert_eq!(found.items.iter().map(|(id, _)| *id).collect::<Vec<_>>(), said);
     for entry in view.scan(Span::<FailedRefunds>::all()) {
         let (id, _) = entry.expect("an entry");
-        assert!(bench.active_version >= 8 && said.contains(&id), "{id} is listed for nothing");
+        assert!(harness.active_version >= 8 && said.contains(&id), "{id} is listed for nothing");
     }
 }
 
@@ -651,13 +651,13 @@ proptest::proptest! {
     ) {
         let mut world = World::new(level);
         actions.iter().for_each(|action| world.act(action));
-        let bench = &world.desk.bench;
-        let expected = bench.store.digest();
-        let memory = Bench::replay(&bench.log, Arc::new(MemoryEngine::new()), run);
+        let harness = &world.desk.harness;
+        let expected = harness.store.digest();
+        let memory = Harness::replay(&harness.log, Arc::new(MemoryEngine::new()), run);
         proptest::prop_assert_eq!(memory.digest(), expected.clone());
         let directory = tempfile::tempdir().expect("a directory");
         let engine = SledEngine::open(directory.path(), 8 << 20).expect("an engine");
-        let sled = Bench::replay(&bench.log, Arc::new(engine), run);
+        let sled = Harness::replay(&harness.log, Arc::new(engine), run);
         proptest::prop_assert_eq!(sled.digest(), expected);
     }
 }

@@ -19,7 +19,7 @@ use crate::payment::{
 use crate::private::Private;
 use crate::rejection::Rejection;
 use crate::settings::{Settings, UpdateSettings};
-use crate::testing::{Bench, STORE};
+use crate::testing::{Harness, STORE};
 
 /// The queue whose lease the test's worker holds.
 pub const QUEUE: &str = "payments";
@@ -27,19 +27,19 @@ pub const QUEUE: &str = "payments";
 /// A bench with a catalogue and stock: 10 of `TEA-1` at 9.99 EUR, 10 of `POT-1` at 45.00 EUR, none of `CUP-1`, which
 /// takes backorders, at 5.00 EUR.
 pub struct Desk {
-    pub bench: Bench,
+    pub harness: Harness,
     pub location: LocationId,
 }
 
 impl Desk {
     pub fn new() -> Self {
-        let mut bench = Bench::new();
-        bench.ok(AcquireLease { queue: QUEUE.into(), holder: 1 });
-        let outcome = bench.ok(CreateLocation { name: "Main".into() });
+        let mut harness = Harness::new();
+        harness.ok(AcquireLease { queue: QUEUE.into(), holder: 1 });
+        let outcome = harness.ok(CreateLocation { name: "Main".into() });
         let Outcome::Inventory(inventory::Outcome::LocationCreated(location)) = outcome else {
             panic!("no location: {outcome:?}")
         };
-        let mut desk = Self { bench, location: location.id };
+        let mut desk = Self { harness, location: location.id };
         desk.sell("TEA-1", 999, 10, Backorder::Refuse);
         desk.sell("POT-1", 4500, 10, Backorder::Refuse);
         desk.sell("CUP-1", 500, 0, Backorder::Allow);
@@ -51,26 +51,26 @@ impl Desk {
         let mut content = tea(&name.to_lowercase(), name);
         content.variants[0].prices = vec![Money::new(price, Currency::EUR)];
         content.variants[0].backorder = backorder;
-        self.bench.ok(CreateProduct { content });
-        self.bench.ok(SetStock { sku: sku(name), location: None, on_hand, if_on_hand: None });
+        self.harness.ok(CreateProduct { content });
+        self.harness.ok(SetStock { sku: sku(name), location: None, on_hand, if_on_hand: None });
     }
 
     /// Writes a record directly, without a command.
     pub fn write<T: storage::Table>(&mut self, key: &T::Key, value: &T::Value) {
-        let mut tx = self.bench.store.begin();
+        let mut tx = self.harness.store.begin();
         tx.set_scope(Scope(STORE));
         tx.put::<T>(key, value).unwrap();
-        self.bench.store.commit(tx).unwrap();
+        self.harness.store.commit(tx).unwrap();
     }
 
     pub fn settings(&mut self, change: impl FnOnce(&mut Settings)) {
         let mut settings = Settings::default();
         change(&mut settings);
-        self.bench.ok(UpdateSettings { if_revision: None, settings });
+        self.harness.ok(UpdateSettings { if_revision: None, settings });
     }
 
     pub fn try_place(&mut self, command: PlaceOrder) -> Result<OrderId, Rejection> {
-        match self.bench.run(command)? {
+        match self.harness.run(command)? {
             Outcome::Order(order::Outcome::Order(id, _)) => Ok(id),
             other => panic!("no order: {other:?}"),
         }
@@ -81,17 +81,17 @@ impl Desk {
     }
 
     pub fn order(&self, id: OrderId) -> Order {
-        self.bench.view().get::<Orders>(&id).unwrap().unwrap()
+        self.harness.view().get::<Orders>(&id).unwrap().unwrap()
     }
 
     /// Returns the levels at the only location.
     pub fn levels(&self, name: &str) -> Levels {
-        self.bench.view().get::<Stock>(&(sku(name), self.location)).unwrap().unwrap_or_default().levels
+        self.harness.view().get::<Stock>(&(sku(name), self.location)).unwrap().unwrap_or_default().levels
     }
 
     /// Commits that a call is about to be made.
     pub fn send(&mut self, payment: PaymentId, operation: Operation, sequence: u16) {
-        self.bench.ok(MarkSending { fence: fence(), call: Call { payment, operation, sequence } });
+        self.harness.ok(MarkSending { fence: fence(), call: Call { payment, operation, sequence } });
     }
 
     /// Reports the sandbox's response about a payment.
@@ -107,7 +107,7 @@ impl Desk {
 
     pub fn observe(&mut self, report: Report, source: Source) -> payment::Outcome {
         let fence = (source != Source::Webhook).then(fence);
-        match self.bench.ok(Observe { fence, provider: Provider::Sandbox, source, report }) {
+        match self.harness.ok(Observe { fence, provider: Provider::Sandbox, source, report }) {
             Outcome::Payment(outcome) => outcome,
             other => panic!("no payment: {other:?}"),
         }
@@ -126,7 +126,7 @@ impl Desk {
     /// Reports that the sandbox rejected a call.
     pub fn refuse(&mut self, payment: PaymentId, operation: Operation, sequence: u16) {
         let call = Call { payment, operation, sequence };
-        self.bench.ok(ReportRefused { fence: fence(), call, code: "refused".into() });
+        self.harness.ok(ReportRefused { fence: fence(), call, code: "refused".into() });
     }
 
     /// Sends the order's first payment, and reports it captured.

@@ -21,10 +21,10 @@ fn an_order_is_placed_paid_shipped_and_completed() {
     assert_eq!(desk.levels("TEA-1"), Levels::new(10, 0, 2));
 
     let tracking = Some(Tracking { carrier: "DHL".into(), number: "1".into(), url: None });
-    desk.bench.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking });
+    desk.harness.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking });
     assert_eq!(desk.order(order).fulfilment_status(), FulfilmentStatus::Partial);
     assert_eq!(desk.levels("TEA-1"), Levels::new(9, 0, 1));
-    desk.bench.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
     let shipped = desk.order(order);
     assert_eq!(
         (shipped.status, shipped.fulfilment_status()),
@@ -32,7 +32,7 @@ fn an_order_is_placed_paid_shipped_and_completed() {
     );
     assert_eq!(desk.levels("POT-1"), Levels::new(9, 0, 0));
 
-    let timeline = queries::timeline(&desk.bench.view(), order, &shipped).unwrap();
+    let timeline = queries::timeline(&desk.harness.view(), order, &shipped).unwrap();
     let kinds: Vec<String> = timeline
         .iter()
         .flat_map(|step| step.events.iter().map(|recorded| recorded.event.describe().kind()))
@@ -54,6 +54,6 @@ fn an_order_is_placed_paid_shipped_and_completed() {
         "order.completed",
     ];
     assert_eq!(kinds, expected.map(|kind| format!("shopnode.{kind}.v1")));
-    let left = stock::availability(&desk.bench.view(), &sku("TEA-1")).unwrap().unwrap();
+    let left = stock::availability(&desk.harness.view(), &sku("TEA-1")).unwrap().unwrap();
     assert_eq!((left.units, left.orderable), (8, true));
 }

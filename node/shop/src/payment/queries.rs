@@ -27,11 +27,11 @@ pub fn refund(order: &Order, id: RefundId) -> Option<&Refund> {
 }
 
 /// The maximum number of orders that one page of a list by state reads.
-pub const MOST_LOOKED_AT: usize = 1_000;
+pub const MAX_LOOKED_AT: usize = 1_000;
 
 /// Returns orders with an attempt in this state, newest first. It reads the index of states. For the two
 /// states in which that index leaves some orders out, it also reads the index of order statuses. A page reads
-/// at most [`MOST_LOOKED_AT`] orders. So for these two states it may be short or empty and still have a next
+/// at most [`MAX_LOOKED_AT`] orders. So for these two states it may be short or empty and still have a next
 /// page.
 pub fn orders_with(
     read: &impl Read,
@@ -82,7 +82,7 @@ fn merge(lists: Vec<Ids<'_>>) -> impl Iterator<Item = Result<OrderId, Fault>> {
     })
 }
 
-/// Returns the wanted orders among the next [`MOST_LOOKED_AT`].
+/// Returns the wanted orders among the next [`MAX_LOOKED_AT`].
 pub(crate) fn pick(
     orders: impl Iterator<Item = Result<(OrderId, Order), Fault>>,
     limit: usize,
@@ -91,7 +91,7 @@ pub(crate) fn pick(
     let (mut items, mut last) = (Vec::new(), None);
     for (looked_at, record) in orders.enumerate() {
         let (id, order) = record?;
-        if looked_at == MOST_LOOKED_AT || items.len() == limit {
+        if looked_at == MAX_LOOKED_AT || items.len() == limit {
             return Ok(Found { items, next: last });
         }
         last = Some(id);

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::place::{Missing, Place};
 use super::promotion::{self, Candidate};
 use super::shipping::{Delivery, ShippingOption};
-use super::tax::{self, Exemption, OutsideTax, TaxQuestion, VatCheck};
+use super::tax::{self, Exemption, ExternalTax, TaxRequest, VatCheck};
 use super::{Area, Breakdown, PricedLine, Rules, unit_price};
 use crate::catalog::{Sku, Slug, VariantDetails};
 use crate::codes::Code;
@@ -22,7 +22,7 @@ pub struct Checkout {
     /// `None`: the cheapest delivery.
     pub shipping_method: Option<Slug>,
     pub vat_check: Option<VatCheck>,
-    pub outside_tax: Option<OutsideTax>,
+    pub outside_tax: Option<ExternalTax>,
 }
 
 /// Everything about a cart and its buyer that the price depends on.
@@ -88,7 +88,7 @@ pub struct Priced {
     /// Why the cart cannot be ordered as it is. With any of them the total is an estimate.
     pub obstacles: Vec<Rejection>,
     /// What to ask the external tax provider, if the shop has one and the checkout lacks its response.
-    pub tax_question: Option<TaxQuestion>,
+    pub tax_question: Option<TaxRequest>,
 }
 
 /// Prices a cart. It is rejected only if it is too large.

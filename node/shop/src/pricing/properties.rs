@@ -73,7 +73,7 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
     let destination = ["DE", "FI", "CA-QC", "NO"][place].parse().unwrap();
     let basket = Basket {
         now: Timestamp::default(),
-        active_version: crate::LEVELS.most,
+        active_version: crate::VERSIONS.most,
         currency: Currency::EUR,
         items: items.collect(),
         destination: Some(&destination),

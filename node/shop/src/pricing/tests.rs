@@ -4,7 +4,7 @@
 use serde_json::{from_value, json};
 
 use super::promotion::uses::{self, Uses};
-use super::tax::OutsideTax;
+use super::tax::ExternalTax;
 use super::{Occasion, PutPromotion, RulesCache, SetTax};
 use crate::catalog::Backorder;
 use crate::codes::Code;
@@ -14,7 +14,7 @@ use crate::payment::{Operation, PaymentStatus};
 
 fn shop() -> Desk {
     let mut shop = Desk::new();
-    shop.bench.active_version = 8;
+    shop.harness.active_version = 8;
     shop.sell("MUG", 1000, 10, Backorder::Refuse);
     shop
 }
@@ -26,13 +26,13 @@ fn late_money_reopens_an_order_only_if_its_use_is_still_free() {
         let promotion =
             from_value(json!({"name": "once", "kind": "order_percentage", "percent": "10", "max_uses": 1}))
                 .unwrap();
-        shop.bench.ok(PutPromotion { promotion });
+        shop.harness.ok(PutPromotion { promotion });
         let order = shop.place(lines(&[("MUG", 1)]));
         let payment = payment_id(order, 0);
         shop.send(payment, Operation::Authorize, 1);
         shop.refuse(payment, Operation::Authorize, 1);
-        shop.bench.pass_millis(31 * 60_000);
-        shop.bench.ok(ExpireOrder { fence: fence(), order });
+        shop.harness.pass_millis(31 * 60_000);
+        shop.harness.ok(ExpireOrder { fence: fence(), order });
         if is_taken {
             let other = shop.place(lines(&[("MUG", 1)]));
             shop.pay(other);
@@ -41,7 +41,7 @@ fn late_money_reopens_an_order_only_if_its_use_is_still_free() {
         let expected = if is_taken { (Status::Expired, 900) } else { (Status::Open, 0) };
         assert_eq!((shop.order(order).status, shop.order(order).refunding()), expected);
         assert_eq!(
-            uses::of(&shop.bench.view(), &"once".parse().unwrap()).unwrap(),
+            uses::of(&shop.harness.view(), &"once".parse().unwrap()).unwrap(),
             Uses { held: 0, used: 1 }
         );
     }
@@ -50,14 +50,14 @@ fn late_money_reopens_an_order_only_if_its_use_is_still_free() {
 #[test]
 fn a_provider_s_answer_is_void_once_the_price_has_changed() {
     let mut shop = shop();
-    shop.bench.ok(SetTax {
+    shop.harness.ok(SetTax {
         table: from_value(json!({"home": "DE", "prices_include_tax": true, "provider": "outside"})).unwrap(),
     });
     let mut order = lines(&[("MUG", 1)]);
-    let rules = RulesCache::default().get(&shop.bench.view()).unwrap();
-    let occasion = Occasion { now: shop.bench.now(), active_version: 8, actor: crate::Actor::Guest };
-    let question = order.quote(&shop.bench.view(), &rules, occasion).unwrap().tax_question.unwrap().hash();
-    order.checkout.outside_tax = Some(OutsideTax {
+    let rules = RulesCache::default().get(&shop.harness.view()).unwrap();
+    let occasion = Occasion { now: shop.harness.now(), active_version: 8, actor: crate::Actor::Guest };
+    let question = order.quote(&shop.harness.view(), &rules, occasion).unwrap().tax_question.unwrap().hash();
+    order.checkout.outside_tax = Some(ExternalTax {
         id: "1".into(),
         question,
         lines: vec![0],
@@ -66,8 +66,8 @@ fn a_provider_s_answer_is_void_once_the_price_has_changed() {
         shipping_excess: 0,
     });
     shop.place(order.clone());
-    shop.bench.ok(PutPromotion {
+    shop.harness.ok(PutPromotion {
         promotion: from_value(json!({"name": "ten", "kind": "order_percentage", "percent": "10"})).unwrap(),
     });
-    assert_eq!(shop.bench.refused(order).code, Code::TaxUnavailable);
+    assert_eq!(shop.harness.refused(order).code, Code::TaxUnavailable);
 }

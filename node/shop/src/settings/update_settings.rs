@@ -40,21 +40,21 @@ impl Execute for UpdateSettings {
 mod tests {
     use super::UpdateSettings;
     use crate::settings::{Settings, settings};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn settings_change_from_a_known_revision() {
-        let mut bench = Bench::new();
-        assert_eq!(settings(&bench.view()).unwrap(), Settings::default());
+        let mut harness = Harness::new();
+        assert_eq!(settings(&harness.view()).unwrap(), Settings::default());
         let set = |if_revision, hold_minutes| UpdateSettings {
             if_revision,
             settings: Settings { hold_minutes, ..Settings::default() },
         };
-        bench.ok(set(Some(0), 10));
-        assert_eq!(bench.refused(set(Some(0), 20)).code.as_str(), "precondition_failed");
-        bench.ok(set(None, 10));
-        let now = settings(&bench.view()).unwrap();
+        harness.ok(set(Some(0), 10));
+        assert_eq!(harness.refused(set(Some(0), 20)).code.as_str(), "precondition_failed");
+        harness.ok(set(None, 10));
+        let now = settings(&harness.view()).unwrap();
         assert_eq!((now.hold_minutes, now.revision), (10, 1), "the same again is no change");
-        assert_eq!(bench.event_kinds(), ["shopnode.settings.updated.v1"]);
+        assert_eq!(harness.event_kinds(), ["shopnode.settings.updated.v1"]);
     }
 }

@@ -10,16 +10,16 @@ use crate::sms::{
     BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, MAX_BEGUN, Messages, MessagesByStatus,
     MessagesDue, Outcome, QUEUE, ReportMessages, RetryMessage, State, Status, TrimMessages, queries,
 };
-use crate::testing::{BEGIN_MILLIS, Bench};
+use crate::testing::{BEGIN_MILLIS, Harness};
 use crate::time::Timestamp;
 
 const MINUTE: u64 = 60_000;
 
 /// Makes a shop in which a node holds the queue's lease, with epoch 1.
-fn bench() -> Bench {
-    let mut bench = Bench::new();
-    bench.lease(QUEUE);
-    bench
+fn harness() -> Harness {
+    let mut harness = Harness::new();
+    harness.lease(QUEUE);
+    harness
 }
 
 fn fence(epoch: u64) -> Fence {
@@ -33,8 +33,8 @@ fn enqueue(up_to: u64, seqs: &[u64]) -> EnqueueMessages {
 }
 
 /// Returns the attempt, and the messages that may be sent.
-fn begin(bench: &mut Bench, seqs: &[u64]) -> (u64, Vec<u64>) {
-    match bench.ok(BeginMessages { fence: fence(1), seqs: seqs.to_vec() }) {
+fn begin(harness: &mut Harness, seqs: &[u64]) -> (u64, Vec<u64>) {
+    match harness.ok(BeginMessages { fence: fence(1), seqs: seqs.to_vec() }) {
         crate::Outcome::Sms(Outcome::Begun { attempt, seqs }) => (attempt, seqs),
         other => panic!("{other:?}"),
     }
@@ -48,120 +48,120 @@ fn later(millis: u64) -> Timestamp {
     Timestamp::from_millis(BEGIN_MILLIS + millis)
 }
 
-fn due(bench: &Bench, at: Timestamp) -> Vec<u64> {
-    queries::due(&bench.view(), at, 10).unwrap().into_iter().map(|(seq, _)| seq).collect()
+fn due(harness: &Harness, at: Timestamp) -> Vec<u64> {
+    queries::due(&harness.view(), at, 10).unwrap().into_iter().map(|(seq, _)| seq).collect()
 }
 
-fn state(bench: &Bench, seq: u64) -> Option<State> {
-    bench.view().get::<Messages>(&seq).unwrap().map(|message| message.state)
+fn state(harness: &Harness, seq: u64) -> Option<State> {
+    harness.view().get::<Messages>(&seq).unwrap().map(|message| message.state)
 }
 
-fn status(bench: &Bench, seq: u64) -> Option<Status> {
-    state(bench, seq).map(|state| state.status())
+fn status(harness: &Harness, seq: u64) -> Option<Status> {
+    state(harness, seq).map(|state| state.status())
 }
 
 #[test]
 fn an_event_is_looked_at_once() {
-    let mut bench = bench();
-    bench.ok(enqueue(5, &[3, 5]));
-    let (attempt, _) = begin(&mut bench, &[3]);
-    bench.ok(report(3, attempt, Finding::Sent));
-    bench.ok(enqueue(5, &[3, 5]));
-    assert_eq!((due(&bench, later(MINUTE)), status(&bench, 3)), (vec![5], Some(Status::Sent)));
-    assert_eq!(bench.event_kinds(), ["shopnode.sms.sent.v1"]);
+    let mut harness = harness();
+    harness.ok(enqueue(5, &[3, 5]));
+    let (attempt, _) = begin(&mut harness, &[3]);
+    harness.ok(report(3, attempt, Finding::Sent));
+    harness.ok(enqueue(5, &[3, 5]));
+    assert_eq!((due(&harness, later(MINUTE)), status(&harness, 3)), (vec![5], Some(Status::Sent)));
+    assert_eq!(harness.event_kinds(), ["shopnode.sms.sent.v1"]);
 }
 
 #[test]
 fn what_is_begun_may_be_sent_once() {
-    let mut bench = bench();
-    bench.ok(enqueue(2, &[1, 2]));
-    assert_eq!(begin(&mut bench, &[1, 7]).1, [1]);
-    assert_eq!(begin(&mut bench, &[1, 2]).1, [2]);
-    assert_eq!(begin(&mut bench, &[1, 2]).1, [0; 0]);
+    let mut harness = harness();
+    harness.ok(enqueue(2, &[1, 2]));
+    assert_eq!(begin(&mut harness, &[1, 7]).1, [1]);
+    assert_eq!(begin(&mut harness, &[1, 2]).1, [2]);
+    assert_eq!(begin(&mut harness, &[1, 2]).1, [0; 0]);
     let many: Vec<u64> = (3..=2 + MAX_BEGUN as u64 + 1).collect();
-    bench.ok(enqueue(*many.last().unwrap(), &many));
-    assert_eq!(begin(&mut bench, &many).1, many[..MAX_BEGUN]);
+    harness.ok(enqueue(*many.last().unwrap(), &many));
+    assert_eq!(begin(&mut harness, &many).1, many[..MAX_BEGUN]);
 }
 
 #[test]
 fn a_proof_makes_it_due_again_and_only_of_its_own_attempt() {
-    let mut bench = bench();
-    bench.ok(enqueue(1, &[1]));
-    let (first, _) = begin(&mut bench, &[1]);
+    let mut harness = harness();
+    harness.ok(enqueue(1, &[1]));
+    let (first, _) = begin(&mut harness, &[1]);
     let at = later(9_000);
-    bench.ok(report(1, first, Finding::NotAccepted { at }));
-    assert_eq!((due(&bench, later(8_999)), due(&bench, at)), (vec![], vec![1]));
-    let (second, begun) = begin(&mut bench, &[1]);
+    harness.ok(report(1, first, Finding::NotAccepted { at }));
+    assert_eq!((due(&harness, later(8_999)), due(&harness, at)), (vec![], vec![1]));
+    let (second, begun) = begin(&mut harness, &[1]);
     assert_eq!(begun, [1]);
     // The first report arrives again, late.
-    bench.ok(report(1, first, Finding::NotAccepted { at }));
-    assert_eq!(status(&bench, 1), Some(Status::Sending));
-    bench.ok(report(1, second, Finding::Refused { reason: "21211".repeat(500) }));
-    bench.ok(report(1, second, Finding::Sent));
-    let Some(State::Failed { reason, .. }) = state(&bench, 1) else { panic!("{:?}", state(&bench, 1)) };
-    assert_eq!((reason.len(), bench.view().get::<Messages>(&1).unwrap().unwrap().tries), (200, 2));
-    assert!(due(&bench, later(100 * MINUTE)).is_empty());
+    harness.ok(report(1, first, Finding::NotAccepted { at }));
+    assert_eq!(status(&harness, 1), Some(Status::Sending));
+    harness.ok(report(1, second, Finding::Refused { reason: "21211".repeat(500) }));
+    harness.ok(report(1, second, Finding::Sent));
+    let Some(State::Failed { reason, .. }) = state(&harness, 1) else { panic!("{:?}", state(&harness, 1)) };
+    assert_eq!((reason.len(), harness.view().get::<Messages>(&1).unwrap().unwrap().tries), (200, 2));
+    assert!(due(&harness, later(100 * MINUTE)).is_empty());
 }
 
 #[test]
 fn what_the_provider_does_not_know_is_looked_up_for_a_while_and_then_given_up() {
-    let mut bench = bench();
-    bench.ok(enqueue(1, &[1]));
-    let (attempt, _) = begin(&mut bench, &[1]);
-    let began = bench.now();
+    let mut harness = harness();
+    harness.ok(enqueue(1, &[1]));
+    let (attempt, _) = begin(&mut harness, &[1]);
+    let began = harness.now();
     let mut look_ups = 0;
-    while let Some(State::Sending { look_up_at, .. }) = state(&bench, 1) {
-        assert_eq!((due(&bench, look_up_at.minus_millis(1)), due(&bench, look_up_at)), (vec![], vec![1]));
-        bench.pass_millis(look_up_at.since(bench.now()));
-        bench.ok(report(1, attempt, Finding::NotFound));
+    while let Some(State::Sending { look_up_at, .. }) = state(&harness, 1) {
+        assert_eq!((due(&harness, look_up_at.minus_millis(1)), due(&harness, look_up_at)), (vec![], vec![1]));
+        harness.pass_millis(look_up_at.since(harness.now()));
+        harness.ok(report(1, attempt, Finding::NotFound));
         look_ups += 1;
     }
-    let minutes = bench.now().since(began) / MINUTE;
+    let minutes = harness.now().since(began) / MINUTE;
     assert!((5..=9).contains(&look_ups) && (10..=15).contains(&minutes), "{look_ups} in {minutes} min");
-    assert_eq!(status(&bench, 1), Some(Status::Failed));
-    assert_eq!(bench.event_kinds(), ["shopnode.sms.failed.v1"]);
-    assert_eq!(begin(&mut bench, &[1]).1, [0; 0]);
+    assert_eq!(status(&harness, 1), Some(Status::Failed));
+    assert_eq!(harness.event_kinds(), ["shopnode.sms.failed.v1"]);
+    assert_eq!(begin(&mut harness, &[1]).1, [0; 0]);
 }
 
 #[test]
 fn a_provider_that_does_not_say_proves_nothing_for_a_day() {
-    let mut bench = bench();
-    bench.ok(enqueue(1, &[1]));
-    let (attempt, _) = begin(&mut bench, &[1]);
-    bench.pass_millis(23 * 60 * MINUTE);
-    bench.ok(report(1, attempt, Finding::NoAnswer));
-    assert_eq!(status(&bench, 1), Some(Status::Sending));
-    bench.pass_millis(2 * 60 * MINUTE);
-    bench.ok(report(1, attempt, Finding::NoAnswer));
-    assert_eq!(status(&bench, 1), Some(Status::Failed));
+    let mut harness = harness();
+    harness.ok(enqueue(1, &[1]));
+    let (attempt, _) = begin(&mut harness, &[1]);
+    harness.pass_millis(23 * 60 * MINUTE);
+    harness.ok(report(1, attempt, Finding::NoAnswer));
+    assert_eq!(status(&harness, 1), Some(Status::Sending));
+    harness.pass_millis(2 * 60 * MINUTE);
+    harness.ok(report(1, attempt, Finding::NoAnswer));
+    assert_eq!(status(&harness, 1), Some(Status::Failed));
 }
 
 #[test]
 fn staff_send_again_what_has_failed_and_nothing_else() {
-    let mut bench = bench();
-    bench.ok(enqueue(3, &[1, 2, 3]));
-    let (attempt, _) = begin(&mut bench, &[1, 2]);
-    bench.ok(report(1, attempt, Finding::Refused { reason: "21610".into() }));
-    let check = |bench: &mut Bench, seq, code: Code| {
-        assert_eq!(bench.refused(RetryMessage { seq }).code, code, "{seq}");
+    let mut harness = harness();
+    harness.ok(enqueue(3, &[1, 2, 3]));
+    let (attempt, _) = begin(&mut harness, &[1, 2]);
+    harness.ok(report(1, attempt, Finding::Refused { reason: "21610".into() }));
+    let check = |harness: &mut Harness, seq, code: Code| {
+        assert_eq!(harness.refused(RetryMessage { seq }).code, code, "{seq}");
     };
-    check(&mut bench, 2, Code::Conflict);
-    check(&mut bench, 3, Code::Conflict);
-    check(&mut bench, 4, Code::NotFound);
-    bench.ok(RetryMessage { seq: 1 });
-    check(&mut bench, 1, Code::Conflict);
-    assert_eq!(bench.event_kinds(), ["shopnode.sms.failed.v1", "shopnode.sms.retried.v1"]);
-    let (attempt, begun) = begin(&mut bench, &[1]);
+    check(&mut harness, 2, Code::Conflict);
+    check(&mut harness, 3, Code::Conflict);
+    check(&mut harness, 4, Code::NotFound);
+    harness.ok(RetryMessage { seq: 1 });
+    check(&mut harness, 1, Code::Conflict);
+    assert_eq!(harness.event_kinds(), ["shopnode.sms.failed.v1", "shopnode.sms.retried.v1"]);
+    let (attempt, begun) = begin(&mut harness, &[1]);
     assert_eq!(begun, [1]);
-    bench.ok(report(1, attempt, Finding::Sent));
-    check(&mut bench, 1, Code::Conflict);
+    harness.ok(report(1, attempt, Finding::Sent));
+    check(&mut harness, 1, Code::Conflict);
 }
 
 #[test]
 fn a_worker_whose_lease_is_over_changes_nothing() {
-    let mut bench = bench();
-    bench.ok(enqueue(1, &[1]));
-    let (attempt, _) = begin(&mut bench, &[1]);
+    let mut harness = harness();
+    harness.ok(enqueue(1, &[1]));
+    let (attempt, _) = begin(&mut harness, &[1]);
     let ended = Ended { seq: 1, attempt, finding: Finding::Sent };
     let late: [crate::Command; 3] = [
         EnqueueMessages { fence: fence(0), up_to: 5, items: vec![] }.into(),
@@ -169,41 +169,41 @@ fn a_worker_whose_lease_is_over_changes_nothing() {
         ReportMessages { fence: fence(0), results: vec![ended] }.into(),
     ];
     for command in late {
-        assert_eq!(bench.refused(command).code, Code::StaleEpoch);
+        assert_eq!(harness.refused(command).code, Code::StaleEpoch);
     }
 }
 
 #[test]
 fn only_what_ended_long_ago_is_trimmed() {
-    let mut bench = bench();
-    bench.ok(enqueue(4, &[1, 2, 3, 4]));
-    let (attempt, _) = begin(&mut bench, &[1, 2, 3]);
-    bench.ok(report(1, attempt, Finding::Sent));
-    bench.lease("retention");
-    bench.pass_millis(5_000);
-    bench.ok(report(2, attempt, Finding::Sent));
-    bench.ok(TrimMessages {
+    let mut harness = harness();
+    harness.ok(enqueue(4, &[1, 2, 3, 4]));
+    let (attempt, _) = begin(&mut harness, &[1, 2, 3]);
+    harness.ok(report(1, attempt, Finding::Sent));
+    harness.lease("retention");
+    harness.pass_millis(5_000);
+    harness.ok(report(2, attempt, Finding::Sent));
+    harness.ok(TrimMessages {
         fence: Fence { queue: "retention".into(), epoch: 1 },
         seqs: vec![1, 2, 3, 4],
         ended_before: later(5_000),
     });
-    let is_kept = [1, 2, 3, 4].map(|seq| status(&bench, seq).is_some());
+    let is_kept = [1, 2, 3, 4].map(|seq| status(&harness, seq).is_some());
     assert_eq!(is_kept, [false, true, true, true]);
-    let (found, next) = queries::ended_before(&bench.view(), later(MINUTE), 0, 2).unwrap();
+    let (found, next) = queries::ended_before(&harness.view(), later(MINUTE), 0, 2).unwrap();
     assert_eq!((found, next), (vec![2], Some(3)));
 }
 
 #[test]
 fn a_list_is_newest_first_and_by_status() {
-    let mut bench = bench();
-    bench.ok(enqueue(5, &[1, 2, 3, 4, 5]));
-    let (attempt, _) = begin(&mut bench, &[2, 3, 4]);
-    bench.ok(report(2, attempt, Finding::Sent));
-    bench.ok(report(4, attempt, Finding::Refused { reason: "21211".into() }));
+    let mut harness = harness();
+    harness.ok(enqueue(5, &[1, 2, 3, 4, 5]));
+    let (attempt, _) = begin(&mut harness, &[2, 3, 4]);
+    harness.ok(report(2, attempt, Finding::Sent));
+    harness.ok(report(4, attempt, Finding::Refused { reason: "21211".into() }));
     let list = |status, limit| {
         let (mut all, mut before) = (Vec::new(), None);
         loop {
-            let found = queries::list(&bench.view(), status, before, limit).unwrap();
+            let found = queries::list(&harness.view(), status, before, limit).unwrap();
             all.extend(found.items.iter().map(|(seq, _)| *seq));
             before = found.next;
             if before.is_none() {
@@ -266,16 +266,16 @@ proptest! {
     /// a decision by staff. Every message with work left is in the queue, once.
     #[test]
     fn nothing_is_sent_twice_without_a_proof_or_a_decision(steps in proptest::collection::vec(step(), 1..60)) {
-        let mut bench = bench();
+        let mut harness = harness();
         // For each message: its attempts, and whether the last one is known not to have been sent.
         let mut attempts: BTreeMap<u64, (Vec<u64>, bool)> = BTreeMap::new();
         for step in steps {
             match step {
                 Step::Enqueue { up_to } => {
-                    bench.ok(enqueue(up_to, &(1..=up_to).collect::<Vec<_>>()));
+                    harness.ok(enqueue(up_to, &(1..=up_to).collect::<Vec<_>>()));
                 }
                 Step::Begin { seqs } => {
-                    let (attempt, begun) = begin(&mut bench, &seqs);
+                    let (attempt, begun) = begin(&mut harness, &seqs);
                     for seq in begun {
                         let (made, is_free) = attempts.entry(seq).or_insert_with(|| (Vec::new(), true));
                         assert!(*is_free, "{seq} is sent again after {made:?}");
@@ -287,19 +287,19 @@ proptest! {
                     let Some((made, is_free)) = attempts.get_mut(&seq) else { continue };
                     let Some(place) = made.len().checked_sub(back + 1) else { continue };
                     let is_proof = matches!(finding, Finding::NotAccepted { .. });
-                    bench.ok(report(seq, made[place], finding));
+                    harness.ok(report(seq, made[place], finding));
                     *is_free |= is_proof && back == 0;
                 }
                 Step::Retry { seq } => {
-                    if bench.run(RetryMessage { seq }).is_ok()
+                    if harness.run(RetryMessage { seq }).is_ok()
                         && let Some((_, is_free)) = attempts.get_mut(&seq)
                     {
                         *is_free = true;
                     }
                 }
-                Step::Pass { millis } => bench.pass_millis(millis),
+                Step::Pass { millis } => harness.pass_millis(millis),
             }
-            let view = bench.view();
+            let view = harness.view();
             let entries = view.scan::<Messages>(storage::Span::all()).map(Result::unwrap);
             let mut wanted: Vec<_> =
                 entries.filter_map(|(seq, message)| Some((message.state.due_at()?, seq))).collect();

@@ -124,15 +124,15 @@ fn of_address(
 mod tests {
     use super::{Filter, customers};
     use crate::ids::CustomerId;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{create_client, create_customer};
     use crate::user::{EraseCustomer, Scopes};
 
     /// The whole list, page by page.
-    fn list(bench: &Bench, filter: &Filter, limit: usize) -> Vec<CustomerId> {
+    fn list(harness: &Harness, filter: &Filter, limit: usize) -> Vec<CustomerId> {
         let (mut all, mut after) = (Vec::new(), None);
         loop {
-            let found = customers(&bench.view(), filter, after, limit).unwrap();
+            let found = customers(&harness.view(), filter, after, limit).unwrap();
             all.extend(found.items.iter().map(|(id, _)| *id));
             after = found.next;
             if after.is_none() {
@@ -147,46 +147,46 @@ mod tests {
 
     #[test]
     fn lists_by_owner_and_address() {
-        let mut bench = Bench::new();
-        let owner = create_client(&mut bench, Scopes::EVERY);
-        let other = create_client(&mut bench, Scopes::EVERY);
+        let mut harness = Harness::new();
+        let owner = create_client(&mut harness, Scopes::EVERY);
+        let other = create_client(&mut harness, Scopes::EVERY);
         let ids: Vec<_> = (0..5)
             .map(|n| {
-                create_customer(&mut bench, Some([owner, other][n % 2]), &format!("c{}@example.com", n / 2))
+                create_customer(&mut harness, Some([owner, other][n % 2]), &format!("c{}@example.com", n / 2))
             })
             .collect();
         for limit in [1, 2, 100] {
-            assert_eq!(list(&bench, &Filter::default(), limit), ids);
+            assert_eq!(list(&harness, &Filter::default(), limit), ids);
             let mine = Filter { owner: Some(owner), ..Filter::default() };
-            assert_eq!(list(&bench, &mine, limit), [ids[0], ids[2], ids[4]]);
+            assert_eq!(list(&harness, &mine, limit), [ids[0], ids[2], ids[4]]);
             let newest = Filter { newest_first: true, ..mine };
-            assert_eq!(list(&bench, &newest, limit), [ids[4], ids[2], ids[0]]);
+            assert_eq!(list(&harness, &newest, limit), [ids[4], ids[2], ids[0]]);
             let shared = by("c0@example.com");
-            assert_eq!(list(&bench, &shared, limit), [ids[0], ids[1]]);
+            assert_eq!(list(&harness, &shared, limit), [ids[0], ids[1]]);
             let others = Filter { owner: Some(other), ..shared };
-            assert_eq!(list(&bench, &others, limit), [ids[1]], "the first owner's is not counted");
+            assert_eq!(list(&harness, &others, limit), [ids[1]], "the first owner's is not counted");
         }
-        assert_eq!(list(&bench, &by("c0@example.co"), 9), []);
+        assert_eq!(list(&harness, &by("c0@example.co"), 9), []);
     }
 
     #[test]
     fn an_address_of_more_owners_than_a_page_has_is_read_to_its_end() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let address = "ada@example.com";
         let mut owners = vec![None];
-        owners.extend((0..4).map(|_| Some(create_client(&mut bench, Scopes::EVERY))));
+        owners.extend((0..4).map(|_| Some(create_client(&mut harness, Scopes::EVERY))));
         // Made in another order than that of the list.
         let mut ids: Vec<_> =
-            owners.iter().rev().map(|owner| create_customer(&mut bench, *owner, address)).collect();
+            owners.iter().rev().map(|owner| create_customer(&mut harness, *owner, address)).collect();
         ids.reverse();
         for limit in [1, 2, 5, 9] {
-            assert_eq!(list(&bench, &by(address), limit), ids);
+            assert_eq!(list(&harness, &by(address), limit), ids);
         }
         let erased = EraseCustomer { id: ids[1], client: None, orders_after: None };
-        bench.ok(erased);
-        let behind = customers(&bench.view(), &by(address), Some(ids[1]), 9).unwrap();
+        harness.ok(erased);
+        let behind = customers(&harness.view(), &by(address), Some(ids[1]), 9).unwrap();
         assert_eq!(behind.items.iter().map(|(id, _)| *id).collect::<Vec<_>>(), ids[2..]);
-        let unknown = customers(&bench.view(), &by(address), Some(CustomerId([9; 16])), 9).unwrap();
+        let unknown = customers(&harness.view(), &by(address), Some(CustomerId([9; 16])), 9).unwrap();
         assert!(unknown.items.is_empty());
     }
 }

@@ -4,7 +4,7 @@
 use shop::broker::{Event as BrokerEvent, Outcome as BrokerOutcome};
 use shop::command::{Dedupe, Envelope, Trace};
 use shop::event::{Answer, Batch, Counters};
-use shop::idempotency::{Kept, StoredReply};
+use shop::idempotency::{StoredOutcome, StoredReply};
 use shop::ids::{ApiKeyId, ClientId, CustomerId, EventId, OrderId, PaymentId, ProductId, RequestId, StaffId};
 use shop::lease::AcquireLease;
 use shop::rejection::Rejection;
@@ -64,7 +64,7 @@ fn frame() {
         index: 9,
         kept_millis: 600_000,
         fingerprint: [5; 32],
-        answer: Kept::Here(outcome.clone()),
+        answer: StoredOutcome::Here(outcome.clone()),
     };
     let reply = |result| Reply { result, index: 9, at: AT, replayed: true };
     let rejection = Rejection::at(Code::OutOfStock, "/lines/0", "none left");
@@ -82,7 +82,7 @@ fn frame() {
             "Batch with answer",
             &Batch { answer: Some(Answer::of(&outcome).expect("an answer")), ..batch },
         ),
-        value("StoredReply in batch", &StoredReply { answer: Kept::InBatch(300), ..stored }),
+        value("StoredReply in batch", &StoredReply { answer: StoredOutcome::InBatch(300), ..stored }),
         value("Present", &Present),
         value("CustomerId", &CustomerId(sixteen(8))),
         value("ProductId", &ProductId(sixteen(10))),

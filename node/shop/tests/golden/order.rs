@@ -7,8 +7,8 @@ use shop::lease::Fence;
 use shop::order::{
     CancelOrder, CancelUnits, ClaimByPostalCode, ClaimOrder, Command, DeliverFulfilment, Delivered,
     EraseOrders, Event, ExpireOrder, FulfilOrder, Fulfilment, Hold, IndexGuestOrders, Line, LineRequest,
-    Order, Outcome, Personal, PlaceOrder, Placed, Shipped, Status, Told, Totals, Tracking, UnitsCanceled,
-    Wanted,
+    Order, OrderChanged, Outcome, Personal, PlaceOrder, Placed, Shipped, Status, Totals, Tracking,
+    UnitsCanceled, Wanted,
 };
 use shop::payment::{CaptureMode, Choice, Provider};
 use shop::user::Address;
@@ -114,7 +114,7 @@ fn place(wanted: Wanted) -> PlaceOrder {
 #[test]
 fn orders() {
     let lines = vec![LineRequest { sku: "TEA-1".parse().expect("a SKU"), quantity: 2 }];
-    let told = || Told { order_id: ORDER, number: 1001 };
+    let told = || OrderChanged { order_id: ORDER, number: 1001 };
     let tell = |told| event(shop::Event::Order(told));
     let fulfilment_id = FulfilmentId::of(ORDER, 1);
     let placed = Placed {

@@ -6,8 +6,8 @@ use shop::payment::gift_card::{GiftCard, GiftCode};
 use shop::payment::gift_card_limit::Issued;
 use shop::payment::{
     Answer, Attempt, Call, CaptureMode, Choice, Command, DisableGiftCard, Dispute, DisputeChanged,
-    DisputeStatus, Event, GiveBackWithinLimit, GivesBack, IndexFailedRefunds, IndexProgress, IndexStates,
-    Intent, IssueGiftCard, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe,
+    DisputeStatus, Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent,
+    IssueGiftCard, LimitedCommand, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe,
     ObserveDispute, OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Purpose, Refund,
     RefundCause, RefundItems, RefundOrder, RefundReport, RefundState, RefundStatus, RefundedLine,
     RenewGiftCard, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture,
@@ -173,13 +173,13 @@ fn payments() {
         command(shop::payment::MarkRefundSent { refund: RefundId::of(ORDER, 1) }),
         command(IndexFailedRefunds { fence: fence(), orders: 150 }),
         command(GiveBackWithinLimit {
-            change: GivesBack::Refund(RequestRefund { payment: payment(), amount: Some(600) }),
+            change: LimitedCommand::Refund(RequestRefund { payment: payment(), amount: Some(600) }),
         }),
         command(IssueGiftCard { code: card.code.clone(), amount: money(), expires_at }),
         command(DisableGiftCard { id: gift_card }),
         command(RenewGiftCard { id: gift_card, code: card.code.clone(), expires_at }),
         command(refund_order.clone()),
-        part("gives back of an order", &GivesBack::RefundOrder(refund_order)),
+        part("gives back of an order", &LimitedCommand::RefundOrder(refund_order)),
         part("outcome gift_card", &answer(Outcome::GiftCard(gift_card, card.clone()))),
         part("provider gift_card", &Provider::GiftCard),
         part("refund cause order_expired", &RefundCause::OrderExpired),

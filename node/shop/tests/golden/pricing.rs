@@ -11,7 +11,7 @@ use shop::pricing::promotion::{Guests, Promotion, PromotionKind, PromotionName, 
 use shop::pricing::shipping::{ShippingBasis, ShippingTable};
 use shop::pricing::tax::problems::{TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::{Share, TaxCall, TaxCallError, TaxRecord, TaxRequest};
-use shop::pricing::tax::{OutsideTax, ShippingTax, TaxProvider, TaxReason, TaxTable, VatResult};
+use shop::pricing::tax::{ExternalTax, ShippingTax, TaxProvider, TaxReason, TaxTable, VatResult};
 use shop::pricing::{
     Area, Breakdown, Checkout, Command, DeletePromotion, PutPromotion, ReportTaxCall, ReportTaxProblem,
     RulesStamp, SetPrices, SetShipping, SetTax,
@@ -75,7 +75,7 @@ fn tax_transactions() -> Vec<Golden> {
 #[test]
 fn pricing() {
     let (at, name) = (Timestamp::from_millis(1), "/promotion/name");
-    let outside = OutsideTax {
+    let outside = ExternalTax {
         id: "1".into(),
         question: [2; 32],
         lines: vec![3],
@@ -83,7 +83,7 @@ fn pricing() {
         taxes: example("/breakdown/taxes"),
         shipping_excess: 0,
     };
-    let with_fee = OutsideTax { shipping_excess: 5, ..outside.clone() };
+    let with_fee = ExternalTax { shipping_excess: 5, ..outside.clone() };
     let checkout = Checkout {
         codes: vec!["A".into()],
         shipping_method: example(name),

@@ -10,7 +10,7 @@ use shop::inventory::SetStock;
 use shop::lease::{Fence, TakeLease};
 use shop::order::{CancelOrder, CancelUnits, FulfilOrder, PlaceOrder};
 use shop::payment::{
-    CaptureMode, Choice, GiveBackWithinLimit, GivesBack, MarkPaid, Operation, PaymentStatus, Provider,
+    CaptureMode, Choice, GiveBackWithinLimit, LimitedCommand, MarkPaid, Operation, PaymentStatus, Provider,
     RequestCapture, Source,
 };
 use shop::settings::{Settings, UpdateSettings};
@@ -63,7 +63,8 @@ pub fn play() -> Vec<Entry> {
     player.ok(Enqueue { fence, up_to: 41, items });
 
     let limited = by_card(&mut player, CaptureMode::Automatic, PaymentStatus::Captured);
-    let give_back = || GiveBackWithinLimit { change: GivesBack::CancelUnits(cancel(limited, &[(0, 1)])) };
+    let give_back =
+        || GiveBackWithinLimit { change: LimitedCommand::CancelUnits(cancel(limited, &[(0, 1)])) };
     player.ok(give_back());
     player.ok(SetRefundLimit { minor: 0 });
     player.refused(give_back(), "recent_sign_in_needed");

@@ -46,7 +46,7 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use shop::command::Envelope;
-use shop::version::FIRST_LEVEL;
+use shop::version::FIRST_VERSION;
 use shop::{EntryInfo, Reply, Shop};
 use storage::{MemoryEngine, Store};
 
@@ -106,7 +106,7 @@ struct Replay {
 impl Replay {
     fn new() -> Self {
         let store = Store::open(Arc::new(MemoryEngine::new())).expect("an empty store");
-        Self { store, shop: Shop::telling(), answers: Sha256::new(), active_version: FIRST_LEVEL }
+        Self { store, shop: Shop::telling(), answers: Sha256::new(), active_version: FIRST_VERSION }
     }
 
     fn run(&mut self, entries: &[Entry]) -> Vec<Reply> {
@@ -161,7 +161,7 @@ fn read(text: &str) -> (Vec<Entry>, String) {
                 let seed = unhex(seed).try_into().expect("16 bytes");
                 let now_ms = now_ms.parse().expect("milliseconds");
                 let index = entries.len() as u64 + 1;
-                let info = EntryInfo { index, now_ms, seed, active_version: FIRST_LEVEL };
+                let info = EntryInfo { index, now_ms, seed, active_version: FIRST_VERSION };
                 entries.push(Entry { info, payload: unhex(payload) });
             }
             _ => {

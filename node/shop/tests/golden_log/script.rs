@@ -32,7 +32,7 @@ use shop::user::{
     self, AddSigningKey, Address, CreateApiKey, CreateClient, CreateCustomer, EraseCustomer, Personal,
     RetireSigningKey, RevokeApiKey, RevokeClient, Scope, Scopes, UpdateCustomer,
 };
-use shop::version::{FIRST_LEVEL, LEVELS};
+use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, EntryInfo, Money, Outcome, Private, Rejection, catalog};
 
 use crate::{Entry, Replay};
@@ -54,7 +54,7 @@ impl Player {
     pub fn new() -> Self {
         let mut player =
             Self { replay: Replay::new(), entries: Vec::new(), now_ms: BEGIN_MILLIS, sender: None };
-        for to in FIRST_LEVEL + 1..=LEVELS.least {
+        for to in FIRST_VERSION + 1..=VERSIONS.least {
             player.ok(RaiseActiveVersion { to, program: "0.1.0".into() });
         }
         player
@@ -85,7 +85,7 @@ impl Player {
             tracestate: None,
         };
         let payload = envelope.encode().expect("an envelope");
-        let info = EntryInfo { index, now_ms: self.now_ms, seed: number, active_version: FIRST_LEVEL };
+        let info = EntryInfo { index, now_ms: self.now_ms, seed: number, active_version: FIRST_VERSION };
         self.entries.push(Entry { info, payload });
         self.now_ms += 1_000;
         let last = self.entries.len() - 1;

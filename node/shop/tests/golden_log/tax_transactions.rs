@@ -8,7 +8,7 @@ use shop::order::{CancelOrder, CancelUnits, PlaceOrder};
 use shop::payment::{Choice, MarkPaid, Provider, RefundItems, RefundOrder};
 use shop::pricing::tax::problems::TaxProblemKind;
 use shop::pricing::tax::transactions::TaxCallError;
-use shop::pricing::tax::{OutsideTax, TaxQuestion, Taxable};
+use shop::pricing::tax::{ExternalTax, TaxRequest, Taxable};
 use shop::pricing::{Area, ReportTaxCall, ReportTaxProblem, SetShipping, SetTax};
 use shop::settings::{Settings, UpdateSettings};
 use shop::{Currency, Money};
@@ -19,7 +19,7 @@ use crate::script::{DAY_MILLIS, Player, fence, fill, lines, order, placed, set_u
 /// Returns an order of three units at 10.99 with free shipping, a tax of 3.30, and a delivery fee.
 fn calculated(fee: i64) -> PlaceOrder {
     let taxable = |amount, quantity| Taxable { amount, quantity, is_gross: false, category: None };
-    let question = TaxQuestion {
+    let question = TaxRequest {
         currency: Currency::EUR,
         place: Area::place("DE", None, Some("10115")),
         lines: vec![taxable(3297, 3)],
@@ -30,7 +30,7 @@ fn calculated(fee: i64) -> PlaceOrder {
     let mut order = order(lines(&[("sencha-1", 3)]), None);
     order.payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     order.expected_total = Some(Money::new(3627 + fee, Currency::EUR));
-    order.checkout.outside_tax = Some(OutsideTax {
+    order.checkout.outside_tax = Some(ExternalTax {
         id: "taxcalc_1".into(),
         question: question.hash(),
         lines: vec![330],

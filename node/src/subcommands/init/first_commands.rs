@@ -10,7 +10,7 @@ use shop::private::Private;
 use shop::settings::{Settings, UpdateSettings};
 use shop::staff::{InviteMember, OWNER, Personal};
 use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
-use shop::version::{FIRST_LEVEL, LEVELS};
+use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, Outcome};
 use shopnode_api::staff::invitation::Secret;
 use shopnode_auth::{ApiKeySecret, new_signing_key};
@@ -29,7 +29,7 @@ const FIRST_LOCATION: &str = "Main";
 
 /// Submits the first commands, and returns the admin's API key.
 pub(super) async fn submit(proposer: &Proposer, seal: &SealKey, founding: &Founding) -> Result<String> {
-    for to in FIRST_LEVEL + 1..=LEVELS.most {
+    for to in FIRST_VERSION + 1..=VERSIONS.most {
         // The cluster has only this node, so its program decides the active version.
         run(proposer, RaiseActiveVersion { to, program: env!("CARGO_PKG_VERSION").to_owned() }).await?;
     }

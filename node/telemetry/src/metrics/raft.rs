@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use prometheus::{Error, Histogram, IntCounter, IntGauge, IntGaugeVec};
 
-use shop::LEVELS;
+use shop::VERSIONS;
 
 use super::{DISK_SECONDS, Register};
 
@@ -42,7 +42,7 @@ pub struct RaftMetrics {
 impl RaftMetrics {
     pub(super) fn new(register: &Register) -> Result<RaftMetrics, Error> {
         let most = "The highest active version that this binary supports.";
-        register.gauge("supported_version_max", most)?.set(i64::from(LEVELS.most));
+        register.gauge("supported_version_max", most)?.set(i64::from(VERSIONS.most));
         Ok(RaftMetrics {
             term: register.gauge("raft_term", "The current term.")?,
             leads_transferred: register.counter(

@@ -35,7 +35,7 @@ const WRITE_EVERY: Duration = Duration::from_millis(250);
 const WAITING_BYTES: usize = 4 << 20;
 /// How long a node that ends waits for its last records.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
-const SEARCHES_AT_ONCE: usize = 2;
+const MAX_CONCURRENT_SEARCHES: usize = 2;
 /// The bound for each kind of samples. Their ages end them at a fraction of it.
 const SAMPLES_BYTES: u64 = 16 << 20;
 pub const DAY_US: u64 = 24 * 60 * 60 * 1_000_000;
@@ -96,7 +96,7 @@ impl Store {
                 writing: Default::default(),
                 segments: Kind::ALL.map(segments).map(Mutex::new),
                 writer: OnceLock::new(),
-                searches: Arc::new(Semaphore::new(SEARCHES_AT_ONCE)),
+                searches: Arc::new(Semaphore::new(MAX_CONCURRENT_SEARCHES)),
                 metrics,
             })
         })

@@ -4,7 +4,7 @@ use serde_json::json;
 use shopnode_api_types::merge_patch;
 
 use super::{Shop, due, each, eur};
-use crate::Bench;
+use crate::Harness;
 
 #[tokio::test]
 async fn a_percentage_is_rounded_half_up_once_for_a_line() {
@@ -15,7 +15,7 @@ async fn a_percentage_is_rounded_half_up_once_for_a_line() {
         ("KWD", (3333, 3), "15", 8499),
         ("EUR", (333, 7), "100", 0),
     ] {
-        let shop = Shop::open(Bench::new(), currency, &[line]).await;
+        let shop = Shop::open(Harness::new(), currency, &[line]).await;
         shop.promote("off", json!({"kind": "product_percentage", "percent": percent})).await;
         assert_eq!(shop.total().await, total);
     }
@@ -165,7 +165,7 @@ async fn a_draft_is_tried_on_past_orders_and_changes_nothing() {
         shop.place(json!({"lines": [{"sku": "S0", "quantity": quantity}]})).await.expect(201);
     }
     shop.place(json!({"payment": null})).await.expect(201);
-    let before = shop.bench.core.store_digest();
+    let before = shop.harness.core.store_digest();
     let simulate =
         async |draft| shop.send("POST /admin/v1/simulations", draft).await.expect(200)["result"].take();
     let draft = json!({"name": "big", "code": "BIG", "kind": "order_amount", "amounts": [eur(500)], "min_quantity": 41});
@@ -180,5 +180,5 @@ async fn a_draft_is_tried_on_past_orders_and_changes_nothing() {
         simulate(json!({"shipping": {"methods": [{"name": "a", "zone": ["AT"], "price": eur(1)}]}})).await;
     assert_eq!(result["undeliverable"], 60);
     assert_eq!(simulate(json!({"until": "2001-01-01T00:00:00Z"})).await["orders"], 0);
-    assert_eq!(shop.bench.core.store_digest(), before);
+    assert_eq!(shop.harness.core.store_digest(), before);
 }

@@ -15,7 +15,7 @@ fn with(code: impl Into<Value>) -> Value {
 
 async fn balance(shop: &Shop, card: &Value) -> Value {
     let asked = json!({"code": card["code"]}).to_string();
-    shop.bench.call("POST /store/v1/gift-cards/balance", &[], &asked).await.expect(200)["balance"].take()
+    shop.harness.call("POST /store/v1/gift-cards/balance", &[], &asked).await.expect(200)["balance"].take()
 }
 
 #[tokio::test]
@@ -75,7 +75,7 @@ async fn a_card_that_does_not_pay_places_no_order_and_says_why() {
 async fn a_repeated_request_issues_one_card_and_older_nodes_get_none() {
     let (shop, body) = (Shop::with(&[(1000, 1)]).await, json!({"amount": eur(500)}).to_string());
     let issue = async || {
-        shop.bench.admin("POST /admin/v1/gift-cards", &["idempotency-key: once"], &body).await.expect(201)
+        shop.harness.admin("POST /admin/v1/gift-cards", &["idempotency-key: once"], &body).await.expect(201)
     };
     let card = issue().await;
     assert_eq!(issue().await, card);

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Shop, each, id};
-use crate::pages::bench_with;
+use crate::pages::harness_with;
 
 fn internal() -> Value {
     json!({"tags": ["suspect"], "metadata": {"erp": "K-7"}})
@@ -15,12 +15,12 @@ async fn found(shop: &Shop, kind: &str, query: &str) -> Value {
 
 #[tokio::test]
 async fn no_customer_reads_or_writes_internal_details() {
-    let shop = Shop::open(bench_with(|_| {}), "EUR", &[(1000, 1)]).await;
-    let (_, key) = shop.bench.client("customers:read customers:write orders:place");
+    let shop = Shop::open(harness_with(|_| {}), "EUR", &[(1000, 1)]).await;
+    let (_, key) = shop.harness.client("customers:read customers:write orders:place");
     let storefront = async |line: &str, body: Value| {
         let once = format!("idempotency-key: {}", shop.requests.replace(shop.requests.get() + 1));
         let body = if body.is_null() { String::new() } else { body.to_string() };
-        let answer = shop.bench.call(line, &[&format!("authorization: Bearer {key}"), &once], &body).await;
+        let answer = shop.harness.call(line, &[&format!("authorization: Bearer {key}"), &once], &body).await;
         assert!(!answer.text.contains("suspect") && !answer.text.contains("K-7"), "{line}: {}", answer.text);
         answer
     };

@@ -52,7 +52,7 @@ async fn there_is_one_first_order() {
     shop.order(json!({"email": "a@example.com"})).await;
     shop.refuses(by("a"), "coupon_not_applicable").await;
     let by_stranger =
-        shop.bench.call("POST /store/v1/quotes", &[], &shop.cart(by("a")).to_string()).await.expect(200);
+        shop.harness.call("POST /store/v1/quotes", &[], &shop.cart(by("a")).to_string()).await.expect(200);
     assert_eq!(by_stranger["obstacles"], json!([]), "a guest learns who has bought");
     shop.place(unpaid("b")).await.expect(201);
     shop.refuses(by("b"), "coupon_held").await;
@@ -67,10 +67,10 @@ async fn an_automatic_promotion_just_ends() {
 #[tokio::test]
 async fn at_version_8_a_guest_is_quoted_the_total_of_an_order_after_the_first() {
     let shop = with_code(json!({"first_order": true, "code": null})).await;
-    shop.bench.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
+    shop.harness.core.active_version.store(8, std::sync::atomic::Ordering::Relaxed);
     let cart = shop.cart(json!({})).to_string();
     for total in [900, 1000] {
-        let quote = shop.bench.call("POST /store/v1/quotes", &[], &cart).await.expect(200);
+        let quote = shop.harness.call("POST /store/v1/quotes", &[], &cart).await.expect(200);
         assert_eq!([due(&quote).1, shop.total().await], [total; 2]);
     }
 }
@@ -87,8 +87,8 @@ async fn a_customer_s_use_comes_back_with_a_cancellation() {
 #[tokio::test]
 async fn a_storefront_cannot_read_codes() {
     let shop = with_code(json!({})).await;
-    let storefront = format!("authorization: Bearer {}", shop.bench.client("catalog:read orders:place").1);
+    let storefront = format!("authorization: Bearer {}", shop.harness.client("catalog:read orders:place").1);
     for path in ["promotions", "promotions/once", "prices"] {
-        shop.bench.call(&format!("GET /admin/v1/{path}"), &[&storefront], "").await.expect(403);
+        shop.harness.call(&format!("GET /admin/v1/{path}"), &[&storefront], "").await.expect(403);
     }
 }

@@ -35,19 +35,19 @@ impl Shop {
     }
 
     fn emails(&self) -> Vec<Rendered> {
-        let view = self.bench.core.store().view().in_scope(STORE);
-        email::testing::emails(&view, self.bench.app.clock.now())
+        let view = self.harness.core.store().view().in_scope(STORE);
+        email::testing::emails(&view, self.harness.app.clock.now())
     }
 
     fn backlog(&self) -> Backlog {
-        let (view, mut backlog) = (self.bench.core.store().view().in_scope(STORE), Backlog::default());
-        shopnode_workers::backlog::step(&mut backlog, &view, self.bench.app.clock.now(), Part::FIRST)
+        let (view, mut backlog) = (self.harness.core.store().view().in_scope(STORE), Backlog::default());
+        shopnode_workers::backlog::step(&mut backlog, &view, self.harness.app.clock.now(), Part::FIRST)
             .unwrap();
         backlog
     }
 
     fn texts(&self) -> Vec<String> {
-        sms::testing::texts(&self.bench.core.store().view().in_scope(STORE), self.bench.app.clock.now())
+        sms::testing::texts(&self.harness.core.store().view().in_scope(STORE), self.harness.app.clock.now())
     }
 
     /// Checks the newest email with this end of its subject. A part that begins with `!` must not be in it.
@@ -65,7 +65,12 @@ impl Shop {
     }
 
     fn hear(&self, report: Report) {
-        self.bench.run(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
+        self.harness.run(Observe {
+            fence: None,
+            provider: Provider::Sandbox,
+            source: Source::Webhook,
+            report,
+        });
     }
 
     /// Reports the state of the order's newest payment, as the card processor does.
@@ -213,9 +218,9 @@ async fn a_manual_refund_waits_until_staff_record_that_they_sent_it() {
     assert_eq!(shop.backlog().refunds_to_send, 1);
 
     let record = format!("POST /admin/v1/refunds/{}/mark-sent", id(refund));
-    let (_, reader) = shop.bench.client("payments:read orders:write");
+    let (_, reader) = shop.harness.client("payments:read orders:write");
     let fields = [&format!("authorization: Bearer {reader}"), "idempotency-key: x"];
-    shop.bench.call(&record, &fields, "").await.expect(403);
+    shop.harness.call(&record, &fields, "").await.expect(403);
     for _ in ["a member of staff", "and a colleague"] {
         assert_eq!(shop.send(&record, json!({})).await.expect(200)["status"], "succeeded");
     }
@@ -228,7 +233,7 @@ async fn a_manual_refund_waits_until_staff_record_that_they_sent_it() {
 #[tokio::test]
 async fn during_an_upgrade_no_email_says_that_a_manual_refund_was_sent() {
     let shop = Shop::with(&[(1000, 3)]).await;
-    shop.bench.core.active_version.store(8, Ordering::Relaxed);
+    shop.harness.core.active_version.store(8, Ordering::Relaxed);
     let order = shop.placed(json!({})).await;
     shop.act(&order, "mark-paid", json!({})).await;
     shop.act(&order, "cancel", json!({})).await;
@@ -319,15 +324,15 @@ async fn a_free_order_mentions_no_payment() {
 async fn the_deadline_for_paying_is_named_before_and_after_it() {
     let shop = Shop::with(&[(1000, 1)]).await;
     shop.change("PATCH /admin/v1/settings", json!({"manual_payment_days": 1})).await;
-    shop.bench.core.behind_ms.store(25 * 60 * 60 * 1_000, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(25 * 60 * 60 * 1_000, Ordering::Relaxed);
     let path = shop.placed(json!({})).await;
-    shop.bench.core.behind_ms.store(0, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(0, Ordering::Relaxed);
     let order = shop.get(&path).await;
     let minute = order["pay_by"].as_str().unwrap()[..16].replace('T', " ");
     shop.says("confirmed", &["10.00 EUR is due", &format!("has not arrived by {minute} UTC")]);
-    shop.bench.run(TakeLease { queue: "payments".into(), holder: 1, after_epoch: 0 });
+    shop.harness.run(TakeLease { queue: "payments".into(), holder: 1, after_epoch: 0 });
     let fence = Fence { queue: "payments".into(), epoch: 1 };
-    shop.bench.run(ExpireOrder { fence, order: id(&order).parse().unwrap() });
+    shop.harness.run(ExpireOrder { fence, order: id(&order).parse().unwrap() });
     shop.says("canceled", &["your payment did not arrive in time", "If you have already sent the money"]);
 }
 
@@ -354,7 +359,7 @@ async fn no_refund_is_promised_during_a_chargeback() {
     let order = shop.placed(json!({"payment": card()})).await;
     shop.card_is(&order, PaymentStatus::Captured).await;
     let payment = id(&shop.get(&order).await["payment_attempt"]).to_owned();
-    shop.bench.run(ObserveDispute {
+    shop.harness.run(ObserveDispute {
         provider: Provider::Sandbox,
         payment: Some(payment.parse().unwrap()),
         payment_object: format!("pi_{payment}"),

@@ -25,13 +25,13 @@ use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
 use shopnode_api_types::merge_patch;
-use shopnode_gateway::testing::Answer;
+use shopnode_gateway::testing::TestResponse;
 
-use crate::Bench;
+use crate::Harness;
 
 /// A shop at the newest level, whose orders are paid by invoice.
 struct Shop {
-    bench: Bench,
+    harness: Harness,
     currency: &'static str,
     lines: Vec<Value>,
     requests: Cell<u32>,
@@ -73,12 +73,12 @@ fn id(record: &Value) -> &str {
 impl Shop {
     /// Opens a shop in euros with a cart of these unit prices and quantities. The SKUs are `S0`, `S1` and so on.
     async fn with(lines: &[(i64, u32)]) -> Self {
-        Self::open(Bench::new(), "EUR", lines).await
+        Self::open(Harness::new(), "EUR", lines).await
     }
 
-    async fn open(bench: Bench, currency: &'static str, lines: &[(i64, u32)]) -> Self {
-        bench.core.active_version.store(shop::LEVELS.most, Ordering::Relaxed);
-        let mut shop = Self { bench, currency, lines: Vec::new(), requests: Cell::new(0) };
+    async fn open(harness: Harness, currency: &'static str, lines: &[(i64, u32)]) -> Self {
+        harness.core.active_version.store(shop::VERSIONS.most, Ordering::Relaxed);
+        let mut shop = Self { harness, currency, lines: Vec::new(), requests: Cell::new(0) };
         shop.send("POST /admin/v1/locations", json!({"name": "Main"})).await.expect(201);
         let settings = json!({"manual_payments": true, "manual_payments_for": "everyone"});
         shop.send("PATCH /admin/v1/settings", settings).await.expect(200);
@@ -102,14 +102,14 @@ impl Shop {
         json!({"amount": amount, "currency": self.currency})
     }
 
-    async fn send(&self, line: &str, body: Value) -> Answer {
+    async fn send(&self, line: &str, body: Value) -> TestResponse {
         let key = format!("idempotency-key: {}", self.requests.replace(self.requests.get() + 1));
         let field = if line.starts_with("PATCH") { "if-match: *" } else { &key };
-        self.bench.admin(line, &[field], &body.to_string()).await
+        self.harness.admin(line, &[field], &body.to_string()).await
     }
 
     async fn get(&self, path: &str) -> Value {
-        self.bench.admin(&format!("GET {path}"), &[], "").await.expect(200)
+        self.harness.admin(&format!("GET {path}"), &[], "").await.expect(200)
     }
 
     /// Returns the findings about tax.
@@ -180,7 +180,7 @@ impl Shop {
         order
     }
 
-    async fn place(&self, changes: Value) -> Answer {
+    async fn place(&self, changes: Value) -> TestResponse {
         self.send("POST /store/v1/orders", self.body(changes)).await
     }
 

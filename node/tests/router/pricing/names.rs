@@ -13,9 +13,9 @@ async fn order_number_works_on_admin_routes_only() {
         assert_eq!(shop.get(&format!("/admin/v1/orders/{number}")).await["id"], order["id"]);
     }
     let store =
-        async |id: &str| shop.bench.admin(&format!("GET /store/v1/orders/{id}"), &[], "").await.status;
+        async |id: &str| shop.harness.admin(&format!("GET /store/v1/orders/{id}"), &[], "").await.status;
     assert_eq!([store(id(&order)).await, store("1001").await], [200, 404]);
-    let unknown = shop.bench.admin("GET /admin/v1/orders/1002", &[], "").await.expect(404);
+    let unknown = shop.harness.admin("GET /admin/v1/orders/1002", &[], "").await.expect(404);
     assert_eq!(unknown["detail"], "no order has this id or number");
 
     shop.change("POST /admin/v1/orders/1001/mark-paid", json!({})).await;
@@ -47,7 +47,7 @@ async fn product_is_found_by_slug_and_sku_unless_they_disagree() {
     }
     let mug = create("Mug", "green-tea").await;
     let refused =
-        shop.bench.admin("DELETE /admin/v1/products/green-tea", &["if-match: *"], "").await.expect(400);
+        shop.harness.admin("DELETE /admin/v1/products/green-tea", &["if-match: *"], "").await.expect(400);
     let detail = refused["detail"].as_str().unwrap();
     assert!(detail.contains(id(&tea)) && detail.contains(id(&mug)), "{detail}");
 }
@@ -70,10 +70,10 @@ async fn locations_clients_customers_and_nodes_are_found_by_name() {
         berlin["id"]
     );
 
-    let (client, _) = shop.bench.client("orders:read");
+    let (client, _) = shop.harness.client("orders:read");
     assert_eq!(shop.get("/admin/v1/clients/test").await["id"], client.to_string());
-    shop.bench.client("orders:read");
-    shop.bench.admin("DELETE /admin/v1/clients/test", &[], "").await.expect(400);
+    shop.harness.client("orders:read");
+    shop.harness.admin("DELETE /admin/v1/clients/test", &[], "").await.expect(400);
 
     let customer = shop.customer(json!({})).await;
     assert_eq!(shop.get("/admin/v1/customers/Grace@example.com").await["id"], customer["customer_id"]);
@@ -81,7 +81,7 @@ async fn locations_clients_customers_and_nodes_are_found_by_name() {
     let text = |text: &str| text.to_owned();
     let (cluster, http) = (text("127.0.0.1:7080"), text("127.0.0.1:8080"));
     let info = NodeInfo { name: text("alpha"), zone: text("a"), cluster, http, version: text("0.3.0") };
-    shop.bench.run(RegisterNode { info, key_sha256: [1; 32] });
+    shop.harness.run(RegisterNode { info, key_sha256: [1; 32] });
     for to in [json!("alpha"), json!(1)] {
         let transferred = shop.send("POST /admin/v1/cluster/leader/transfer", json!({"to": to})).await;
         assert_eq!(transferred.expect(200)["leader"], 1);

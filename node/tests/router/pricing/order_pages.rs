@@ -5,7 +5,7 @@ use shop::payment::PaymentStatus;
 
 use super::messages::{card, units};
 use super::{Shop, id};
-use crate::pages::{Browser, bench_with};
+use crate::pages::{Browser, harness_with};
 
 /// Returns the words of a page, without its tags.
 fn words(page: &str) -> String {
@@ -15,7 +15,7 @@ fn words(page: &str) -> String {
 
 async fn console(shop: &Shop, path: &str) -> String {
     let line = format!("GET {}", path.replace("/admin/v1", "/console"));
-    let page = shop.bench.admin(&line, &["accept: text/html"], "").await;
+    let page = shop.harness.admin(&line, &["accept: text/html"], "").await;
     assert_eq!(page.status, 200, "{}", page.text);
     words(&page.text)
 }
@@ -29,7 +29,7 @@ fn has(page: &str, parts: &[&str]) {
 
 #[tokio::test]
 async fn the_console_shows_what_is_left_to_pack_and_the_note() {
-    let shop = Shop::open(bench_with(|_| {}), "EUR", &[(1000, 5), (500, 1)]).await;
+    let shop = Shop::open(harness_with(|_| {}), "EUR", &[(1000, 5), (500, 1)]).await;
     let order = shop.placed(json!({"details": {"note": "<b>Ring</b> twice"}})).await;
     let mut parcel = units(0, 1);
     parcel["tracking"] = json!({"carrier": "DHL", "number": "JD01"});
@@ -48,7 +48,7 @@ async fn the_console_shows_what_is_left_to_pack_and_the_note() {
 
 #[tokio::test]
 async fn the_console_asks_for_a_manual_refund_until_it_is_recorded() {
-    let shop = Shop::open(bench_with(|_| {}), "EUR", &[(1000, 1)]).await;
+    let shop = Shop::open(harness_with(|_| {}), "EUR", &[(1000, 1)]).await;
     let order = shop.placed(json!({})).await;
     shop.act(&order, "mark-paid", json!({})).await;
     shop.act(&order, "cancel", json!({})).await;
@@ -57,18 +57,18 @@ async fn the_console_asks_for_a_manual_refund_until_it_is_recorded() {
 
     let form = format!("refund={}", id(&shop.get(&order).await["refunds"][0]));
     let fields = ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: same-origin"];
-    assert_eq!(shop.bench.admin("POST /console/refunds/sent", &fields, &form).await.status, 303);
+    assert_eq!(shop.harness.admin("POST /console/refunds/sent", &fields, &form).await.status, 303);
     assert!(!console(&shop, &order).await.contains("to the customer"));
     assert!(!console(&shop, "/console/orders").await.contains("Refunds to send"));
 }
 
 #[tokio::test]
 async fn the_account_shows_what_is_due_and_how_an_order_is_delivered() {
-    let mut shop = Shop::open(bench_with(|_| {}), "EUR", &[]).await;
+    let mut shop = Shop::open(harness_with(|_| {}), "EUR", &[]).await;
     shop.add(1000, 1, json!({"needs_shipping": false})).await;
     shop.add(2000, 1, json!({})).await;
     shop.offer_pickup().await;
-    let mut browser = Browser::signed_in(&shop.bench, "ada@example.com").await;
+    let mut browser = Browser::signed_in(&shop.harness, "ada@example.com").await;
     let customer = shop.get("/admin/v1/customers").await["data"][0]["id"].take();
     let own = |sku| json!({"customer_id": customer, "lines": [{"sku": sku, "quantity": 1}]});
 
@@ -94,7 +94,7 @@ async fn the_account_shows_what_is_due_and_how_an_order_is_delivered() {
 
 #[tokio::test]
 async fn the_console_warns_before_an_uncaptured_order_is_packed() {
-    let shop = Shop::open(bench_with(|_| {}), "EUR", &[(1000, 1)]).await;
+    let shop = Shop::open(harness_with(|_| {}), "EUR", &[(1000, 1)]).await;
     shop.change("PATCH /admin/v1/settings", json!({"automatic_capture": false})).await;
     let order = shop.placed(json!({"payment": card()})).await;
     shop.card_is(&order, PaymentStatus::Authorized).await;

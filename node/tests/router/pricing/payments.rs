@@ -7,14 +7,14 @@ use secrecy::SecretString;
 use serde_json::{Value, json};
 use shop::{Currency, Money};
 use shopnode_fakes::sandbox::{self, Handle, Options};
-use shopnode_gateway::testing::{Answer, WEBHOOK_SECRET};
+use shopnode_gateway::testing::{TestResponse, WEBHOOK_SECRET};
 use shopnode_integrations::payment::{Authorize, CaptureMode, IdempotencyKey, Operation};
 use shopnode_integrations::stripe::{Stripe, StripeConfig};
 use shopnode_workers::payments::by_name;
 use tokio::net::TcpListener;
 
 use super::{Shop, each, eur, id};
-use crate::Bench;
+use crate::Harness;
 use crate::commerce::signed;
 use crate::sign_in;
 
@@ -26,12 +26,12 @@ fn card(capture: Option<&str>) -> Value {
 
 impl Shop {
     /// Sends a request with these header fields, and without the admin's key.
-    async fn send_as(&self, fields: &[&str], line: &str, body: Value) -> Answer {
+    async fn send_as(&self, fields: &[&str], line: &str, body: Value) -> TestResponse {
         let key = format!("idempotency-key: {}", self.requests.replace(self.requests.get() + 1));
-        self.bench.call(line, &[fields, &[&key]].concat(), &body.to_string()).await
+        self.harness.call(line, &[fields, &[&key]].concat(), &body.to_string()).await
     }
 
-    async fn place_as(&self, fields: &[&str], changes: Value) -> Answer {
+    async fn place_as(&self, fields: &[&str], changes: Value) -> TestResponse {
         self.send_as(fields, "POST /store/v1/orders", self.body(changes)).await
     }
 
@@ -43,11 +43,11 @@ impl Shop {
         each(&self.get("/admin/v1/cluster/findings").await["data"], "/code")
     }
 
-    async fn webhook(&self, kind: &str, object: Value) -> Answer {
+    async fn webhook(&self, kind: &str, object: Value) -> TestResponse {
         let event =
             json!({"id": "evt_1", "type": kind, "created": 1, "data": {"object": object}}).to_string();
-        let signature = signed(&event, WEBHOOK_SECRET, self.bench.app.clock.now_ms() / 1_000);
-        self.bench.call("POST /hooks/stripe", &[&signature], &event).await
+        let signature = signed(&event, WEBHOOK_SECRET, self.harness.app.clock.now_ms() / 1_000);
+        self.harness.call("POST /hooks/stripe", &[&signature], &event).await
     }
 
     /// Reports the order's latest payment as Stripe does. `more` has further fields of the PaymentIntent.
@@ -65,9 +65,9 @@ impl Shop {
 
 #[tokio::test]
 async fn only_clients_and_staff_choose_when_a_payment_is_captured() {
-    let shop = Shop::open(sign_in::bench(), "EUR", &[(1000, 1)]).await;
-    let customer = sign_in::browser(&shop.bench, "ada@example.com").await;
-    let client = format!("authorization: Bearer {}", shop.bench.client("orders:place").1);
+    let shop = Shop::open(sign_in::harness(), "EUR", &[(1000, 1)]).await;
+    let customer = sign_in::browser(&shop.harness, "ada@example.com").await;
+    let client = format!("authorization: Bearer {}", shop.harness.client("orders:place").1);
     let capture = async |fields: &[&str], wanted| {
         shop.place_as(fields, card(Some(wanted))).await.expect(201)["payment_attempt"]["capture"].take()
     };
@@ -96,7 +96,7 @@ async fn an_uncaptured_order_ships_with_a_warning_and_its_authorization_is_watch
     assert_eq!(shop.finding_codes().await, json!([]), "seven days are left");
 
     // The response to the call has the charge, and may come after the webhook.
-    let soon = shop.bench.app.clock.now_ms() / 1_000 + DAY_S;
+    let soon = shop.harness.app.clock.now_ms() / 1_000 + DAY_S;
     let charge = json!({"id": "ch_1", "amount": 2000, "currency": "eur", "status": "succeeded",
         "payment_method_details": {"card": {"capture_before": soon}}});
     shop.report(&order, "requires_capture", json!({"latest_charge": charge})).await;
@@ -138,7 +138,7 @@ async fn a_total_that_no_card_can_be_charged_is_refused() {
         ("EUR", 100_000_000, false),
         ("IDR", 100_000_000, true),
     ] {
-        let shop = Shop::open(Bench::new(), currency, &[(price, 1)]).await;
+        let shop = Shop::open(Harness::new(), currency, &[(price, 1)]).await;
         let expected =
             if is_chargeable { (201, String::new()) } else { (422, "amount_not_chargeable".into()) };
         assert_eq!(shop.place(card(None)).await.verdict(), expected, "{price} {currency}");
@@ -151,7 +151,7 @@ async fn a_total_that_no_card_can_be_charged_is_refused() {
 
 #[tokio::test]
 async fn dinars_are_charged_and_refunded_in_steps_of_ten_fils() {
-    let shop = Shop::open(Bench::new(), "KWD", &[(1_234, 3)]).await;
+    let shop = Shop::open(Harness::new(), "KWD", &[(1_234, 3)]).await;
     let order = shop.place(card(None)).await.expect(201);
     let attempt = &order["payment_attempt"];
     assert_eq!((&attempt["amount"], &attempt["waived"]), (&shop.money(3_700), &shop.money(2)));
@@ -165,9 +165,9 @@ async fn dinars_are_charged_and_refunded_in_steps_of_ten_fils() {
 
 #[tokio::test]
 async fn the_merchant_chooses_who_may_pay_later() {
-    let shop = Shop::open(sign_in::bench(), "EUR", &[(1000, 1)]).await;
-    let customer = sign_in::browser(&shop.bench, "ada@example.com").await;
-    let client = format!("authorization: Bearer {}", shop.bench.client("orders:place").1);
+    let shop = Shop::open(sign_in::harness(), "EUR", &[(1000, 1)]).await;
+    let customer = sign_in::browser(&shop.harness, "ada@example.com").await;
+    let client = format!("authorization: Bearer {}", shop.harness.client("orders:place").1);
     let statuses = async || {
         let mut statuses = Vec::new();
         for fields in [&[][..], &[&customer, sign_in::OWN_PAGE], &[&client]] {
@@ -186,7 +186,7 @@ async fn the_merchant_chooses_who_may_pay_later() {
     assert_eq!(statuses().await, [422, 201, 201]);
     set(json!({"manual_payment_groups": ["trade"]})).await;
     assert_eq!(statuses().await, [422, 422, 201]);
-    let me = shop.bench.call("GET /store/v1/me", &[&customer], "").await.expect(200);
+    let me = shop.harness.call("GET /store/v1/me", &[&customer], "").await.expect(200);
     shop.change(&format!("PATCH /admin/v1/customers/{}", id(&me)), json!({"terms": {"group": "trade"}}))
         .await;
     assert_eq!(statuses().await, [422, 201, 201]);
@@ -208,7 +208,7 @@ async fn paid_at_the_sandbox() -> (Handle, Shop, Value, String) {
     let sandbox = sandbox::serve(TcpListener::bind("127.0.0.1:0").await.unwrap(), options).unwrap();
     let stripe = Stripe::new(StripeConfig::new("stripe", sandbox.base_url(), key())).unwrap();
     let providers = by_name(vec![Arc::new(stripe)]);
-    let shop = Shop::open(Bench::with_payments(|_| {}, providers.clone()), "EUR", &[(1000, 2)]).await;
+    let shop = Shop::open(Harness::with_payments(|_| {}, providers.clone()), "EUR", &[(1000, 2)]).await;
     let order = shop.place(card(None)).await.expect(201);
     let request = Authorize {
         key: IdempotencyKey::new("pay_1", Operation::Authorize, 1),
@@ -292,9 +292,9 @@ async fn a_dispute_is_never_acknowledged_and_dropped() {
         json!(["du_1"])
     );
 
-    shop.bench.core.active_version.store(8, Ordering::Relaxed);
+    shop.harness.core.active_version.store(8, Ordering::Relaxed);
     assert_eq!(status(&intent).await, 409, "Stripe sends it again after the upgrade");
-    shop.bench.core.active_version.store(9, Ordering::Relaxed);
+    shop.harness.core.active_version.store(9, Ordering::Relaxed);
     sandbox.shutdown().await;
     assert_eq!(status(&intent).await, 503);
 }

@@ -234,14 +234,14 @@ async fn version_8_computes_as_it_did() {
     let shop = shipping(&["*", "GB/PA67", "DE/2598025999"]).await;
     shop.tax(json!({"home": "GB", "prices_include_tax": false})).await;
     for (version, expected) in [(8, [1202, 1001, 1201, 1001]), (9, [1201, 1201, 1001, 1003])] {
-        shop.bench.core.active_version.store(version, Ordering::Relaxed);
+        shop.harness.core.active_version.store(version, Ordering::Relaxed);
         let mut totals = Vec::new();
         for place in ["GB/PA6 7LN", "IM/IM1 1AA", "GB/JE3 8DB", "DE/25990"] {
             totals.push(due(&shop.order(to(place)).await).1);
         }
         assert_eq!(totals, expected);
     }
-    shop.bench.core.active_version.store(8, Ordering::Relaxed);
+    shop.harness.core.active_version.store(8, Ordering::Relaxed);
     shop.order(to("GB/")).await;
     for (zone, is_refused) in [("DE/25980-25999", true), ("GB/PA6 7", true), ("GB/PA6 7LN", false)] {
         let command = SetShipping { table: serde_json::from_value(methods(&[zone])).unwrap() }.into();

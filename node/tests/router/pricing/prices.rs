@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use shopnode_api_types::merge_patch;
 
 use super::{Shop, due, each, eur, id, to};
-use crate::Bench;
+use crate::Harness;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -15,7 +15,7 @@ async fn set_rules(shop: &Shop, rules: Value) {
 }
 
 async fn shown(shop: &Shop) -> Value {
-    shop.bench.call("GET /store/v1/products/s0", &[], "").await.expect(200)["variants"][0].take()
+    shop.harness.call("GET /store/v1/products/s0", &[], "").await.expect(200)["variants"][0].take()
 }
 
 #[tokio::test]
@@ -45,8 +45,8 @@ async fn the_lowest_price_that_applies_wins() {
     )
     .await;
     assert_eq!(due(&shop.order(merge_patch(to("AT"), json!({"shipping_method": "counter"}))).await).1, 1000);
-    let reader = format!("authorization: Bearer {}", shop.bench.client("catalog:read").1);
-    let listed = shop.bench.call("GET /admin/v1/products", &[&reader], "").await.expect(200);
+    let reader = format!("authorization: Bearer {}", shop.harness.client("catalog:read").1);
+    let listed = shop.harness.call("GET /admin/v1/products", &[&reader], "").await.expect(200);
     for variant in [&shown(&shop).await, &listed["data"][0]["variants"][0]] {
         assert_eq!(each(&variant["details"]["price_rules"], "/list"), json!(["austria", "bulk"]));
         assert_eq!(variant["details"]["cost"], Value::Null);
@@ -57,7 +57,7 @@ async fn the_lowest_price_that_applies_wins() {
 async fn a_reduction_is_measured_from_the_lowest_price_of_the_thirty_days_before_it() {
     for (days_at_100, lowest, compare_at) in [(10, 8000, Value::Null), (31, 10_000, eur(10_000))] {
         let mut shop = Shop::with(&[]).await;
-        let core = shop.bench.core.clone();
+        let core = shop.harness.core.clone();
         let days_ago = |days: u64| core.behind_ms.store(days * DAY_MS, Ordering::Relaxed);
         days_ago(200);
         let product = shop.add(8000, 1, json!({})).await;
@@ -67,7 +67,7 @@ async fn a_reduction_is_measured_from_the_lowest_price_of_the_thirty_days_before
             json!({"variants": [{"sku": "S0", "prices": [eur(10_000)]}]}),
         )
         .await;
-        let from = shop.bench.app.clock.now().minus_millis(60 * DAY_MS);
+        let from = shop.harness.app.clock.now().minus_millis(60 * DAY_MS);
         set_rules(&shop, json!([{"list": "sale", "price": eur(9000), "from": from}])).await;
         let expected = json!([{"price": eur(9000), "compare_at": compare_at, "lowest_30_days": eur(lowest)}]);
         assert_eq!(shown(&shop).await["current_prices"], expected);
@@ -77,9 +77,9 @@ async fn a_reduction_is_measured_from_the_lowest_price_of_the_thirty_days_before
 #[tokio::test]
 async fn a_kept_answer_ends_with_its_sale() {
     let shop = Shop::with(&[(1000, 1)]).await;
-    let until = shop.bench.app.clock.now().plus_millis(1_000);
+    let until = shop.harness.app.clock.now().plus_millis(1_000);
     set_rules(&shop, json!([{"list": "sale", "price": eur(900), "until": until}])).await;
-    while shop.bench.app.clock.now() < until {
+    while shop.harness.app.clock.now() < until {
         shown(&shop).await;
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
     }
@@ -88,13 +88,13 @@ async fn a_kept_answer_ends_with_its_sale() {
 
 #[tokio::test]
 async fn other_caches_keep_no_answer_beyond_its_sale() {
-    let bench =
-        Bench::with(|config| (config.cache.shared_max_age_s, config.cache.cdn_max_age_s) = (3_600, 3_600));
-    let shop = Shop::open(bench, "EUR", &[(1000, 1)]).await;
-    let until = shop.bench.app.clock.now().plus_millis(600_000);
+    let harness =
+        Harness::with(|config| (config.cache.shared_max_age_s, config.cache.cdn_max_age_s) = (3_600, 3_600));
+    let shop = Shop::open(harness, "EUR", &[(1000, 1)]).await;
+    let until = shop.harness.app.clock.now().plus_millis(600_000);
     set_rules(&shop, json!([{"list": "sale", "price": eur(900), "until": until}])).await;
     for fields in [&[][..], &[], &["consistency: linearizable"]] {
-        let answer = shop.bench.call("GET /store/v1/products/s0", fields, "").await;
+        let answer = shop.harness.call("GET /store/v1/products/s0", fields, "").await;
         for (field, directive) in [("cache-control", "s-maxage="), ("cdn-cache-control", "max-age=")] {
             let seconds = answer.header(field).split(", ").find_map(|part| part.strip_prefix(directive));
             assert!(seconds.unwrap().parse::<u32>().unwrap() <= 600, "{}", answer.header(field));
@@ -116,11 +116,12 @@ async fn a_cart_costs_what_its_order_does() {
         format!("/store/v1/carts/{}", id(&cart)),
         format!("shopnode-cart-token: {}", cart["cart_token"].as_str().unwrap()),
     );
-    let cart = shop.bench.call(&format!("GET {path}?country=fr&codes=ten"), &[&token], "").await.expect(200);
+    let cart =
+        shop.harness.call(&format!("GET {path}?country=fr&codes=ten"), &[&token], "").await.expect(200);
     let body = shop.body(merge_patch(to("FR"), json!({"codes": ["ten"], "expected_total": cart["total"]})));
     let body = merge_patch(body, json!({"lines": null, "currency": null})).to_string();
     let order = shop
-        .bench
+        .harness
         .call(&format!("POST {path}/place"), &[&token, "idempotency-key: a"], &body)
         .await
         .expect(201);

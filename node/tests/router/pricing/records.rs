@@ -14,9 +14,9 @@ async fn found(shop: &Shop, kind: &str, value: &str) -> Value {
 async fn a_product_keeps_its_details_when_an_older_client_changes_it() {
     let mut shop = Shop::with(&[]).await;
     // Products of the same millisecond are listed in any order.
-    shop.bench.core.behind_ms.store(1_000, std::sync::atomic::Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(1_000, std::sync::atomic::Ordering::Relaxed);
     shop.add(1000, 1, json!({})).await;
-    shop.bench.core.behind_ms.store(0, std::sync::atomic::Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(0, std::sync::atomic::Ordering::Relaxed);
     let product = shop.add(1000, 1, json!({"weight_grams": 250, "origin": "jpn"})).await;
     let line = format!("PATCH /admin/v1/products/{}", id(&product));
     let german = json!({"title": "Tee", "description": "<b>gut</b><script>x</script>"});
@@ -80,7 +80,7 @@ async fn an_import_reads_details_and_keeps_those_that_it_has_no_column_for() {
     shop.add(1000, 1, json!({"tax_category": "food", "barcode": "4006", "tracks_stock": true})).await;
     let file = "Handle,Title,SKU,Price,Variant Grams,Barcode,Compare-at price,Charge tax,Inventory tracker\n\
         s0,Tea,S0,9.00,453.59237,4.01E+12,12.00,TRUE,\n";
-    let job = import_of(file, &shop.bench, "", "idempotency-key: file").await;
+    let job = import_of(file, &shop.harness, "", "idempotency-key: file").await;
     assert_eq!(each(&job["warnings"], "/column"), json!(["Barcode"]));
     let details = shop.get("/store/v1/products/s0").await["variants"][0]["details"].take();
     assert_eq!(
@@ -116,13 +116,18 @@ async fn ending_backorders_ends_sales_beyond_the_stock() {
     for by_file in [false, true] {
         let mut shop = Shop::with(&[]).await;
         let product = shop.add(1000, 1, json!({})).await;
-        import_of("Handle,Title,SKU,Inventory tracker\ns0,Tea,S0,\n", &shop.bench, "", "idempotency-key: a")
-            .await;
+        import_of(
+            "Handle,Title,SKU,Inventory tracker\ns0,Tea,S0,\n",
+            &shop.harness,
+            "",
+            "idempotency-key: a",
+        )
+        .await;
         shop.place(json!({})).await.expect(201);
         if by_file {
             import_of(
                 "Handle,Title,SKU,Variant Inventory Policy\ns0,Tea,S0,deny\n",
-                &shop.bench,
+                &shop.harness,
                 "",
                 "idempotency-key: b",
             )

@@ -29,7 +29,7 @@ async fn units_give_the_same_sum_one_by_one_as_at_once() {
     shop.promote("off", json!({"kind": "order_amount", "amounts": [eur(334)], "products": {"skus": ["S0"]}}))
         .await;
     let (mut order, mut other) = (paid(&shop, json!({})).await, paid(&shop, json!({})).await);
-    assert_eq!(shop.bench.admin("DELETE /admin/v1/promotions/off", &[], "").await.status, 204);
+    assert_eq!(shop.harness.admin("DELETE /admin/v1/promotions/off", &[], "").await.status, 204);
     for expected in [(142, 888), (141, 887), (142, 888)] {
         assert_eq!(give_back(&shop, &mut order, 0, 1).await, expected);
     }

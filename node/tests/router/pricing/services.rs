@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use shopnode_api_types::merge_patch;
 
 use super::{Shop, due, each, to};
-use crate::Bench;
+use crate::Harness;
 
 /// Serves routes on loopback until the test ends, and returns their address.
 pub(super) async fn serve(routes: Router) -> reqwest::Url {
@@ -53,7 +53,7 @@ async fn calculate(form: String) -> String {
 async fn a_business_abroad_pays_no_tax_if_vies_knows_it() {
     let url = serve(Router::new().route("/", post(vies))).await;
     let mut shop =
-        Shop::open(Bench::with(|config| config.tax.vies_url = Some(url)), "EUR", &[(11_900, 1)]).await;
+        Shop::open(Harness::with(|config| config.tax.vies_url = Some(url)), "EUR", &[(11_900, 1)]).await;
     shop.add(0, 1, json!({"needs_shipping": false})).await;
     shop.tax(json!({"vat_id": "DE123456789"})).await;
     let business = |id: &str, place| merge_patch(to(place), json!({"vat_id": id}));
@@ -97,12 +97,12 @@ async fn a_provider_s_tax_counts_if_its_sums_agree() {
     .await;
     let key = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&key, "sk_test_1").unwrap();
-    let bench = Bench::with(|config| {
+    let harness = Harness::with(|config| {
         config.payments.stripe.base_url = Some(url);
         config.payments.stripe.key_file =
             Some(shopnode_base::config::SecretFile::new(key.path().to_str().unwrap()));
     });
-    let mut shop = Shop::open(bench, "USD", &[(1000, 1)]).await;
+    let mut shop = Shop::open(harness, "USD", &[(1000, 1)]).await;
     shop.add(1000, 1, json!({"tax_category": "exempt"})).await;
     shop.ship_for(500).await;
     shop.promote("ten", json!({"kind": "order_percentage", "percent": "10"})).await;

@@ -8,18 +8,18 @@ use shopnode_base::config::Config;
 use shopnode_integrations::stripe::TaxSandbox;
 
 use super::{Shop, due, each, id, to};
-use crate::Bench;
+use crate::Harness;
 
 const AUSTIN: &str = "US-TX/78701";
 
 async fn open(provider: &str, change: impl FnOnce(&mut Config)) -> (Shop, TaxSandbox) {
     let stripe = TaxSandbox::start().await;
-    let bench = Bench::with(|config| {
+    let harness = Harness::with(|config| {
         stripe.configure(config);
         config.tax.timeout_ms = 30_000;
         change(config);
     });
-    let shop = Shop::open(bench, "USD", &[(1000, 1)]).await;
+    let shop = Shop::open(harness, "USD", &[(1000, 1)]).await;
     let rates = json!([{"area": "US-TX", "name": "Tax", "percent": "20"}]);
     shop.tax(json!({"home": "US-TX", "prices_include_tax": false, "provider": provider, "rates": rates}))
         .await;
@@ -40,7 +40,7 @@ async fn quotes_and_the_first_order_share_one_calculation() {
     assert_eq!(quote["tax_is_estimate"], false);
     // A calculation becomes one transaction, so another order needs its own. A repeated request does not.
     let body = shop.body(to(AUSTIN)).to_string();
-    let place = async || shop.bench.admin("POST /store/v1/orders", &["idempotency-key: a"], &body).await;
+    let place = async || shop.harness.admin("POST /store/v1/orders", &["idempotency-key: a"], &body).await;
     let second = place().await.expect(201);
     assert_eq!(id(&place().await.expect(201)), id(&second));
     assert_ne!(second["pricing"]["tax_calculation"], first["pricing"]["tax_calculation"]);
@@ -70,7 +70,7 @@ async fn one_guest_cannot_use_up_the_budget() {
     let (shop, stripe) = open("outside", |config| config.rate_limit.enabled = true).await;
     for quantity in 1..=40 {
         let body = shop.cart(units(quantity)).to_string();
-        shop.bench.call("POST /store/v1/quotes", &[], &body).await.expect(200);
+        shop.harness.call("POST /store/v1/quotes", &[], &body).await.expect(200);
     }
     assert!((20..30).contains(&stripe.calculations().await));
     assert_eq!(shop.quote(units(50)).await["tax_is_estimate"], false);
@@ -102,7 +102,7 @@ async fn only_an_outage_falls_back_and_it_is_counted() {
     let (mut shop, stripe) = open("outside_or_own", |_| {}).await;
     stripe.fail("error_before", 1).await;
     let body = shop.body(to("US-TX/00000")).to_string();
-    let place = async || shop.bench.admin("POST /store/v1/orders", &["idempotency-key: a"], &body).await;
+    let place = async || shop.harness.admin("POST /store/v1/orders", &["idempotency-key: a"], &body).await;
     let order = place().await.expect(201);
     assert_eq!(due(&order), (200, 1200));
     // Stripe now refuses the address, but the request was accepted before.
@@ -110,7 +110,7 @@ async fn only_an_outage_falls_back_and_it_is_counted() {
     let findings = shop.findings().await;
     assert_eq!(each(&findings, "/code"), json!(["tax_fallback"]));
     assert!(findings[0]["cause"].as_str().unwrap().ends_with(&order["number"].to_string()), "{findings}");
-    assert!(shop.bench.app.metrics.render().unwrap().contains("\nshopnode_tax_fallbacks_total 1\n"));
+    assert!(shop.harness.app.metrics.render().unwrap().contains("\nshopnode_tax_fallbacks_total 1\n"));
 
     shop.add(1000, 1, json!({"tax_category": "txcd_123"})).await;
     shop.refuses(to(AUSTIN), "tax_unavailable").await;
@@ -132,7 +132,7 @@ async fn a_delivery_fee_is_charged_on_free_and_cheap_shipping() {
     assert_eq!(due(&shop.order(pickup).await), (100, 1100));
     // Nodes of the earlier release cannot read such a fee.
     shop.ship_for(0).await;
-    shop.bench.core.active_version.store(8, Ordering::Relaxed);
+    shop.harness.core.active_version.store(8, Ordering::Relaxed);
     assert_eq!(due(&shop.order(to("US-CO/80202")).await), (100, 1100));
 }
 
@@ -152,7 +152,7 @@ async fn free_lines_are_not_sent() {
 #[tokio::test]
 async fn a_sale_that_is_not_recorded_is_a_finding() {
     let (shop, _stripe) = open("outside", |_| {}).await;
-    shop.bench.core.behind_ms.store(11 * 60_000, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(11 * 60_000, Ordering::Relaxed);
     let order = shop.order(to(AUSTIN)).await;
     assert_eq!(shop.findings().await, json!([]));
     shop.change(&format!("POST /admin/v1/orders/{}/mark-paid", id(&order)), json!({})).await;

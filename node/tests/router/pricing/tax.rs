@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use shopnode_api_types::merge_patch;
 
 use super::{Shop, due, each, eur, id, to};
-use crate::Bench;
+use crate::Harness;
 
 /// Returns the settings of a shop with one rate.
 fn at(home: &str, percent: &str, is_gross: bool, shipping: &str) -> Value {
@@ -30,7 +30,7 @@ async fn tax_is_rounded_once_for_a_rate() {
         ("TN", "TND", "19", false, &[(12_345, 1)], (2346, 14_691), 2346),
     ] {
         let (shop, table) =
-            (Shop::open(Bench::new(), currency, lines).await, at(home, percent, is_gross, "taxed"));
+            (Shop::open(Harness::new(), currency, lines).await, at(home, percent, is_gross, "taxed"));
         shop.tax(table.clone()).await;
         assert_eq!(due(&shop.order(to(home)).await), expected, "{home}");
         shop.tax(merge_patch(table, json!({"round_per_line": true}))).await;
@@ -127,7 +127,7 @@ async fn a_pickup_is_taxed_at_the_shop_and_a_download_where_the_buyer_lives() {
 
 #[tokio::test]
 async fn each_state_taxes_shipping_in_its_way() {
-    let shop = Shop::open(Bench::new(), "USD", &[(5999, 1)]).await;
+    let shop = Shop::open(Harness::new(), "USD", &[(5999, 1)]).await;
     shop.ship_for(599).await;
     let rates = json!([
         {"area": "US-TX", "name": "Tax", "percent": "8.25", "shipping": "taxed"},
@@ -144,7 +144,7 @@ async fn each_state_taxes_shipping_in_its_way() {
     shop.refuses(to("US-Texs"), "invalid_value").await;
     shop.refuses(to("US-CA"), "invalid_value").await;
 
-    let mut shop = Shop::open(Bench::new(), "USD", &[(6000, 1)]).await;
+    let mut shop = Shop::open(Harness::new(), "USD", &[(6000, 1)]).await;
     shop.add(4000, 1, json!({"tax_category": "exempt"})).await;
     shop.ship_for(1000).await;
     shop.tax(at("US-IN", "7", false, "as_goods")).await;
@@ -153,13 +153,13 @@ async fn each_state_taxes_shipping_in_its_way() {
 
 #[tokio::test]
 async fn each_of_two_taxes_is_rounded_by_itself() {
-    let shop = Shop::open(Bench::new(), "CAD", &[(10_000, 1)]).await;
+    let shop = Shop::open(Harness::new(), "CAD", &[(10_000, 1)]).await;
     shop.tax(json!({"home": "CA-QC", "prices_include_tax": false})).await;
     let order = shop.order(to("CA-Québec")).await;
     assert_eq!((each(&order["pricing"]["taxes"], "/amount"), due(&order).1), (json!([500, 998]), 11_498));
     assert_eq!(due(&shop.order(to("CA-BC")).await).0, 500, "the shop is not registered for PST");
 
-    let mut shop = Shop::open(Bench::new(), "JPY", &[(550, 1)]).await;
+    let mut shop = Shop::open(Harness::new(), "JPY", &[(550, 1)]).await;
     shop.add(1080, 3, json!({"tax_category": "food"})).await;
     shop.tax(two_rates("JP", "10", "8")).await;
     let order = shop.order(to("JP")).await;
@@ -176,7 +176,7 @@ async fn a_rate_counts_from_its_date_and_an_order_keeps_its_own() {
     .await;
     let order = shop.order(json!({})).await;
     assert_eq!(due(&order), (1900, 11_900));
-    assert_eq!(shop.bench.admin("DELETE /admin/v1/tax", &[], "").await.status, 204);
+    assert_eq!(shop.harness.admin("DELETE /admin/v1/tax", &[], "").await.status, 204);
     assert_eq!(shop.total().await, 10_000);
     assert_eq!(shop.get(&format!("/admin/v1/orders/{}", id(&order))).await, order);
 }

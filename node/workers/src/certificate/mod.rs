@@ -21,7 +21,7 @@ use tracing::{Instrument, Span, warn};
 pub use order::Orders;
 pub use sealed::{Unusable, open};
 
-use shopnode_cluster::peers::OutsideService;
+use shopnode_cluster::peers::ExternalService;
 
 use super::context::{WorkerContext, WorkerError};
 use super::supervisor::{Fences, Pass, Reconciler};
@@ -43,8 +43,8 @@ impl Reconciler for NoCertificates {
         QUEUE
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Certificates)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Certificates)
     }
 
     fn pass<'a>(
@@ -151,8 +151,8 @@ impl Reconciler for Certificates {
         QUEUE
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Certificates)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Certificates)
     }
 
     fn begin(&mut self, _queue: &str) {

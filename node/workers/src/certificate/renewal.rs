@@ -17,7 +17,7 @@ const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 const SHORT_LIFE_MILLIS: u64 = 10 * DAY_MILLIS;
 /// A certificate is kept at least this long. So an authority or a clock that is wrong about times does not cause one
 /// order after the other.
-const LEAST_MILLIS: u64 = DAY_MILLIS / 4;
+const MIN_MILLIS: u64 = DAY_MILLIS / 4;
 
 /// How soon the authority may be asked again at the earliest and at the latest (RFC 9773, section 4.3.2).
 const ASK_AGAIN: (Duration, Duration) = (Duration::from_secs(60), Duration::from_secs(24 * 60 * 60));
@@ -88,7 +88,7 @@ pub fn renew_at(certificate: &Certificate, suggested: Option<Timestamp>) -> Time
     let by_age = Timestamp::from_millis(validity.from_ms + used);
     suggested
         .map_or(by_age, |at| at.min(by_age))
-        .max(certificate.saved_at.plus_millis(LEAST_MILLIS.min(life / 3)))
+        .max(certificate.saved_at.plus_millis(MIN_MILLIS.min(life / 3)))
 }
 
 #[cfg(test)]

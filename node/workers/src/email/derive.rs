@@ -57,7 +57,7 @@ pub fn after(
             found.up_to = seq;
             if is_news
                 && let Some((kind, order)) = notification(event, &batch.events)
-                && kind.needs_level() <= active_version
+                && kind.min_active_version() <= active_version
             {
                 found.items.push(Item { seq, kind, order });
             }

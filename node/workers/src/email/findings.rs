@@ -24,7 +24,7 @@ use crate::context::{WorkerContext, WorkerError};
 const CHECK_LEASE_EVERY: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_secs(30);
 /// How often a mail is tried that the server defers. Greylisting takes some minutes.
-const MOST_TRIES: u32 = 30;
+const MAX_TRIES: u32 = 30;
 
 /// A code with its subject, and the node that it is about.
 type Key = (String, Option<u64>);
@@ -155,7 +155,7 @@ impl FindingMails {
         while let Err(error) = mail.mailer.send(&letter).await {
             match error {
                 MailError::Unavailable { .. } => {}
-                MailError::Temporary { .. } if tries < MOST_TRIES => tries += 1,
+                MailError::Temporary { .. } if tries < MAX_TRIES => tries += 1,
                 _ => {
                     return tracing::error!(%error, "giving up on an email about findings: check telemetry.notify");
                 }

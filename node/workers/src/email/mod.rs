@@ -35,7 +35,7 @@ use tracing::{Instrument, debug, info_span, warn};
 use self::account::PutOff;
 pub use self::findings::FindingMails;
 use shopnode_auth::AccountMailKeys;
-use shopnode_cluster::peers::OutsideService;
+use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::email::MailError;
 use shopnode_telemetry::{adopt, mark_failed};
 
@@ -54,11 +54,11 @@ const IDLE_EVENTS: u64 = 1_000;
 /// have passed before the server took any mail.
 const PATIENCE_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
 /// A deferred mail is tried at least this often, which matters when staff make it due again after that time.
-const LEAST_TRIES: u32 = 12;
+const MIN_TRIES: u32 = 12;
 /// The pause after that many tries, from the same section.
 const LONG_PAUSE: Duration = Duration::from_secs(30 * 60);
 /// How often a mail is sent to a server that does not confirm it: it may arrive each time.
-const MOST_UNANSWERED: u32 = 12;
+const MAX_UNANSWERED: u32 = 12;
 
 /// The reconciler of the queue `notifications`.
 pub struct Notifications {
@@ -204,8 +204,8 @@ impl Reconciler for Notifications {
         QUEUE
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Mail)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Mail)
     }
 
     fn is_busy(&self, _queue: &str) -> bool {
@@ -280,12 +280,12 @@ async fn send(
     let is_old = context.now().since(notification.created_at) >= PATIENCE_MILLIS;
     let (is_over, server) = match &error {
         MailError::Permanent { .. } => (true, Health::Unknown),
-        MailError::Temporary { .. } => (is_old && tries >= LEAST_TRIES, Health::Unknown),
+        MailError::Temporary { .. } => (is_old && tries >= MIN_TRIES, Health::Unknown),
         MailError::Unavailable { .. } => {
             (false, Health::Unavailable { reason: error.to_string(), retry_after: Duration::ZERO })
         }
         // The mail may have arrived each time.
-        MailError::Unanswered { .. } => (unanswered + 1 >= MOST_UNANSWERED, Health::Unknown),
+        MailError::Unanswered { .. } => (unanswered + 1 >= MAX_UNANSWERED, Health::Unknown),
     };
     if is_over {
         warn!(cause_seq = seq, kind, tries, %error, "giving up on an email");
@@ -294,7 +294,7 @@ async fn send(
     debug!(cause_seq = seq, kind, tries, %error, "an email will be retried later");
     // While the server takes no mail, only one mail at a time is tried, so the pause may stay short.
     let is_put_off = matches!(error, MailError::Temporary { .. });
-    let pause = if tries >= LEAST_TRIES && is_put_off { LONG_PAUSE } else { context.backoff(tries) };
+    let pause = if tries >= MIN_TRIES && is_put_off { LONG_PAUSE } else { context.backoff(tries) };
     let at = context.now().plus_millis(pause.as_millis() as u64);
     let is_unanswered = matches!(error, MailError::Unanswered { .. });
     Ok(Try { delivery: Delivery::Retry { at }, server, is_unanswered })

@@ -31,7 +31,7 @@ use storage::{Read, Span};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::{LEAST_TRIES, MOST_UNANSWERED, Notifications, PATIENCE_MILLIS, derive};
+use super::{MAX_UNANSWERED, MIN_TRIES, Notifications, PATIENCE_MILLIS, derive};
 use crate::backlog::Part;
 use crate::fixtures::{Log, free_sample, order_by_card, order_of_sample};
 use crate::supervisor::Supervisor;
@@ -39,33 +39,33 @@ use crate::{Mail, WorkerContext};
 
 const HOUR: u64 = 60 * 60 * 1_000;
 
-struct Bench {
+struct Harness {
     cluster: Cluster,
     server: Scripted,
     metrics: Metrics,
     keys: AccountMailKeys,
 }
 
-impl Bench {
+impl Harness {
     /// Starts a shop with this many orders, each of which has a mail due, and a server that answers by the
     /// script.
-    async fn new(orders: usize, script: Script) -> Bench {
+    async fn new(orders: usize, script: Script) -> Harness {
         let server = Scripted::start(Protection::None, script).await;
         let directory = tempfile::tempdir().unwrap();
         let keys = AccountMailKeys::new(Arc::new(SealKey::create(directory.path()).unwrap())).unwrap();
         let (cluster, metrics) = (Cluster::over_quic(1).await, Metrics::new().unwrap());
-        let bench = Bench { cluster, server, metrics, keys };
+        let harness = Harness { cluster, server, metrics, keys };
         for to in 2..=3 {
-            bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+            harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
         }
-        bench.run(CreateLocation { name: "Main".into() }).await;
-        bench.run(CreateProduct { content: free_sample() }).await;
+        harness.run(CreateLocation { name: "Main".into() }).await;
+        harness.run(CreateProduct { content: free_sample() }).await;
         let sku = "sample-1".parse().unwrap();
-        bench.run(SetStock { sku, location: None, on_hand: 1_000, if_on_hand: None }).await;
+        harness.run(SetStock { sku, location: None, on_hand: 1_000, if_on_hand: None }).await;
         for _ in 0..orders {
-            bench.run(order_of_sample(None)).await;
+            harness.run(order_of_sample(None)).await;
         }
-        bench
+        harness
     }
 
     async fn run(&self, command: impl Into<Command>) -> Outcome {
@@ -178,100 +178,100 @@ async fn end((stop, worker): (CancellationToken, JoinHandle<()>)) {
 // Runs on one thread, so that the test captures the worker's log.
 #[tokio::test]
 async fn a_server_that_accepts_nothing_loses_no_mail_and_is_logged_once() {
-    let mut bench = Bench::new(40, vec![("connect", "554 no service for you")]).await;
+    let mut harness = Harness::new(40, vec![("connect", "554 no service for you")]).await;
     let (log, _logged) = Log::begin();
-    let worker = bench.work();
-    until("the server is not tried again", || bench.server.connections() >= 20).await;
-    assert!(bench.is_held_back());
+    let worker = harness.work();
+    until("the server is not tried again", || harness.server.connections() >= 20).await;
+    assert!(harness.is_held_back());
     end(worker).await;
     // The outage lasts over a weekend.
-    bench.away(72 * HOUR).await;
-    assert_eq!(bench.count(Status::Pending), 40);
-    assert!(bench.notifications().iter().any(|(_, found)| found.tries == 0), "not all are tried in vain");
+    harness.away(72 * HOUR).await;
+    assert_eq!(harness.count(Status::Pending), 40);
+    assert!(harness.notifications().iter().any(|(_, found)| found.tries == 0), "not all are tried in vain");
     assert_eq!((log.count("sending is paused"), log.count("554")), (1, 1), "once, and no line a mail");
 
-    bench.server.answer(vec![("RCPT", "550 5.4.5 Daily user sending limit exceeded")]);
-    let worker = bench.work();
-    let before = bench.server.connections();
-    until("the quota is not met", || bench.server.connections() >= before + 20).await;
+    harness.server.answer(vec![("RCPT", "550 5.4.5 Daily user sending limit exceeded")]);
+    let worker = harness.work();
+    let before = harness.server.connections();
+    until("the quota is not met", || harness.server.connections() >= before + 20).await;
     assert_eq!(
-        (bench.count(Status::Pending), log.count("sending is paused")),
+        (harness.count(Status::Pending), log.count("sending is paused")),
         (40, 2),
         "another reason is news"
     );
-    bench.server.answer(Vec::new());
-    until("not all mails are sent", || bench.count(Status::Sent) == 40).await;
+    harness.server.answer(Vec::new());
+    until("not all mails are sent", || harness.count(Status::Sent) == 40).await;
     end(worker).await;
     assert_eq!((log.count("sending is paused"), log.count("sending has resumed")), (2, 1));
-    assert!(!bench.is_held_back());
-    bench.cluster.close().await;
+    assert!(!harness.is_held_back());
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn a_deferred_mail_is_tried_for_a_month_and_again_when_staff_ask() {
-    let mut bench = Bench::new(1, vec![("RCPT", "451 4.7.1 greylisted")]).await;
-    let worker = bench.work();
-    until("it is not tried often", || bench.tries() >= LEAST_TRIES).await;
+    let mut harness = Harness::new(1, vec![("RCPT", "451 4.7.1 greylisted")]).await;
+    let worker = harness.work();
+    until("it is not tried often", || harness.tries() >= MIN_TRIES).await;
     end(worker).await;
-    assert_eq!((bench.count(Status::Pending), bench.tries()), (1, LEAST_TRIES), "now the pauses are long");
-    assert!(!bench.is_held_back(), "others may leave");
+    assert_eq!((harness.count(Status::Pending), harness.tries()), (1, MIN_TRIES), "now the pauses are long");
+    assert!(!harness.is_held_back(), "others may leave");
 
-    bench.away(PATIENCE_MILLIS - HOUR).await;
-    let worker = bench.work();
-    until("it is not tried again", || bench.tries() > LEAST_TRIES).await;
+    harness.away(PATIENCE_MILLIS - HOUR).await;
+    let worker = harness.work();
+    until("it is not tried again", || harness.tries() > MIN_TRIES).await;
     end(worker).await;
-    assert_eq!(bench.count(Status::Pending), 1);
+    assert_eq!(harness.count(Status::Pending), 1);
 
-    bench.away(PATIENCE_MILLIS + HOUR).await;
-    let worker = bench.work();
-    until("it is not given up", || bench.count(Status::Failed) == 1).await;
-    let seq = bench.notifications()[0].0;
-    bench.server.answer(vec![("RCPT", "451 4.7.1 greylisted for a moment")]);
-    bench.run(RetryNotification { seq }).await;
-    until("it is not tried again for staff", || bench.tries() >= 2).await;
-    bench.server.answer(Vec::new());
-    until("it is not sent", || bench.count(Status::Sent) == 1).await;
+    harness.away(PATIENCE_MILLIS + HOUR).await;
+    let worker = harness.work();
+    until("it is not given up", || harness.count(Status::Failed) == 1).await;
+    let seq = harness.notifications()[0].0;
+    harness.server.answer(vec![("RCPT", "451 4.7.1 greylisted for a moment")]);
+    harness.run(RetryNotification { seq }).await;
+    until("it is not tried again for staff", || harness.tries() >= 2).await;
+    harness.server.answer(Vec::new());
+    until("it is not sent", || harness.count(Status::Sent) == 1).await;
     end(worker).await;
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn a_mail_that_the_server_never_confirms_is_not_sent_for_ever() {
-    let bench = Bench::new(1, vec![("connect", "554 no service for you")]).await;
-    let worker = bench.work();
+    let harness = Harness::new(1, vec![("connect", "554 no service for you")]).await;
+    let worker = harness.work();
     // Tries from before, which the server refused, do not count.
-    until("it is not tried often", || bench.tries() >= LEAST_TRIES).await;
-    bench.server.answer(vec![(".", "hang up")]);
-    until("it is not given up", || bench.count(Status::Failed) == 1).await;
-    let given = bench.server.said().iter().filter(|line| *line == ".").count();
-    assert_eq!(given, MOST_UNANSWERED as usize);
+    until("it is not tried often", || harness.tries() >= MIN_TRIES).await;
+    harness.server.answer(vec![(".", "hang up")]);
+    until("it is not given up", || harness.count(Status::Failed) == 1).await;
+    let given = harness.server.said().iter().filter(|line| *line == ".").count();
+    assert_eq!(given, MAX_UNANSWERED as usize);
     end(worker).await;
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn an_outage_ends_no_mail_however_long_it_is() {
-    let mut bench = Bench::new(1, vec![("connect", "554 no service for you")]).await;
-    let worker = bench.work();
-    until("it is not tried often", || bench.tries() >= LEAST_TRIES).await;
+    let mut harness = Harness::new(1, vec![("connect", "554 no service for you")]).await;
+    let worker = harness.work();
+    until("it is not tried often", || harness.tries() >= MIN_TRIES).await;
     end(worker).await;
-    bench.away(PATIENCE_MILLIS + HOUR).await;
-    let before = bench.tries();
-    let worker = bench.work();
-    until("it is not tried again", || bench.tries() > before).await;
-    assert_eq!(bench.count(Status::Pending), 1);
-    bench.server.answer(Vec::new());
-    until("it is not sent", || bench.count(Status::Sent) == 1).await;
+    harness.away(PATIENCE_MILLIS + HOUR).await;
+    let before = harness.tries();
+    let worker = harness.work();
+    until("it is not tried again", || harness.tries() > before).await;
+    assert_eq!(harness.count(Status::Pending), 1);
+    harness.server.answer(Vec::new());
+    until("it is not sent", || harness.count(Status::Sent) == 1).await;
     end(worker).await;
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn a_failed_refund_is_logged_once_for_the_operator() {
-    let bench = Bench::new(0, Vec::new()).await;
-    let payment = bench.paid_order().await;
+    let harness = Harness::new(0, Vec::new()).await;
+    let payment = harness.paid_order().await;
     let order = payment.order();
-    bench.run(CancelOrder { order, caller: Caller::Staff }).await;
+    harness.run(CancelOrder { order, caller: Caller::Staff }).await;
     let failed = RefundReport {
         refund: Some(RefundId::of(order, 1)),
         object: "re_1".into(),
@@ -279,13 +279,13 @@ async fn a_failed_refund_is_logged_once_for_the_operator() {
         amount: Money::new(999, Currency::EUR),
         failure: Some("expired_or_canceled_card".into()),
     };
-    bench.hear(Report::Refund(failed)).await;
+    harness.hear(Report::Refund(failed)).await;
     let (log, _logged) = Log::begin();
-    let counted = || bench.metrics.render().unwrap().contains("shopnode_refunds_failed_total 1\n");
+    let counted = || harness.metrics.render().unwrap().contains("shopnode_refunds_failed_total 1\n");
     for _ in ["the first worker", "and the one that takes over"] {
-        let worker = bench.work();
+        let worker = harness.work();
         until("it is not counted", counted).await;
-        until("the mails are not sent", || bench.count(Status::Sent) >= 1).await;
+        until("the mails are not sent", || harness.count(Status::Sent) >= 1).await;
         end(worker).await;
         let sentence = format!("retry with `shopctl payment refund {payment}`");
         assert_eq!((log.count("a refund failed"), log.count(&sentence)), (1, 1));
@@ -293,37 +293,37 @@ async fn a_failed_refund_is_logged_once_for_the_operator() {
     }
 
     let waiting = || {
-        let view = bench.cluster.replica(1).store.view().in_scope(STORE);
+        let view = harness.cluster.replica(1).store.view().in_scope(STORE);
         let mut backlog = Backlog::default();
-        crate::backlog::step(&mut backlog, &view, bench.cluster.clock(1).now(), Part::FIRST).unwrap();
+        crate::backlog::step(&mut backlog, &view, harness.cluster.clock(1).now(), Part::FIRST).unwrap();
         backlog.refunds_failed
     };
     assert_eq!(waiting(), 0, "nothing is known without an index");
     for to in 4..=8 {
-        bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+        harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
     }
-    bench.run(TakeLease { queue: "retention".into(), holder: 1, after_epoch: 0 }).await;
+    harness.run(TakeLease { queue: "retention".into(), holder: 1, after_epoch: 0 }).await;
     let fence = Fence { queue: "retention".into(), epoch: 1 };
-    bench.run(IndexFailedRefunds { fence, orders: 100 }).await;
+    harness.run(IndexFailedRefunds { fence, orders: 100 }).await;
     assert_eq!(waiting(), 1);
-    bench.run(RequestRefund { payment, amount: None }).await;
+    harness.run(RequestRefund { payment, amount: None }).await;
     assert_eq!(waiting(), 0, "it is sent again");
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn the_customer_hears_that_a_confirmed_order_is_canceled_once_every_program_knows_of_it() {
-    let bench = Bench::new(0, Vec::new()).await;
-    let paid = bench.paid_order().await.order();
-    let Outcome::Order(order::Outcome::Order(waiting, _)) = bench.run(order_by_card()).await else {
+    let harness = Harness::new(0, Vec::new()).await;
+    let paid = harness.paid_order().await.order();
+    let Outcome::Order(order::Outcome::Order(waiting, _)) = harness.run(order_by_card()).await else {
         panic!("no order")
     };
     for order in [paid, waiting] {
-        bench.run(CancelOrder { order, caller: Caller::Staff }).await;
+        harness.run(CancelOrder { order, caller: Caller::Staff }).await;
     }
     let follows = |active_version| {
-        let view = bench.cluster.replica(1).store.view().in_scope(STORE);
-        let found = derive::after(&view, 0, bench.cluster.clock(1).now(), active_version, 100).unwrap();
+        let view = harness.cluster.replica(1).store.view().in_scope(STORE);
+        let found = derive::after(&view, 0, harness.cluster.clock(1).now(), active_version, 100).unwrap();
         found.items.iter().map(|item| (item.kind, item.order)).collect::<Vec<_>>()
     };
     assert_eq!(follows(7), [(Kind::Confirmed, paid)]);
@@ -334,45 +334,45 @@ async fn the_customer_hears_that_a_confirmed_order_is_canceled_once_every_progra
     );
 
     for to in 4..=8 {
-        bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+        harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
     }
-    let worker = bench.work();
-    until("the mails are not sent", || bench.count(Status::Sent) == 2).await;
+    let worker = harness.work();
+    until("the mails are not sent", || harness.count(Status::Sent) == 2).await;
     end(worker).await;
     let is_subject = |line: &&String| line.starts_with("Subject:") && line.ends_with("canceled");
-    assert_eq!(bench.server.said().iter().filter(is_subject).count(), 1, "{:?}", bench.server.said());
-    bench.cluster.close().await;
+    assert_eq!(harness.server.said().iter().filter(is_subject).count(), 1, "{:?}", harness.server.said());
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn a_code_goes_before_all_other_mails_and_is_gone_once_it_is_sent() {
-    let bench = Bench::new(3, vec![("RCPT", "451 4.7.1 greylisted")]).await;
+    let harness = Harness::new(3, vec![("RCPT", "451 4.7.1 greylisted")]).await;
     for to in 4..=8 {
-        bench.run(RaiseActiveVersion { to, program: "x".into() }).await;
+        harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
     }
     let mail = AccountMail {
         to: "eve@example.com".into(),
         language: Language::German,
         message: Message::SignInCode("12345678".into()),
     };
-    let mail = bench.keys.seal(&mail).unwrap();
-    bench
+    let mail = harness.keys.seal(&mail).unwrap();
+    harness
         .run(RequestSignInCode { address: [1; 32], device: [1; 16], is_known: false, tag: [1; 32], mail })
         .await;
     let waiting = || {
-        let view = bench.cluster.replica(1).store.view().in_scope(STORE);
+        let view = harness.cluster.replica(1).store.view().in_scope(STORE);
         user::account_mails(&view, 9).unwrap().len()
     };
-    let worker = bench.work();
-    let first = || bench.server.said().into_iter().find(|line| line.starts_with("RCPT"));
+    let worker = harness.work();
+    let first = || harness.server.said().into_iter().find(|line| line.starts_with("RCPT"));
     until("the code is not tried", || first().is_some()).await;
     let first = first().unwrap();
     assert!(first.contains("eve@example.com") && waiting() == 1, "{first}");
-    bench.server.answer(Vec::new());
+    harness.server.answer(Vec::new());
     until("the code is not sent", || waiting() == 0).await;
-    until("the mails are not sent", || bench.count(Status::Sent) == 3).await;
+    until("the mails are not sent", || harness.count(Status::Sent) == 3).await;
     end(worker).await;
-    let said = bench.server.said();
+    let said = harness.server.said();
     assert_eq!(said.iter().filter(|line| *line == "12345678").count(), 1, "{said:?}");
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }

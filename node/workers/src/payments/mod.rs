@@ -25,7 +25,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use shop::ids::OrderId;
-use shopnode_cluster::peers::OutsideService;
+use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::payment::PaymentProvider;
 use tokio::task::{Id, JoinSet};
 use tracing::warn;
@@ -178,8 +178,8 @@ impl Reconciler for Payments {
         "payments"
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Cards)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Cards)
     }
 
     fn queues(&self) -> Vec<String> {

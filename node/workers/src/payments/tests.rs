@@ -36,14 +36,14 @@ use crate::supervisor::Supervisor;
 
 const KEY: &str = "sk_sandbox";
 
-struct Bench {
+struct Harness {
     cluster: Cluster,
     sandbox: Handle,
     http: reqwest::Client,
 }
 
-impl Bench {
-    async fn new() -> Bench {
+impl Harness {
+    async fn new() -> Harness {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let options = Options {
             webhook_urls: Vec::new(),
@@ -52,10 +52,10 @@ impl Bench {
         };
         let sandbox = sandbox::serve(listener, options).unwrap();
         let http = reqwest::Client::builder().no_proxy().build().unwrap();
-        let bench = Bench { cluster: Cluster::over_quic(1).await, sandbox, http };
-        bench.run(CreateLocation { name: "Main".into() }).await;
-        bench.run(CreateProduct { content: tea() }).await;
-        bench
+        let harness = Harness { cluster: Cluster::over_quic(1).await, sandbox, http };
+        harness.run(CreateLocation { name: "Main".into() }).await;
+        harness.run(CreateProduct { content: tea() }).await;
+        harness
     }
 
     fn replica(&self) -> &Replica {
@@ -180,14 +180,14 @@ impl Write for Log {
 
 #[tokio::test]
 async fn new_orders_are_looked_at_unless_they_are_certain_from_the_beginning() {
-    let bench = Bench::new().await;
+    let harness = Harness::new().await;
     let settings = shop::settings::Settings { manual_payments: true, ..Default::default() };
-    bench.run(shop::settings::UpdateSettings { if_revision: None, settings }).await;
+    harness.run(shop::settings::UpdateSettings { if_revision: None, settings }).await;
     let mut by_hand = order_by_card();
     by_hand.payment = Some(Choice { provider: Provider::Manual, method: "invoice".into(), capture: None });
-    bench.run(by_hand).await;
-    let by_card = bench.place().await;
-    let view = bench.replica().store.view().in_scope(STORE);
+    harness.run(by_hand).await;
+    let by_card = harness.place().await;
+    let view = harness.replica().store.view().in_scope(STORE);
     let news = due_orders::since(&view, 0, shop::Timestamp::default()).unwrap();
     assert_eq!((news.orders, news.more), (vec![by_card], false));
     assert_eq!(news.up_to, shop::broker::queries::last_seq(&view).unwrap());
@@ -195,46 +195,46 @@ async fn new_orders_are_looked_at_unless_they_are_certain_from_the_beginning() {
 
 #[tokio::test]
 async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shipped() {
-    let mut bench = Bench::new().await;
-    for to in 2..=shop::LEVELS.most {
-        bench.run(shop::cluster::RaiseActiveVersion { to, program: "test".into() }).await;
+    let mut harness = Harness::new().await;
+    for to in 2..=shop::VERSIONS.most {
+        harness.run(shop::cluster::RaiseActiveVersion { to, program: "test".into() }).await;
     }
     let patch = json!({"manual_payments": true, "manual_payment_days": 2});
     let mut settings = shopnode_api_types::settings::patch_settings(&Default::default(), patch).unwrap();
     settings.if_revision = None;
-    bench.run(settings).await;
+    harness.run(settings).await;
     let sku = "TEA-1".parse().unwrap();
-    bench.run(shop::inventory::SetStock { sku, location: None, on_hand: 3, if_on_hand: None }).await;
+    harness.run(shop::inventory::SetStock { sku, location: None, on_hand: 3, if_on_hand: None }).await;
     let mut orders = Vec::new();
     for _ in 0..3 {
         let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
-        match bench.run(order::PlaceOrder { payment, ..order_by_card() }).await {
+        match harness.run(order::PlaceOrder { payment, ..order_by_card() }).await {
             Outcome::Order(order::Outcome::Order(id, _)) => orders.push(id),
             other => panic!("{other:?}"),
         }
     }
     let [paid, shipped, unpaid] = orders[..] else { panic!("{orders:?}") };
-    bench.run(shop::payment::MarkPaid { order: paid }).await;
-    bench.run(order::FulfilOrder { order: shipped, lines: Vec::new(), tracking: None }).await;
-    let deadline = bench.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
-    let due = |now| due_orders::all(&bench.replica().store.view().in_scope(STORE), now).unwrap().orders;
+    harness.run(shop::payment::MarkPaid { order: paid }).await;
+    harness.run(order::FulfilOrder { order: shipped, lines: Vec::new(), tracking: None }).await;
+    let deadline = harness.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
+    let due = |now| due_orders::all(&harness.replica().store.view().in_scope(STORE), now).unwrap().orders;
     assert_eq!((due(deadline.minus_millis(1)), due(deadline)), (vec![], vec![unpaid]));
 
-    bench.away(2 * 24 * 3_600_000).await;
-    let (stop, worker) = bench.work();
-    until("the unpaid order stays", || bench.order(unpaid).status == Status::Canceled).await;
+    harness.away(2 * 24 * 3_600_000).await;
+    let (stop, worker) = harness.work();
+    until("the unpaid order stays", || harness.order(unpaid).status == Status::Canceled).await;
     stop.cancel();
     worker.await.unwrap();
-    assert_eq!((bench.order(unpaid).hold, bench.state(unpaid)), (order::Hold::Released, State::Canceled));
-    assert_eq!([paid, shipped].map(|id| bench.order(id).status), [Status::Open; 2]);
-    bench.cluster.close().await;
+    assert_eq!((harness.order(unpaid).hold, harness.state(unpaid)), (order::Hold::Released, State::Canceled));
+    assert_eq!([paid, shipped].map(|id| harness.order(id).status), [Status::Open; 2]);
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn an_order_that_only_waits_is_looked_at_once() {
-    let bench = Bench::new().await;
-    bench.run(order::PlaceOrder { payment: None, ..order_by_card() }).await;
-    let (view, now) = (bench.replica().store.view().in_scope(STORE), shop::Timestamp::default());
+    let harness = Harness::new().await;
+    harness.run(order::PlaceOrder { payment: None, ..order_by_card() }).await;
+    let (view, now) = (harness.replica().store.view().in_scope(STORE), shop::Timestamp::default());
     let news = due_orders::since(&view, 0, now).unwrap();
     assert_eq!(news.orders.len(), 1);
     assert_eq!(due_orders::since(&view, news.up_to, now).unwrap().orders, []);
@@ -243,21 +243,21 @@ async fn an_order_that_only_waits_is_looked_at_once() {
 // Runs on one thread, so that the test captures the log of all tasks.
 #[tokio::test]
 async fn after_23_hours_payments_are_looked_up_with_an_alarm_and_never_sent_again() {
-    let mut bench = Bench::new().await;
-    let (stop, worker) = bench.work();
+    let mut harness = Harness::new().await;
+    let (stop, worker) = harness.work();
     let faults = |fault: &str| json!([{"fault": fault, "on": "create", "times": 1000}]);
-    bench.control(json!({"faults": faults("drop_after")})).await;
-    let charged = bench.place().await;
-    until("the answer is not lost", || bench.state(charged) == State::Unknown).await;
-    bench.control(json!({"clear_faults": true, "faults": faults("drop_before")})).await;
-    let never_arrived = bench.place().await;
-    until("the request is not lost", || bench.state(never_arrived) == State::Unknown).await;
+    harness.control(json!({"faults": faults("drop_after")})).await;
+    let charged = harness.place().await;
+    until("the answer is not lost", || harness.state(charged) == State::Unknown).await;
+    harness.control(json!({"clear_faults": true, "faults": faults("drop_before")})).await;
+    let never_arrived = harness.place().await;
+    until("the request is not lost", || harness.state(never_arrived) == State::Unknown).await;
     stop.cancel();
     worker.await.unwrap();
     let charges = vec![("charge".to_owned(), charged.to_string())];
-    assert_eq!(bench.ledger().await, charges);
+    assert_eq!(harness.ledger().await, charges);
 
-    bench.away(RESEND_MILLIS).await;
+    harness.away(RESEND_MILLIS).await;
     let log = Log::default();
     let writer = log.clone();
     let lines = tracing_subscriber::fmt()
@@ -270,20 +270,20 @@ async fn after_23_hours_payments_are_looked_up_with_an_alarm_and_never_sent_agai
     // look-ups fail, which is no reason to send either.
     let trap = json!({"fault": "error_before", "on": "create", "times": 1});
     let failing = json!({"fault": "error_before", "on": "read", "times": 2});
-    bench.control(json!({"clear_faults": true, "forget_keys": true, "faults": [trap, failing]})).await;
-    let (stop, worker) = bench.work();
-    until("the lost payment is not found", || bench.order(charged).status == Status::Open).await;
-    assert_eq!(bench.ledger().await, charges);
-    until("what never arrived waits", || bench.order(never_arrived).status == Status::Expired).await;
+    harness.control(json!({"clear_faults": true, "forget_keys": true, "faults": [trap, failing]})).await;
+    let (stop, worker) = harness.work();
+    until("the lost payment is not found", || harness.order(charged).status == Status::Open).await;
+    assert_eq!(harness.ledger().await, charges);
+    until("what never arrived waits", || harness.order(never_arrived).status == Status::Expired).await;
     stop.cancel();
     worker.await.unwrap();
 
-    let waiting = bench.control(json!({})).await["faults"].clone();
+    let waiting = harness.control(json!({})).await["faults"].clone();
     let targets: Vec<_> = waiting.as_array().unwrap().iter().map(|fault| fault["on"].clone()).collect();
     assert_eq!(targets, ["create"], "nothing was sent, and the look-ups that failed were made: {waiting:#}");
-    assert_eq!(bench.ledger().await, charges);
-    assert_eq!(bench.order(charged).captured(), 999);
-    assert_eq!(bench.state(never_arrived), State::Declined);
+    assert_eq!(harness.ledger().await, charges);
+    assert_eq!(harness.order(charged).captured(), 999);
+    assert_eq!(harness.state(never_arrived), State::Declined);
     let text = log.text();
     let alarms = |order| {
         let payment = order::payment_id(order, 0).to_string();
@@ -295,5 +295,5 @@ async fn after_23_hours_payments_are_looked_up_with_an_alarm_and_never_sent_agai
         alarms.0 > 0 && alarms.1 > 0 && alarms.0 + alarms.1 == 4,
         "one for each look-up: {alarms:?}\n{text}"
     );
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }

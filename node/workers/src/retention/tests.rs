@@ -16,7 +16,7 @@ use shop::inventory::CreateLocation;
 use shop::lease::{Fence, TakeLease};
 use shop::order::{self, CancelOrder, GuestOrders, guest_orders_are_indexed};
 use shop::payment::{self, PaymentsByState, State};
-use shop::version::{FIRST_LEVEL, LEVELS};
+use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, Money, Outcome, Timestamp};
 use shopnode_base::config::Config;
 use shopnode_base::terms::STORE;
@@ -159,7 +159,7 @@ async fn ask(replica: &Replica, hash: u8) {
 async fn old_replies_by_epoch_go_and_young_ones_stay() {
     let mut cluster = Cluster::over_quic(1).await;
     let replica = cluster.replica(1).clone();
-    for to in FIRST_LEVEL + 1..=LEVELS.most {
+    for to in FIRST_VERSION + 1..=VERSIONS.most {
         run(&replica, RaiseActiveVersion { to, program: "0.7.0".into() }).await;
     }
     ask(&replica, 2).await;
@@ -225,7 +225,7 @@ async fn orders_from_before_the_index_are_added_to_it_when_the_level_is_raised()
     }
     let order = place(&replica).await;
     run(&replica, CancelOrder { order, caller: Caller::Staff }).await;
-    for to in FIRST_LEVEL + 1..=LEVELS.most {
+    for to in FIRST_VERSION + 1..=VERSIONS.most {
         run(&replica, RaiseActiveVersion { to, program: "0.4.0".into() }).await;
     }
     let is_indexed = || {

@@ -28,7 +28,7 @@ use shop::sms::{
     BeginMessages, Ended, EnqueueMessages, Finding, MAX_BEGUN, Message, QUEUE, ReportMessages, State, Status,
     queries,
 };
-use shopnode_cluster::peers::OutsideService;
+use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::sms::{SmsError, Twilio};
 use shopnode_telemetry::{adopt, mark_failed};
 use storage::View;
@@ -48,7 +48,7 @@ const IDLE_EVENTS: u64 = 1_000;
 /// parcel has arrived.
 const PATIENCE_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 /// It is tried at least this often, which matters when staff make it due again after that time.
-const LEAST_TRIES: u32 = 12;
+const MIN_TRIES: u32 = 12;
 /// How long after its begin a text may be sent. Later another worker may hold the lease and look for it.
 const SEND_WITHIN: Duration = Duration::from_secs(30);
 /// A look-up starts this long before the text was created, because the provider's clock may differ.
@@ -124,8 +124,8 @@ impl Reconciler for Sms {
         QUEUE
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Sms)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Sms)
     }
 
     fn begin(&mut self, _queue: &str) {
@@ -280,7 +280,7 @@ async fn send(
     context.metrics.shop.effect("sms", sent.as_ref().map_or_else(SmsError::code, |()| "ok"));
     let Err(error) = sent else { return Ok((Some(Finding::Sent), Health::Available)) };
     let tries = message.tries + 1;
-    let is_over = tries >= LEAST_TRIES && context.now().since(message.created_at) >= PATIENCE_MILLIS;
+    let is_over = tries >= MIN_TRIES && context.now().since(message.created_at) >= PATIENCE_MILLIS;
     let finding = match &error {
         SmsError::Refused { code } => Some(Finding::Refused { reason: format!("refused: {code}") }),
         SmsError::Blocked { .. } | SmsError::NotAccepted { .. } if is_over => {

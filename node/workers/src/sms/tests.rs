@@ -37,7 +37,7 @@ use crate::supervisor::Supervisor;
 
 const PHONE: &str = "+49 30 901820";
 
-struct Bench {
+struct Harness {
     cluster: Cluster,
     replica: Replica,
     catcher: sms_catcher::Handle,
@@ -49,9 +49,9 @@ struct Worker {
     task: tokio::task::JoinHandle<()>,
 }
 
-impl Bench {
+impl Harness {
     /// Starts a shop with a free product, at the level that has text messages.
-    async fn new() -> Bench {
+    async fn new() -> Harness {
         let cluster = Cluster::over_quic(1).await;
         let replica = cluster.replica(1).clone();
         replica.peers.set_condition(|| Condition {
@@ -61,14 +61,14 @@ impl Bench {
         });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let catcher = sms_catcher::serve(listener, "AC1".into(), SecretString::from("secret")).unwrap();
-        let bench = Bench { cluster, replica, catcher };
-        bench.run(CreateLocation { name: "Main".into() }).await;
+        let harness = Harness { cluster, replica, catcher };
+        harness.run(CreateLocation { name: "Main".into() }).await;
         let settings = Settings { store_name: "Tea".into(), ..Settings::default() };
-        bench.run(UpdateSettings { if_revision: None, settings }).await;
-        bench.run(CreateProduct { content: free_sample() }).await;
+        harness.run(UpdateSettings { if_revision: None, settings }).await;
+        harness.run(CreateProduct { content: free_sample() }).await;
         let sku = "sample-1".parse().unwrap();
-        bench.run(SetStock { sku, location: None, on_hand: 1_000, if_on_hand: None }).await;
-        bench
+        harness.run(SetStock { sku, location: None, on_hand: 1_000, if_on_hand: None }).await;
+        harness
     }
 
     async fn run(&self, command: impl Into<Command>) -> Outcome {
@@ -161,151 +161,153 @@ impl Worker {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_customer_with_a_number_gets_one_text_about_a_parcel() {
-    let bench = Bench::new().await;
-    bench.ship(None).await;
-    bench.ship(Some(" ")).await;
-    let worker = bench.work();
+    let harness = Harness::new().await;
+    harness.ship(None).await;
+    harness.ship(Some(" ")).await;
+    let worker = harness.work();
     // The same number as people in Berlin write it.
-    bench.ship(Some("030 901820")).await;
-    until("the text is not sent", || bench.count(Status::Sent) == 1).await;
-    bench.ship(Some(PHONE)).await;
-    until("the other is not sent", || bench.count(Status::Sent) == 2).await;
+    harness.ship(Some("030 901820")).await;
+    until("the text is not sent", || harness.count(Status::Sent) == 1).await;
+    harness.ship(Some(PHONE)).await;
+    until("the other is not sent", || harness.count(Status::Sent) == 2).await;
     worker.stop().await;
-    let texts = bench.catcher.texts();
+    let texts = harness.catcher.texts();
     assert_eq!(texts.len(), 2, "{texts:?}");
     for text in &texts {
         assert_eq!((text.to.as_str(), text.from.as_str()), ("+4930901820", "+15005550006"));
     }
     assert_eq!(texts[0].body, "Tea: parcel 1 of order 1003 is on its way. https://dhl.example/1");
-    assert_eq!(bench.messages().len(), 2);
-    bench.end().await;
+    assert_eq!(harness.messages().len(), 2);
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn staff_see_that_a_number_gets_no_texts() {
-    let bench = Bench::new().await;
+    let harness = Harness::new().await;
     // An order from before the shop checked phone numbers.
-    bench.ship(Some("ask my neighbour")).await;
-    let worker = bench.work();
-    until("nobody is told", || bench.count(Status::Failed) == 1).await;
+    harness.ship(Some("ask my neighbour")).await;
+    let worker = harness.work();
+    until("nobody is told", || harness.count(Status::Failed) == 1).await;
     worker.stop().await;
-    let messages = bench.messages();
+    let messages = harness.messages();
     let State::Failed { reason, .. } = &messages[0].1.state else { panic!("{messages:?}") };
     assert!(reason.contains("phone number of the shipping address"), "{reason}");
-    assert!(bench.catcher.texts().is_empty());
-    bench.end().await;
+    assert!(harness.catcher.texts().is_empty());
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_answer_is_followed_by_what_it_proves() {
-    let bench = Bench::new().await;
+    let harness = Harness::new().await;
     for fault in [Fault::Refuse, Fault::RateLimit, Fault::DropBefore, Fault::DropAfter, Fault::ErrorAfter] {
-        bench.catcher.next(fault);
-        bench.ship(Some(PHONE)).await;
+        harness.catcher.next(fault);
+        harness.ship(Some(PHONE)).await;
     }
-    let worker = bench.work();
+    let worker = harness.work();
     // The text that was not accepted is sent later, and those accepted without a response are found.
-    until("three texts are not sent", || bench.count(Status::Sent) == 3).await;
+    until("three texts are not sent", || harness.count(Status::Sent) == 3).await;
     worker.stop().await;
     // The text that never arrived is still looked for.
-    let rest = (bench.count(Status::Failed), bench.count(Status::Sending), bench.count(Status::Pending));
+    let rest =
+        (harness.count(Status::Failed), harness.count(Status::Sending), harness.count(Status::Pending));
     assert_eq!(rest, (1, 1, 0));
-    let texts = bench.catcher.texts();
+    let texts = harness.catcher.texts();
     let bodies: BTreeSet<_> = texts.iter().map(|text| &text.body).collect();
     assert_eq!((texts.len(), bodies.len()), (3, 3), "{texts:?}");
-    bench.end().await;
+    harness.end().await;
 }
 
 // Runs on one thread, so that the test captures the worker's log.
 #[tokio::test]
 async fn an_account_problem_loses_no_text_sends_none_twice_and_is_logged_once() {
-    let bench = Bench::new().await;
+    let harness = Harness::new().await;
     for _ in 0..20 {
-        bench.catcher.next(Fault::Answer { status: 403, code: 20403 });
+        harness.catcher.next(Fault::Answer { status: 403, code: 20403 });
     }
     for _ in 0..3 {
-        bench.ship(Some(PHONE)).await;
+        harness.ship(Some(PHONE)).await;
     }
     let (log, _logged) = Log::begin();
-    let mut context = bench.context();
+    let mut context = harness.context();
     (context.settings.retry_min_ms, context.settings.retry_max_ms) = (1, 2);
-    let worker = bench.work_at(context);
-    until("not all texts are sent", || bench.count(Status::Sent) == 3).await;
+    let worker = harness.work_at(context);
+    until("not all texts are sent", || harness.count(Status::Sent) == 3).await;
     worker.stop().await;
-    let tries: u32 = bench.messages().iter().map(|(_, message)| message.tries).sum();
+    let tries: u32 = harness.messages().iter().map(|(_, message)| message.tries).sum();
     assert!(tries >= 23, "each refusal was met: {tries}");
-    let texts = bench.catcher.texts();
+    let texts = harness.catcher.texts();
     let bodies: BTreeSet<_> = texts.iter().map(|text| &text.body).collect();
     assert_eq!((texts.len(), bodies.len()), (3, 3), "{texts:?}");
     assert_eq!((log.count("20403"), log.count("sending has resumed")), (1, 1));
-    bench.end().await;
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_region_that_is_not_enabled_delays_no_other_text() {
-    let bench = Bench::new().await;
-    bench.catcher.next(Fault::Answer { status: 400, code: 21408 });
-    bench.ship(Some(PHONE)).await;
-    let mut context = bench.context();
+    let harness = Harness::new().await;
+    harness.catcher.next(Fault::Answer { status: 400, code: 21408 });
+    harness.ship(Some(PHONE)).await;
+    let mut context = harness.context();
     (context.settings.retry_min_ms, context.settings.retry_max_ms) = (60_000, 60_000);
-    let worker = bench.work_at(context);
-    until("the first is not tried", || bench.messages().iter().any(|(_, message)| message.tries == 1)).await;
-    bench.ship(Some(PHONE)).await;
-    until("the other is not sent", || bench.count(Status::Sent) == 1).await;
+    let worker = harness.work_at(context);
+    until("the first is not tried", || harness.messages().iter().any(|(_, message)| message.tries == 1))
+        .await;
+    harness.ship(Some(PHONE)).await;
+    until("the other is not sent", || harness.count(Status::Sent) == 1).await;
     worker.stop().await;
-    assert_eq!(bench.count(Status::Pending), 1);
-    bench.end().await;
+    assert_eq!(harness.count(Status::Pending), 1);
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_text_that_left_before_a_crash_is_found_and_not_sent_again() {
-    let bench = Bench::new().await;
-    bench.catcher.next(Fault::Slow { delay_ms: 60_000 });
-    let worker = bench.work();
-    bench.ship(Some(PHONE)).await;
-    until("the text does not leave", || bench.catcher.texts().len() == 1).await;
+    let harness = Harness::new().await;
+    harness.catcher.next(Fault::Slow { delay_ms: 60_000 });
+    let worker = harness.work();
+    harness.ship(Some(PHONE)).await;
+    until("the text does not leave", || harness.catcher.texts().len() == 1).await;
     // The worker ends before the response, and cannot report what it sent.
     worker.task.abort();
     let _ = worker.task.await;
-    assert_eq!(bench.count(Status::Sending), 1);
-    let worker = bench.work();
-    until("the text is not found", || bench.count(Status::Sent) == 1).await;
+    assert_eq!(harness.count(Status::Sending), 1);
+    let worker = harness.work();
+    until("the text is not found", || harness.count(Status::Sent) == 1).await;
     worker.stop().await;
-    assert_eq!(bench.catcher.texts().len(), 1);
-    bench.end().await;
+    assert_eq!(harness.catcher.texts().len(), 1);
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_worker_that_does_not_see_what_it_began_sends_nothing_again() {
-    let bench = Bench::new().await;
-    let fence = bench.lease().await;
-    let pending = bench.pending(&fence).await;
-    bench.catcher.next(Fault::DropAfter);
-    let (twilio, context) = (bench.twilio(), bench.context());
+    let harness = Harness::new().await;
+    let fence = harness.lease().await;
+    let pending = harness.pending(&fence).await;
+    harness.catcher.next(Fault::DropAfter);
+    let (twilio, context) = (harness.twilio(), harness.context());
     for _ in 0..3 {
         send_all(&twilio, &context, &fence, pending.clone()).await.unwrap();
     }
-    assert_eq!((bench.catcher.texts().len(), bench.count(Status::Sending)), (1, 1));
-    bench.end().await;
+    assert_eq!((harness.catcher.texts().len(), harness.count(Status::Sending)), (1, 1));
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_worker_whose_lease_is_over_sends_nothing() {
-    let bench = Bench::new().await;
-    let fence = bench.lease().await;
-    let pending = bench.pending(&fence).await;
-    bench.run(TakeLease { queue: QUEUE.into(), holder: 2, after_epoch: 1 }).await;
-    let sent = send_all(&bench.twilio(), &bench.context(), &fence, pending).await;
+    let harness = Harness::new().await;
+    let fence = harness.lease().await;
+    let pending = harness.pending(&fence).await;
+    harness.run(TakeLease { queue: QUEUE.into(), holder: 2, after_epoch: 1 }).await;
+    let sent = send_all(&harness.twilio(), &harness.context(), &fence, pending).await;
     assert!(matches!(sent, Err(WorkerError::LeaseOver)), "{sent:?}");
-    assert_eq!((bench.catcher.texts().len(), bench.count(Status::Pending)), (0, 1));
-    bench.end().await;
+    assert_eq!((harness.catcher.texts().len(), harness.count(Status::Pending)), (0, 1));
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_text_that_came_with_a_backup_is_looked_for_first() {
-    let bench = Bench::new().await;
-    let fence = bench.lease().await;
-    let pending = bench.pending(&fence).await;
+    let harness = Harness::new().await;
+    let fence = harness.lease().await;
+    let pending = harness.pending(&fence).await;
     let info = NodeInfo {
         name: "a".into(),
         zone: String::new(),
@@ -313,27 +315,27 @@ async fn a_text_that_came_with_a_backup_is_looked_for_first() {
         http: String::new(),
         version: "0.1.0".into(),
     };
-    bench.run(RegisterNode { info, key_sha256: [1; 32] }).await;
-    send_all(&bench.twilio(), &bench.context(), &fence, pending).await.unwrap();
-    assert_eq!((bench.catcher.texts().len(), bench.count(Status::Sending)), (0, 1));
-    bench.ship(Some(PHONE)).await;
-    let mut worker = Sms::new(Some(bench.twilio()));
-    worker.derive(&bench.context(), &fence).await.unwrap();
-    assert_eq!(bench.messages().len(), 2);
-    bench.end().await;
+    harness.run(RegisterNode { info, key_sha256: [1; 32] }).await;
+    send_all(&harness.twilio(), &harness.context(), &fence, pending).await.unwrap();
+    assert_eq!((harness.catcher.texts().len(), harness.count(Status::Sending)), (0, 1));
+    harness.ship(Some(PHONE)).await;
+    let mut worker = Sms::new(Some(harness.twilio()));
+    worker.derive(&harness.context(), &fence).await.unwrap();
+    assert_eq!(harness.messages().len(), 2);
+    harness.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn events_are_kept_until_texts_have_been_derived_from_them() {
-    let bench = Bench::new().await;
-    let seen = || seen_by_all(&bench.replica.store.view().in_scope(STORE)).unwrap();
-    bench.run(TakeLease { queue: email::QUEUE.into(), holder: 1, after_epoch: 0 }).await;
+    let harness = Harness::new().await;
+    let seen = || seen_by_all(&harness.replica.store.view().in_scope(STORE)).unwrap();
+    harness.run(TakeLease { queue: email::QUEUE.into(), holder: 1, after_epoch: 0 }).await;
     let mails = Fence { queue: email::QUEUE.into(), epoch: 1 };
-    bench.run(email::Enqueue { fence: mails, up_to: 1_000, items: Vec::new() }).await;
+    harness.run(email::Enqueue { fence: mails, up_to: 1_000, items: Vec::new() }).await;
     // Below the level of text messages no texts are derived, so no events are kept for them.
     assert_eq!(seen(), 1_000);
-    let fence = bench.lease().await;
-    let text = bench.pending(&fence).await[0].0;
+    let fence = harness.lease().await;
+    let text = harness.pending(&fence).await[0].0;
     assert!((text..1_000).contains(&seen()), "{}", seen());
-    bench.end().await;
+    harness.end().await;
 }

@@ -11,7 +11,7 @@ use shop::{Actor, Code};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Config;
 use shopnode_base::terms::STORE;
-use shopnode_cluster::peers::{Condition, OutsideService, OutsideServices};
+use shopnode_cluster::peers::{Condition, ExternalService, ExternalServices};
 use shopnode_cluster::replica::Replica;
 use shopnode_cluster::testing::{Cluster, until};
 use shopnode_telemetry::Metrics;
@@ -40,8 +40,8 @@ impl Reconciler for Recorder {
         "recorder"
     }
 
-    fn needs(&self) -> Option<OutsideService> {
-        Some(OutsideService::Mail)
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Mail)
     }
 
     fn queues(&self) -> Vec<String> {
@@ -95,9 +95,9 @@ async fn queues_are_shared_out_handed_over_and_taken_from_the_dead() {
                 .then(|| "it joins".to_owned())
                 .into_iter()
                 .collect(),
-            services: OutsideServices {
+            services: ExternalServices {
                 mail: ![node, 4].contains(&without_mail.load(Ordering::Relaxed)),
-                ..OutsideServices::default()
+                ..ExternalServices::default()
             },
             ..Condition::starting()
         });

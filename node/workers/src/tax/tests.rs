@@ -13,7 +13,7 @@ use shop::payment::{Choice, IssueGiftCard, MarkPaid, Provider, RefundItems, Refu
 use shop::pricing::tax::transactions::{TaxCall, TaxCalls};
 use shop::pricing::{RulesCache, SetShipping, SetTax};
 use shop::settings::{Settings, UpdateSettings};
-use shop::{Actor, Command, Currency, LEVELS, Money, Outcome};
+use shop::{Actor, Command, Currency, Money, Outcome, VERSIONS};
 use shopnode_base::config::Config;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::peers::Condition;
@@ -29,16 +29,16 @@ use crate::WorkerContext;
 use crate::fixtures::{free_sample, order_of_sample};
 use crate::supervisor::Supervisor;
 
-struct Bench {
+struct Harness {
     cluster: Cluster,
     replica: Replica,
     sandbox: TaxSandbox,
     stripe: Arc<Stripe>,
 }
 
-impl Bench {
+impl Harness {
     /// Starts a shop that sells `free-1` for 0, `mug-1` for 10.00 and the exempt `tea-1` for 20.00, with shipping for 5.00.
-    async fn new(is_gross: bool) -> Bench {
+    async fn new(is_gross: bool) -> Harness {
         let cluster = Cluster::over_quic(1).await;
         let replica = cluster.replica(1).clone();
         replica.peers.set_condition(|| Condition {
@@ -49,13 +49,13 @@ impl Bench {
         let (sandbox, mut config) = (TaxSandbox::start().await, Config::default());
         sandbox.configure(&mut config);
         let stripe = shopnode_integrations::configured::tax(&config).unwrap().provider.unwrap();
-        let bench = Bench { cluster, replica, sandbox, stripe };
-        for to in bench.replica.host.active_version() + 1..=LEVELS.most {
-            bench.run(RaiseActiveVersion { to, program: "1".into() }).await;
+        let harness = Harness { cluster, replica, sandbox, stripe };
+        for to in harness.replica.host.active_version() + 1..=VERSIONS.most {
+            harness.run(RaiseActiveVersion { to, program: "1".into() }).await;
         }
-        bench.run(shop::inventory::CreateLocation { name: "Main".into() }).await;
+        harness.run(shop::inventory::CreateLocation { name: "Main".into() }).await;
         let settings = Settings { store_name: "Tea".into(), manual_payments: true, ..Settings::default() };
-        bench.run(UpdateSettings { if_revision: None, settings }).await;
+        harness.run(UpdateSettings { if_revision: None, settings }).await;
         for (name, price, category) in [("free", 0, None), ("mug", 1000, None), ("tea", 2000, Some("exempt"))]
         {
             let mut content = free_sample();
@@ -64,13 +64,13 @@ impl Bench {
             variant.sku = format!("{name}-1").parse().unwrap();
             variant.prices = vec![Money::new(price, Currency::EUR)];
             variant.details = from_value(json!({"tracks_stock": false, "tax_category": category})).unwrap();
-            bench.run(CreateProduct { content }).await;
+            harness.run(CreateProduct { content }).await;
         }
         let tax = json!({"home": "DE", "prices_include_tax": is_gross, "provider": "outside"});
-        bench.run(SetTax { table: from_value(tax).unwrap() }).await;
+        harness.run(SetTax { table: from_value(tax).unwrap() }).await;
         let post = json!({"name": "post", "zone": ["*"], "price": {"amount": 500, "currency": "EUR"}});
-        bench.run(SetShipping { table: from_value(json!({"methods": [post]})).unwrap() }).await;
-        bench
+        harness.run(SetShipping { table: from_value(json!({"methods": [post]})).unwrap() }).await;
+        harness
     }
 
     async fn run(&self, command: impl Into<Command>) -> Outcome {
@@ -92,7 +92,7 @@ impl Bench {
                     &RulesCache::default().get(&view).unwrap(),
                     shop::pricing::Occasion {
                         now: self.cluster.clock(1).now(),
-                        active_version: shop::LEVELS.most,
+                        active_version: shop::VERSIONS.most,
                         actor: shop::Actor::Guest,
                     },
                 )
@@ -153,95 +153,98 @@ impl Bench {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sales_are_recorded_once_they_are_paid_or_shipped() {
-    let bench = Bench::new(false).await;
+    let harness = Harness::new(false).await;
     let (sale, reversal) = (json!([[2000, 200], [500, 50]]), json!([[-2000, -200], [-500, -50]]));
-    let order = bench.place(&["mug"], Provider::Manual).await;
-    assert_eq!(bench.recorded(order).await, json!([]));
-    bench.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;
-    assert_eq!(bench.recorded(order).await, json!([sale]));
-    bench.run(MarkPaid { order }).await;
-    assert_eq!(bench.recorded(order).await, json!([sale]));
+    let order = harness.place(&["mug"], Provider::Manual).await;
+    assert_eq!(harness.recorded(order).await, json!([]));
+    harness.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;
+    assert_eq!(harness.recorded(order).await, json!([sale]));
+    harness.run(MarkPaid { order }).await;
+    assert_eq!(harness.recorded(order).await, json!([sale]));
 
     let code = GiftCode { hash: "hash".into(), ending: "H6WN".into() };
-    bench.run(IssueGiftCard { code, amount: Money::new(10_000, Currency::EUR), expires_at: None }).await;
-    let order = bench.place(&["mug"], Provider::GiftCard).await;
-    bench.run(CancelOrder { order, caller: Caller::Staff }).await;
-    assert_eq!(bench.recorded(order).await, json!([sale, reversal]));
+    harness.run(IssueGiftCard { code, amount: Money::new(10_000, Currency::EUR), expires_at: None }).await;
+    let order = harness.place(&["mug"], Provider::GiftCard).await;
+    harness.run(CancelOrder { order, caller: Caller::Staff }).await;
+    assert_eq!(harness.recorded(order).await, json!([sale, reversal]));
 
-    let order = bench.place(&["mug"], Provider::Manual).await;
-    bench.run(CancelOrder { order, caller: Caller::Staff }).await;
-    assert_eq!(bench.recorded(order).await, json!([]));
+    let order = harness.place(&["mug"], Provider::Manual).await;
+    harness.run(CancelOrder { order, caller: Caller::Staff }).await;
+    assert_eq!(harness.recorded(order).await, json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reversals_add_up_to_the_sale() {
-    let bench = Bench::new(false).await;
-    let order = bench.sell(&["free", "mug", "tea"]).await;
-    bench.run(CancelUnits { order, lines: vec![(1, 1)] }).await;
-    assert_eq!(bench.recorded(order).await, json!([[[2000, 200], [4000, 0], [500, 50]], [[-1000, -100]]]));
+    let harness = Harness::new(false).await;
+    let order = harness.sell(&["free", "mug", "tea"]).await;
+    harness.run(CancelUnits { order, lines: vec![(1, 1)] }).await;
+    assert_eq!(harness.recorded(order).await, json!([[[2000, 200], [4000, 0], [500, 50]], [[-1000, -100]]]));
     // A tenth of what is left.
-    bench.refund(order, Some(565)).await;
-    assert_eq!(bench.recorded(order).await[2], json!([[-100, -10], [-400, 0], [-50, -5]]));
-    bench.run(CancelOrder { order, caller: Caller::Staff }).await;
-    assert_eq!(bench.recorded(order).await[3], json!([[-900, -90], [-3600, 0], [-450, -45]]));
+    harness.refund(order, Some(565)).await;
+    assert_eq!(harness.recorded(order).await[2], json!([[-100, -10], [-400, 0], [-50, -5]]));
+    harness.run(CancelOrder { order, caller: Caller::Staff }).await;
+    assert_eq!(harness.recorded(order).await[3], json!([[-900, -90], [-3600, 0], [-450, -45]]));
 
-    let order = bench.sell(&["free"]).await;
-    bench.refund(order, None).await;
-    assert_eq!(bench.recorded(order).await, json!([[[500, 50]], [[-500, -50]]]));
+    let order = harness.sell(&["free"]).await;
+    harness.refund(order, None).await;
+    assert_eq!(harness.recorded(order).await, json!([[[500, 50]], [[-500, -50]]]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refund_reverses_what_it_is_for() {
-    let bench = Bench::new(false).await;
-    let order = bench.sell(&["mug", "tea"]).await;
-    bench.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;
+    let harness = Harness::new(false).await;
+    let order = harness.sell(&["mug", "tea"]).await;
+    harness.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;
     for (lines, shipping, expected) in [(vec![(1, 1)], 0, [-2000, 0]), (Vec::new(), 550, [-500, -50])] {
-        bench.run(RefundOrder { order, amount: None, items: RefundItems { lines, shipping } }).await;
-        assert_eq!(bench.recorded(order).await.as_array().unwrap().last(), Some(&json!([expected])));
+        harness.run(RefundOrder { order, amount: None, items: RefundItems { lines, shipping } }).await;
+        assert_eq!(harness.recorded(order).await.as_array().unwrap().last(), Some(&json!([expected])));
     }
-    bench.refund(order, None).await;
-    assert_eq!(bench.recorded(order).await[3], json!([[-2000, -200], [-2000, 0]]));
+    harness.refund(order, None).await;
+    assert_eq!(harness.recorded(order).await[3], json!([[-2000, -200], [-2000, 0]]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn gross_amounts_are_reversed_with_their_tax() {
-    let bench = Bench::new(true).await;
-    let order = bench.sell(&["mug"]).await;
-    bench.refund(order, None).await;
-    assert_eq!(bench.recorded(order).await, json!([[[2000, 182], [500, 45]], [[-2000, -182], [-500, -45]]]));
+    let harness = Harness::new(true).await;
+    let order = harness.sell(&["mug"]).await;
+    harness.refund(order, None).await;
+    assert_eq!(
+        harness.recorded(order).await,
+        json!([[[2000, 182], [500, 45]], [[-2000, -182], [-500, -45]]])
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn crashes_and_failures_record_each_transaction_once() {
-    let bench = Bench::new(false).await;
+    let harness = Harness::new(false).await;
     let expected = json!([[[2000, 200], [500, 50]], [[-200, -20], [-50, -5]]]);
     for fault in ["crash", "drop_after", "drop_before", "error_before", "error_kept", "rate_limit"] {
-        let order = bench.sell(&["mug"]).await;
+        let order = harness.sell(&["mug"]).await;
         for is_refund in [false, true] {
             if is_refund {
-                bench.refund(order, Some(275)).await;
+                harness.refund(order, Some(275)).await;
             }
             if fault == "crash" {
                 // A worker made the call, and died before it reported the result.
-                bench.stripe.record_tax(order, &bench.calls()[0].1).await.unwrap();
+                harness.stripe.record_tax(order, &harness.calls()[0].1).await.unwrap();
             } else {
-                bench.sandbox.fail(fault, 1).await;
+                harness.sandbox.fail(fault, 1).await;
             }
-            bench.recorded(order).await;
+            harness.recorded(order).await;
         }
-        assert_eq!(bench.recorded(order).await, expected, "{fault}");
+        assert_eq!(harness.recorded(order).await, expected, "{fault}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_order_is_not_recorded_twice_and_blocks_no_other() {
-    let bench = Bench::new(false).await;
-    let lost = bench.sell(&["mug"]).await;
-    bench.stripe.record_tax(lost, &bench.calls()[0].1).await.unwrap();
-    bench.sandbox.control(json!({"forget_keys": true})).await;
+    let harness = Harness::new(false).await;
+    let lost = harness.sell(&["mug"]).await;
+    harness.stripe.record_tax(lost, &harness.calls()[0].1).await.unwrap();
+    harness.sandbox.control(json!({"forget_keys": true})).await;
     for _ in 0..9 {
-        bench.sell(&["mug"]).await;
+        harness.sell(&["mug"]).await;
     }
-    bench.work_until(|calls| matches!(calls, [(order, call)] if *order == lost && call.failures > 0)).await;
-    assert_eq!(bench.sandbox.report().await["transactions"].as_array().unwrap().len(), 10);
+    harness.work_until(|calls| matches!(calls, [(order, call)] if *order == lost && call.failures > 0)).await;
+    assert_eq!(harness.sandbox.report().await["transactions"].as_array().unwrap().len(), 10);
 }

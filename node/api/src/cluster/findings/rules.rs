@@ -6,7 +6,7 @@ use shop::Timestamp;
 use shop::cluster::Standing;
 use shop::settings::Settings;
 use shopnode_base::disk_space::Room;
-use shopnode_cluster::clock_skew::MOST_OFFSET_MS;
+use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
 use shopnode_cluster::view::{ClocksView, ClusterView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
@@ -22,10 +22,10 @@ const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
 /// A message that is overdue by more than this counts as stuck.
 const DUE_MS: u64 = 10 * MINUTE_MS;
 /// More failures than this in a day suggest a problem other than a few invalid addresses.
-pub const MOST_FAILED: usize = 10;
+pub const MAX_FAILED: usize = 10;
 /// As in the alert `PaymentsWait`.
-const MOST_PAYMENTS_DUE: u64 = 100;
-const MOST_GROUP_LAG: u64 = 10_000;
+const MAX_PAYMENTS_DUE: u64 = 100;
+const MAX_GROUP_LAG: u64 = 10_000;
 
 /// Pending and failed work, read from the state.
 #[derive(Debug, Default)]
@@ -42,7 +42,7 @@ pub struct Work {
 pub struct Messages {
     /// When the first message in the queue was or is due.
     pub due: Option<Timestamp>,
-    /// When the newest failed messages failed: at most one more than [`MOST_FAILED`].
+    /// When the newest failed messages failed: at most one more than [`MAX_FAILED`].
     pub failed: Vec<Timestamp>,
 }
 
@@ -145,7 +145,7 @@ fn clocks_apart(clocks: &ClocksView) -> Vec<FindingView> {
         let cause =
             format!("the clock of node {} differs from the others by {} s", clock.node, apart_ms / 1_000);
         let command = "timedatectl set-ntp true && systemctl restart shopnode";
-        (apart_ms > MOST_OFFSET_MS).then(|| finding("clocks_apart", Some(clock.node), cause, command))
+        (apart_ms > MAX_OFFSET_MS).then(|| finding("clocks_apart", Some(clock.node), cause, command))
     });
     apart.collect()
 }
@@ -193,7 +193,7 @@ fn backup_old(backups: &Backups, now: Timestamp) -> Option<FindingView> {
 
 fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
     let (due, refunds) = (backlog.payments_due, backlog.refunds_failed);
-    let payments = (due > MOST_PAYMENTS_DUE).then(|| {
+    let payments = (due > MAX_PAYMENTS_DUE).then(|| {
         finding(
             "payments_wait",
             None,
@@ -210,7 +210,7 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
             format!("orders with a refund that staff must send manually: {}", backlog.refunds_to_send);
         finding("refund_to_send", None, cause, "shopctl order list --refund-to-send")
     });
-    let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MOST_GROUP_LAG).map(|(group, lag)| {
+    let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MAX_GROUP_LAG).map(|(group, lag)| {
         let cause = format!("the consumer group {group} is {lag} events behind");
         let found = finding("group_behind", None, cause, format!("shopctl group get {group}"));
         FindingView { subject: Some(group.to_string()), ..found }
@@ -225,8 +225,8 @@ fn messages(messages: &Messages, [waits, failed]: [&str; 2], noun: &str, now: Ti
         FindingView { since: Some(due), ..finding(waits, None, cause, in_log(noun)) }
     });
     let of_today = || messages.failed.iter().filter(|at| now.since(**at) < DAY_MS);
-    let failing = (of_today().count() > MOST_FAILED).then(|| {
-        let cause = format!("more than {MOST_FAILED} messages have failed in the last 24 hours");
+    let failing = (of_today().count() > MAX_FAILED).then(|| {
+        let cause = format!("more than {MAX_FAILED} messages have failed in the last 24 hours");
         let found = finding(failed, None, cause, format!("shopctl {noun} list --status failed"));
         FindingView { since: of_today().min().copied(), ..found }
     });

@@ -12,7 +12,7 @@ use tokio::sync::broadcast::error::TryRecvError;
 use super::{AppliedHook, Committed, LISTENER_BACKLOG, ShopMachine};
 use crate::replica::changes::{CATEGORIES, Changes, Slot};
 
-struct Bench {
+struct Harness {
     store: Store,
     machine: ShopMachine,
     hook: AppliedHook,
@@ -21,13 +21,13 @@ struct Bench {
     index: u64,
 }
 
-impl Bench {
-    fn new() -> Bench {
+impl Harness {
+    fn new() -> Harness {
         let (hook, metrics) = (AppliedHook::default(), Metrics::new().unwrap());
         let changes: Arc<Changes> = Arc::default();
         let machine = ShopMachine::new(hook.clone(), Arc::default(), changes.clone(), metrics.clone());
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
-        Bench { store, machine, hook, changes, metrics, index: 0 }
+        Harness { store, machine, hook, changes, metrics, index: 0 }
     }
 
     /// Creates these categories in one run, and commits it.
@@ -75,9 +75,9 @@ fn create(slug: &str) -> Envelope {
 
 #[test]
 fn listeners_hear_each_run_with_its_events() {
-    let mut bench = Bench::new();
-    let mut listener = bench.hook.listen();
-    let replies = bench.run(&["tea", "tea", "coffee"]);
+    let mut harness = Harness::new();
+    let mut listener = harness.hook.listen();
+    let replies = harness.run(&["tea", "tea", "coffee"]);
     assert!(replies[0].result.is_ok() && replies[2].result.is_ok());
     assert_eq!(replies[1].result.as_ref().unwrap_err().code, Code::AlreadyExists);
 
@@ -90,16 +90,16 @@ fn listeners_hear_each_run_with_its_events() {
     assert_eq!((event.kind().as_str(), event.topic()), ("shopnode.category.created.v1", "catalog"));
     assert!(matches!(listener.try_recv(), Err(TryRecvError::Empty)));
 
-    let text = bench.metrics.render().unwrap();
+    let text = harness.metrics.render().unwrap();
     assert!(text.contains(r#"shopnode_apply_duration_seconds_count{command="catalog.create_category"} 3"#));
 }
 
 #[test]
 fn a_listener_that_sleeps_delays_nobody_and_is_told() {
-    let mut bench = Bench::new();
-    let mut listener = bench.hook.listen();
+    let mut harness = Harness::new();
+    let mut listener = harness.hook.listen();
     for number in 0..2 * LISTENER_BACKLOG {
-        bench.run(&[&format!("category-{number}")]);
+        harness.run(&[&format!("category-{number}")]);
     }
     assert!(matches!(listener.try_recv(), Err(TryRecvError::Lagged(_))));
     // After that it gets the latest messages again.
@@ -108,18 +108,18 @@ fn a_listener_that_sleeps_delays_nobody_and_is_told() {
 
 #[test]
 fn a_restored_state_is_told_and_voids_what_was_emitted() {
-    let mut bench = Bench::new();
-    let mut listener = bench.hook.listen();
-    assert_eq!(bench.changes.states(), 0);
-    bench.machine.restored(9);
-    assert_eq!(bench.changes.states(), 1);
+    let mut harness = Harness::new();
+    let mut listener = harness.hook.listen();
+    assert_eq!(harness.changes.states(), 0);
+    harness.machine.restored(9);
+    assert_eq!(harness.changes.states(), 1);
     assert!(matches!(listener.try_recv().unwrap().as_ref(), Committed::Restored { index: 9 }));
 }
 
 #[test]
 fn what_is_no_command_is_a_fault() {
-    let mut bench = Bench::new();
-    let mut tx = bench.store.begin();
+    let mut harness = Harness::new();
+    let mut tx = harness.store.begin();
     for payload in [&b""[..], b"\xff", b"\x01", b"\x01\xff\xff\xff\xff"] {
         let entry = Entry {
             index: 1,
@@ -130,6 +130,6 @@ fn what_is_no_command_is_a_fault() {
             is_awaited: true,
             payload,
         };
-        assert!(bench.machine.apply(&mut tx, &entry).is_err(), "{payload:?}");
+        assert!(harness.machine.apply(&mut tx, &entry).is_err(), "{payload:?}");
     }
 }

@@ -18,7 +18,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use net::NodeId;
 use shopnode_base::{clock, config};
-use shopnode_cluster::peers::{NotRead, PeerLoad, Peers, ReadAnswer, ReadQuestion};
+use shopnode_cluster::peers::{NotRead, PeerLoad, Peers, ReadRequest, ReadResponse};
 use shopnode_telemetry::Metrics;
 use tokio::time::Instant;
 
@@ -43,9 +43,9 @@ pub trait Others: Send + Sync + 'static {
     fn read<'a>(
         &'a self,
         node: NodeId,
-        question: &'a ReadQuestion,
+        question: &'a ReadRequest,
         deadline: Instant,
-    ) -> BoxFuture<'a, Result<ReadAnswer, NotRead>>;
+    ) -> BoxFuture<'a, Result<ReadResponse, NotRead>>;
 }
 
 impl Others for Peers {
@@ -56,9 +56,9 @@ impl Others for Peers {
     fn read<'a>(
         &'a self,
         node: NodeId,
-        question: &'a ReadQuestion,
+        question: &'a ReadRequest,
         deadline: Instant,
-    ) -> BoxFuture<'a, Result<ReadAnswer, NotRead>> {
+    ) -> BoxFuture<'a, Result<ReadResponse, NotRead>> {
         Box::pin(Peers::read(self, node, question, deadline))
     }
 }

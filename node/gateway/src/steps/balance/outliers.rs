@@ -9,7 +9,7 @@ use net::NodeId;
 use tokio::time::Instant;
 
 /// How often the time doubles at most.
-const MOST_DOUBLINGS: u32 = 5;
+const MAX_DOUBLINGS: u32 = 5;
 
 pub(super) struct Outliers {
     failures_allowed: u32,
@@ -50,7 +50,7 @@ impl Outliers {
     /// report of `node` does not include it yet.
     pub(super) fn asked_per_mille(&self, node: NodeId) -> u32 {
         let asked = self.nodes.get(&node).map_or(0, |record| record.asked);
-        asked.saturating_mul(1_000) / crate::REQUESTS_AT_ONCE as u32
+        asked.saturating_mul(1_000) / crate::MAX_CONCURRENT_REQUESTS as u32
     }
 
     pub(super) fn asked(&mut self, node: NodeId) {
@@ -90,8 +90,8 @@ impl Outliers {
         if record.failures < patience || aside >= (peers / 2).max(1) {
             return None;
         }
-        let time = first_time * (1 << record.times.min(MOST_DOUBLINGS));
-        record.times = (record.times + 1).min(MOST_DOUBLINGS + 1);
+        let time = first_time * (1 << record.times.min(MAX_DOUBLINGS));
+        record.times = (record.times + 1).min(MAX_DOUBLINGS + 1);
         (record.failures, record.aside_until) = (0, Some(now + time));
         Some(time)
     }

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http::header::{CONTENT_LENGTH, HeaderName, HeaderValue};
 use http::{HeaderMap, Method, StatusCode};
 use net::NodeId;
-use shopnode_cluster::peers::{Fields, NotRead, ReadAnswer, ReadQuestion};
+use shopnode_cluster::peers::{Fields, NotRead, ReadRequest, ReadResponse};
 use shopnode_telemetry::metrics::Spilled;
 use shopnode_telemetry::{current_trace, format_traceparent};
 use tokio::time::Instant;
@@ -29,7 +29,7 @@ const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
 /// A read, and the node that is to answer it.
 pub struct PassedRead {
     node: NodeId,
-    question: ReadQuestion,
+    question: ReadRequest,
     deadline: Instant,
 }
 
@@ -53,7 +53,7 @@ impl Balance {
     /// Sends the read, and returns the other node's response.
     pub async fn ask(&self, PassedRead { node, question, deadline }: PassedRead) -> Option<Response> {
         let others = self.others.get()?;
-        let under_way = UnderWay::begin(self, node);
+        let under_way = InFlightRequest::begin(self, node);
         let answer = others.read(node, &question, deadline).await;
         drop(under_way);
         let outcome = match &answer {
@@ -106,7 +106,7 @@ fn can_pass_on(call: &Call, request: &Request) -> bool {
         && call.min_index.is_none_or(|wanted| wanted <= call.app.core.applied())
 }
 
-fn question(call: &Call, request: &Request, remaining: Duration) -> Option<ReadQuestion> {
+fn question(call: &Call, request: &Request, remaining: Duration) -> Option<ReadRequest> {
     let address: IpAddr = request.extensions().get::<ClientAddress>()?.0;
     let target = request.uri().path_and_query()?.as_str();
     let own = |name: &HeaderName| *name == TRACEPARENT || *name == CONTENT_LENGTH;
@@ -114,7 +114,7 @@ fn question(call: &Call, request: &Request, remaining: Duration) -> Option<ReadQ
     if let Some(trace) = current_trace() {
         fields.push((Bytes::from_static(b"traceparent"), format_traceparent(&trace).into()));
     }
-    Some(ReadQuestion {
+    Some(ReadRequest {
         remaining,
         least_index: call.app.core.applied(),
         request: call.request.0,
@@ -124,7 +124,7 @@ fn question(call: &Call, request: &Request, remaining: Duration) -> Option<ReadQ
     })
 }
 
-fn respond(node: NodeId, answer: ReadAnswer) -> Option<Response> {
+fn respond(node: NodeId, answer: ReadResponse) -> Option<Response> {
     let mut response = Response::new(Body::from(answer.body));
     *response.status_mut() = StatusCode::from_u16(answer.status).ok()?;
     for (name, value) in answer.fields {
@@ -145,9 +145,9 @@ pub(super) fn fields(headers: &HeaderMap, is_own: impl Fn(&HeaderName) -> bool) 
 }
 
 /// Counts a read while another node works on it, also if the client disconnects.
-struct UnderWay<'a>(&'a Balance, NodeId);
+struct InFlightRequest<'a>(&'a Balance, NodeId);
 
-impl<'a> UnderWay<'a> {
+impl<'a> InFlightRequest<'a> {
     fn begin(balance: &'a Balance, node: NodeId) -> Self {
         balance.metrics.balance.waiting.inc();
         balance.outliers().asked(node);
@@ -155,7 +155,7 @@ impl<'a> UnderWay<'a> {
     }
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for InFlightRequest<'_> {
     fn drop(&mut self) {
         self.0.metrics.balance.waiting.dec();
         self.0.outliers().ended(self.1);

@@ -12,7 +12,7 @@ use futures::FutureExt;
 use http::header::{CONTENT_LENGTH, HeaderName, HeaderValue};
 use shop::ids::RequestId;
 use shopnode_base::terms::Consistency;
-use shopnode_cluster::peers::{MOST_ANSWER_BYTES, Peers, ReadAnswer, ReadQuestion};
+use shopnode_cluster::peers::{MAX_RESPONSE_BYTES, Peers, ReadRequest, ReadResponse};
 use shopnode_telemetry::{adopt, trace_of_caller};
 use tokio::runtime::Handle;
 use tracing::Instrument;
@@ -25,7 +25,7 @@ use crate::handler::problem;
 use crate::state::app::App;
 use crate::steps::hygiene::ClientAddress;
 use crate::steps::limits::Deadline;
-use crate::steps::observe::{Arrival, UnderWay};
+use crate::steps::observe::{Arrival, InFlightRequest};
 
 /// The longest time that this node works on such a read.
 const LONGEST: Duration = Duration::from_secs(10);
@@ -63,7 +63,7 @@ impl ForPeers {
     }
 
     /// Answers one read, or returns the reason why not.
-    pub async fn answer(&self, question: ReadQuestion) -> Result<ReadAnswer, String> {
+    pub async fn answer(&self, question: ReadRequest) -> Result<ReadResponse, String> {
         let deadline = Instant::now() + question.remaining.min(LONGEST);
         let answer = tokio::time::timeout_at(deadline.into(), self.read(question, deadline)).await;
         let answer = answer.unwrap_or_else(|_| Err("timed out waiting for a response".to_owned()));
@@ -71,11 +71,11 @@ impl ForPeers {
         answer
     }
 
-    async fn read(&self, question: ReadQuestion, deadline: Instant) -> Result<ReadAnswer, String> {
+    async fn read(&self, question: ReadRequest, deadline: Instant) -> Result<ReadResponse, String> {
         let app = &self.app;
         let busy = |_| "this node has reached its limit of concurrent requests".to_owned();
         let _slot = app.admission.clone().try_acquire_owned().map_err(busy)?;
-        let _under_way = UnderWay::begin(app);
+        let _under_way = InFlightRequest::begin(app);
         // The barrier comes before authentication. So a revocation that the other node has applied holds here too.
         let fresh = app.core.barrier(Consistency::Local, Some(question.least_index), deadline);
         fresh.await.map_err(|error| format!("this node is behind the forwarding node: {error}"))?;
@@ -88,21 +88,21 @@ impl ForPeers {
         let Ok(response) = answered.await else { return Err("the handler failed".to_owned()) };
         let (parts, body) = problem::render(response, &app.public_base, &id.to_string()).into_parts();
         let load_per_mille = Balance::load_per_mille(&app.metrics).try_into().unwrap_or(u16::MAX);
-        Ok(match to_bytes(body, MOST_ANSWER_BYTES).await {
-            Ok(body) => ReadAnswer {
+        Ok(match to_bytes(body, MAX_RESPONSE_BYTES).await {
+            Ok(body) => ReadResponse {
                 load_per_mille,
                 status: parts.status.as_u16(),
                 fields: fields(&parts.headers, |name| *name == CONTENT_LENGTH),
                 body,
             },
             // Without a status the other node answers itself, and does not count a failure.
-            Err(_) => ReadAnswer { load_per_mille, status: 0, fields: Vec::new(), body: Bytes::new() },
+            Err(_) => ReadResponse { load_per_mille, status: 0, fields: Vec::new(), body: Bytes::new() },
         })
     }
 }
 
 /// Rebuilds the request, with the extensions that the earlier steps would have added.
-fn request(question: ReadQuestion, id: RequestId, deadline: Instant) -> Option<Request> {
+fn request(question: ReadRequest, id: RequestId, deadline: Instant) -> Option<Request> {
     let mut request = Request::new(Body::empty());
     *request.uri_mut() = std::str::from_utf8(&question.target).ok()?.parse().ok()?;
     for (name, value) in question.fields {

@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 use shop::input::saved_text;
 
 /// The largest file that is read. Such lists have some 30 MB.
-const MOST_BYTES: u64 = 256 * 1024 * 1024;
+const MAX_BYTES: u64 = 256 * 1024 * 1024;
 /// The most ranges. Each takes 36 bytes of memory.
-const MOST_RANGES: usize = 2_000_000;
+const MAX_RANGES: usize = 2_000_000;
 /// The longest line: two IPv6 addresses and a country, with quotation marks.
 const LINE_BYTES: u64 = 256;
 
@@ -51,10 +51,10 @@ impl Countries {
         let Some(file) = file.map(Path::new) else { return Ok(Self::default()) };
         let unreadable = |source| CountriesError::Unreadable { file: file.to_path_buf(), source };
         let opened = File::open(file).map_err(unreadable)?;
-        if opened.metadata().map_err(unreadable)?.len() > MOST_BYTES {
+        if opened.metadata().map_err(unreadable)?.len() > MAX_BYTES {
             return Err(CountriesError::TooLarge { file: file.to_path_buf() });
         }
-        let mut text = BufReader::new(opened.take(MOST_BYTES));
+        let mut text = BufReader::new(opened.take(MAX_BYTES));
         if !matches!(text.fill_buf().map_err(unreadable)?, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
             return Self::read(text, file);
         }
@@ -76,7 +76,7 @@ impl Countries {
             if read == 0 {
                 break;
             }
-            if ranges.len() == MOST_RANGES {
+            if ranges.len() == MAX_RANGES {
                 return Err(CountriesError::TooLarge { file: file.to_path_buf() });
             }
             // Files that were joined have a byte-order mark in the middle, too.

@@ -13,11 +13,11 @@ use crate::steps::rate_limit::{Caller, Keyed, LimitStatus};
 /// The time in which refusals add up.
 const WINDOW: Duration = Duration::from_secs(60);
 /// More refusals than this in a row bring the strict limit.
-const MOST_REFUSALS: u32 = 20;
+const MAX_REFUSALS: u32 = 20;
 const STRICT_FOR: Duration = Duration::from_secs(600);
 const STRICT: RateLimitClass = RateLimitClass { per_minute: 30, burst: 10 };
 /// The most addresses that are remembered. Others are not scored.
-const MOST_CALLERS: usize = 16_384;
+const MAX_CALLERS: usize = 16_384;
 /// How often room is made for new addresses, at most.
 const SWEEP_EVERY: Duration = Duration::from_secs(10);
 
@@ -82,12 +82,12 @@ impl Score {
 
 impl Callers {
     fn refuse(&mut self, caller: Caller, now: Instant) {
-        if self.refused.len() >= MOST_CALLERS && !self.refused.contains_key(&caller) {
+        if self.refused.len() >= MAX_CALLERS && !self.refused.contains_key(&caller) {
             if now.saturating_duration_since(self.swept) >= SWEEP_EVERY {
                 self.swept = now;
                 self.refused.retain(|_, refusals| !refusals.is_over(now));
             }
-            if self.refused.len() >= MOST_CALLERS {
+            if self.refused.len() >= MAX_CALLERS {
                 return;
             }
         }
@@ -97,7 +97,7 @@ impl Callers {
             *refusals = fresh;
         }
         refusals.count = refusals.count.saturating_add(1);
-        if refusals.count > MOST_REFUSALS {
+        if refusals.count > MAX_REFUSALS {
             refusals.strict_until = Some(now + STRICT_FOR);
         }
     }
@@ -109,7 +109,7 @@ mod tests {
 
     use http::StatusCode;
 
-    use super::{Caller, MOST_CALLERS, STRICT, STRICT_FOR, Score, WINDOW};
+    use super::{Caller, MAX_CALLERS, STRICT, STRICT_FOR, Score, WINDOW};
 
     const SCANNER: Caller = Caller::Address(1, false);
 
@@ -147,10 +147,10 @@ mod tests {
     #[test]
     fn memory_is_bounded() {
         let (score, now) = (Score::new().unwrap(), Instant::now());
-        for address in 0..MOST_CALLERS as u64 + 10 {
+        for address in 0..MAX_CALLERS as u64 + 10 {
             score.answered(Caller::Address(address, true), StatusCode::NOT_FOUND, now);
         }
-        assert_eq!(score.callers().refused.len(), MOST_CALLERS);
+        assert_eq!(score.callers().refused.len(), MAX_CALLERS);
         let later = now + WINDOW + Duration::from_secs(1);
         score.answered(SCANNER, StatusCode::NOT_FOUND, later);
         assert_eq!(score.callers().refused.len(), 1);

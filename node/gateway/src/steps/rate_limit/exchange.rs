@@ -23,7 +23,7 @@ const VERSION: u8 = 1;
 /// The time between two messages.
 const ROUND: Duration = Duration::from_millis(500);
 /// The most callers in one message. Further callers follow in the next one.
-const MOST_ENTRIES: usize = 4_000;
+const MAX_ENTRIES: usize = 4_000;
 
 /// Sends this node's usage to the others, and counts the usage that they send, until dropped.
 pub async fn exchange(limits: Arc<RateLimits>, peers: Peers) {
@@ -31,7 +31,7 @@ pub async fn exchange(limits: Arc<RateLimits>, peers: Peers) {
     peers.on_usage(move |message| hear(&hearing, message));
     loop {
         tokio::time::sleep(ROUND).await;
-        let spent = limits.take_unpublished(MOST_ENTRIES);
+        let spent = limits.take_unpublished(MAX_ENTRIES);
         if !spent.is_empty() {
             peers.publish_usage(encode(&spent)).await;
         }
@@ -72,7 +72,7 @@ fn encode(spent: &[Spent]) -> Bytes {
 fn decode(mut message: Bytes) -> Vec<Spent> {
     let mut spent = Vec::new();
     if message.try_get_u8() == Ok(VERSION) {
-        while spent.len() < MOST_ENTRIES
+        while spent.len() < MAX_ENTRIES
             && let Some(entry) = decode_entry(&mut message)
         {
             spent.push(entry);

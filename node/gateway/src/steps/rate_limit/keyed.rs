@@ -14,15 +14,15 @@ use shopnode_base::config::RateLimitClass;
 use super::Caller;
 
 /// The most callers with an entry of their own. The rest share one limit.
-const MOST_CALLERS: usize = 65_536;
+const MAX_CALLERS: usize = 65_536;
 /// The most callers whose next request is known to be rejected.
-const MOST_REFUSED: usize = 4_096;
+const MAX_REFUSED: usize = 4_096;
 /// The most callers whose usage waits to be published to the other nodes.
-const MOST_UNPUBLISHED: usize = 16_384;
+const MAX_UNPUBLISHED: usize = 16_384;
 /// After so many requests, the entries of callers with a full burst are removed.
 const SWEEP_EVERY: u32 = 4_096;
 /// The greatest debt, in bursts: one for each of so many other nodes.
-const MOST_DEBT_BURSTS: u64 = 8;
+const MAX_DEBT_BURSTS: u64 = 8;
 
 pub struct Keyed {
     name: &'static str,
@@ -105,7 +105,7 @@ impl Keyed {
         let caller = callers.bounded(caller, now_ns);
         let arrival_ns = callers.arrivals.get(&caller).copied().unwrap_or(0).max(now_ns);
         let spent_ns = self.cost_ns().saturating_mul(u64::from(requests));
-        let deepest_ns = now_ns.saturating_add(self.room_ns().saturating_mul(MOST_DEBT_BURSTS));
+        let deepest_ns = now_ns.saturating_add(self.room_ns().saturating_mul(MAX_DEBT_BURSTS));
         let owed_ns = arrival_ns.saturating_add(spent_ns).min(deepest_ns.max(arrival_ns));
         callers.arrivals.insert(caller, owed_ns);
     }
@@ -144,10 +144,10 @@ impl Keyed {
     fn remember_refusal(&self, caller: Caller, wait: Duration) {
         let Ok(mut refused) = self.refused_until.lock() else { return };
         let now = Instant::now();
-        if refused.len() >= MOST_REFUSED {
+        if refused.len() >= MAX_REFUSED {
             refused.retain(|_, until| *until > now);
         }
-        if refused.len() < MOST_REFUSED {
+        if refused.len() < MAX_REFUSED {
             refused.insert(caller, now + wait);
         }
     }
@@ -186,11 +186,11 @@ impl Callers {
             self.arrivals.retain(|_, arrival_ns| *arrival_ns > now_ns);
         }
         let is_known = self.arrivals.contains_key(&caller);
-        if !is_known && self.arrivals.len() >= MOST_CALLERS { Caller::Everybody } else { caller }
+        if !is_known && self.arrivals.len() >= MAX_CALLERS { Caller::Everybody } else { caller }
     }
 
     fn note_unpublished(&mut self, caller: Caller) {
-        let is_full = self.unpublished.len() >= MOST_UNPUBLISHED;
+        let is_full = self.unpublished.len() >= MAX_UNPUBLISHED;
         match self.unpublished.entry(caller) {
             Entry::Occupied(mut spent) => *spent.get_mut() = spent.get().saturating_add(1),
             Entry::Vacant(_) if is_full => {}
@@ -227,7 +227,7 @@ impl LimitStatus {
 mod tests {
     use shopnode_base::config::RateLimitClass;
 
-    use super::{Caller, Keyed, MOST_CALLERS};
+    use super::{Caller, Keyed, MAX_CALLERS};
 
     const MS: u64 = 1_000_000;
 
@@ -312,11 +312,11 @@ mod tests {
     #[test]
     fn memory_is_bounded_whoever_comes() {
         let keyed = keyed(1, 1);
-        for address in 0..MOST_CALLERS as u64 + 5_000 {
+        for address in 0..MAX_CALLERS as u64 + 5_000 {
             let _ = keyed.charge(Caller::Address(address, true));
         }
-        assert!(keyed.callers().arrivals.len() <= MOST_CALLERS + 1);
-        assert!(keyed.callers().unpublished.len() <= super::MOST_UNPUBLISHED);
+        assert!(keyed.callers().arrivals.len() <= MAX_CALLERS + 1);
+        assert!(keyed.callers().unpublished.len() <= super::MAX_UNPUBLISHED);
         assert!(keyed.charge(Caller::Address(u64::MAX, true)).is_err(), "late comers share one limit");
     }
 

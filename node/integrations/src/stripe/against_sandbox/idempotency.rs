@@ -1,46 +1,46 @@
 use std::time::Duration;
 
-use super::bench::{Bench, KEY, authorize, euro};
+use super::harness::{Harness, KEY, authorize, euro};
 use crate::payment::{Authorize, IdempotencyKey, Operation, PaymentProvider, codes};
 
 #[tokio::test]
 async fn fifty_at_once_under_one_key_charge_once() {
-    let bench = Bench::start().await;
+    let harness = Harness::start().await;
     let request = authorize("card_ok");
-    let calls = (0..50).map(|_| bench.stripe.authorize(&request));
+    let calls = (0..50).map(|_| harness.stripe.authorize(&request));
     let results = futures::future::join_all(calls).await;
     let first = results[0].as_ref().unwrap();
     assert!(results.iter().all(|result| result.as_ref().unwrap() == first));
-    assert_eq!(bench.ledger().await, ["charge 1998"]);
+    assert_eq!(harness.ledger().await, ["charge 1998"]);
 }
 
 #[tokio::test]
 async fn a_key_used_for_something_else_proves_nothing() {
-    let bench = Bench::start().await;
-    bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    let harness = Harness::start().await;
+    harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
     let other = Authorize { amount: euro(1), ..authorize("card_ok") };
-    let error = bench.stripe.authorize(&other).await.unwrap_err();
+    let error = harness.stripe.authorize(&other).await.unwrap_err();
     assert_eq!((error.code(), error.may_be_done()), (codes::IDEMPOTENCY_MISMATCH, true));
-    assert_eq!(bench.ledger().await, ["charge 1998"]);
+    assert_eq!(harness.ledger().await, ["charge 1998"]);
 }
 
 #[tokio::test]
 async fn another_sequence_is_another_charge() {
-    let bench = Bench::start().await;
-    bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    let harness = Harness::start().await;
+    harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
     let next =
         Authorize { key: IdempotencyKey::new("pay_1", Operation::Authorize, 2), ..authorize("card_ok") };
-    bench.stripe.authorize(&next).await.unwrap();
-    assert_eq!(bench.ledger().await, ["charge 1998", "charge 1998"]);
+    harness.stripe.authorize(&next).await.unwrap();
+    assert_eq!(harness.ledger().await, ["charge 1998", "charge 1998"]);
 }
 
 #[tokio::test]
 async fn a_replay_says_so() {
-    let bench = Bench::start().await;
+    let harness = Harness::start().await;
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let send = async || {
         let request = http
-            .post(format!("{}/v1/payment_intents", bench.base_url()))
+            .post(format!("{}/v1/payment_intents", harness.base_url()))
             .timeout(Duration::from_secs(10))
             .basic_auth(KEY, None::<&str>)
             .header("idempotency-key", "k1")

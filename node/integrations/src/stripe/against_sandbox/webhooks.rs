@@ -11,7 +11,7 @@ use serde_json::json;
 use shopnode_base::clock::SystemClock;
 use tokio::net::TcpListener;
 
-use super::bench::{Bench, WEBHOOK_SECRET, authorize, key, reserve};
+use super::harness::{Harness, WEBHOOK_SECRET, authorize, key, reserve};
 use crate::payment::{
     Authorize, Capture, IdempotencyKey, Operation, PaymentProvider, PaymentStatus, Refund, Source,
 };
@@ -25,13 +25,13 @@ struct Endpoint {
 }
 
 impl Endpoint {
-    async fn start(bench: &Bench) -> Endpoint {
+    async fn start(harness: &Harness) -> Endpoint {
         let endpoint = Endpoint::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/hooks/stripe", listener.local_addr().unwrap());
         let router = Router::new().route("/hooks/stripe", post(take)).with_state(endpoint.clone());
         tokio::spawn(async move { axum::serve(listener, router).await });
-        bench.control(json!({"webhook_url": url, "webhooks": {"concurrency": 1}})).await;
+        harness.control(json!({"webhook_url": url, "webhooks": {"concurrency": 1}})).await;
         endpoint
     }
 
@@ -80,23 +80,23 @@ fn kinds(events: &[Event]) -> Vec<&str> {
     events.iter().map(|event| event.kind.as_str()).collect()
 }
 
-async fn reserve_and_capture(bench: &Bench) -> String {
-    let reserved = bench.stripe.authorize(&reserve("card_ok")).await.unwrap();
+async fn reserve_and_capture(harness: &Harness) -> String {
+    let reserved = harness.stripe.authorize(&reserve("card_ok")).await.unwrap();
     let capture = Capture {
         key: key(Operation::Capture),
         provider_id: reserved.provider_id.clone(),
         amount: None,
         traceparent: None,
     };
-    bench.stripe.capture(&capture).await.unwrap();
+    harness.stripe.capture(&capture).await.unwrap();
     reserved.provider_id
 }
 
 #[tokio::test]
 async fn webhooks_are_signed() {
-    let bench = Bench::start().await;
-    let endpoint = Endpoint::start(&bench).await;
-    let provider_id = reserve_and_capture(&bench).await;
+    let harness = Harness::start().await;
+    let endpoint = Endpoint::start(&harness).await;
+    let provider_id = reserve_and_capture(&harness).await;
     let events = endpoint.events(3).await;
     let expect =
         ["payment_intent.created", "payment_intent.amount_capturable_updated", "payment_intent.succeeded"];
@@ -109,9 +109,9 @@ async fn webhooks_are_signed() {
 
 #[tokio::test]
 async fn a_wrong_secret_and_an_old_signature_are_refused() {
-    let bench = Bench::start().await;
-    let endpoint = Endpoint::start(&bench).await;
-    bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    let harness = Harness::start().await;
+    let endpoint = Endpoint::start(&harness).await;
+    harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
     endpoint.events(2).await;
     let (header, body) = endpoint.got.lock().unwrap()[0].clone();
     let code = |header: &str, body: &[u8], now_s: i64, secret: &str| {
@@ -129,10 +129,10 @@ async fn a_wrong_secret_and_an_old_signature_are_refused() {
 
 #[tokio::test]
 async fn the_same_event_may_come_twice() {
-    let bench = Bench::start().await;
-    let endpoint = Endpoint::start(&bench).await;
-    bench.control(json!({"webhooks": {"copies": 2}})).await;
-    bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    let harness = Harness::start().await;
+    let endpoint = Endpoint::start(&harness).await;
+    harness.control(json!({"webhooks": {"copies": 2}})).await;
+    harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
     let events = endpoint.events(4).await;
     assert_eq!(events[0], events[1]);
     assert_eq!(events[2], events[3]);
@@ -141,10 +141,10 @@ async fn the_same_event_may_come_twice() {
 
 #[tokio::test]
 async fn events_may_come_out_of_order() {
-    let bench = Bench::start().await;
-    let endpoint = Endpoint::start(&bench).await;
-    bench.control(json!({"webhooks": {"order": "reversed", "delay_ms": 3000}})).await;
-    reserve_and_capture(&bench).await;
+    let harness = Harness::start().await;
+    let endpoint = Endpoint::start(&harness).await;
+    harness.control(json!({"webhooks": {"order": "reversed", "delay_ms": 3000}})).await;
+    reserve_and_capture(&harness).await;
     let events = endpoint.events(3).await;
     let expect =
         ["payment_intent.succeeded", "payment_intent.amount_capturable_updated", "payment_intent.created"];
@@ -153,30 +153,30 @@ async fn events_may_come_out_of_order() {
 
 #[tokio::test]
 async fn events_may_come_late_or_never() {
-    let bench = Bench::start().await;
-    let endpoint = Endpoint::start(&bench).await;
-    bench.control(json!({"webhooks": {"mode": "off"}})).await;
-    bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
-    bench.control(json!({"webhooks": {"mode": "hold"}})).await;
+    let harness = Harness::start().await;
+    let endpoint = Endpoint::start(&harness).await;
+    harness.control(json!({"webhooks": {"mode": "off"}})).await;
+    harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    harness.control(json!({"webhooks": {"mode": "hold"}})).await;
     let second = Authorize {
         key: IdempotencyKey::new("pay_2", Operation::Authorize, 1),
         attempt_id: "pay_2".to_owned(),
         ..authorize("card_ok")
     };
-    bench.stripe.authorize(&second).await.unwrap();
+    harness.stripe.authorize(&second).await.unwrap();
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert!(endpoint.got.lock().unwrap().is_empty());
-    bench.control(json!({"release": "reversed"})).await;
+    harness.control(json!({"release": "reversed"})).await;
     let events = endpoint.events(2).await;
     assert_eq!(kinds(&events), ["payment_intent.succeeded", "payment_intent.created"]);
 }
 
 #[tokio::test]
 async fn a_refused_webhook_is_sent_again() {
-    let bench = Bench::start().await;
-    let endpoint = Endpoint::start(&bench).await;
+    let harness = Harness::start().await;
+    let endpoint = Endpoint::start(&harness).await;
     *endpoint.refuse.lock().unwrap() = 1;
-    bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
     let mut events = endpoint.events(2).await;
     events.sort_by(|a, b| a.kind.cmp(&b.kind));
     assert_eq!(kinds(&events), ["payment_intent.created", "payment_intent.succeeded"]);
@@ -184,10 +184,10 @@ async fn a_refused_webhook_is_sent_again() {
 
 #[tokio::test]
 async fn refund_webhooks_show_their_charge() {
-    let bench = Bench::start().await;
-    let paid = bench.stripe.authorize(&authorize("card_ok")).await.unwrap();
-    let endpoint = Endpoint::start(&bench).await;
-    bench.control(json!({"refunds": {"outcome": "failed", "settle_after_ms": 50}})).await;
+    let harness = Harness::start().await;
+    let paid = harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
+    let endpoint = Endpoint::start(&harness).await;
+    harness.control(json!({"refunds": {"outcome": "failed", "settle_after_ms": 50}})).await;
     let refund = Refund {
         key: key(Operation::Refund),
         provider_id: paid.provider_id.clone(),
@@ -197,7 +197,7 @@ async fn refund_webhooks_show_their_charge() {
         amount: paid.amount,
         traceparent: None,
     };
-    bench.stripe.refund(&refund).await.unwrap();
+    harness.stripe.refund(&refund).await.unwrap();
     let events = endpoint.events(3).await;
     assert_eq!(kinds(&events), ["refund.created", "charge.refunded", "refund.failed"]);
     let Notice::Payment(charge) = &events[1].notice else { panic!("a payment") };
@@ -208,9 +208,9 @@ async fn refund_webhooks_show_their_charge() {
 
 #[tokio::test]
 async fn a_disputed_charge_is_refunded_only_after_the_dispute_is_won() {
-    let bench = Bench::start().await;
-    let provider_id = bench.stripe.authorize(&authorize("card_ok")).await.unwrap().provider_id;
-    let endpoint = Endpoint::start(&bench).await;
+    let harness = Harness::start().await;
+    let provider_id = harness.stripe.authorize(&authorize("card_ok")).await.unwrap().provider_id;
+    let endpoint = Endpoint::start(&harness).await;
     let refund = async |sequence| {
         let request = Refund {
             key: IdempotencyKey::new("pay_1", Operation::Refund, sequence),
@@ -218,14 +218,14 @@ async fn a_disputed_charge_is_refunded_only_after_the_dispute_is_won() {
             refund_id: "ref_1".to_owned(),
             attempt_id: "pay_1".to_owned(),
             order_id: "ord_1".to_owned(),
-            amount: super::bench::euro(100),
+            amount: super::harness::euro(100),
             traceparent: None,
         };
-        bench.stripe.refund(&request).await.map(drop).map_err(|error| error.code().to_owned())
+        harness.stripe.refund(&request).await.map(drop).map_err(|error| error.code().to_owned())
     };
-    bench.control(json!({"dispute": {"payment_intent": provider_id, "status": "needs_response"}})).await;
+    harness.control(json!({"dispute": {"payment_intent": provider_id, "status": "needs_response"}})).await;
     assert_eq!(refund(1).await, Err("charge_disputed".to_owned()));
-    bench.control(json!({"dispute": {"payment_intent": provider_id, "status": "won"}})).await;
+    harness.control(json!({"dispute": {"payment_intent": provider_id, "status": "won"}})).await;
     let events = endpoint.events(2).await;
     assert_eq!(kinds(&events), ["charge.dispute.created", "charge.dispute.closed"]);
     assert!(events.iter().all(|event| event.notice != Notice::Ignored));

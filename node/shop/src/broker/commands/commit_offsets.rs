@@ -66,40 +66,40 @@ pub(super) fn check_position(ctx: &Ctx<'_, '_>, position: &Position, pointer: &s
 mod tests {
     use super::CommitOffsets;
     use crate::broker::{CreateTopic, JoinGroup, Position, ResetOffset, queries};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     fn commit(epoch: u64, partition: u16, seq: u64) -> CommitOffsets {
         let position = Position { topic: "orders".into(), partition, seq };
         CommitOffsets { group: "g".into(), epoch, positions: vec![position] }
     }
 
-    fn offset(bench: &Bench) -> Option<u64> {
-        let found = queries::offsets(&bench.view(), "g").unwrap();
+    fn offset(harness: &Harness) -> Option<u64> {
+        let found = queries::offsets(&harness.view(), "g").unwrap();
         found.first().map(|(_, offset)| offset.seq)
     }
 
     #[test]
     fn an_offset_goes_forward_and_is_fenced() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for name in ["orders", "payments", "catalog"] {
-            bench.ok(CreateTopic { name: name.into(), partitions: 2, retention_days: None });
+            harness.ok(CreateTopic { name: name.into(), partitions: 2, retention_days: None });
         }
-        assert_eq!(bench.refused(commit(0, 0, 1)).code.as_str(), "stale_epoch");
-        bench.ok(JoinGroup { group: "g".into(), member: "a".into() });
-        bench.ok(commit(1, 0, 2));
-        assert_eq!(offset(&bench), Some(2));
-        let before = bench.store.digest();
-        bench.ok(commit(1, 0, 1));
-        assert_eq!(before, bench.store.digest());
-        bench.ok(JoinGroup { group: "g".into(), member: "b".into() });
-        assert_eq!(bench.refused(commit(1, 0, 3)).code.as_str(), "stale_epoch");
-        assert_eq!(bench.refused(commit(2, 2, 3)).errors[0].pointer, "/positions/0/partition");
-        assert_eq!(bench.refused(commit(2, 0, 4)).errors[0].pointer, "/positions/0/seq");
+        assert_eq!(harness.refused(commit(0, 0, 1)).code.as_str(), "stale_epoch");
+        harness.ok(JoinGroup { group: "g".into(), member: "a".into() });
+        harness.ok(commit(1, 0, 2));
+        assert_eq!(offset(&harness), Some(2));
+        let before = harness.store.digest();
+        harness.ok(commit(1, 0, 1));
+        assert_eq!(before, harness.store.digest());
+        harness.ok(JoinGroup { group: "g".into(), member: "b".into() });
+        assert_eq!(harness.refused(commit(1, 0, 3)).code.as_str(), "stale_epoch");
+        assert_eq!(harness.refused(commit(2, 2, 3)).errors[0].pointer, "/positions/0/partition");
+        assert_eq!(harness.refused(commit(2, 0, 4)).errors[0].pointer, "/positions/0/seq");
         let position = Position { topic: "orders".into(), partition: 0, seq: 1 };
-        bench.ok(ResetOffset { group: "g".into(), position });
-        assert_eq!(offset(&bench), Some(1));
+        harness.ok(ResetOffset { group: "g".into(), position });
+        assert_eq!(offset(&harness), Some(1));
         assert_eq!(
-            bench.refused(commit(2, 0, 3)).code.as_str(),
+            harness.refused(commit(2, 0, 3)).code.as_str(),
             "stale_epoch",
             "a reset fences consumers off"
         );

@@ -44,7 +44,7 @@ impl Execute for CreateTopic {
 mod tests {
     use super::CreateTopic;
     use crate::broker::{MAX_TOPICS, STANDARD_TOPICS};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     fn topic(name: impl Into<String>) -> CreateTopic {
         CreateTopic { name: name.into(), partitions: 8, retention_days: None }
@@ -52,14 +52,14 @@ mod tests {
 
     #[test]
     fn names_are_unique_and_topics_bounded() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for name in STANDARD_TOPICS {
-            bench.ok(topic(name));
+            harness.ok(topic(name));
         }
-        assert_eq!(bench.refused(topic("orders")).code.as_str(), "already_exists");
+        assert_eq!(harness.refused(topic("orders")).code.as_str(), "already_exists");
         for number in STANDARD_TOPICS.len()..MAX_TOPICS {
-            bench.ok(topic(format!("t{number}")));
+            harness.ok(topic(format!("t{number}")));
         }
-        assert_eq!(bench.refused(topic("one-more")).code.as_str(), "limit_reached");
+        assert_eq!(harness.refused(topic("one-more")).code.as_str(), "limit_reached");
     }
 }

@@ -52,20 +52,20 @@ impl JoinGroup {
 mod tests {
     use super::JoinGroup;
     use crate::broker::{LeaveGroup, Outcome, queries};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn every_change_is_a_new_epoch() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let join = |member: &str| JoinGroup { group: "g".into(), member: member.into() };
         let epoch = |epoch| crate::Outcome::Broker(Outcome::Membership { epoch });
-        assert_eq!(bench.ok(join("b")), epoch(1));
-        assert_eq!(bench.ok(join("a")), epoch(2));
-        assert_eq!(bench.ok(join("a")), epoch(3));
-        assert_eq!(bench.ok(LeaveGroup { group: "g".into(), member: "b".into() }), epoch(4));
-        let before = bench.store.digest();
-        assert_eq!(bench.ok(LeaveGroup { group: "g".into(), member: "b".into() }), epoch(4));
-        assert_eq!(before, bench.store.digest());
-        assert_eq!(queries::group(&bench.view(), "g").unwrap().unwrap().members, ["a"]);
+        assert_eq!(harness.ok(join("b")), epoch(1));
+        assert_eq!(harness.ok(join("a")), epoch(2));
+        assert_eq!(harness.ok(join("a")), epoch(3));
+        assert_eq!(harness.ok(LeaveGroup { group: "g".into(), member: "b".into() }), epoch(4));
+        let before = harness.store.digest();
+        assert_eq!(harness.ok(LeaveGroup { group: "g".into(), member: "b".into() }), epoch(4));
+        assert_eq!(before, harness.store.digest());
+        assert_eq!(queries::group(&harness.view(), "g").unwrap().unwrap().members, ["a"]);
     }
 }

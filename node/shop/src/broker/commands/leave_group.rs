@@ -32,13 +32,13 @@ impl Execute for LeaveGroup {
 #[cfg(test)]
 mod tests {
     use super::LeaveGroup;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn an_unknown_group_is_told() {
         let leave = LeaveGroup { group: "g".into(), member: "a".into() };
-        assert_eq!(Bench::new().refused(leave).code.as_str(), "not_found");
+        assert_eq!(Harness::new().refused(leave).code.as_str(), "not_found");
         let leave = LeaveGroup { group: "g".repeat(5_000), member: "a".into() };
-        assert_eq!(Bench::new().refused(leave).code.as_str(), "not_found");
+        assert_eq!(Harness::new().refused(leave).code.as_str(), "not_found");
     }
 }

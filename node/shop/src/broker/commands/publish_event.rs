@@ -46,13 +46,13 @@ impl Execute for PublishEvent {
 mod tests {
     use super::{MAX_DATA_BYTES, PublishEvent};
     use crate::broker::CreateTopic;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn only_to_own_topics_and_bounded() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for name in ["orders", "acme"] {
-            bench.ok(CreateTopic { name: name.into(), partitions: 1, retention_days: None });
+            harness.ok(CreateTopic { name: name.into(), partitions: 1, retention_days: None });
         }
         let event = |topic: &str, data: &str| PublishEvent {
             topic: topic.into(),
@@ -60,14 +60,14 @@ mod tests {
             key: "thing-1".into(),
             data: data.into(),
         };
-        bench.ok(event("acme", "{}"));
-        assert_eq!(bench.refused(event("orders", "{}")).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(event("other", "{}")).code.as_str(), "not_found");
+        harness.ok(event("acme", "{}"));
+        assert_eq!(harness.refused(event("orders", "{}")).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(event("other", "{}")).code.as_str(), "not_found");
         assert_eq!(
-            bench.refused(event("acme", &"1".repeat(MAX_DATA_BYTES + 1))).code.as_str(),
+            harness.refused(event("acme", &"1".repeat(MAX_DATA_BYTES + 1))).code.as_str(),
             "invalid_value"
         );
-        let last = bench.events().pop().unwrap();
+        let last = harness.events().pop().unwrap();
         let described = last.describe();
         assert_eq!((described.topic(), described.kind().as_str()), ("acme", "acme.thing.seen.v1"));
     }

@@ -35,12 +35,12 @@ impl Execute for ResetOffset {
 mod tests {
     use super::ResetOffset;
     use crate::broker::Position;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn an_unknown_group_is_told() {
         let position = Position { topic: "orders".into(), partition: 0, seq: 0 };
         let reset = ResetOffset { group: "g".into(), position };
-        assert_eq!(Bench::new().refused(reset).code.as_str(), "not_found");
+        assert_eq!(Harness::new().refused(reset).code.as_str(), "not_found");
     }
 }

@@ -109,22 +109,22 @@ mod tests {
     use crate::broker::{CreateTopic, Outcome, PublishEvent, queries};
     use crate::inventory::{AdjustStock, CreateLocation, Stock};
     use crate::lease::{AcquireLease, Fence};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
-    fn shop() -> (Bench, Fence) {
-        let mut bench = Bench::new();
-        bench.ok(AcquireLease { queue: "retention".into(), holder: 1 });
-        bench.ok(CreateTopic { name: "acme".into(), partitions: 1, retention_days: Some(100) });
-        (bench, Fence { queue: "retention".into(), epoch: 1 })
+    fn shop() -> (Harness, Fence) {
+        let mut harness = Harness::new();
+        harness.ok(AcquireLease { queue: "retention".into(), holder: 1 });
+        harness.ok(CreateTopic { name: "acme".into(), partitions: 1, retention_days: Some(100) });
+        (harness, Fence { queue: "retention".into(), epoch: 1 })
     }
 
-    fn publish(bench: &mut Bench) {
+    fn publish(harness: &mut Harness) {
         let (topic, kind, key) = ("acme".to_owned(), "acme.seen.v1".to_owned(), "k".to_owned());
-        bench.ok(PublishEvent { topic, kind, key, data: "1".into() });
+        harness.ok(PublishEvent { topic, kind, key, data: "1".into() });
     }
 
-    fn trim(bench: &mut Bench, fence: &Fence, below: u64) -> (u32, bool) {
-        match bench.ok(TrimEvents { fence: fence.clone(), below }) {
+    fn trim(harness: &mut Harness, fence: &Fence, below: u64) -> (u32, bool) {
+        match harness.ok(TrimEvents { fence: fence.clone(), below }) {
             crate::Outcome::Broker(Outcome::Trimmed { removed, more }) => (removed, more),
             other => panic!("{other:?}"),
         }
@@ -132,45 +132,46 @@ mod tests {
 
     #[test]
     fn only_what_is_old_and_below_goes_and_never_the_last() {
-        let (mut bench, fence) = shop();
-        publish(&mut bench);
-        publish(&mut bench);
-        assert_eq!(trim(&mut bench, &fence, u64::MAX), (0, false), "all is young");
-        bench.pass_millis(30 * DAY_MILLIS);
-        assert_eq!(trim(&mut bench, &fence, 2), (1, false), "the topic's creation, kept 30 days");
+        let (mut harness, fence) = shop();
+        publish(&mut harness);
+        publish(&mut harness);
+        assert_eq!(trim(&mut harness, &fence, u64::MAX), (0, false), "all is young");
+        harness.pass_millis(30 * DAY_MILLIS);
+        assert_eq!(trim(&mut harness, &fence, 2), (1, false), "the topic's creation, kept 30 days");
         assert_eq!(
-            trim(&mut bench, &fence, u64::MAX),
+            trim(&mut harness, &fence, u64::MAX),
             (0, false),
             "the topic's own events are kept 100 days"
         );
-        bench.pass_millis(70 * DAY_MILLIS);
-        assert_eq!(trim(&mut bench, &fence, u64::MAX), (1, false), "the last batch stays");
-        assert_eq!(queries::first_seq(&bench.view()).unwrap(), 3);
-        bench.shop.forget();
-        publish(&mut bench);
-        assert_eq!(queries::last_seq(&bench.view()).unwrap(), 4, "a restarted node goes on counting");
-        bench.ok(AcquireLease { queue: "retention".into(), holder: 2 });
-        assert_eq!(bench.refused(TrimEvents { fence, below: 9 }).code.as_str(), "stale_epoch");
+        harness.pass_millis(70 * DAY_MILLIS);
+        assert_eq!(trim(&mut harness, &fence, u64::MAX), (1, false), "the last batch stays");
+        assert_eq!(queries::first_seq(&harness.view()).unwrap(), 3);
+        harness.shop.forget();
+        publish(&mut harness);
+        assert_eq!(queries::last_seq(&harness.view()).unwrap(), 4, "a restarted node goes on counting");
+        harness.ok(AcquireLease { queue: "retention".into(), holder: 2 });
+        assert_eq!(harness.refused(TrimEvents { fence, below: 9 }).code.as_str(), "stale_epoch");
     }
 
     #[test]
     fn steps_are_bounded_and_stock_stays_the_sum_of_its_movements() {
-        let (mut bench, fence) = shop();
-        bench.ok(CreateLocation { name: "here".into() });
+        let (mut harness, fence) = shop();
+        harness.ok(CreateLocation { name: "here".into() });
         crate::catalog::commands::fixtures::create(
-            &mut bench,
+            &mut harness,
             crate::catalog::commands::fixtures::tea("tea", "TEA-1"),
         );
         for _ in 0..1_000 {
-            bench.ok(AdjustStock { sku: "TEA-1".parse().unwrap(), location: None, by: 2, reason: None });
+            harness.ok(AdjustStock { sku: "TEA-1".parse().unwrap(), location: None, by: 2, reason: None });
         }
-        bench.pass_millis(100 * DAY_MILLIS);
-        assert_eq!(trim(&mut bench, &fence, u64::MAX), (898, true));
-        let row = |bench: &Bench| bench.view().scan::<Stock>(storage::Span::all()).next().unwrap().unwrap().1;
-        let opening = row(&bench).opening.on_hand;
+        harness.pass_millis(100 * DAY_MILLIS);
+        assert_eq!(trim(&mut harness, &fence, u64::MAX), (898, true));
+        let row =
+            |harness: &Harness| harness.view().scan::<Stock>(storage::Span::all()).next().unwrap().unwrap().1;
+        let opening = row(&harness).opening.on_hand;
         let kept = 2_000 - opening;
-        let page_of = |bench: &Bench| {
-            let events = bench.events();
+        let page_of = |harness: &Harness| {
+            let events = harness.events();
             let moved = events.iter().filter_map(|event| match event {
                 crate::Event::Inventory(crate::inventory::Event::Moved(movement)) => {
                     Some(movement.change.on_hand)
@@ -179,8 +180,8 @@ mod tests {
             });
             moved.sum::<i64>()
         };
-        assert_eq!(page_of(&bench), kept);
-        assert!(trim(&mut bench, &fence, u64::MAX).0 > 0);
-        assert_eq!(row(&bench).opening.on_hand + page_of(&bench), row(&bench).levels.on_hand);
+        assert_eq!(page_of(&harness), kept);
+        assert!(trim(&mut harness, &fence, u64::MAX).0 > 0);
+        assert_eq!(row(&harness).opening.on_hand + page_of(&harness), row(&harness).levels.on_hand);
     }
 }

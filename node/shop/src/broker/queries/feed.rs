@@ -119,12 +119,12 @@ mod tests {
     use crate::broker::{CreateTopic, PublishEvent};
     use crate::catalog::UpsertProducts;
     use crate::catalog::commands::fixtures::tea;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     /// Makes a feed of batches of different lengths: `lengths[i]` products each make two events in one batch.
-    fn filled(lengths: &[u8]) -> Bench {
-        let mut bench = Bench::new();
-        bench.ok(CreateTopic { name: "acme".into(), partitions: 4, retention_days: None });
+    fn filled(lengths: &[u8]) -> Harness {
+        let mut harness = Harness::new();
+        harness.ok(CreateTopic { name: "acme".into(), partitions: 4, retention_days: None });
         let mut number = 0;
         for length in lengths {
             let products = (0..*length)
@@ -133,17 +133,17 @@ mod tests {
                     tea(&format!("tea-{number}"), &format!("TEA-{number}"))
                 })
                 .collect();
-            bench.ok(UpsertProducts { products });
+            harness.ok(UpsertProducts { products });
             let (topic, kind) = ("acme".to_owned(), "acme.seen.v1".to_owned());
-            bench.ok(PublishEvent { topic, kind, key: format!("k{number}"), data: "1".into() });
+            harness.ok(PublishEvent { topic, kind, key: format!("k{number}"), data: "1".into() });
         }
-        bench
+        harness
     }
 
-    fn in_pages(bench: &Bench, filter: &FeedFilter, limit: usize) -> Vec<u64> {
+    fn in_pages(harness: &Harness, filter: &FeedFilter, limit: usize) -> Vec<u64> {
         let (mut seqs, mut after) = (Vec::new(), 0);
         loop {
-            let page = feed(&bench.view(), filter, after, limit).unwrap();
+            let page = feed(&harness.view(), filter, after, limit).unwrap();
             seqs.extend(page.events.iter().map(|event| event.seq));
             after = page.after;
             if !page.more {
@@ -157,43 +157,43 @@ mod tests {
 
         #[test]
         fn gap_free_and_the_same_in_pages_as_at_once(lengths in proptest::collection::vec(0u8..6, 1..8), limit in 1usize..9) {
-            let bench = filled(&lengths);
-            let count = bench.events().len() as u64;
+            let harness = filled(&lengths);
+            let count = harness.events().len() as u64;
             let everything: Vec<u64> = (1..=count).collect();
-            assert_eq!(in_pages(&bench, &FeedFilter::default(), limit), everything);
+            assert_eq!(in_pages(&harness, &FeedFilter::default(), limit), everything);
             let topic = FeedFilter { topic: Some("acme".into()), partition: None };
-            let own = in_pages(&bench, &topic, 100);
+            let own = in_pages(&harness, &topic, 100);
             assert_eq!(own.len(), lengths.len());
-            assert_eq!(in_pages(&bench, &topic, limit), own);
+            assert_eq!(in_pages(&harness, &topic, limit), own);
             let mut parts: Vec<u64> = (0..4)
-                .flat_map(|part| in_pages(&bench, &FeedFilter { partition: Some((part, 4)), ..topic.clone() }, limit))
+                .flat_map(|part| in_pages(&harness, &FeedFilter { partition: Some((part, 4)), ..topic.clone() }, limit))
                 .collect();
             parts.sort_unstable();
             assert_eq!(parts, own, "each event is in one partition");
             for seq in 1..=count {
-                assert_eq!(event_at(&bench.view(), seq).unwrap().map(|event| event.seq), Some(seq));
+                assert_eq!(event_at(&harness.view(), seq).unwrap().map(|event| event.seq), Some(seq));
             }
-            assert_eq!(event_at(&bench.view(), count + 1).unwrap(), None);
-            assert_eq!(event_at(&bench.view(), 0).unwrap(), None);
+            assert_eq!(event_at(&harness.view(), count + 1).unwrap(), None);
+            assert_eq!(event_at(&harness.view(), 0).unwrap(), None);
         }
 
         #[test]
         fn any_position_can_be_asked_for(after in any::<u64>()) {
-            let bench = filled(&[2]);
-            assert!(feed(&bench.view(), &FeedFilter::default(), after, 10).unwrap().events.len() <= 6);
+            let harness = filled(&[2]);
+            assert!(feed(&harness.view(), &FeedFilter::default(), after, 10).unwrap().events.len() <= 6);
         }
     }
 
     #[test]
     fn a_page_of_a_quiet_topic_is_bounded() {
-        let mut bench = filled(&[]);
+        let mut harness = filled(&[]);
         for chunk in 0..25 {
             let product = |n: u32| tea(&format!("tea-{chunk}-{n}"), &format!("TEA-{chunk}-{n}"));
-            bench.ok(UpsertProducts { products: (0..50).map(product).collect() });
+            harness.ok(UpsertProducts { products: (0..50).map(product).collect() });
         }
         let filter = FeedFilter { topic: Some("orders".into()), partition: None };
-        let page = feed(&bench.view(), &filter, 0, 10).unwrap();
+        let page = feed(&harness.view(), &filter, 0, 10).unwrap();
         assert_eq!((page.events.len(), page.after, page.more), (0, MAX_EXAMINED as u64, true));
-        assert!(in_pages(&bench, &filter, 10).is_empty());
+        assert!(in_pages(&harness, &filter, 10).is_empty());
     }
 }

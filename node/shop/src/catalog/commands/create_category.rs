@@ -28,14 +28,14 @@ impl Execute for CreateCategory {
 #[cfg(test)]
 mod tests {
     use super::CreateCategory;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_slug_is_taken_once() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let command = CreateCategory { slug: "tea".parse().unwrap(), title: "Tea".into() };
-        bench.ok(command.clone());
-        assert_eq!(bench.refused(command).code.as_str(), "already_exists");
-        assert_eq!(bench.event_kinds(), ["shopnode.category.created.v1"]);
+        harness.ok(command.clone());
+        assert_eq!(harness.refused(command).code.as_str(), "already_exists");
+        assert_eq!(harness.event_kinds(), ["shopnode.category.created.v1"]);
     }
 }

@@ -42,16 +42,16 @@ mod tests {
     use super::DeleteProduct;
     use crate::catalog::commands::fixtures::{create, tea};
     use crate::catalog::{Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Skus, Status};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn nothing_of_it_stays() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let mut draft = tea("green-tea", "TEA-1");
         draft.status = Status::Draft;
-        let (id, _) = create(&mut bench, draft);
-        bench.ok(DeleteProduct { id, if_revision: Some(1) });
-        let view = bench.view();
+        let (id, _) = create(&mut harness, draft);
+        harness.ok(DeleteProduct { id, if_revision: Some(1) });
+        let view = harness.view();
         assert_eq!(view.scan::<Products>(Span::all()).count(), 0);
         assert_eq!(view.scan::<ProductsBySlug>(Span::all()).count(), 0);
         assert_eq!(view.scan::<ProductsByStatus>(Span::all()).count(), 0);
@@ -61,11 +61,11 @@ mod tests {
 
     #[test]
     fn what_is_for_sale_is_not_deleted() {
-        let mut bench = Bench::new();
-        let (id, _) = create(&mut bench, tea("green-tea", "TEA-1"));
-        assert_eq!(bench.refused(DeleteProduct { id, if_revision: None }).code.as_str(), "conflict");
+        let mut harness = Harness::new();
+        let (id, _) = create(&mut harness, tea("green-tea", "TEA-1"));
+        assert_eq!(harness.refused(DeleteProduct { id, if_revision: None }).code.as_str(), "conflict");
         assert_eq!(
-            bench.refused(DeleteProduct { id, if_revision: Some(9) }).code.as_str(),
+            harness.refused(DeleteProduct { id, if_revision: Some(9) }).code.as_str(),
             "precondition_failed"
         );
     }

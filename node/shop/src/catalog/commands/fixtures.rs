@@ -5,7 +5,7 @@
 use crate::catalog::{Backorder, Content, CreateProduct, Outcome, Product, Status, VariantContent};
 use crate::ids::ProductId;
 use crate::money::{Currency, Money};
-use crate::testing::Bench;
+use crate::testing::Harness;
 
 /// A published product with one SKU at 9.99 EUR.
 pub fn tea(slug: &str, sku: &str) -> Content {
@@ -32,8 +32,8 @@ pub fn tea(slug: &str, sku: &str) -> Content {
 }
 
 /// Creates the product.
-pub fn create(bench: &mut Bench, content: Content) -> (ProductId, Product) {
-    match bench.ok(CreateProduct { content }) {
+pub fn create(harness: &mut Harness, content: Content) -> (ProductId, Product) {
+    match harness.ok(CreateProduct { content }) {
         crate::Outcome::Catalog(Outcome::Product { id, product }) => (id, product),
         other => panic!("{other:?}"),
     }

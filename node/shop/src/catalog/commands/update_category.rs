@@ -41,19 +41,19 @@ impl Execute for UpdateCategory {
 mod tests {
     use super::UpdateCategory;
     use crate::catalog::CreateCategory;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_title_changes_once() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let slug: crate::catalog::Slug = "tea".parse().unwrap();
         let command = UpdateCategory { slug: slug.clone(), if_revision: Some(1), title: "Teas".into() };
-        assert_eq!(bench.refused(command.clone()).code.as_str(), "not_found");
-        bench.ok(CreateCategory { slug, title: "Tea".into() });
-        bench.ok(command.clone());
-        assert_eq!(bench.refused(command.clone()).code.as_str(), "precondition_failed");
-        let before = bench.store.digest();
-        bench.ok(UpdateCategory { if_revision: None, ..command });
-        assert_eq!(before, bench.store.digest());
+        assert_eq!(harness.refused(command.clone()).code.as_str(), "not_found");
+        harness.ok(CreateCategory { slug, title: "Tea".into() });
+        harness.ok(command.clone());
+        assert_eq!(harness.refused(command.clone()).code.as_str(), "precondition_failed");
+        let before = harness.store.digest();
+        harness.ok(UpdateCategory { if_revision: None, ..command });
+        assert_eq!(before, harness.store.digest());
     }
 }

@@ -44,12 +44,12 @@ mod tests {
     use super::UpdateProduct;
     use crate::catalog::commands::fixtures::{create, tea};
     use crate::catalog::{ProductsByCategory, ProductsBySlug, ProductsByStatus, Skus, Status};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn indexes_skus_and_prices_follow() {
-        let mut bench = Bench::new();
-        let (id, product) = create(&mut bench, tea("green-tea", "TEA-1"));
+        let mut harness = Harness::new();
+        let (id, product) = create(&mut harness, tea("green-tea", "TEA-1"));
         let mut content = product.content();
         content.slug = "sencha".parse().unwrap();
         content.status = Status::Archived;
@@ -59,11 +59,11 @@ mod tests {
         let mut second = content.variants[0].clone();
         second.sku = "TEA-2".parse().unwrap();
         content.variants.push(second);
-        bench.ok(UpdateProduct { id, if_revision: 1, content: content.clone() });
+        harness.ok(UpdateProduct { id, if_revision: 1, content: content.clone() });
         content.variants.remove(0);
-        bench.ok(UpdateProduct { id, if_revision: 2, content });
+        harness.ok(UpdateProduct { id, if_revision: 2, content });
 
-        let view = bench.view();
+        let view = harness.view();
         let keys =
             |records: Vec<Result<_, _>>| records.into_iter().map(|r| r.map(|(k, _)| k)).collect::<Vec<_>>();
         assert_eq!(
@@ -79,7 +79,7 @@ mod tests {
         assert_eq!((skus[0].0.as_str(), skus[0].1.sellable), ("TEA-2", false));
         drop(view);
         assert_eq!(
-            bench.event_kinds()[2..],
+            harness.event_kinds()[2..],
             [
                 "shopnode.category.created.v1",
                 "shopnode.product.updated.v1",
@@ -91,18 +91,18 @@ mod tests {
 
     #[test]
     fn a_stale_revision_is_refused() {
-        let mut bench = Bench::new();
-        let (id, product) = create(&mut bench, tea("green-tea", "TEA-1"));
+        let mut harness = Harness::new();
+        let (id, product) = create(&mut harness, tea("green-tea", "TEA-1"));
         let command = UpdateProduct { id, if_revision: 2, content: product.content() };
-        assert_eq!(bench.refused(command).code.as_str(), "precondition_failed");
+        assert_eq!(harness.refused(command).code.as_str(), "precondition_failed");
     }
 
     #[test]
     fn the_same_content_changes_nothing() {
-        let mut bench = Bench::new();
-        let (id, product) = create(&mut bench, tea("green-tea", "TEA-1"));
-        let before = bench.store.digest();
-        bench.ok(UpdateProduct { id, if_revision: 1, content: product.content() });
-        assert_eq!(before, bench.store.digest());
+        let mut harness = Harness::new();
+        let (id, product) = create(&mut harness, tea("green-tea", "TEA-1"));
+        let before = harness.store.digest();
+        harness.ok(UpdateProduct { id, if_revision: 1, content: product.content() });
+        assert_eq!(before, harness.store.digest());
     }
 }

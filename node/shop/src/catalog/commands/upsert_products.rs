@@ -89,10 +89,10 @@ mod tests {
     use super::{MAX_PRODUCTS, UpsertProducts};
     use crate::catalog::commands::fixtures::tea;
     use crate::catalog::{Change, Content, Outcome};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
-    fn changes(bench: &mut Bench, products: Vec<Content>) -> Vec<Change> {
-        match bench.ok(UpsertProducts { products }) {
+    fn changes(harness: &mut Harness, products: Vec<Content>) -> Vec<Change> {
+        match harness.ok(UpsertProducts { products }) {
             crate::Outcome::Catalog(Outcome::Upserted { products }) => {
                 products.iter().map(|p| p.change).collect()
             }
@@ -102,22 +102,22 @@ mod tests {
 
     #[test]
     fn the_second_time_nothing_changes() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let products = vec![tea("green-tea", "TEA-1"), tea("black-tea", "TEA-2")];
-        assert_eq!(changes(&mut bench, products.clone()), [Change::Created, Change::Created]);
-        let before = bench.store.digest();
-        assert_eq!(changes(&mut bench, products.clone()), [Change::Unchanged, Change::Unchanged]);
-        assert_eq!(before, bench.store.digest());
+        assert_eq!(changes(&mut harness, products.clone()), [Change::Created, Change::Created]);
+        let before = harness.store.digest();
+        assert_eq!(changes(&mut harness, products.clone()), [Change::Unchanged, Change::Unchanged]);
+        assert_eq!(before, harness.store.digest());
         let mut changed = products;
         changed[1].title = "Black tea".into();
-        assert_eq!(changes(&mut bench, changed), [Change::Unchanged, Change::Updated]);
+        assert_eq!(changes(&mut harness, changed), [Change::Unchanged, Change::Updated]);
     }
 
     #[test]
     fn all_or_none() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let rejection =
-            bench.refused(UpsertProducts { products: vec![tea("a", "TEA-1"), tea("b", "TEA-1")] });
+            harness.refused(UpsertProducts { products: vec![tea("a", "TEA-1"), tea("b", "TEA-1")] });
         assert_eq!(rejection.errors[0].pointer, "/products/1/variants/0/sku");
     }
 

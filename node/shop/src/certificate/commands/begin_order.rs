@@ -37,20 +37,20 @@ impl Execute for BeginOrder {
 #[cfg(test)]
 mod tests {
     use super::{MINUTE_MILLIS, WAITS_MILLIS};
-    use crate::certificate::commands::fixtures::{begin, bench};
+    use crate::certificate::commands::fixtures::{begin, harness};
     use crate::certificate::{BeginOrder, QUEUE, queries};
     use crate::codes::Code;
     use crate::lease::Fence;
 
     #[test]
     fn each_failure_makes_the_next_order_wait_longer_up_to_a_day() {
-        let mut bench = bench();
+        let mut harness = harness();
         let mut waits = Vec::new();
         for _ in 0..5 {
-            bench.ok(begin());
-            let tries = queries::tries(&bench.view()).unwrap().unwrap();
+            harness.ok(begin());
+            let tries = queries::tries(&harness.view()).unwrap().unwrap();
             waits.push(tries.next_at.since(tries.last_at));
-            bench.pass_millis(WAITS_MILLIS[3]);
+            harness.pass_millis(WAITS_MILLIS[3]);
         }
         assert_eq!(waits, [1, 10, 100, 1_440, 1_440].map(|minutes| minutes * MINUTE_MILLIS));
     }
@@ -58,6 +58,6 @@ mod tests {
     #[test]
     fn only_the_holder_of_the_lease_orders() {
         let stale = BeginOrder { fence: Fence { queue: QUEUE.into(), epoch: 7 } };
-        assert_eq!(bench().refused(stale).code, Code::StaleEpoch);
+        assert_eq!(harness().refused(stale).code, Code::StaleEpoch);
     }
 }

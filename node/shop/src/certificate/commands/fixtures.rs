@@ -2,14 +2,14 @@
 
 use crate::certificate::{BeginOrder, QUEUE};
 use crate::lease::Fence;
-use crate::testing::Bench;
+use crate::testing::Harness;
 
 /// Returns a shop whose node 1 holds the lease for certificates.
-pub fn bench() -> Bench {
-    let mut bench = Bench::new();
-    bench.active_version = 8;
-    bench.lease(QUEUE);
-    bench
+pub fn harness() -> Harness {
+    let mut harness = Harness::new();
+    harness.active_version = 8;
+    harness.lease(QUEUE);
+    harness
 }
 
 pub fn fence() -> Fence {

@@ -38,31 +38,31 @@ impl Execute for KeepRequest {
 #[cfg(test)]
 mod tests {
     use super::KeepRequest;
-    use crate::certificate::commands::fixtures::{begin, bench, fence};
+    use crate::certificate::commands::fixtures::{begin, fence, harness};
     use crate::certificate::{SaveCertificate, queries};
 
     #[test]
     fn a_request_is_kept_for_the_next_order_until_its_certificate_is_stored() {
-        let mut bench = bench();
+        let mut harness = harness();
         let (directory, names) = ("https://a.example/dir".to_owned(), vec!["shop.example".to_owned()]);
-        bench.ok(begin());
-        bench.ok(KeepRequest {
+        harness.ok(begin());
+        harness.ok(KeepRequest {
             fence: fence(),
             directory: directory.clone(),
             names: names.clone(),
             order: "https://a.example/order/1".into(),
             sealed_key: vec![1],
         });
-        bench.ok(begin());
-        let found = queries::requested(&bench.view()).unwrap().unwrap();
+        harness.ok(begin());
+        let found = queries::requested(&harness.view()).unwrap().unwrap();
         assert_eq!((found.order.as_str(), found.sealed_key), ("https://a.example/order/1", vec![1]));
-        bench.ok(SaveCertificate {
+        harness.ok(SaveCertificate {
             fence: fence(),
             directory,
             names,
             chain: "PEM".into(),
             sealed_key: vec![1],
         });
-        assert_eq!(queries::requested(&bench.view()).unwrap(), None);
+        assert_eq!(queries::requested(&harness.view()).unwrap(), None);
     }
 }

@@ -23,25 +23,25 @@ impl Execute for OpenChallenges {
 #[cfg(test)]
 mod tests {
     use super::OpenChallenges;
-    use crate::certificate::commands::fixtures::{begin, bench, fence};
+    use crate::certificate::commands::fixtures::{begin, fence, harness};
     use crate::certificate::{Challenge, Challenges, queries};
 
     #[test]
     fn a_challenge_is_answered_by_its_token_and_its_name_until_the_next_order() {
-        let mut bench = bench();
+        let mut harness = harness();
         let challenge = |name: &str, token: &str| Challenge {
             name: name.into(),
             token: token.into(),
             key_authorization: format!("{token}.thumbprint"),
         };
         let challenges = Challenges(vec![challenge("shop.example", "a"), challenge("www.shop.example", "b")]);
-        bench.ok(OpenChallenges { fence: fence(), challenges });
+        harness.ok(OpenChallenges { fence: fence(), challenges });
         let answer = Some("b.thumbprint".to_owned());
-        assert_eq!(queries::answer_to_token(&bench.view(), "b").unwrap(), answer);
-        assert_eq!(queries::answer_for_name(&bench.view(), "WWW.shop.example").unwrap(), answer);
-        assert_eq!(queries::answer_to_token(&bench.view(), "shop.example").unwrap(), None);
-        assert_eq!(queries::answer_for_name(&bench.view(), "example").unwrap(), None);
-        bench.ok(begin());
-        assert_eq!(queries::answer_to_token(&bench.view(), "b").unwrap(), None);
+        assert_eq!(queries::answer_to_token(&harness.view(), "b").unwrap(), answer);
+        assert_eq!(queries::answer_for_name(&harness.view(), "WWW.shop.example").unwrap(), answer);
+        assert_eq!(queries::answer_to_token(&harness.view(), "shop.example").unwrap(), None);
+        assert_eq!(queries::answer_for_name(&harness.view(), "example").unwrap(), None);
+        harness.ok(begin());
+        assert_eq!(queries::answer_to_token(&harness.view(), "b").unwrap(), None);
     }
 }

@@ -23,15 +23,15 @@ impl Execute for SaveAccount {
 #[cfg(test)]
 mod tests {
     use super::SaveAccount;
-    use crate::certificate::commands::fixtures::{bench, fence};
+    use crate::certificate::commands::fixtures::{fence, harness};
     use crate::certificate::{Account, queries};
 
     #[test]
     fn an_account_is_good_at_its_own_authority_only() {
-        let mut bench = bench();
+        let mut harness = harness();
         let account = Account { directory: "https://a.example/dir".into(), sealed: vec![1] };
-        bench.ok(SaveAccount { fence: fence(), account: account.clone() });
-        let found = |directory| queries::account(&bench.view(), directory).unwrap();
+        harness.ok(SaveAccount { fence: fence(), account: account.clone() });
+        let found = |directory| queries::account(&harness.view(), directory).unwrap();
         assert_eq!(found("https://a.example/dir"), Some(account));
         assert_eq!(found("https://b.example/dir"), None);
     }

@@ -40,23 +40,23 @@ impl Execute for SaveCertificate {
 #[cfg(test)]
 mod tests {
     use super::SaveCertificate;
-    use crate::certificate::commands::fixtures::{begin, bench, fence};
+    use crate::certificate::commands::fixtures::{begin, fence, harness};
     use crate::certificate::queries;
 
     #[test]
     fn a_certificate_replaces_the_one_before_and_ends_its_order() {
-        let mut bench = bench();
+        let mut harness = harness();
         for chain in ["first", "second"] {
-            bench.ok(begin());
-            bench.ok(SaveCertificate {
+            harness.ok(begin());
+            harness.ok(SaveCertificate {
                 fence: fence(),
                 directory: "https://a.example/dir".into(),
                 names: vec!["shop.example".into()],
                 chain: chain.into(),
                 sealed_key: vec![1],
             });
-            assert_eq!(queries::certificate(&bench.view()).unwrap().unwrap().chain, chain);
-            assert_eq!(queries::tries(&bench.view()).unwrap(), None);
+            assert_eq!(queries::certificate(&harness.view()).unwrap().unwrap().chain, chain);
+            assert_eq!(queries::tries(&harness.view()).unwrap(), None);
         }
     }
 }

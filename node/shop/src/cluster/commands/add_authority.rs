@@ -69,7 +69,7 @@ impl Execute for AddAuthority {
 mod tests {
     use super::{AddAuthority, MAX_AUTHORITIES};
     use crate::cluster::{RetireAuthority, authorities, trusted_authorities};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     fn add(byte: u8) -> AddAuthority {
         AddAuthority { fingerprint: [byte; 32], certificate_der: vec![byte; 9], sealed_key: vec![byte; 60] }
@@ -77,33 +77,33 @@ mod tests {
 
     #[test]
     fn one_takes_the_place_of_another() {
-        let mut bench = Bench::new();
-        bench.ok(add(2));
-        assert_eq!(bench.refused(add(2)).code.as_str(), "already_exists");
+        let mut harness = Harness::new();
+        harness.ok(add(2));
+        assert_eq!(harness.refused(add(2)).code.as_str(), "already_exists");
         let only = RetireAuthority { fingerprint: [2; 32] };
-        assert_eq!(bench.refused(only.clone()).code.as_str(), "conflict");
-        bench.ok(add(1));
-        assert_eq!(bench.refused(add(3)).code.as_str(), "limit_reached");
-        let trusted = |bench: &Bench| {
-            let all = trusted_authorities(&bench.view()).unwrap();
+        assert_eq!(harness.refused(only.clone()).code.as_str(), "conflict");
+        harness.ok(add(1));
+        assert_eq!(harness.refused(add(3)).code.as_str(), "limit_reached");
+        let trusted = |harness: &Harness| {
+            let all = trusted_authorities(&harness.view()).unwrap();
             all.iter().map(|(fingerprint, _)| fingerprint[0]).collect::<Vec<_>>()
         };
-        assert_eq!(trusted(&bench), [2, 1], "the newest is last");
+        assert_eq!(trusted(&harness), [2, 1], "the newest is last");
         for _ in 0..2 {
-            bench.ok(only.clone());
+            harness.ok(only.clone());
         }
-        assert_eq!(trusted(&bench), [1]);
+        assert_eq!(trusted(&harness), [1]);
     }
 
     #[test]
     fn retired_ones_are_forgotten() {
-        let mut bench = Bench::new();
-        bench.ok(add(0));
+        let mut harness = Harness::new();
+        harness.ok(add(0));
         for byte in 1..40 {
-            bench.ok(add(byte));
-            bench.ok(RetireAuthority { fingerprint: [byte - 1; 32] });
+            harness.ok(add(byte));
+            harness.ok(RetireAuthority { fingerprint: [byte - 1; 32] });
         }
-        assert_eq!(authorities(&bench.view()).unwrap().len(), MAX_AUTHORITIES);
+        assert_eq!(authorities(&harness.view()).unwrap().len(), MAX_AUTHORITIES);
     }
 
     #[test]
@@ -113,7 +113,7 @@ mod tests {
             AddAuthority { certificate_der: vec![0; 4_097], ..add(1) },
             AddAuthority { sealed_key: vec![0; 1_025], ..add(1) },
         ] {
-            assert_eq!(Bench::new().refused(command).code.as_str(), "invalid_value");
+            assert_eq!(Harness::new().refused(command).code.as_str(), "invalid_value");
         }
     }
 }

@@ -62,29 +62,29 @@ mod tests {
     use super::CreateJoinToken;
     use crate::cluster::commands::fixtures::{SECRET, token};
     use crate::cluster::{MAX_JOIN_TOKENS, MAX_TOKEN_LIFETIME_MS, MIN_TOKEN_LIFETIME_MS, join_tokens};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_life_has_bounds() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for lifetime_ms in [0, MIN_TOKEN_LIFETIME_MS - 1, MAX_TOKEN_LIFETIME_MS + 1] {
-            let refused = bench.refused(CreateJoinToken { secret_sha256: SECRET, lifetime_ms });
+            let refused = harness.refused(CreateJoinToken { secret_sha256: SECRET, lifetime_ms });
             assert_eq!(refused.code.as_str(), "invalid_value");
         }
-        token(&mut bench, MIN_TOKEN_LIFETIME_MS);
-        token(&mut bench, MAX_TOKEN_LIFETIME_MS);
+        token(&mut harness, MIN_TOKEN_LIFETIME_MS);
+        token(&mut harness, MAX_TOKEN_LIFETIME_MS);
     }
 
     #[test]
     fn tokens_that_ended_make_room() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for _ in 0..MAX_JOIN_TOKENS {
-            token(&mut bench, MIN_TOKEN_LIFETIME_MS);
+            token(&mut harness, MIN_TOKEN_LIFETIME_MS);
         }
         let one_more = CreateJoinToken { secret_sha256: SECRET, lifetime_ms: MIN_TOKEN_LIFETIME_MS };
-        assert_eq!(bench.refused(one_more).code.as_str(), "limit_reached");
-        bench.pass_millis(8 * 24 * 3_600_000);
-        token(&mut bench, MIN_TOKEN_LIFETIME_MS);
-        assert_eq!(join_tokens(&bench.view(), None, 100).unwrap().items.len(), 1);
+        assert_eq!(harness.refused(one_more).code.as_str(), "limit_reached");
+        harness.pass_millis(8 * 24 * 3_600_000);
+        token(&mut harness, MIN_TOKEN_LIFETIME_MS);
+        assert_eq!(join_tokens(&harness.view(), None, 100).unwrap().items.len(), 1);
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::cluster::{CreateJoinToken, NodeInfo, Outcome, RedeemJoinToken, RegisterNode};
 use crate::ids::JoinTokenId;
-use crate::testing::Bench;
+use crate::testing::Harness;
 
 /// The hash of the secret in all tokens here.
 pub const SECRET: [u8; 32] = [9; 32];
@@ -27,13 +27,13 @@ pub fn id_of(outcome: crate::Outcome) -> u64 {
 }
 
 /// Registers the first node.
-pub fn first(bench: &mut Bench) -> u64 {
-    id_of(bench.ok(RegisterNode { info: info("first"), key_sha256: [1; 32] }))
+pub fn first(harness: &mut Harness) -> u64 {
+    id_of(harness.ok(RegisterNode { info: info("first"), key_sha256: [1; 32] }))
 }
 
 /// Creates a token.
-pub fn token(bench: &mut Bench, lifetime_ms: u64) -> JoinTokenId {
-    match bench.ok(CreateJoinToken { secret_sha256: SECRET, lifetime_ms }) {
+pub fn token(harness: &mut Harness, lifetime_ms: u64) -> JoinTokenId {
+    match harness.ok(CreateJoinToken { secret_sha256: SECRET, lifetime_ms }) {
         crate::Outcome::Cluster(Outcome::Token { id, .. }) => id,
         other => panic!("{other:?}"),
     }

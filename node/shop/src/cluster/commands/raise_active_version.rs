@@ -48,7 +48,7 @@ mod tests {
     use super::RaiseActiveVersion;
     use crate::cluster::{Outcome, raise};
     use crate::command::Dedupe;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     fn to(to: u32) -> RaiseActiveVersion {
         RaiseActiveVersion { to, program: "0.2.0".into() }
@@ -56,38 +56,38 @@ mod tests {
 
     #[test]
     fn it_goes_up_by_one_and_holds_for_the_next_command() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         for _ in 0..2 {
-            assert_eq!(bench.ok(to(8)), Outcome::ActiveVersion(8).into());
-            assert_eq!(bench.active_version, 8);
+            assert_eq!(harness.ok(to(8)), Outcome::ActiveVersion(8).into());
+            assert_eq!(harness.active_version, 8);
         }
-        bench.ok(to(9));
-        assert_eq!(bench.active_version, 9);
-        assert_eq!(raise(&bench.view(), 8).unwrap().unwrap().program, "0.2.0");
-        assert_eq!(bench.event_kinds(), ["shopnode.cluster.upgraded.v1"; 2]);
+        harness.ok(to(9));
+        assert_eq!(harness.active_version, 9);
+        assert_eq!(raise(&harness.view(), 8).unwrap().unwrap().program, "0.2.0");
+        assert_eq!(harness.event_kinds(), ["shopnode.cluster.upgraded.v1"; 2]);
     }
 
     #[test]
     fn nothing_is_skipped_and_nothing_goes_back() {
-        let mut bench = Bench::new();
-        bench.ok(to(8));
+        let mut harness = Harness::new();
+        harness.ok(to(8));
         for wrong in [0, 7, 10, u32::MAX] {
-            assert_eq!(bench.refused(to(wrong)).code.as_str(), "conflict");
-            assert_eq!(bench.active_version, 8);
+            assert_eq!(harness.refused(to(wrong)).code.as_str(), "conflict");
+            assert_eq!(harness.active_version, 8);
         }
         let long = RaiseActiveVersion { to: 9, program: "9".repeat(65) };
-        assert_eq!(bench.refused(long).errors[0].pointer, "/program");
-        assert_eq!(bench.active_version, 8);
+        assert_eq!(harness.refused(long).errors[0].pointer, "/program");
+        assert_eq!(harness.active_version, 8);
     }
 
     #[test]
     fn a_repetition_is_answered_and_raises_nothing() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let key = Dedupe::Key { scope: [1; 32], fingerprint: [2; 32] };
-        bench.reply(to(8), key.clone());
-        bench.ok(to(9));
-        let again = bench.reply(to(8), key);
+        harness.reply(to(8), key.clone());
+        harness.ok(to(9));
+        let again = harness.reply(to(8), key);
         assert!(again.replayed && again.result == Ok(Outcome::ActiveVersion(8).into()));
-        assert_eq!(bench.active_version, 9);
+        assert_eq!(harness.active_version, 9);
     }
 }

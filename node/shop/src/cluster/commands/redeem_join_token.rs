@@ -59,51 +59,51 @@ mod tests {
     use crate::cluster::commands::fixtures::{first, id_of, redeem, token};
     use crate::cluster::{SetNodeStanding, Standing, join_token, node};
     use crate::ids::JoinTokenId;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn the_same_key_gets_the_same_id_and_no_other_gets_any() {
-        let mut bench = Bench::new();
-        first(&mut bench);
-        let token = token(&mut bench, 60_000);
-        assert_eq!(id_of(bench.ok(redeem(token, 2))), 2);
-        bench.pass_millis(120_000);
-        let digest = bench.store.digest();
-        assert_eq!(id_of(bench.ok(redeem(token, 2))), 2, "an answer may be lost");
-        assert_eq!(bench.refused(redeem(token, 3)).code.as_str(), "token_used");
-        assert_eq!(digest, bench.store.digest());
-        assert_eq!(node(&bench.view(), 2).unwrap().unwrap().name, "node-2");
-        assert_eq!(join_token(&bench.view(), token).unwrap().unwrap().redeemed.unwrap().node, 2);
+        let mut harness = Harness::new();
+        first(&mut harness);
+        let token = token(&mut harness, 60_000);
+        assert_eq!(id_of(harness.ok(redeem(token, 2))), 2);
+        harness.pass_millis(120_000);
+        let digest = harness.store.digest();
+        assert_eq!(id_of(harness.ok(redeem(token, 2))), 2, "an answer may be lost");
+        assert_eq!(harness.refused(redeem(token, 3)).code.as_str(), "token_used");
+        assert_eq!(digest, harness.store.digest());
+        assert_eq!(node(&harness.view(), 2).unwrap().unwrap().name, "node-2");
+        assert_eq!(join_token(&harness.view(), token).unwrap().unwrap().redeemed.unwrap().node, 2);
     }
 
     #[test]
     fn what_does_not_open() {
-        let mut bench = Bench::new();
-        first(&mut bench);
-        let token = token(&mut bench, 60_000);
-        let check = |bench: &mut Bench, command: RedeemJoinToken, code: &str| {
-            assert_eq!(bench.refused(command).code.as_str(), code);
+        let mut harness = Harness::new();
+        first(&mut harness);
+        let token = token(&mut harness, 60_000);
+        let check = |harness: &mut Harness, command: RedeemJoinToken, code: &str| {
+            assert_eq!(harness.refused(command).code.as_str(), code);
         };
-        check(&mut bench, redeem(JoinTokenId([7; 16]), 2), "token_unknown");
-        check(&mut bench, RedeemJoinToken { secret_sha256: [8; 32], ..redeem(token, 2) }, "token_unknown");
-        check(&mut bench, redeem(token, 1), "already_exists");
-        bench.pass_millis(60_000);
-        check(&mut bench, redeem(token, 2), "token_expired");
+        check(&mut harness, redeem(JoinTokenId([7; 16]), 2), "token_unknown");
+        check(&mut harness, RedeemJoinToken { secret_sha256: [8; 32], ..redeem(token, 2) }, "token_unknown");
+        check(&mut harness, redeem(token, 1), "already_exists");
+        harness.pass_millis(60_000);
+        check(&mut harness, redeem(token, 2), "token_expired");
     }
 
     #[test]
     fn ids_are_never_given_again() {
-        let mut bench = Bench::new();
-        first(&mut bench);
-        let (second, third) = (token(&mut bench, 60_000), token(&mut bench, 60_000));
-        bench.ok(redeem(second, 2));
-        bench.ok(SetNodeStanding { id: 2, standing: Standing::Removed });
-        assert_eq!(bench.refused(redeem(second, 2)).code.as_str(), "node_removed");
+        let mut harness = Harness::new();
+        first(&mut harness);
+        let (second, third) = (token(&mut harness, 60_000), token(&mut harness, 60_000));
+        harness.ok(redeem(second, 2));
+        harness.ok(SetNodeStanding { id: 2, standing: Standing::Removed });
+        assert_eq!(harness.refused(redeem(second, 2)).code.as_str(), "node_removed");
         assert_eq!(
-            bench.refused(redeem(third, 2)).code.as_str(),
+            harness.refused(redeem(third, 2)).code.as_str(),
             "already_exists",
             "a key is one node's for good"
         );
-        assert_eq!(id_of(bench.ok(redeem(third, 3))), 3);
+        assert_eq!(id_of(harness.ok(redeem(third, 3))), 3);
     }
 }

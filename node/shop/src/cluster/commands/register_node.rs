@@ -40,19 +40,19 @@ mod tests {
     use super::RegisterNode;
     use crate::cluster::commands::fixtures::{first, id_of, info};
     use crate::cluster::{Standing, node};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn only_the_first_node_is_registered() {
-        let mut bench = Bench::new();
-        assert_eq!(first(&mut bench), 1);
+        let mut harness = Harness::new();
+        assert_eq!(first(&mut harness), 1);
         let again = RegisterNode { info: info("first"), key_sha256: [1; 32] };
-        assert_eq!(id_of(bench.ok(again)), 1);
+        assert_eq!(id_of(harness.ok(again)), 1);
         let other = RegisterNode { info: info("second"), key_sha256: [2; 32] };
-        assert_eq!(bench.refused(other).code.as_str(), "conflict");
-        let record = node(&bench.view(), 1).unwrap().unwrap();
+        assert_eq!(harness.refused(other).code.as_str(), "conflict");
+        let record = node(&harness.view(), 1).unwrap().unwrap();
         assert_eq!((record.name.as_str(), record.standing), ("first", Standing::Active));
-        assert_eq!(bench.event_kinds(), ["shopnode.node.joined.v1"]);
+        assert_eq!(harness.event_kinds(), ["shopnode.node.joined.v1"]);
     }
 
     #[test]
@@ -60,7 +60,7 @@ mod tests {
         let check = |change: fn(&mut RegisterNode), pointer: &str| {
             let mut command = RegisterNode { info: info("n"), key_sha256: [1; 32] };
             change(&mut command);
-            assert_eq!(Bench::new().refused(command).errors[0].pointer, pointer);
+            assert_eq!(Harness::new().refused(command).errors[0].pointer, pointer);
         };
         check(|command| command.info.name = "x".repeat(65), "/name");
         check(|command| command.info.zone = "a\nb".into(), "/zone");

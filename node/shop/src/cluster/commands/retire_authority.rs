@@ -39,11 +39,11 @@ impl Execute for RetireAuthority {
 #[cfg(test)]
 mod tests {
     use super::RetireAuthority;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn an_unknown_authority_is_told() {
-        let rejection = Bench::new().refused(RetireAuthority { fingerprint: [1; 32] });
+        let rejection = Harness::new().refused(RetireAuthority { fingerprint: [1; 32] });
         assert_eq!(rejection.code.as_str(), "not_found");
     }
 }

@@ -37,20 +37,20 @@ mod tests {
     use super::RevokeJoinToken;
     use crate::cluster::commands::fixtures::{first, redeem, token};
     use crate::ids::JoinTokenId;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn a_revoked_token_opens_nothing() {
-        let mut bench = Bench::new();
-        first(&mut bench);
-        let (revoked, used) = (token(&mut bench, 60_000), token(&mut bench, 60_000));
+        let mut harness = Harness::new();
+        first(&mut harness);
+        let (revoked, used) = (token(&mut harness, 60_000), token(&mut harness, 60_000));
         for _ in 0..2 {
-            bench.ok(RevokeJoinToken { id: revoked });
+            harness.ok(RevokeJoinToken { id: revoked });
         }
-        assert_eq!(bench.refused(redeem(revoked, 2)).code.as_str(), "token_revoked");
-        bench.ok(redeem(used, 2));
-        assert_eq!(bench.refused(RevokeJoinToken { id: used }).code.as_str(), "token_used");
+        assert_eq!(harness.refused(redeem(revoked, 2)).code.as_str(), "token_revoked");
+        harness.ok(redeem(used, 2));
+        assert_eq!(harness.refused(RevokeJoinToken { id: used }).code.as_str(), "token_used");
         let unknown = RevokeJoinToken { id: JoinTokenId([0; 16]) };
-        assert_eq!(bench.refused(unknown).code.as_str(), "not_found");
+        assert_eq!(harness.refused(unknown).code.as_str(), "not_found");
     }
 }

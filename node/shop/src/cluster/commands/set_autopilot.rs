@@ -29,27 +29,27 @@ impl Execute for SetAutopilot {
 mod tests {
     use super::SetAutopilot;
     use crate::cluster::{Autopilot, autopilot};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn it_is_bounded_and_kept() {
-        let mut bench = Bench::new();
-        assert_eq!(autopilot(&bench.view()).unwrap(), Autopilot::default());
+        let mut harness = Harness::new();
+        assert_eq!(autopilot(&harness.view()).unwrap(), Autopilot::default());
         let three = Autopilot { max_voters: 3, ..Autopilot::default() };
         for _ in 0..2 {
-            bench.ok(SetAutopilot { autopilot: three });
+            harness.ok(SetAutopilot { autopilot: three });
         }
-        assert_eq!(autopilot(&bench.view()).unwrap(), three);
-        assert_eq!(bench.event_kinds(), ["shopnode.autopilot.updated.v1"]);
-        let check = |bench: &mut Bench, change: fn(&mut Autopilot), pointer: &str| {
+        assert_eq!(autopilot(&harness.view()).unwrap(), three);
+        assert_eq!(harness.event_kinds(), ["shopnode.autopilot.updated.v1"]);
+        let check = |harness: &mut Harness, change: fn(&mut Autopilot), pointer: &str| {
             let mut autopilot = Autopilot::default();
             change(&mut autopilot);
-            assert_eq!(bench.refused(SetAutopilot { autopilot }).errors[0].pointer, pointer);
+            assert_eq!(harness.refused(SetAutopilot { autopilot }).errors[0].pointer, pointer);
         };
-        check(&mut bench, |autopilot| autopilot.max_voters = 0, "/max_voters");
-        check(&mut bench, |autopilot| autopilot.max_voters = 8, "/max_voters");
-        check(&mut bench, |autopilot| autopilot.stable_ms = 3_600_001, "/stable_ms");
-        check(&mut bench, |autopilot| autopilot.max_lag = 1_000_001, "/max_lag");
-        check(&mut bench, |autopilot| autopilot.replace_dead_after_ms = 9_999, "/replace_dead_after_ms");
+        check(&mut harness, |autopilot| autopilot.max_voters = 0, "/max_voters");
+        check(&mut harness, |autopilot| autopilot.max_voters = 8, "/max_voters");
+        check(&mut harness, |autopilot| autopilot.stable_ms = 3_600_001, "/stable_ms");
+        check(&mut harness, |autopilot| autopilot.max_lag = 1_000_001, "/max_lag");
+        check(&mut harness, |autopilot| autopilot.replace_dead_after_ms = 9_999, "/replace_dead_after_ms");
     }
 }

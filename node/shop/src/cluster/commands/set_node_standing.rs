@@ -52,25 +52,25 @@ mod tests {
     use super::SetNodeStanding;
     use crate::cluster::commands::fixtures::{first, redeem, token};
     use crate::cluster::{Standing, UpdateNode};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn removal_is_for_good() {
-        let mut bench = Bench::new();
-        let id = first(&mut bench);
+        let mut harness = Harness::new();
+        let id = first(&mut harness);
         let set = |standing| SetNodeStanding { id, standing };
-        assert_eq!(bench.refused(set(Standing::Removed)).code.as_str(), "conflict", "the last one stays");
-        let token = token(&mut bench, 60_000);
-        bench.ok(redeem(token, 2));
+        assert_eq!(harness.refused(set(Standing::Removed)).code.as_str(), "conflict", "the last one stays");
+        let token = token(&mut harness, 60_000);
+        harness.ok(redeem(token, 2));
         for standing in [Standing::Draining, Standing::Draining, Standing::Active, Standing::Removed] {
-            bench.ok(set(standing));
+            harness.ok(set(standing));
         }
-        bench.ok(set(Standing::Removed));
-        assert_eq!(bench.refused(set(Standing::Active)).code.as_str(), "node_removed");
-        assert_eq!(bench.refused(UpdateNode { id, ..UpdateNode::default() }).code.as_str(), "node_removed");
+        harness.ok(set(Standing::Removed));
+        assert_eq!(harness.refused(set(Standing::Active)).code.as_str(), "node_removed");
+        assert_eq!(harness.refused(UpdateNode { id, ..UpdateNode::default() }).code.as_str(), "node_removed");
         let last = SetNodeStanding { id: 2, standing: Standing::Removed };
-        assert_eq!(bench.refused(last).code.as_str(), "conflict");
+        assert_eq!(harness.refused(last).code.as_str(), "conflict");
         let changes = ["shopnode.node.draining.v1", "shopnode.node.undrained.v1", "shopnode.node.removed.v1"];
-        assert_eq!(bench.event_kinds()[3..], changes);
+        assert_eq!(harness.event_kinds()[3..], changes);
     }
 }

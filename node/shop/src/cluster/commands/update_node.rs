@@ -57,21 +57,21 @@ mod tests {
     use super::UpdateNode;
     use crate::cluster::commands::fixtures::first;
     use crate::cluster::node;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn only_what_is_told_changes() {
-        let mut bench = Bench::new();
-        let id = first(&mut bench);
+        let mut harness = Harness::new();
+        let id = first(&mut harness);
         let moved = UpdateNode { id, cluster: Some("10.0.0.1:7000".into()), ..UpdateNode::default() };
         for _ in 0..2 {
-            bench.ok(moved.clone());
+            harness.ok(moved.clone());
         }
-        let record = node(&bench.view(), id).unwrap().unwrap();
+        let record = node(&harness.view(), id).unwrap().unwrap();
         assert_eq!((record.cluster.as_str(), record.name.as_str()), ("10.0.0.1:7000", "first"));
-        assert_eq!(bench.event_kinds(), ["shopnode.node.joined.v1", "shopnode.node.updated.v1"]);
+        assert_eq!(harness.event_kinds(), ["shopnode.node.joined.v1", "shopnode.node.updated.v1"]);
         let wrong = UpdateNode { id, cluster: Some(String::new()), ..UpdateNode::default() };
-        assert_eq!(bench.refused(wrong).code.as_str(), "invalid_value");
-        assert_eq!(bench.refused(UpdateNode { id: 7, ..moved }).code.as_str(), "not_found");
+        assert_eq!(harness.refused(wrong).code.as_str(), "invalid_value");
+        assert_eq!(harness.refused(UpdateNode { id: 7, ..moved }).code.as_str(), "not_found");
     }
 }

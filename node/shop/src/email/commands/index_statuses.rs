@@ -8,7 +8,7 @@ use crate::tables::Present;
 use crate::{Ctx, Halt, Outcome};
 
 /// The maximum number of notifications of one step: each has one entry.
-const MOST_NOTIFICATIONS: usize = 500;
+const MAX_NOTIFICATIONS: usize = 500;
 
 /// Adds notifications to the index of statuses, one step at a time. Each step begins where the last one
 /// ended. New notifications are in the index from the start, but logs of earlier releases have this command.
@@ -28,7 +28,7 @@ impl Execute for IndexStatuses {
             Some(IndexProgress::UpTo(last)) => Span::after(&last),
             Some(IndexProgress::Complete) => return Ok(Outcome::Done),
         };
-        let most = (self.notifications as usize).clamp(1, MOST_NOTIFICATIONS);
+        let most = (self.notifications as usize).clamp(1, MAX_NOTIFICATIONS);
         let step = ctx.tx.scan(span).take(most).collect::<Result<Vec<_>, _>>()?;
         for (seq, notification) in &step {
             ctx.tx.put::<NotificationsByStatus>(&(notification.state.status().key(), *seq), &Present)?;

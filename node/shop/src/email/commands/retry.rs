@@ -49,21 +49,21 @@ mod tests {
     use crate::email::{Delivery, Enqueue, Item, Kind, Notifications, QUEUE, Report, State, queries};
     use crate::ids::OrderId;
     use crate::lease::Fence;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     /// Makes a shop with a pending email, a sent one and a failed one.
-    fn bench() -> Bench {
-        let mut bench = Bench::new();
-        bench.lease(QUEUE);
+    fn harness() -> Harness {
+        let mut harness = Harness::new();
+        harness.lease(QUEUE);
         let item = |seq| Item { seq, kind: Kind::Shipped(1), order: OrderId([1; 16]) };
-        bench.ok(Enqueue { fence: fence(), up_to: 3, items: [1, 2, 3].map(item).to_vec() });
-        bench.ok(report(2, Delivery::Sent));
+        harness.ok(Enqueue { fence: fence(), up_to: 3, items: [1, 2, 3].map(item).to_vec() });
+        harness.ok(report(2, Delivery::Sent));
         for _ in 0..11 {
-            let at = bench.now();
-            bench.ok(report(3, Delivery::Retry { at }));
+            let at = harness.now();
+            harness.ok(report(3, Delivery::Retry { at }));
         }
-        bench.ok(report(3, Delivery::Failed { reason: "451".into() }));
-        bench
+        harness.ok(report(3, Delivery::Failed { reason: "451".into() }));
+        harness
     }
 
     fn fence() -> Fence {
@@ -74,35 +74,35 @@ mod tests {
         Report { fence: fence(), results: vec![(seq, delivery)] }
     }
 
-    fn due(bench: &Bench) -> Vec<u64> {
-        queries::due(&bench.view(), bench.now(), 9).unwrap().into_iter().map(|(seq, _)| seq).collect()
+    fn due(harness: &Harness) -> Vec<u64> {
+        queries::due(&harness.view(), harness.now(), 9).unwrap().into_iter().map(|(seq, _)| seq).collect()
     }
 
     #[test]
     fn what_has_failed_is_due_again_with_all_its_tries() {
-        let mut bench = bench();
-        bench.pass_millis(1_000_000);
-        assert_eq!(due(&bench), [1]);
-        let at = bench.now();
-        bench.ok(RetryNotification { seq: 3 });
-        assert_eq!(due(&bench), [1, 3]);
-        let found = bench.view().get::<Notifications>(&3).unwrap().unwrap();
+        let mut harness = harness();
+        harness.pass_millis(1_000_000);
+        assert_eq!(due(&harness), [1]);
+        let at = harness.now();
+        harness.ok(RetryNotification { seq: 3 });
+        assert_eq!(due(&harness), [1, 3]);
+        let found = harness.view().get::<Notifications>(&3).unwrap().unwrap();
         assert_eq!((found.tries, found.state), (0, State::Pending { next_at: at }));
-        assert_eq!(bench.event_kinds().last().unwrap(), "shopnode.notification.retried.v1");
-        bench.ok(report(3, Delivery::Sent));
-        assert_eq!(due(&bench), [1]);
+        assert_eq!(harness.event_kinds().last().unwrap(), "shopnode.notification.retried.v1");
+        harness.ok(report(3, Delivery::Sent));
+        assert_eq!(due(&harness), [1]);
     }
 
     #[test]
     fn nothing_else_is_sent_again() {
-        let mut bench = bench();
-        let check = |bench: &mut Bench, seq, code: Code| {
-            assert_eq!(bench.refused(RetryNotification { seq }).code, code, "{seq}");
+        let mut harness = harness();
+        let check = |harness: &mut Harness, seq, code: Code| {
+            assert_eq!(harness.refused(RetryNotification { seq }).code, code, "{seq}");
         };
-        check(&mut bench, 1, Code::Conflict);
-        check(&mut bench, 2, Code::Conflict);
-        check(&mut bench, 4, Code::NotFound);
-        bench.ok(RetryNotification { seq: 3 });
-        check(&mut bench, 3, Code::Conflict);
+        check(&mut harness, 1, Code::Conflict);
+        check(&mut harness, 2, Code::Conflict);
+        check(&mut harness, 4, Code::NotFound);
+        harness.ok(RetryNotification { seq: 3 });
+        check(&mut harness, 3, Code::Conflict);
     }
 }

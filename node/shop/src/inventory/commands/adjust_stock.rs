@@ -50,12 +50,12 @@ mod tests {
         let adjust =
             |by| AdjustStock { sku: sku("TEA-1"), location: None, by, reason: Some("damaged".into()) };
         for by in [-7, i64::MIN, i64::MAX] {
-            assert_eq!(desk.bench.refused(adjust(by)).code, Code::StockNegative);
+            assert_eq!(desk.harness.refused(adjust(by)).code, Code::StockNegative);
         }
-        desk.bench.ok(adjust(-6));
+        desk.harness.ok(adjust(-6));
         assert_eq!(desk.levels("TEA-1"), Levels::new(4, 4, 0));
-        desk.bench.ok(adjust(3));
-        let kinds = desk.bench.event_kinds();
+        desk.harness.ok(adjust(3));
+        let kinds = desk.harness.event_kinds();
         let tail: Vec<&str> = kinds.iter().rev().take(4).map(String::as_str).collect();
         let expected = [
             "shopnode.stock.back.v1",

@@ -72,8 +72,8 @@ mod tests {
     #[test]
     fn it_compares_before_it_sets() {
         let mut desk = Desk::new();
-        assert_eq!(desk.bench.refused(set(90, Some(11))).code, Code::StockChanged);
-        desk.bench.ok(set(90, Some(10)));
+        assert_eq!(desk.harness.refused(set(90, Some(11))).code, Code::StockChanged);
+        desk.harness.ok(set(90, Some(10)));
         assert_eq!(desk.levels("TEA-1"), Levels::new(90, 0, 0));
     }
 
@@ -81,47 +81,50 @@ mod tests {
     fn what_orders_claim_stays() {
         let mut desk = Desk::new();
         desk.place(lines(&[("TEA-1", 4)]));
-        assert_eq!(desk.bench.refused(set(3, None)).code, Code::StockNegative);
-        desk.bench.ok(set(4, None));
-        assert_eq!(desk.bench.refused(set(-1, None)).code, Code::StockNegative);
-        assert_eq!(desk.bench.refused(set(i64::MAX, None)).code, Code::StockNegative);
-        assert_eq!(desk.bench.refused(set(i64::MIN, None)).code, Code::StockNegative);
+        assert_eq!(desk.harness.refused(set(3, None)).code, Code::StockNegative);
+        desk.harness.ok(set(4, None));
+        assert_eq!(desk.harness.refused(set(-1, None)).code, Code::StockNegative);
+        assert_eq!(desk.harness.refused(set(i64::MAX, None)).code, Code::StockNegative);
+        assert_eq!(desk.harness.refused(set(i64::MIN, None)).code, Code::StockNegative);
     }
 
     #[test]
     fn setting_what_is_there_writes_nothing_and_strangers_are_refused() {
         let mut desk = Desk::new();
-        let before = desk.bench.store.digest();
-        desk.bench.ok(set(10, None));
-        assert_eq!(desk.bench.store.digest(), before);
+        let before = desk.harness.store.digest();
+        desk.harness.ok(set(10, None));
+        assert_eq!(desk.harness.store.digest(), before);
         let stranger = SetStock { sku: sku("NONE-1"), ..set(1, None) };
-        assert_eq!(desk.bench.refused(stranger).code, Code::NotFound);
+        assert_eq!(desk.harness.refused(stranger).code, Code::NotFound);
         let nowhere = SetStock { location: Some(crate::ids::LocationId([9; 16])), ..set(1, None) };
-        assert_eq!(desk.bench.refused(nowhere).code, Code::NotFound);
+        assert_eq!(desk.harness.refused(nowhere).code, Code::NotFound);
     }
 
     #[test]
     fn the_stock_of_a_variant_that_is_gone_is_still_counted() {
         let mut desk = Desk::new();
-        let id = desk.bench.view().get::<Skus>(&sku("TEA-1")).unwrap().unwrap().product;
-        desk.bench.ok(UpdateProduct { id, if_revision: 1, content: tea("tea-1", "TEA-2") });
+        let id = desk.harness.view().get::<Skus>(&sku("TEA-1")).unwrap().unwrap().product;
+        desk.harness.ok(UpdateProduct { id, if_revision: 1, content: tea("tea-1", "TEA-2") });
         let adjust = || AdjustStock { sku: sku("TEA-1"), location: None, by: -3, reason: None };
-        assert_eq!(desk.bench.refused(set(4, None)).code, Code::NotFound);
-        assert_eq!(desk.bench.refused(adjust()).code, Code::NotFound);
-        desk.bench.active_version = 8;
-        desk.bench.ok(adjust());
-        desk.bench.ok(set(0, Some(7)));
+        assert_eq!(desk.harness.refused(set(4, None)).code, Code::NotFound);
+        assert_eq!(desk.harness.refused(adjust()).code, Code::NotFound);
+        desk.harness.active_version = 8;
+        desk.harness.ok(adjust());
+        desk.harness.ok(set(0, Some(7)));
         assert_eq!(desk.levels("TEA-1"), Levels::default());
-        assert_eq!(desk.bench.refused(SetStock { sku: sku("NONE-1"), ..set(1, None) }).code, Code::NotFound);
+        assert_eq!(
+            desk.harness.refused(SetStock { sku: sku("NONE-1"), ..set(1, None) }).code,
+            Code::NotFound
+        );
     }
 
     #[test]
     fn a_row_leads_through_its_movements() {
         let mut desk = Desk::new();
         for on_hand in [12, 7] {
-            desk.bench.ok(set(on_hand, None));
+            desk.harness.ok(set(on_hand, None));
         }
-        let view = desk.bench.view();
+        let view = desk.harness.view();
         let row = view.get::<Stock>(&(sku("TEA-1"), desk.location)).unwrap().unwrap();
         let first = queries::movements(&view, row.last_movement, 2).unwrap();
         let changes = |found: &[(_, crate::inventory::Movement)]| -> Vec<i64> {

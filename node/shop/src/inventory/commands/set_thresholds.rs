@@ -55,12 +55,12 @@ mod tests {
     fn what_is_kept_back_is_not_sold_and_what_is_low_is_told() {
         let mut desk = Desk::new();
         let set = |safety, low_at| SetThresholds { sku: sku("TEA-1"), location: None, safety, low_at };
-        assert_eq!(desk.bench.refused(set(Some(-1), None)).code, Code::InvalidValue);
-        desk.bench.ok(set(Some(7), Some(2)));
-        assert_eq!(desk.bench.refused(lines(&[("TEA-1", 4)])).code, Code::OutOfStock);
+        assert_eq!(desk.harness.refused(set(Some(-1), None)).code, Code::InvalidValue);
+        desk.harness.ok(set(Some(7), Some(2)));
+        assert_eq!(desk.harness.refused(lines(&[("TEA-1", 4)])).code, Code::OutOfStock);
         desk.place(lines(&[("TEA-1", 1)]));
-        assert!(desk.bench.event_kinds().contains(&"shopnode.stock.low.v1".to_owned()));
+        assert!(desk.harness.event_kinds().contains(&"shopnode.stock.low.v1".to_owned()));
         desk.place(lines(&[("TEA-1", 2)]));
-        assert!(desk.bench.event_kinds().contains(&"shopnode.stock.out.v1".to_owned()));
+        assert!(desk.harness.event_kinds().contains(&"shopnode.stock.out.v1".to_owned()));
     }
 }

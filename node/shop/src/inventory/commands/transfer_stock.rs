@@ -56,17 +56,17 @@ mod tests {
     #[test]
     fn units_change_their_place_and_not_their_number() {
         let mut desk = Desk::new();
-        desk.bench.ok(CreateLocation { name: "Second".into() });
-        assert_eq!(desk.bench.refused(CreateLocation { name: "Second".into() }).code, Code::AlreadyExists);
-        let book = queries::locations(&desk.bench.view()).unwrap();
+        desk.harness.ok(CreateLocation { name: "Second".into() });
+        assert_eq!(desk.harness.refused(CreateLocation { name: "Second".into() }).code, Code::AlreadyExists);
+        let book = queries::locations(&desk.harness.view()).unwrap();
         let (from, to) = (book.locations[0].id, book.locations[1].id);
         desk.place(lines(&[("TEA-1", 4)]));
         let transfer = |from, to, quantity| TransferStock { sku: sku("TEA-1"), from, to, quantity };
-        assert_eq!(desk.bench.refused(transfer(from, to, 7)).code, Code::StockNegative);
-        assert_eq!(desk.bench.refused(transfer(from, to, 0)).code, Code::InvalidValue);
-        assert_eq!(desk.bench.refused(transfer(from, from, 1)).code, Code::InvalidValue);
-        desk.bench.ok(transfer(from, to, 6));
-        let rows = queries::stock_of(&desk.bench.view(), &sku("TEA-1")).unwrap();
+        assert_eq!(desk.harness.refused(transfer(from, to, 7)).code, Code::StockNegative);
+        assert_eq!(desk.harness.refused(transfer(from, to, 0)).code, Code::InvalidValue);
+        assert_eq!(desk.harness.refused(transfer(from, from, 1)).code, Code::InvalidValue);
+        desk.harness.ok(transfer(from, to, 6));
+        let rows = queries::stock_of(&desk.harness.view(), &sku("TEA-1")).unwrap();
         let levels: Vec<Levels> = rows.iter().map(|level| level.row.levels).collect();
         assert_eq!(levels, [Levels::new(4, 4, 0), Levels::new(6, 0, 0)]);
     }

@@ -69,18 +69,19 @@ mod tests {
 
     #[test]
     fn keys_are_bounded_and_long_retired_ones_go() {
-        let mut bench = grant_bench();
+        let mut harness = grant_bench();
         for number in 0..MAX_KEYS {
-            bench.ok(add(number));
+            harness.ok(add(number));
         }
-        assert_eq!(bench.refused(add(0)).code.as_str(), "already_exists");
-        assert_eq!(bench.refused(add(99)).code.as_str(), "limit_reached");
-        bench.ok(RetireIdTokenKey { key_id: "k00".into() });
-        assert_eq!(bench.refused(add(99)).code.as_str(), "limit_reached");
-        bench.pass_millis(RETIRED_KEPT_MILLIS);
-        bench.ok(add(99));
-        let ids: Vec<String> = id_token_keys(&bench.view()).unwrap().into_iter().map(|(id, _)| id).collect();
+        assert_eq!(harness.refused(add(0)).code.as_str(), "already_exists");
+        assert_eq!(harness.refused(add(99)).code.as_str(), "limit_reached");
+        harness.ok(RetireIdTokenKey { key_id: "k00".into() });
+        assert_eq!(harness.refused(add(99)).code.as_str(), "limit_reached");
+        harness.pass_millis(RETIRED_KEPT_MILLIS);
+        harness.ok(add(99));
+        let ids: Vec<String> =
+            id_token_keys(&harness.view()).unwrap().into_iter().map(|(id, _)| id).collect();
         assert_eq!((ids.len(), ids[0].as_str(), ids[MAX_KEYS - 1].as_str()), (MAX_KEYS, "k01", "k99"));
-        assert_eq!(bench.refused(RetireIdTokenKey { key_id: "x".into() }).code.as_str(), "not_found");
+        assert_eq!(harness.refused(RetireIdTokenKey { key_id: "x".into() }).code.as_str(), "not_found");
     }
 }

@@ -34,21 +34,21 @@ mod tests {
 
     #[test]
     fn an_app_ends_its_own_grants_and_a_person_all_of_an_app() {
-        let mut bench = grant_bench();
-        let (client, other) = (create_app(&mut bench, web_app()), create_app(&mut bench, web_app()));
-        let person = Person::Customer(create_customer(&mut bench, None, "ada@example.com"));
-        let ids = [1, 2, 3].map(|number| granted(bench.ok(code(&bench, number, client, person))).0);
-        let (kept, _) = granted(bench.ok(code(&bench, 4, other, person)));
-        bench.ok(EndGrant { id: ids[0], client: other });
-        assert!(grant(&bench.view(), ids[0], bench.now()).unwrap().is_some());
-        bench.ok(EndGrant { id: ids[0], client });
-        bench.ok(EndGrant { id: ids[0], client });
-        assert!(grant(&bench.view(), ids[0], bench.now()).unwrap().is_none());
+        let mut harness = grant_bench();
+        let (client, other) = (create_app(&mut harness, web_app()), create_app(&mut harness, web_app()));
+        let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
+        let ids = [1, 2, 3].map(|number| granted(harness.ok(code(&harness, number, client, person))).0);
+        let (kept, _) = granted(harness.ok(code(&harness, 4, other, person)));
+        harness.ok(EndGrant { id: ids[0], client: other });
+        assert!(grant(&harness.view(), ids[0], harness.now()).unwrap().is_some());
+        harness.ok(EndGrant { id: ids[0], client });
+        harness.ok(EndGrant { id: ids[0], client });
+        assert!(grant(&harness.view(), ids[0], harness.now()).unwrap().is_none());
 
-        bench.ok(ForgetApp { person, client });
-        let left: Vec<_> = grants_of(&bench.view(), person, bench.now()).unwrap();
+        harness.ok(ForgetApp { person, client });
+        let left: Vec<_> = grants_of(&harness.view(), person, harness.now()).unwrap();
         assert_eq!(left.into_iter().map(|(id, _)| id).collect::<Vec<_>>(), [kept]);
-        assert_eq!(consent(&bench.view(), person, client).unwrap(), Scopes::default());
-        assert_ne!(consent(&bench.view(), person, other).unwrap(), Scopes::default());
+        assert_eq!(consent(&harness.view(), person, client).unwrap(), Scopes::default());
+        assert_ne!(consent(&harness.view(), person, other).unwrap(), Scopes::default());
     }
 }

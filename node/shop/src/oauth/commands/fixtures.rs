@@ -2,14 +2,14 @@
 
 use crate::ids::{ClientId, GrantId};
 use crate::oauth::{App, Audience, CreateApp, Grant, OpenGrant, Outcome, Person};
-use crate::testing::Bench;
+use crate::testing::Harness;
 use crate::user::{self, CreateClient, Scope, Scopes};
 
 /// Makes a shop at the active version that knows apps.
-pub fn grant_bench() -> Bench {
-    let mut bench = Bench::new();
-    bench.active_version = 8;
-    bench
+pub fn grant_bench() -> Harness {
+    let mut harness = Harness::new();
+    harness.active_version = 8;
+    harness
 }
 
 /// Returns a partner's app that runs on a server.
@@ -25,21 +25,21 @@ pub fn web_app() -> App {
 }
 
 /// Creates an app that may ask for everything of a person.
-pub fn create_app(bench: &mut Bench, app: App) -> ClientId {
+pub fn create_app(harness: &mut Harness, app: App) -> ClientId {
     let secret_hash = if app.is_public { String::new() } else { "$argon2id$x".into() };
     let client = CreateClient { name: "app".into(), scopes: Scopes::OF_PEOPLE, secret_hash };
-    match bench.ok(CreateApp { client, app }) {
+    match harness.ok(CreateApp { client, app }) {
         crate::Outcome::User(user::Outcome::Client { id }) => id,
         other => panic!("{other:?}"),
     }
 }
 
 /// Returns the command that redeems a new code.
-pub fn code(bench: &Bench, number: u8, client: ClientId, person: Person) -> OpenGrant {
-    let mut id = GrantId::least_at(bench.now());
+pub fn code(harness: &Harness, number: u8, client: ClientId, person: Person) -> OpenGrant {
+    let mut id = GrantId::least_at(harness.now());
     id.0[15] = number;
     let scopes = Scopes::of(&[Scope::OpenId, Scope::OfflineAccess]);
-    OpenGrant { id, person, client, scopes, signed_in_at: bench.now(), has_agreed: true }
+    OpenGrant { id, person, client, scopes, signed_in_at: harness.now(), has_agreed: true }
 }
 
 /// Returns the grant that a command has opened or renewed.

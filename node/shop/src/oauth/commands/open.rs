@@ -105,54 +105,58 @@ mod tests {
 
     #[test]
     fn a_code_opens_one_grant_and_its_second_use_ends_it() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let person = Person::Customer(create_customer(&mut bench, None, "ada@example.com"));
-        let command = code(&bench, 1, client, person);
-        let (id, opened) = granted(bench.ok(command.clone()));
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
+        let command = code(&harness, 1, client, person);
+        let (id, opened) = granted(harness.ok(command.clone()));
         assert_eq!((id, opened.number), (command.id, 1));
-        assert_eq!(grant(&bench.view(), id, bench.now()).unwrap(), Some(opened));
-        assert_eq!(consent(&bench.view(), person, client).unwrap(), command.scopes);
+        assert_eq!(grant(&harness.view(), id, harness.now()).unwrap(), Some(opened));
+        assert_eq!(consent(&harness.view(), person, client).unwrap(), command.scopes);
 
-        assert_eq!(bench.ok(command.clone()), Outcome::Misused.into());
-        assert_eq!(grant(&bench.view(), id, bench.now()).unwrap(), None);
-        assert_eq!(bench.ok(command), Outcome::Misused.into(), "it cannot open another");
-        let misused = bench.event_kinds().into_iter().filter(|kind| kind == "shopnode.grant.misused.v1");
+        assert_eq!(harness.ok(command.clone()), Outcome::Misused.into());
+        assert_eq!(grant(&harness.view(), id, harness.now()).unwrap(), None);
+        assert_eq!(harness.ok(command), Outcome::Misused.into(), "it cannot open another");
+        let misused = harness.event_kinds().into_iter().filter(|kind| kind == "shopnode.grant.misused.v1");
         assert_eq!(misused.count(), 1);
     }
 
     #[test]
     fn a_code_needs_its_time_its_app_and_its_person() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let customer = create_customer(&mut bench, None, "ada@example.com");
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let customer = create_customer(&mut harness, None, "ada@example.com");
         let person = Person::Customer(customer);
-        let refused = |bench: &mut crate::testing::Bench, command| {
-            assert_eq!(bench.refused(command).code.as_str(), "grant_invalid");
+        let refused = |harness: &mut crate::testing::Harness, command| {
+            assert_eq!(harness.refused(command).code.as_str(), "grant_invalid");
         };
-        let late = code(&bench, 1, client, person);
-        bench.pass_millis(CODE_MILLIS);
-        refused(&mut bench, late);
-        let other = create_app(&mut bench, web_app());
-        bench.ok(RevokeClient { id: other });
-        let command = code(&bench, 2, other, person);
-        refused(&mut bench, command);
-        let (id, _) = granted(bench.ok(code(&bench, 3, client, person)));
-        bench.ok(EraseCustomer { id: customer, client: None, orders_after: None });
-        assert_eq!(grant(&bench.view(), id, bench.now()).unwrap(), None, "the account's end is the grant's");
-        let command = code(&bench, 4, client, person);
-        refused(&mut bench, command);
+        let late = code(&harness, 1, client, person);
+        harness.pass_millis(CODE_MILLIS);
+        refused(&mut harness, late);
+        let other = create_app(&mut harness, web_app());
+        harness.ok(RevokeClient { id: other });
+        let command = code(&harness, 2, other, person);
+        refused(&mut harness, command);
+        let (id, _) = granted(harness.ok(code(&harness, 3, client, person)));
+        harness.ok(EraseCustomer { id: customer, client: None, orders_after: None });
+        assert_eq!(
+            grant(&harness.view(), id, harness.now()).unwrap(),
+            None,
+            "the account's end is the grant's"
+        );
+        let command = code(&harness, 4, client, person);
+        refused(&mut harness, command);
     }
 
     #[test]
     fn a_grant_lasts_as_long_as_its_tokens() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let person = Person::Customer(create_customer(&mut bench, None, "ada@example.com"));
-        let kept = granted(bench.ok(code(&bench, 1, client, person))).1;
-        let mut command = code(&bench, 2, client, person);
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
+        let kept = granted(harness.ok(code(&harness, 1, client, person))).1;
+        let mut command = code(&harness, 2, client, person);
         command.scopes = Scopes::of(&[Scope::OpenId]);
-        let once = granted(bench.ok(command)).1;
+        let once = granted(harness.ok(command)).1;
         let lasts = |grant: &crate::oauth::Grant| grant.expires_at.since(grant.refreshed_at);
         assert_eq!((lasts(&kept), lasts(&once)), (KEPT_MILLIS, ONCE_MILLIS));
         assert_eq!((kept.number, once.number), (1, 0));
@@ -160,34 +164,34 @@ mod tests {
 
     #[test]
     fn grants_are_bounded_and_old_ones_go() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let person = Person::Customer(create_customer(&mut bench, None, "ada@example.com"));
-        let (first, _) = granted(bench.ok(code(&bench, 1, client, person)));
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
+        let (first, _) = granted(harness.ok(code(&harness, 1, client, person)));
         for number in 0..MAX_GRANTS {
-            bench.ok(code(&bench, 2 + number as u8, client, person));
+            harness.ok(code(&harness, 2 + number as u8, client, person));
         }
-        let open = grants_of(&bench.view(), person, bench.now()).unwrap();
+        let open = grants_of(&harness.view(), person, harness.now()).unwrap();
         assert_eq!((open.len(), open.iter().any(|(id, _)| *id == first)), (MAX_GRANTS, false));
-        bench.pass_millis(KEPT_MILLIS);
-        bench.ok(code(&bench, 200, client, person));
-        assert_eq!(bench.view().scan::<Grants>(Span::all()).count(), 1);
-        assert_eq!(bench.view().scan::<GrantsByPerson>(Span::all()).count(), 1);
+        harness.pass_millis(KEPT_MILLIS);
+        harness.ok(code(&harness, 200, client, person));
+        assert_eq!(harness.view().scan::<Grants>(Span::all()).count(), 1);
+        assert_eq!(harness.view().scan::<GrantsByPerson>(Span::all()).count(), 1);
     }
 
     #[test]
     fn no_person_has_more_grants_than_a_sign_out_ends() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let customer = create_customer(&mut bench, None, "ada@example.com");
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let customer = create_customer(&mut harness, None, "ada@example.com");
         let person = Person::Customer(customer);
         for number in 0..2 * MAX_GRANTS {
-            bench.ok(code(&bench, number as u8, client, person));
+            harness.ok(code(&harness, number as u8, client, person));
         }
-        let command = code(&bench, 200, client, person);
-        assert_eq!(bench.refused(command).code.as_str(), "grant_invalid");
-        bench.ok(EraseCustomer { id: customer, client: None, orders_after: None });
-        let view = bench.view();
+        let command = code(&harness, 200, client, person);
+        assert_eq!(harness.refused(command).code.as_str(), "grant_invalid");
+        harness.ok(EraseCustomer { id: customer, client: None, orders_after: None });
+        let view = harness.view();
         let mut grants = view.scan::<Grants>(Span::all()).map(|record| record.unwrap().1);
         assert!(grants.all(|grant| grant.ended_at.is_some()));
         assert_eq!(consent(&view, person, client).unwrap(), Scopes::default(), "the app has to ask again");

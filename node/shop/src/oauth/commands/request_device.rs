@@ -50,71 +50,71 @@ mod tests {
         AnswerDevice, DEVICE_MILLIS, DeviceAnswer, DeviceRequests, DeviceRequestsByCode, Outcome, Person,
         RedeemDevice,
     };
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{create_customer, personal};
     use crate::user::{Scope, Scopes, UpdateCustomer};
 
-    fn request(bench: &mut Bench, client: ClientId, code: u8) -> GrantId {
+    fn request(harness: &mut Harness, client: ClientId, code: u8) -> GrantId {
         let scopes = Scopes::of(&[Scope::OpenId, Scope::OfflineAccess]);
-        match bench.ok(RequestDevice { client, scopes, code: [code; 32] }) {
+        match harness.ok(RequestDevice { client, scopes, code: [code; 32] }) {
             crate::Outcome::Grant(Outcome::DeviceWaits { id }) => id,
             other => panic!("{other:?}"),
         }
     }
 
-    fn refused(bench: &mut Bench, command: impl Into<crate::Command>) -> &'static str {
-        bench.refused(command).code.as_str()
+    fn refused(harness: &mut Harness, command: impl Into<crate::Command>) -> &'static str {
+        harness.refused(command).code.as_str()
     }
 
     #[test]
     fn a_device_gets_what_the_person_has_allowed() {
-        let mut bench = grant_bench();
-        let (client, other) = (create_app(&mut bench, web_app()), create_app(&mut bench, web_app()));
-        let person = Person::Customer(create_customer(&mut bench, None, "ada@example.com"));
-        let id = request(&mut bench, client, 7);
+        let mut harness = grant_bench();
+        let (client, other) = (create_app(&mut harness, web_app()), create_app(&mut harness, web_app()));
+        let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
+        let id = request(&mut harness, client, 7);
         let scopes = Scopes::default();
-        assert_eq!(refused(&mut bench, RequestDevice { client, scopes, code: [7; 32] }), "already_exists");
-        assert_eq!(refused(&mut bench, RedeemDevice { id, client }), "grant_invalid");
-        let allowed = DeviceAnswer::Allowed { person, signed_in_at: bench.now() };
-        assert_eq!(refused(&mut bench, AnswerDevice { code: [8; 32], answer: allowed }), "grant_invalid");
-        bench.ok(AnswerDevice { code: [7; 32], answer: allowed });
+        assert_eq!(refused(&mut harness, RequestDevice { client, scopes, code: [7; 32] }), "already_exists");
+        assert_eq!(refused(&mut harness, RedeemDevice { id, client }), "grant_invalid");
+        let allowed = DeviceAnswer::Allowed { person, signed_in_at: harness.now() };
+        assert_eq!(refused(&mut harness, AnswerDevice { code: [8; 32], answer: allowed }), "grant_invalid");
+        harness.ok(AnswerDevice { code: [7; 32], answer: allowed });
         let again = AnswerDevice { code: [7; 32], answer: DeviceAnswer::Refused };
-        assert_eq!(refused(&mut bench, again), "grant_invalid", "an answer is final");
+        assert_eq!(refused(&mut harness, again), "grant_invalid", "an answer is final");
 
-        assert_eq!(refused(&mut bench, RedeemDevice { id, client: other }), "grant_invalid");
-        let (opened, grant) = granted(bench.ok(RedeemDevice { id, client }));
+        assert_eq!(refused(&mut harness, RedeemDevice { id, client: other }), "grant_invalid");
+        let (opened, grant) = granted(harness.ok(RedeemDevice { id, client }));
         assert_eq!((opened, grant.person, grant.number), (id, person, 1));
-        assert_eq!(granted(bench.ok(RedeemDevice { id, client })).1, grant, "a lost answer");
-        assert_eq!(bench.view().scan::<DeviceRequests>(Span::all()).count(), 0);
+        assert_eq!(granted(harness.ok(RedeemDevice { id, client })).1, grant, "a lost answer");
+        assert_eq!(harness.view().scan::<DeviceRequests>(Span::all()).count(), 0);
     }
 
     #[test]
     fn a_refusal_and_the_time_end_a_request() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let id = request(&mut bench, client, 7);
-        bench.ok(AnswerDevice { code: [7; 32], answer: DeviceAnswer::Refused });
-        assert_eq!(refused(&mut bench, RedeemDevice { id, client }), "grant_invalid");
-        let late = request(&mut bench, client, 8);
-        bench.pass_millis(DEVICE_MILLIS);
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let id = request(&mut harness, client, 7);
+        harness.ok(AnswerDevice { code: [7; 32], answer: DeviceAnswer::Refused });
+        assert_eq!(refused(&mut harness, RedeemDevice { id, client }), "grant_invalid");
+        let late = request(&mut harness, client, 8);
+        harness.pass_millis(DEVICE_MILLIS);
         let answer = DeviceAnswer::Refused;
-        assert_eq!(refused(&mut bench, AnswerDevice { code: [8; 32], answer }), "grant_invalid");
-        assert_eq!(refused(&mut bench, RedeemDevice { id: late, client }), "grant_invalid");
-        request(&mut bench, client, 9);
-        assert_eq!(bench.view().scan::<DeviceRequests>(Span::all()).count(), 1, "old ones go");
-        assert_eq!(bench.view().scan::<DeviceRequestsByCode>(Span::all()).count(), 1);
+        assert_eq!(refused(&mut harness, AnswerDevice { code: [8; 32], answer }), "grant_invalid");
+        assert_eq!(refused(&mut harness, RedeemDevice { id: late, client }), "grant_invalid");
+        request(&mut harness, client, 9);
+        assert_eq!(harness.view().scan::<DeviceRequests>(Span::all()).count(), 1, "old ones go");
+        assert_eq!(harness.view().scan::<DeviceRequestsByCode>(Span::all()).count(), 1);
     }
 
     #[test]
     fn a_sign_out_ends_what_a_device_has_not_fetched_yet() {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let customer = create_customer(&mut bench, None, "ada@example.com");
-        let id = request(&mut bench, client, 7);
-        let (person, signed_in_at) = (Person::Customer(customer), bench.now());
-        bench.ok(AnswerDevice { code: [7; 32], answer: DeviceAnswer::Allowed { person, signed_in_at } });
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let customer = create_customer(&mut harness, None, "ada@example.com");
+        let id = request(&mut harness, client, 7);
+        let (person, signed_in_at) = (Person::Customer(customer), harness.now());
+        harness.ok(AnswerDevice { code: [7; 32], answer: DeviceAnswer::Allowed { person, signed_in_at } });
         let personal = personal("other@example.com");
-        bench.ok(UpdateCustomer { id: customer, client: None, if_revision: 1, personal });
-        assert_eq!(refused(&mut bench, RedeemDevice { id, client }), "grant_invalid");
+        harness.ok(UpdateCustomer { id: customer, client: None, if_revision: 1, personal });
+        assert_eq!(refused(&mut harness, RedeemDevice { id, client }), "grant_invalid");
     }
 }

@@ -7,7 +7,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::{ClientId, GrantId};
 use crate::oauth::misuse::tell_owner;
-use crate::oauth::{Grants, KEPT_MILLIS, MOST_MILLIS, Outcome, REPEAT_MILLIS, registered};
+use crate::oauth::{Grants, KEPT_MILLIS, MAX_MILLIS, Outcome, REPEAT_MILLIS, registered};
 use crate::rejection::{Halt, Rejection};
 
 /// Exchanges a refresh token for the next one. `node/shop/src/oauth/mod.rs` describes the numbers.
@@ -32,7 +32,7 @@ impl Execute for RotateGrant {
             // A restored backup may have an older number than the app.
             grant.number = self.number.saturating_add(1);
             grant.refreshed_at = ctx.now;
-            let last = self.id.created_at().plus_millis(MOST_MILLIS);
+            let last = self.id.created_at().plus_millis(MAX_MILLIS);
             grant.expires_at = ctx.now.plus_millis(KEPT_MILLIS).min(last);
             ctx.tx.put::<Grants>(&self.id, &grant)?;
         } else if self.number + 1 < grant.number || ctx.now.since(grant.refreshed_at) >= REPEAT_MILLIS {
@@ -57,83 +57,83 @@ mod tests {
     use super::RotateGrant;
     use crate::ids::{ClientId, GrantId};
     use crate::oauth::commands::fixtures::{code, create_app, grant_bench, granted, web_app};
-    use crate::oauth::{KEPT_MILLIS, MOST_MILLIS, Outcome, Person, REPEAT_MILLIS, grant, misuse_notices};
-    use crate::testing::Bench;
+    use crate::oauth::{KEPT_MILLIS, MAX_MILLIS, Outcome, Person, REPEAT_MILLIS, grant, misuse_notices};
+    use crate::testing::Harness;
     use crate::user::RevokeClient;
     use crate::user::commands::fixtures::create_customer;
 
-    fn opened() -> (Bench, GrantId, ClientId) {
-        let mut bench = grant_bench();
-        let client = create_app(&mut bench, web_app());
-        let person = Person::Customer(create_customer(&mut bench, None, "ada@example.com"));
-        let (id, _) = granted(bench.ok(code(&bench, 1, client, person)));
-        (bench, id, client)
+    fn opened() -> (Harness, GrantId, ClientId) {
+        let mut harness = grant_bench();
+        let client = create_app(&mut harness, web_app());
+        let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
+        let (id, _) = granted(harness.ok(code(&harness, 1, client, person)));
+        (harness, id, client)
     }
 
     #[test]
     fn the_token_before_the_newest_gives_the_same_successor_for_a_while() {
-        let (mut bench, id, client) = opened();
+        let (mut harness, id, client) = opened();
         let show = |number| RotateGrant { id, client, number };
         let number = |outcome| granted(outcome).1.number;
-        assert_eq!(number(bench.ok(show(1))), 2);
-        let before = bench.store.digest();
-        assert_eq!(number(bench.ok(show(1))), 2, "a lost answer");
-        assert_eq!(bench.store.digest(), before);
-        assert_eq!(number(bench.ok(show(2))), 3);
-        assert_eq!(number(bench.ok(show(2))), 3);
-        bench.pass_millis(REPEAT_MILLIS);
-        assert_eq!(bench.ok(show(2)), Outcome::Misused.into());
-        assert_eq!(bench.refused(show(3)).code.as_str(), "grant_invalid", "the whole family has ended");
-        assert_eq!(bench.event_kinds().last().unwrap(), "shopnode.grant.misused.v1");
+        assert_eq!(number(harness.ok(show(1))), 2);
+        let before = harness.store.digest();
+        assert_eq!(number(harness.ok(show(1))), 2, "a lost answer");
+        assert_eq!(harness.store.digest(), before);
+        assert_eq!(number(harness.ok(show(2))), 3);
+        assert_eq!(number(harness.ok(show(2))), 3);
+        harness.pass_millis(REPEAT_MILLIS);
+        assert_eq!(harness.ok(show(2)), Outcome::Misused.into());
+        assert_eq!(harness.refused(show(3)).code.as_str(), "grant_invalid", "the whole family has ended");
+        assert_eq!(harness.event_kinds().last().unwrap(), "shopnode.grant.misused.v1");
     }
 
     #[test]
     fn an_older_token_ends_the_grant_at_once() {
-        let (mut bench, id, client) = opened();
+        let (mut harness, id, client) = opened();
         for number in 1..=2 {
-            bench.ok(RotateGrant { id, client, number });
+            harness.ok(RotateGrant { id, client, number });
         }
-        assert_eq!(bench.ok(RotateGrant { id, client, number: 1 }), Outcome::Misused.into());
-        assert_eq!(grant(&bench.view(), id, bench.now()).unwrap(), None);
-        bench.refused(RotateGrant { id, client, number: 1 });
-        let notices = misuse_notices(&bench.view(), 9).unwrap();
+        assert_eq!(harness.ok(RotateGrant { id, client, number: 1 }), Outcome::Misused.into());
+        assert_eq!(grant(&harness.view(), id, harness.now()).unwrap(), None);
+        harness.refused(RotateGrant { id, client, number: 1 });
+        let notices = misuse_notices(&harness.view(), 9).unwrap();
         assert_eq!(notices.len(), 1, "the owner gets one mail");
         assert_eq!(notices[0].1.client, client);
 
         // A shop without a mail server does not collect them.
-        bench.pass_millis(notices[0].1.expires_at.since(bench.now()));
-        let second = code(&bench, 2, client, notices[0].1.person);
-        let (id, _) = granted(bench.ok(second));
+        harness.pass_millis(notices[0].1.expires_at.since(harness.now()));
+        let second = code(&harness, 2, client, notices[0].1.person);
+        let (id, _) = granted(harness.ok(second));
         for number in 1..=2 {
-            bench.ok(RotateGrant { id, client, number });
+            harness.ok(RotateGrant { id, client, number });
         }
-        bench.ok(RotateGrant { id, client, number: 1 });
-        assert_eq!(misuse_notices(&bench.view(), 9).unwrap().len(), 1);
+        harness.ok(RotateGrant { id, client, number: 1 });
+        assert_eq!(misuse_notices(&harness.view(), 9).unwrap().len(), 1);
     }
 
     #[test]
     fn a_token_is_its_app_s_and_ends_with_it() {
-        let (mut bench, id, client) = opened();
-        let other = create_app(&mut bench, web_app());
+        let (mut harness, id, client) = opened();
+        let other = create_app(&mut harness, web_app());
         assert_eq!(
-            bench.refused(RotateGrant { id, client: other, number: 1 }).code.as_str(),
+            harness.refused(RotateGrant { id, client: other, number: 1 }).code.as_str(),
             "grant_invalid"
         );
-        bench.ok(RevokeClient { id: client });
-        assert_eq!(bench.refused(RotateGrant { id, client, number: 1 }).code.as_str(), "grant_invalid");
+        harness.ok(RevokeClient { id: client });
+        assert_eq!(harness.refused(RotateGrant { id, client, number: 1 }).code.as_str(), "grant_invalid");
     }
 
     #[test]
     fn a_grant_that_is_used_lasts_a_year_at_most() {
-        let (mut bench, id, client) = opened();
+        let (mut harness, id, client) = opened();
         let mut passed = 0;
         for number in 1.. {
-            bench.pass_millis(KEPT_MILLIS - 1_000);
+            harness.pass_millis(KEPT_MILLIS - 1_000);
             passed += KEPT_MILLIS - 1_000;
-            match bench.run(RotateGrant { id, client, number }) {
-                Ok(_) => assert!(passed < MOST_MILLIS),
+            match harness.run(RotateGrant { id, client, number }) {
+                Ok(_) => assert!(passed < MAX_MILLIS),
                 Err(refused) => {
-                    assert!(passed >= MOST_MILLIS, "{refused:?}");
+                    assert!(passed >= MAX_MILLIS, "{refused:?}");
                     return;
                 }
             }

@@ -55,31 +55,31 @@ mod tests {
 
     #[test]
     fn a_client_becomes_an_app_and_changes_as_one() {
-        let mut bench = grant_bench();
-        let client = create_client(&mut bench, Scopes::of(&[Scope::OpenId, Scope::OrdersRead]));
-        assert_eq!(registered(&bench.view(), client).unwrap(), None);
-        bench.ok(SetApp { client, app: web_app() });
-        let found = registered(&bench.view(), client).unwrap().unwrap();
+        let mut harness = grant_bench();
+        let client = create_client(&mut harness, Scopes::of(&[Scope::OpenId, Scope::OrdersRead]));
+        assert_eq!(registered(&harness.view(), client).unwrap(), None);
+        harness.ok(SetApp { client, app: web_app() });
+        let found = registered(&harness.view(), client).unwrap().unwrap();
         assert_eq!((found.scopes, found.app), (Scopes::of(&[Scope::OpenId]), web_app()));
-        bench.ok(SetApp { client, app: web_app() });
+        harness.ok(SetApp { client, app: web_app() });
         let for_staff = App { audience: Audience::Staff, ..web_app() };
-        assert_eq!(bench.refused(SetApp { client, app: for_staff }).errors[0].pointer, "/audience");
-        assert_eq!(bench.event_kinds(), ["shopnode.client.created.v1", "shopnode.app.changed.v1"]);
+        assert_eq!(harness.refused(SetApp { client, app: for_staff }).errors[0].pointer, "/audience");
+        assert_eq!(harness.event_kinds(), ["shopnode.client.created.v1", "shopnode.app.changed.v1"]);
 
-        bench.ok(RevokeClient { id: client });
-        assert_eq!(registered(&bench.view(), client).unwrap(), None);
+        harness.ok(RevokeClient { id: client });
+        assert_eq!(registered(&harness.view(), client).unwrap(), None);
         let code = |refused: crate::Rejection| refused.code.as_str();
-        assert_eq!(code(bench.refused(SetApp { client, app: web_app() })), "conflict");
+        assert_eq!(code(harness.refused(SetApp { client, app: web_app() })), "conflict");
         let nobody = ClientId([9; 16]);
-        assert_eq!(code(bench.refused(SetApp { client: nobody, app: web_app() })), "not_found");
+        assert_eq!(code(harness.refused(SetApp { client: nobody, app: web_app() })), "not_found");
     }
 
     #[test]
     fn an_app_without_a_secret_stays_public() {
-        let mut bench = grant_bench();
+        let mut harness = grant_bench();
         let public = App { is_public: true, ..web_app() };
-        let client = create_app(&mut bench, public.clone());
-        bench.ok(SetApp { client, app: App { redirect_uris: Vec::new(), ..public } });
-        assert_eq!(bench.refused(SetApp { client, app: web_app() }).code.as_str(), "conflict");
+        let client = create_app(&mut harness, public.clone());
+        harness.ok(SetApp { client, app: App { redirect_uris: Vec::new(), ..public } });
+        assert_eq!(harness.refused(SetApp { client, app: web_app() }).code.as_str(), "conflict");
     }
 }

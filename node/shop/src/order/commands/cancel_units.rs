@@ -111,7 +111,7 @@ mod tests {
 
     fn desk() -> Desk {
         let mut desk = Desk::new();
-        desk.bench.active_version = 8;
+        desk.harness.active_version = 8;
         desk
     }
 
@@ -132,29 +132,29 @@ mod tests {
     fn what_broke_in_the_house_is_canceled_and_given_back_and_the_order_is_complete() {
         let mut desk = desk();
         let order = desk.place(lines(&[("TEA-1", 3), ("POT-1", 1)]));
-        assert_eq!(desk.bench.refused(cancel(order, &[])).code, Code::Conflict);
+        assert_eq!(desk.harness.refused(cancel(order, &[])).code, Code::Conflict);
         desk.pay(order);
-        desk.bench.ok(ship(order, &[(0, 2), (1, 1)]));
-        let whole = desk.bench.refused(CancelOrder { order, caller: Caller::Staff });
+        desk.harness.ok(ship(order, &[(0, 2), (1, 1)]));
+        let whole = desk.harness.refused(CancelOrder { order, caller: Caller::Staff });
         assert!(whole.detail.contains(&format!("`shopctl order cancel {order} --rest`")), "{whole:?}");
         for wrong in [&[(0, 2)][..], &[(0, 0)], &[(1, 1)], &[(2, 1)], &[(0, 1), (0, 1)]] {
-            assert_eq!(desk.bench.refused(cancel(order, wrong)).code, Code::InvalidValue, "{wrong:?}");
+            assert_eq!(desk.harness.refused(cancel(order, wrong)).code, Code::InvalidValue, "{wrong:?}");
         }
 
-        desk.bench.ok(cancel(order, &[]));
+        desk.harness.ok(cancel(order, &[]));
         let done = desk.order(order);
         assert_eq!((done.status, done.fulfilment_status()), (Status::Completed, FulfilmentStatus::Fulfilled));
         assert_eq!(done.lines.iter().map(|line| done.canceled_units(line)).collect::<Vec<_>>(), [1, 0]);
         assert_eq!((done.lines[0].total, done.totals.total), (2 * 999, 2 * 999 + 4500));
         assert_eq!(refunds(&desk, order), [(999, RefundCause::UnitsCanceled)]);
         assert_eq!(desk.levels("TEA-1"), Levels::new(8, 0, 0));
-        desk.bench.ok(AdjustStock {
+        desk.harness.ok(AdjustStock {
             sku: sku("TEA-1"),
             location: None,
             by: -1,
             reason: Some("broken".into()),
         });
-        assert_eq!(desk.bench.refused(cancel(order, &[])).code, Code::Conflict);
+        assert_eq!(desk.harness.refused(cancel(order, &[])).code, Code::Conflict);
     }
 
     #[test]
@@ -162,11 +162,11 @@ mod tests {
         let mut desk = desk();
         let order = desk.place(lines(&[("TEA-1", 3), ("POT-1", 1)]));
         desk.pay(order);
-        desk.bench.ok(cancel(order, &[(0, 1), (1, 1)]));
+        desk.harness.ok(cancel(order, &[(0, 1), (1, 1)]));
         let left = desk.order(order);
         assert_eq!((left.status, left.totals.total, left.lines[1].total), (Status::Open, 2 * 999, 0));
         assert_eq!((desk.levels("TEA-1").committed, desk.levels("POT-1").committed), (2, 0));
-        desk.bench.ok(ship(order, &[]));
+        desk.harness.ok(ship(order, &[]));
         assert_eq!(desk.order(order).fulfilments[0].lines, [(0, 2)]);
         assert_eq!(desk.order(order).status, Status::Completed);
         assert_eq!(refunds(&desk, order), [(999 + 4500, RefundCause::UnitsCanceled)]);
@@ -178,9 +178,9 @@ mod tests {
         let order = desk.place(lines(&[("TEA-1", 3)]));
         desk.pay(order);
         let priced = |desk: &Desk| desk.order(order).priced_units(&desk.order(order).lines[0]);
-        desk.bench.ok(cancel(order, &[(0, 1)]));
+        desk.harness.ok(cancel(order, &[(0, 1)]));
         assert_eq!(priced(&desk), 2);
-        desk.bench.ok(cancel(order, &[(0, 2)]));
+        desk.harness.ok(cancel(order, &[(0, 2)]));
         assert_eq!(priced(&desk), 2, "as it was when it was canceled");
         assert_eq!(
             (desk.order(order).status, desk.levels("TEA-1")),
@@ -195,12 +195,12 @@ mod tests {
         let mut desk = desk();
         let order = desk.place(lines(&[("TEA-1", 3)]));
         desk.pay(order);
-        desk.bench.ok(ship(order, &[(0, 1)]));
+        desk.harness.ok(ship(order, &[(0, 1)]));
         let payment = PaymentId::of(order, 1);
-        desk.bench.ok(RequestRefund { payment, amount: Some(999 + 99) });
-        desk.bench.ok(cancel(order, &[(0, 1)]));
+        desk.harness.ok(RequestRefund { payment, amount: Some(999 + 99) });
+        desk.harness.ok(cancel(order, &[(0, 1)]));
         assert_eq!(refunds(&desk, order), [(1098, RefundCause::Requested)]);
-        desk.bench.ok(cancel(order, &[(0, 1)]));
+        desk.harness.ok(cancel(order, &[(0, 1)]));
         let expected = [(1098, RefundCause::Requested), (900, RefundCause::UnitsCanceled)];
         assert_eq!(refunds(&desk, order), expected);
     }
@@ -210,9 +210,9 @@ mod tests {
         let mut desk = desk();
         let order = desk.place(lines(&[("TEA-1", 3)]));
         desk.pay(order);
-        desk.bench.ok(cancel(order, &[(0, 1)]));
+        desk.harness.ok(cancel(order, &[(0, 1)]));
         desk.observe(refund_report(RefundId::of(order, 1), RefundStatus::Failed, 999), Source::Webhook);
-        desk.bench.ok(CancelOrder { order, caller: Caller::Staff });
+        desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
         assert_eq!(desk.order(order).refunding(), 3 * 999);
     }
 
@@ -225,10 +225,10 @@ mod tests {
         (choice.provider, choice.method) = (Provider::Manual, String::new());
         command.payment = Some(choice);
         let order = desk.place(command);
-        desk.bench.ok(ship(order, &[(0, 2)]));
-        desk.bench.ok(cancel(order, &[]));
+        desk.harness.ok(ship(order, &[(0, 2)]));
+        desk.harness.ok(cancel(order, &[]));
         assert_eq!((desk.order(order).status, desk.order(order).attempts[0].amount), (Status::Open, 2 * 999));
-        desk.bench.ok(MarkPaid { order });
+        desk.harness.ok(MarkPaid { order });
         let paid = desk.order(order);
         assert_eq!((paid.status, paid.captured(), paid.refunds.len()), (Status::Completed, 2 * 999, 0));
     }
@@ -242,11 +242,11 @@ mod tests {
         let payment = PaymentId::of(order, 1);
         desk.send(payment, Operation::Authorize, 1);
         desk.see(payment, PaymentStatus::Authorized);
-        desk.bench.ok(cancel(order, &[(0, 1)]));
+        desk.harness.ok(cancel(order, &[(0, 1)]));
         assert_eq!(refunds(&desk, order), []);
-        desk.bench.ok(RequestCapture { payment, amount: None });
+        desk.harness.ok(RequestCapture { payment, amount: None });
         let attempt = desk.order(order).attempts[0].clone();
         assert_eq!((attempt.state, attempt.intent), (State::Authorized, Some(Intent::Capture(2 * 999))));
-        assert_eq!(desk.bench.refused(cancel(order, &[(0, 1)])).code, Code::PaymentInProgress);
+        assert_eq!(desk.harness.refused(cancel(order, &[(0, 1)])).code, Code::PaymentInProgress);
     }
 }

@@ -76,45 +76,47 @@ mod tests {
     use crate::user::commands::fixtures::create_customer;
 
     fn own(desk: &Desk, customer: CustomerId) -> Vec<OrderId> {
-        let found = list_of_owner(&desk.bench.view(), None, Some(customer), false, None, 9).unwrap();
+        let found = list_of_owner(&desk.harness.view(), None, Some(customer), false, None, 9).unwrap();
         found.items.into_iter().map(|(id, _)| id).collect()
     }
 
     #[test]
     fn an_order_goes_to_its_address_or_to_its_token_and_stays_there() {
         let mut desk = Desk::new();
-        desk.bench.active_version = 8;
+        desk.harness.active_version = 8;
         let order = desk.place(lines(&[("TEA-1", 1)]));
         let address = desk.order(order).personal.unwrap().into_inner().email;
-        let ada = create_customer(&mut desk.bench, None, &address);
-        let eve = create_customer(&mut desk.bench, None, "eve@example.com");
+        let ada = create_customer(&mut desk.harness, None, &address);
+        let eve = create_customer(&mut desk.harness, None, "eve@example.com");
         let claim = |customer, has_token| ClaimOrder { order, customer, has_token };
-        assert_eq!(desk.bench.refused(claim(eve, false)).code.as_str(), "not_found");
-        desk.bench.ok(claim(ada, false));
-        desk.bench.ok(claim(ada, false));
+        assert_eq!(desk.harness.refused(claim(eve, false)).code.as_str(), "not_found");
+        desk.harness.ok(claim(ada, false));
+        desk.harness.ok(claim(ada, false));
         assert_eq!(desk.order(order).revision, 2);
-        assert_eq!(desk.bench.refused(claim(eve, true)).code.as_str(), "not_found", "it is ada's now");
+        assert_eq!(desk.harness.refused(claim(eve, true)).code.as_str(), "not_found", "it is ada's now");
         assert_eq!((own(&desk, ada), own(&desk, eve)), (vec![order], vec![]));
 
         let given = desk.place(lines(&[("TEA-1", 1)]));
-        desk.bench.ok(ClaimOrder { order: given, customer: eve, has_token: true });
+        desk.harness.ok(ClaimOrder { order: given, customer: eve, has_token: true });
         assert_eq!(own(&desk, eve), [given]);
-        desk.bench.ok(EraseCustomer { id: eve, client: None, orders_after: None });
+        desk.harness.ok(EraseCustomer { id: eve, client: None, orders_after: None });
         assert!(desk.order(given).personal.is_none(), "what was claimed is erased with the customer");
         let late = desk.place(lines(&[("TEA-1", 1)]));
         let refused = ClaimOrder { order: late, customer: eve, has_token: true };
-        assert_eq!(desk.bench.refused(refused).code.as_str(), "not_found");
+        assert_eq!(desk.harness.refused(refused).code.as_str(), "not_found");
     }
 
     #[test]
     fn an_order_of_a_client_is_the_client_s() {
         let mut desk = Desk::new();
-        desk.bench.active_version = 8;
-        let owner =
-            Some(crate::user::commands::fixtures::create_client(&mut desk.bench, crate::user::Scopes::EVERY));
+        desk.harness.active_version = 8;
+        let owner = Some(crate::user::commands::fixtures::create_client(
+            &mut desk.harness,
+            crate::user::Scopes::EVERY,
+        ));
         let order = desk.place(PlaceOrder { owner, ..lines(&[("TEA-1", 1)]) });
-        let customer = create_customer(&mut desk.bench, None, "eve@example.com");
-        let refused = desk.bench.refused(ClaimOrder { order, customer, has_token: true });
+        let customer = create_customer(&mut desk.harness, None, "eve@example.com");
+        let refused = desk.harness.refused(ClaimOrder { order, customer, has_token: true });
         assert_eq!(refused.code.as_str(), "not_found");
     }
 }

@@ -81,18 +81,18 @@ mod tests {
     #[test]
     fn address_and_postal_code_have_to_be_right_together() {
         let mut desk = Desk::new();
-        desk.bench.active_version = 8;
+        desk.harness.active_version = 8;
         let (first, elsewhere) = (desk.place(to("SW1A 1AA")), desk.place(to("E1 6AN")));
         let without = desk.place(lines(&[("TEA-1", 1)]));
-        let ada = create_customer(&mut desk.bench, None, "ada@example.com");
-        let eve = create_customer(&mut desk.bench, None, "eve@example.com");
+        let ada = create_customer(&mut desk.harness, None, "ada@example.com");
+        let eve = create_customer(&mut desk.harness, None, "eve@example.com");
         let claim = |customer, postal_code: &str| ClaimByPostalCode {
             customer,
             orders: vec![first, elsewhere, first],
             postal_code: Private(postal_code.into()),
         };
         for wrong in [claim(eve, "SW1A 1AA"), claim(ada, "10115"), claim(ada, "")] {
-            assert_eq!(desk.bench.refused(wrong).errors[0].pointer, "/postal_code");
+            assert_eq!(desk.harness.refused(wrong).errors[0].pointer, "/postal_code");
         }
         let claimed = |outcome| match outcome {
             Outcome::Order(order::Outcome::Claimed(claimed)) => {
@@ -100,15 +100,15 @@ mod tests {
             }
             other => panic!("{other:?}"),
         };
-        let outcome = desk.bench.ok(claim(ada, "sw1a1aa"));
+        let outcome = desk.harness.ok(claim(ada, "sw1a1aa"));
         assert_eq!(claimed(outcome), [(first, 1001)]);
         assert_eq!((desk.order(first).customer, desk.order(elsewhere).customer), (Some(ada), None));
-        desk.bench.refused(claim(ada, "SW1A 1AA"));
+        desk.harness.refused(claim(ada, "SW1A 1AA"));
 
         let nothing_to_hide = ClaimByPostalCode { orders: vec![without], ..claim(ada, "") };
-        let outcome = desk.bench.ok(nothing_to_hide);
+        let outcome = desk.harness.ok(nothing_to_hide);
         assert_eq!(claimed(outcome), [(without, 1003)]);
-        let left = unclaimed(&desk.bench.view(), "ada@example.com", None, 9).unwrap();
+        let left = unclaimed(&desk.harness.view(), "ada@example.com", None, 9).unwrap();
         assert_eq!(left.items.iter().map(|(id, _)| *id).collect::<Vec<_>>(), [elsewhere]);
     }
 }

@@ -67,20 +67,20 @@ mod tests {
         let mut desk = Desk::new();
         let order = desk.place(lines(&[("TEA-1", 2)]));
         let expire = || ExpireOrder { fence: fence(), order };
-        assert_eq!(desk.bench.refused(expire()).code, Code::Conflict);
-        desk.bench.pass_millis(30 * 60 * 1_000);
-        desk.bench.ok(expire());
+        assert_eq!(desk.harness.refused(expire()).code, Code::Conflict);
+        desk.harness.pass_millis(30 * 60 * 1_000);
+        desk.harness.ok(expire());
         assert_eq!((desk.order(order).status, desk.levels("TEA-1").held), (Status::Expired, 0));
         assert_eq!(desk.order(order).attempts[0].state, crate::payment::State::Canceled);
-        assert_eq!(desk.bench.ok(expire()), Outcome::Done);
+        assert_eq!(desk.harness.ok(expire()), Outcome::Done);
     }
 
     #[test]
     fn a_stale_worker_expires_nothing() {
         let mut desk = Desk::new();
         let order = desk.place(lines(&[("TEA-1", 2)]));
-        desk.bench.pass_millis(30 * 60 * 1_000);
+        desk.harness.pass_millis(30 * 60 * 1_000);
         let fence = crate::lease::Fence { epoch: 0, ..fence() };
-        assert_eq!(desk.bench.refused(ExpireOrder { fence, order }).code, Code::StaleEpoch);
+        assert_eq!(desk.harness.refused(ExpireOrder { fence, order }).code, Code::StaleEpoch);
     }
 }

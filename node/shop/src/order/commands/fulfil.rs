@@ -123,13 +123,13 @@ mod tests {
         let mut desk = Desk::new();
         let order = desk.place(lines(&[("TEA-1", 2)]));
         let ship = |lines: &[(u8, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
-        assert_eq!(desk.bench.refused(ship(&[])).code, Code::Conflict);
+        assert_eq!(desk.harness.refused(ship(&[])).code, Code::Conflict);
         desk.pay(order);
         for wrong in [&[(0, 3)][..], &[(0, 0)], &[(1, 1)], &[(0, 1), (0, 2)], &[(255, 1)]] {
-            assert_eq!(desk.bench.refused(ship(wrong)).code, Code::InvalidValue, "{wrong:?}");
+            assert_eq!(desk.harness.refused(ship(wrong)).code, Code::InvalidValue, "{wrong:?}");
         }
-        desk.bench.ok(ship(&[(0, 1), (0, 1)]));
-        assert_eq!(desk.bench.refused(ship(&[])).code, Code::Conflict);
+        desk.harness.ok(ship(&[(0, 1), (0, 1)]));
+        assert_eq!(desk.harness.refused(ship(&[])).code, Code::Conflict);
     }
 
     #[test]
@@ -138,17 +138,17 @@ mod tests {
         let order = desk.place(lines(&[("TEA-1", 2)]));
         desk.pay(order);
         for _ in 0..2 {
-            desk.bench.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+            desk.harness.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
         }
         let deliver = |ordinal| DeliverFulfilment { fulfilment: FulfilmentId::of(order, ordinal) };
-        desk.bench.ok(deliver(1));
+        desk.harness.ok(deliver(1));
         assert_eq!(desk.order(order).fulfilment_status(), FulfilmentStatus::Fulfilled);
-        desk.bench.ok(deliver(2));
+        desk.harness.ok(deliver(2));
         assert_eq!(desk.order(order).fulfilment_status(), FulfilmentStatus::Delivered);
-        let before = desk.bench.store.digest();
-        desk.bench.ok(deliver(2));
-        assert_eq!(desk.bench.store.digest(), before);
-        assert_eq!(desk.bench.refused(deliver(3)).code, Code::NotFound);
-        assert_eq!(desk.bench.refused(deliver(0)).code, Code::NotFound);
+        let before = desk.harness.store.digest();
+        desk.harness.ok(deliver(2));
+        assert_eq!(desk.harness.store.digest(), before);
+        assert_eq!(desk.harness.refused(deliver(3)).code, Code::NotFound);
+        assert_eq!(desk.harness.refused(deliver(0)).code, Code::NotFound);
     }
 }

@@ -11,7 +11,7 @@ use crate::payment::IndexProgress;
 use crate::rejection::Halt;
 
 /// The maximum number of orders of one step.
-const MOST_ORDERS: usize = 150;
+const MAX_ORDERS: usize = 150;
 
 /// Adds older orders to the index of guests' orders, one step at a time. Each step begins where the last one ended. Once all
 /// orders are read, the command changes nothing.
@@ -30,7 +30,7 @@ impl Execute for IndexGuestOrders {
             Some(IndexProgress::UpTo(last)) => Span::after(&last),
             Some(IndexProgress::Complete) => return Ok(Outcome::Done),
         };
-        let most = (self.orders as usize).clamp(1, MOST_ORDERS);
+        let most = (self.orders as usize).clamp(1, MAX_ORDERS);
         let step = ctx.tx.scan(span).take(most).collect::<Result<Vec<_>, _>>()?;
         for (id, order) in &step {
             relist(ctx, *id, None, listed_under(order))?;
@@ -58,7 +58,7 @@ mod tests {
     use crate::user::commands::fixtures::create_customer;
 
     fn found(desk: &Desk, email: &str) -> Vec<OrderId> {
-        let found = unclaimed(&desk.bench.view(), email, None, 9).unwrap();
+        let found = unclaimed(&desk.harness.view(), email, None, 9).unwrap();
         found.items.into_iter().map(|(id, _)| id).collect()
     }
 
@@ -66,29 +66,29 @@ mod tests {
     fn guests_orders_are_found_by_their_address_also_those_from_before_the_index() {
         let mut desk = Desk::new();
         let (old, erased) = (desk.place(lines(&[("TEA-1", 1)])), desk.place(lines(&[("TEA-1", 1)])));
-        let ada = create_customer(&mut desk.bench, None, "ada@example.com");
+        let ada = create_customer(&mut desk.harness, None, "ada@example.com");
         desk.place(PlaceOrder { customer: Some(ada), ..lines(&[("TEA-1", 1)]) });
-        assert_eq!(desk.bench.view().scan::<GuestOrders>(Span::all()).count(), 0);
+        assert_eq!(desk.harness.view().scan::<GuestOrders>(Span::all()).count(), 0);
 
-        desk.bench.active_version = 8;
+        desk.harness.active_version = 8;
         let new = desk.place(lines(&[("TEA-1", 1)]));
         let mut others = lines(&[("TEA-1", 1)]);
         let Private(personal) = &mut others.personal;
         personal.email = "eve@example.com".into();
         let of_eve = desk.place(others);
         assert_eq!(found(&desk, "ada@example.com"), [new]);
-        desk.bench.ok(EraseOrders { orders: vec![erased] });
+        desk.harness.ok(EraseOrders { orders: vec![erased] });
         for _ in 0..6 {
-            assert!(!guest_orders_are_indexed(&desk.bench.view()).unwrap());
-            desk.bench.ok(IndexGuestOrders { fence: fence(), orders: 1 });
+            assert!(!guest_orders_are_indexed(&desk.harness.view()).unwrap());
+            desk.harness.ok(IndexGuestOrders { fence: fence(), orders: 1 });
         }
-        assert!(guest_orders_are_indexed(&desk.bench.view()).unwrap());
+        assert!(guest_orders_are_indexed(&desk.harness.view()).unwrap());
         assert_eq!(found(&desk, "ada@example.com"), [new, old]);
         assert_eq!(found(&desk, "eve@example.com"), [of_eve]);
 
-        desk.bench.ok(CancelOrder { order: old, caller: crate::actor::Caller::Staff });
+        desk.harness.ok(CancelOrder { order: old, caller: crate::actor::Caller::Staff });
         assert_eq!(found(&desk, "ada@example.com"), [new, old]);
-        desk.bench.ok(EraseOrders { orders: vec![old, new, of_eve] });
-        assert_eq!(desk.bench.view().scan::<GuestOrders>(Span::all()).count(), 0, "no hash is left");
+        desk.harness.ok(EraseOrders { orders: vec![old, new, of_eve] });
+        assert_eq!(desk.harness.view().scan::<GuestOrders>(Span::all()).count(), 0, "no hash is left");
     }
 }

@@ -15,8 +15,8 @@ use crate::money::{Currency, Money};
 use crate::order::guest_orders::list_new;
 use crate::order::record::Draft;
 use crate::order::{
-    self, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, Personal,
-    Placed, Status, Told,
+    self, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer, OrdersByStatus,
+    Personal, Placed, Status,
 };
 use crate::outcome::Outcome;
 use crate::payment::{self, Choice, Provider, gift_card, pay_later};
@@ -326,7 +326,7 @@ fn emit_placed(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order, certain: bool)
         customer_id: order.customer,
     })));
     if certain {
-        let told = Told { order_id: id, number: order.number };
+        let told = OrderChanged { order_id: id, number: order.number };
         ctx.emit(Event::Order(order::Event::Confirmed(told)));
     }
 }

@@ -16,7 +16,7 @@ use crate::outcome::Outcome;
 use crate::payment::{CaptureMode, Choice, PaymentsByState, Provider};
 use crate::rejection::Rejection;
 use crate::user::Customer;
-use crate::version::LEVELS;
+use crate::version::VERSIONS;
 
 fn pointers(rejection: &Rejection) -> Vec<&str> {
     rejection.errors.iter().map(|at| at.pointer.as_str()).collect()
@@ -30,7 +30,7 @@ fn expecting(amount: i64, mut command: PlaceOrder) -> PlaceOrder {
 fn cart_of(desk: &mut Desk, wanted: &[(&str, u32)]) -> crate::ids::CartId {
     let items = wanted.iter().map(|(name, quantity)| LineRequest { sku: sku(name), quantity: *quantity });
     let command = CreateCart { owner: None, currency: Currency::EUR, items: items.collect() };
-    match desk.bench.ok(command) {
+    match desk.harness.ok(command) {
         Outcome::Cart(crate::cart::Outcome::Cart(id, _)) => id,
         other => panic!("{other:?}"),
     }
@@ -40,13 +40,13 @@ fn cart_of(desk: &mut Desk, wanted: &[(&str, u32)]) -> crate::ids::CartId {
 fn guards_refuse_in_the_documented_order() {
     let mut desk = Desk::new();
     let hidden = |desk: &mut Desk, hidden: bool| {
-        let mut record = desk.bench.view().get::<Skus>(&sku("POT-1")).unwrap().unwrap();
+        let mut record = desk.harness.view().get::<Skus>(&sku("POT-1")).unwrap().unwrap();
         record.sellable = !hidden;
         desk.write::<Skus>(&sku("POT-1"), &record);
     };
     let cart = cart_of(&mut desk, &[("TEA-1", 99), ("POT-1", 1)]);
     let add = LineRequest { sku: sku("TEA-1"), quantity: 1 };
-    desk.bench.ok(AddItem {
+    desk.harness.ok(AddItem {
         cart,
         caller: crate::actor::Caller::Shopper(None),
         revision: Some(1),
@@ -57,40 +57,40 @@ fn guards_refuse_in_the_documented_order() {
     // Everything is wrong at first, and is corrected step by step.
     let mut command = expecting(1, lines(&[]));
     command.wanted = Wanted::Cart { cart, revision: Some(1) };
-    assert_eq!(desk.bench.refused(command.clone()).code, Code::CartChanged);
+    assert_eq!(desk.harness.refused(command.clone()).code, Code::CartChanged);
     command.wanted = Wanted::Cart { cart, revision: Some(2) };
-    assert_eq!(desk.bench.refused(command.clone()).code, Code::TotalChanged);
+    assert_eq!(desk.harness.refused(command.clone()).code, Code::TotalChanged);
     command = expecting(100 * 999 + 4500, command);
-    let refused = desk.bench.refused(command.clone());
+    let refused = desk.harness.refused(command.clone());
     assert_eq!((refused.code, pointers(&refused)), (Code::SkuNotSellable, vec!["/lines/1"]));
     hidden(&mut desk, false);
-    let refused = desk.bench.refused(command.clone());
+    let refused = desk.harness.refused(command.clone());
     assert_eq!((refused.code, pointers(&refused)), (Code::OutOfStock, vec!["/lines/0"]));
-    desk.bench.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 100, if_on_hand: None });
+    desk.harness.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 100, if_on_hand: None });
     let order = desk.place(command.clone());
 
     // The same command turned the cart into the order.
-    let placed = desk.bench.view().get::<Carts>(&cart).unwrap().unwrap();
+    let placed = desk.harness.view().get::<Carts>(&cart).unwrap().unwrap();
     assert!(matches!(placed.state, crate::cart::State::Placed { order: id, .. } if id == order));
-    assert_eq!(desk.bench.refused(command).code, Code::Conflict);
+    assert_eq!(desk.harness.refused(command).code, Code::Conflict);
 }
 
 #[test]
 fn what_has_no_price_or_is_not_known_cannot_be_sold() {
     let mut desk = Desk::new();
     let mut command = expecting(1, lines(&[("TEA-1", 1), ("NONE-1", 1)]));
-    let refused = desk.bench.refused(command.clone());
+    let refused = desk.harness.refused(command.clone());
     assert_eq!((refused.code, pointers(&refused)), (Code::SkuNotSellable, vec!["/lines/1"]));
     let dollars = "USD".parse().unwrap();
     let line = LineRequest { sku: sku("TEA-1"), quantity: 1 };
     command.wanted = Wanted::Lines { currency: dollars, lines: vec![line] };
-    assert_eq!(desk.bench.refused(command).code, Code::SkuNotSellable);
+    assert_eq!(desk.harness.refused(command).code, Code::SkuNotSellable);
 }
 
 #[test]
 fn demand_is_added_up_over_all_lines() {
     let mut desk = Desk::new();
-    let refused = desk.bench.refused(lines(&[("TEA-1", 6), ("POT-1", 1), ("TEA-1", 5)]));
+    let refused = desk.harness.refused(lines(&[("TEA-1", 6), ("POT-1", 1), ("TEA-1", 5)]));
     assert_eq!((refused.code, pointers(&refused)), (Code::OutOfStock, vec!["/lines/0", "/lines/2"]));
     let order = desk.place(lines(&[("TEA-1", 6), ("TEA-1", 4)]));
     assert_eq!(desk.levels("TEA-1"), Levels::new(10, 10, 0));
@@ -110,7 +110,7 @@ fn the_last_hundred_go_to_a_hundred_orders() {
     }
     let expected: Vec<u64> = (1001..1101).collect();
     assert_eq!(numbers, expected);
-    let left = stock::availability(&desk.bench.view(), &sku("ONE-1")).unwrap().unwrap();
+    let left = stock::availability(&desk.harness.view(), &sku("ONE-1")).unwrap().unwrap();
     assert_eq!((left.units, left.orderable), (0, false));
 }
 
@@ -121,21 +121,21 @@ fn backorders_take_what_is_not_there() {
     assert_eq!(desk.levels("CUP-1"), Levels::new(0, 3, 0));
     desk.pay(order);
     let ship = || crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None };
-    assert_eq!(desk.bench.refused(ship()).code, Code::StockNegative);
-    desk.bench.ok(SetStock { sku: sku("CUP-1"), location: None, on_hand: 5, if_on_hand: None });
-    desk.bench.ok(ship());
+    assert_eq!(desk.harness.refused(ship()).code, Code::StockNegative);
+    desk.harness.ok(SetStock { sku: sku("CUP-1"), location: None, on_hand: 5, if_on_hand: None });
+    desk.harness.ok(ship());
     assert_eq!(desk.levels("CUP-1"), Levels::new(2, 0, 0));
 }
 
 #[test]
 fn locations_are_emptied_in_their_order() {
     let mut desk = Desk::new();
-    let outcome = desk.bench.ok(CreateLocation { name: "Second".into() });
+    let outcome = desk.harness.ok(CreateLocation { name: "Second".into() });
     let Outcome::Inventory(crate::inventory::Outcome::LocationCreated(second)) = outcome else {
         panic!("{outcome:?}")
     };
     let set = SetStock { sku: sku("TEA-1"), location: Some(second.id), on_hand: 7, if_on_hand: None };
-    desk.bench.ok(set);
+    desk.harness.ok(set);
     let order = desk.place(lines(&[("TEA-1", 8), ("TEA-1", 5)]));
     let quantities: Vec<Vec<u32>> = desk
         .order(order)
@@ -145,11 +145,11 @@ fn locations_are_emptied_in_their_order() {
         .collect();
     assert_eq!(quantities, [vec![8], vec![2, 3]]);
     desk.pay(order);
-    desk.bench.ok(crate::order::FulfilOrder { order, lines: vec![(1, 3)], tracking: None });
+    desk.harness.ok(crate::order::FulfilOrder { order, lines: vec![(1, 3)], tracking: None });
     assert_eq!(desk.levels("TEA-1"), Levels::new(8, 0, 8));
-    desk.bench.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
     assert_eq!(desk.levels("TEA-1"), Levels::new(0, 0, 0));
-    assert_eq!(stock::availability(&desk.bench.view(), &sku("TEA-1")).unwrap().unwrap().units, 4);
+    assert_eq!(stock::availability(&desk.harness.view(), &sku("TEA-1")).unwrap().unwrap().units, 4);
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn three_lines_and_a_customer_are_eight_keys() {
     let mut desk = Desk::new();
     let client = ClientId([3; 16]);
     let customer = CustomerId([4; 16]);
-    let now = desk.bench.now();
+    let now = desk.harness.now();
     let record = Customer {
         owner: Some(client),
         created_at: now,
@@ -170,19 +170,19 @@ fn three_lines_and_a_customer_are_eight_keys() {
     let mut command = lines(&[("TEA-1", 1), ("POT-1", 1), ("CUP-1", 1)]);
     command.owner = Some(client);
     command.customer = Some(customer);
-    let before = desk.bench.store.digest();
-    desk.bench.reply(command.clone(), Dedupe::Request).result.unwrap();
-    let after = desk.bench.store.digest();
+    let before = desk.harness.store.digest();
+    desk.harness.reply(command.clone(), Dedupe::Request).result.unwrap();
+    let after = desk.harness.store.digest();
     // The stock rows existed before.
     let changed = after.count() - before.count() + 3;
     assert_eq!(changed, 8);
-    let view = desk.bench.view();
+    let view = desk.harness.view();
     let found = view.scan(Span::<OrdersByCustomer>::prefix(&(Some(client), Some(customer))));
     assert_eq!(found.count(), 1);
 
     drop(view);
     command.owner = None;
-    assert_eq!(desk.bench.refused(command).code, Code::NotFound);
+    assert_eq!(desk.harness.refused(command).code, Code::NotFound);
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn a_free_order_is_open_at_once() {
     let order = desk.place(lines(&[("GIFT-1", 1)]));
     let found = desk.order(order);
     assert_eq!((found.status, found.attempts.len()), (Status::Open, 0));
-    desk.bench.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
     assert_eq!(desk.order(order).status, Status::Completed);
 }
 
@@ -201,7 +201,7 @@ fn totals_that_are_out_of_bounds_are_refused() {
     let mut desk = Desk::new();
     desk.sell("GOLD-1", crate::money::MAX_AMOUNT_MINOR, 10_000, Backorder::Refuse);
     for wanted in [vec![("GOLD-1", 2)], vec![("GOLD-1", 10_000)], vec![("GOLD-1", 1), ("GOLD-1", 1)]] {
-        assert_eq!(desk.bench.refused(lines(&wanted)).code, Code::InvalidValue);
+        assert_eq!(desk.harness.refused(lines(&wanted)).code, Code::InvalidValue);
     }
     desk.place(lines(&[("GOLD-1", 1)]));
 }
@@ -211,24 +211,24 @@ fn bounds_are_checked_again() {
     let mut desk = Desk::new();
     let many = vec![("TEA-1", 1); 101];
     for wanted in [vec![], many, vec![("TEA-1", 0)], vec![("TEA-1", 10_001)]] {
-        assert_eq!(desk.bench.refused(lines(&wanted)).code, Code::InvalidValue);
+        assert_eq!(desk.harness.refused(lines(&wanted)).code, Code::InvalidValue);
     }
 }
 
 #[test]
 fn the_answer_has_nothing_personal_and_the_order_can_forget() {
     let mut desk = Desk::new();
-    let outcome = desk.bench.ok(lines(&[("TEA-1", 1)]));
+    let outcome = desk.harness.ok(lines(&[("TEA-1", 1)]));
     let Outcome::Order(crate::order::Outcome::Order(id, answer)) = outcome else { panic!("{outcome:?}") };
     assert_eq!(answer.personal, None);
-    let stored: Order = desk.bench.view().get::<Orders>(&id).unwrap().unwrap();
+    let stored: Order = desk.harness.view().get::<Orders>(&id).unwrap().unwrap();
     assert_eq!(stored.personal.as_ref().map(|p| p.reveal().email.as_str()), Some("ada@example.com"));
-    assert!(!format!("{stored:?} {:?}", desk.bench.events()).contains("ada"));
-    desk.bench.ok(crate::order::EraseOrders { orders: vec![id] });
+    assert!(!format!("{stored:?} {:?}", desk.harness.events()).contains("ada"));
+    desk.harness.ok(crate::order::EraseOrders { orders: vec![id] });
     assert_eq!(desk.order(id).personal, None);
-    let before = desk.bench.store.digest();
-    desk.bench.ok(crate::order::EraseOrders { orders: vec![id] });
-    assert_eq!(desk.bench.store.digest(), before);
+    let before = desk.harness.store.digest();
+    desk.harness.ok(crate::order::EraseOrders { orders: vec![id] });
+    assert_eq!(desk.harness.store.digest(), before);
 }
 
 /// The list of payments by state adds no writes to the placing of an order.
@@ -236,10 +236,10 @@ fn the_answer_has_nothing_personal_and_the_order_can_forget() {
 fn no_order_is_listed_by_its_payment_when_it_is_placed() {
     let mut desk = Desk::new();
     desk.settings(|settings| settings.manual_payments = true);
-    desk.bench.active_version = LEVELS.most;
+    desk.harness.active_version = VERSIONS.most;
     desk.place(lines(&[("TEA-1", 1), ("POT-1", 1), ("CUP-1", 1)]));
     let mut by_hand = lines(&[("TEA-1", 1)]);
     by_hand.payment = Some(Choice { provider: Provider::Manual, ..card(CaptureMode::Manual) });
     desk.place(by_hand);
-    assert_eq!(desk.bench.view().scan(Span::<PaymentsByState>::all()).count(), 0);
+    assert_eq!(desk.harness.view().scan(Span::<PaymentsByState>::all()).count(), 0);
 }

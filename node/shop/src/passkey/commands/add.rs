@@ -88,44 +88,44 @@ mod tests {
 
     #[test]
     fn a_credential_is_one_person_s_and_a_repetition_adds_nothing() {
-        let mut bench = sign_in_bench();
-        let ada = Owner::Customer(signed_in(&mut bench, 1).0);
-        let eve = Owner::Customer(signed_in(&mut bench, 2).0);
-        let first = added(&mut bench, ada, 1);
-        assert_eq!(added(&mut bench, ada, 1), first);
-        assert_eq!(passkeys_of(&bench.view(), ada).unwrap().len(), 1);
-        assert_eq!(bench.refused(add(eve, 1)).code.as_str(), "already_exists");
+        let mut harness = sign_in_bench();
+        let ada = Owner::Customer(signed_in(&mut harness, 1).0);
+        let eve = Owner::Customer(signed_in(&mut harness, 2).0);
+        let first = added(&mut harness, ada, 1);
+        assert_eq!(added(&mut harness, ada, 1), first);
+        assert_eq!(passkeys_of(&harness.view(), ada).unwrap().len(), 1);
+        assert_eq!(harness.refused(add(eve, 1)).code.as_str(), "already_exists");
         let other_key = AddPasskey { public_key: vec![9], ..add(ada, 1) };
-        assert_eq!(bench.refused(other_key).code.as_str(), "already_exists");
-        let mia = Owner::Staff(joined(&mut bench, 1, "support").0);
-        added(&mut bench, mia, 2);
+        assert_eq!(harness.refused(other_key).code.as_str(), "already_exists");
+        let mia = Owner::Staff(joined(&mut harness, 1, "support").0);
+        added(&mut harness, mia, 2);
         let nobody = Owner::Customer(CustomerId([1; 16]));
-        assert_eq!(bench.refused(add(nobody, 3)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(add(nobody, 3)).code.as_str(), "not_found");
     }
 
     #[test]
     fn a_person_has_a_bounded_number() {
-        let mut bench = sign_in_bench();
-        let ada = Owner::Customer(signed_in(&mut bench, 1).0);
+        let mut harness = sign_in_bench();
+        let ada = Owner::Customer(signed_in(&mut harness, 1).0);
         let ids: Vec<_> =
-            (0..MAX_PASSKEYS as u8).map(|credential| added(&mut bench, ada, credential)).collect();
-        assert_eq!(bench.refused(add(ada, 99)).code.as_str(), "limit_reached");
-        bench.ok(RemovePasskey { owner: ada, id: ids[3] });
-        added(&mut bench, ada, 99);
+            (0..MAX_PASSKEYS as u8).map(|credential| added(&mut harness, ada, credential)).collect();
+        assert_eq!(harness.refused(add(ada, 99)).code.as_str(), "limit_reached");
+        harness.ok(RemovePasskey { owner: ada, id: ids[3] });
+        added(&mut harness, ada, 99);
     }
 
     #[test]
     fn none_outlives_the_account_or_its_address() {
-        let mut bench = sign_in_bench();
-        let (ada, eve) = (signed_in(&mut bench, 1).0, signed_in(&mut bench, 2).0);
+        let mut harness = sign_in_bench();
+        let (ada, eve) = (signed_in(&mut harness, 1).0, signed_in(&mut harness, 2).0);
         for (number, customer) in [(1, ada), (2, eve)] {
-            added(&mut bench, Owner::Customer(customer), number);
+            added(&mut harness, Owner::Customer(customer), number);
         }
         let personal = personal("other@example.com");
-        bench.ok(UpdateCustomer { id: ada, client: None, if_revision: 1, personal });
-        bench.ok(EraseCustomer { id: eve, client: None, orders_after: None });
-        assert_eq!(bench.view().scan::<PasskeysByCredential>(Span::all()).count(), 0);
-        assert_eq!(bench.refused(add(Owner::Customer(eve), 2)).code.as_str(), "not_found");
-        added(&mut bench, Owner::Customer(ada), 2);
+        harness.ok(UpdateCustomer { id: ada, client: None, if_revision: 1, personal });
+        harness.ok(EraseCustomer { id: eve, client: None, orders_after: None });
+        assert_eq!(harness.view().scan::<PasskeysByCredential>(Span::all()).count(), 0);
+        assert_eq!(harness.refused(add(Owner::Customer(eve), 2)).code.as_str(), "not_found");
+        added(&mut harness, Owner::Customer(ada), 2);
     }
 }

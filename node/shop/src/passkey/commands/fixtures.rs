@@ -3,7 +3,7 @@
 use crate::ids::PasskeyId;
 use crate::passkey::{AddPasskey, Assertion, Outcome, Owner};
 use crate::private::Private;
-use crate::testing::Bench;
+use crate::testing::Harness;
 
 /// Returns the command that adds a passkey. A small number replaces the credential's id.
 pub fn add(owner: Owner, credential: u8) -> AddPasskey {
@@ -20,21 +20,27 @@ pub fn add(owner: Owner, credential: u8) -> AddPasskey {
 }
 
 /// Adds a passkey.
-pub fn added(bench: &mut Bench, owner: Owner, credential: u8) -> PasskeyId {
-    match bench.ok(add(owner, credential)) {
+pub fn added(harness: &mut Harness, owner: Owner, credential: u8) -> PasskeyId {
+    match harness.ok(add(owner, credential)) {
         crate::Outcome::Passkey(Outcome::Added { id }) => id,
         other => panic!("{other:?}"),
     }
 }
 
 /// Returns an assertion for a challenge that a node makes now. A small number replaces the challenge.
-pub fn assertion(bench: &Bench, owner: Owner, passkey: PasskeyId, challenge: u8, counter: u32) -> Assertion {
+pub fn assertion(
+    harness: &Harness,
+    owner: Owner,
+    passkey: PasskeyId,
+    challenge: u8,
+    counter: u32,
+) -> Assertion {
     Assertion {
         owner,
         passkey,
         counter,
         is_backed_up: true,
-        challenged_at: bench.now(),
+        challenged_at: harness.now(),
         challenge: [challenge; 32],
     }
 }

@@ -41,20 +41,20 @@ mod tests {
 
     #[test]
     fn a_person_renames_and_removes_only_their_own() {
-        let mut bench = sign_in_bench();
-        let ada = Owner::Customer(signed_in(&mut bench, 1).0);
-        let eve = Owner::Customer(signed_in(&mut bench, 2).0);
-        let id = added(&mut bench, ada, 1);
+        let mut harness = sign_in_bench();
+        let ada = Owner::Customer(signed_in(&mut harness, 1).0);
+        let eve = Owner::Customer(signed_in(&mut harness, 2).0);
+        let id = added(&mut harness, ada, 1);
         let rename = |owner| RenamePasskey { owner, id, name: Private("Key ring".into()) };
-        assert_eq!(bench.refused(rename(eve)).code.as_str(), "not_found");
-        bench.ok(RemovePasskey { owner: eve, id });
-        bench.ok(rename(ada));
-        let kept = passkeys_of(&bench.view(), ada).unwrap();
+        assert_eq!(harness.refused(rename(eve)).code.as_str(), "not_found");
+        harness.ok(RemovePasskey { owner: eve, id });
+        harness.ok(rename(ada));
+        let kept = passkeys_of(&harness.view(), ada).unwrap();
         assert_eq!((kept.len(), kept[0].1.name.reveal().as_str()), (1, "Key ring"));
-        bench.ok(RemovePasskey { owner: ada, id });
-        bench.ok(RemovePasskey { owner: ada, id });
-        assert_eq!(bench.refused(rename(ada)).code.as_str(), "not_found");
-        let kinds = bench.event_kinds();
+        harness.ok(RemovePasskey { owner: ada, id });
+        harness.ok(RemovePasskey { owner: ada, id });
+        assert_eq!(harness.refused(rename(ada)).code.as_str(), "not_found");
+        let kinds = harness.event_kinds();
         assert_eq!(kinds[kinds.len() - 2..], ["shopnode.passkey.added.v1", "shopnode.passkey.removed.v1"]);
     }
 }

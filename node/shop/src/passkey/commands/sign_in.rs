@@ -53,7 +53,7 @@ mod tests {
     };
     use crate::private::Private;
     use crate::staff::commands::fixtures::joined;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{sign_in_bench, signed_in};
     use crate::user::{self, EndSessions, WhichSessions, sessions_of};
 
@@ -63,88 +63,88 @@ mod tests {
         SignInWithPasskey { assertion, user_agent: Private("Browser".into()) }
     }
 
-    fn opened(bench: &mut Bench, assertion: Assertion) -> SessionId {
-        match bench.ok(command(assertion)) {
+    fn opened(harness: &mut Harness, assertion: Assertion) -> SessionId {
+        match harness.ok(command(assertion)) {
             crate::Outcome::User(user::Outcome::SignedIn { session, .. }) => session,
             other => panic!("{other:?}"),
         }
     }
 
-    fn refused(bench: &mut Bench, assertion: Assertion) {
-        assert_eq!(bench.refused(command(assertion)).code.as_str(), "passkey_refused");
+    fn refused(harness: &mut Harness, assertion: Assertion) {
+        assert_eq!(harness.refused(command(assertion)).code.as_str(), "passkey_refused");
     }
 
-    fn passkey(bench: &Bench, owner: Owner) -> Passkey {
-        passkeys_of(&bench.view(), owner).unwrap().remove(0).1
+    fn passkey(harness: &Harness, owner: Owner) -> Passkey {
+        passkeys_of(&harness.view(), owner).unwrap().remove(0).1
     }
 
     #[test]
     fn an_assertion_opens_one_session_however_often_it_comes() {
-        let mut bench = sign_in_bench();
-        let (ada, by_code) = signed_in(&mut bench, 1);
+        let mut harness = sign_in_bench();
+        let (ada, by_code) = signed_in(&mut harness, 1);
         let owner = Owner::Customer(ada);
-        let id = added(&mut bench, owner, 1);
-        let first = assertion(&bench, owner, id, 1, 0);
-        let session = opened(&mut bench, first.clone());
-        assert_eq!(opened(&mut bench, first.clone()), session);
-        assert_eq!(sessions_of(&bench.view(), ada).unwrap().len(), 2);
-        let second = assertion(&bench, owner, id, 2, 0);
-        assert!(![session, by_code].contains(&opened(&mut bench, second)));
+        let id = added(&mut harness, owner, 1);
+        let first = assertion(&harness, owner, id, 1, 0);
+        let session = opened(&mut harness, first.clone());
+        assert_eq!(opened(&mut harness, first.clone()), session);
+        assert_eq!(sessions_of(&harness.view(), ada).unwrap().len(), 2);
+        let second = assertion(&harness, owner, id, 2, 0);
+        assert!(![session, by_code].contains(&opened(&mut harness, second)));
 
-        bench.ok(EndSessions { customer: ada, which: WhichSessions::One(session) });
-        refused(&mut bench, first);
+        harness.ok(EndSessions { customer: ada, which: WhichSessions::One(session) });
+        refused(&mut harness, first);
     }
 
     #[test]
     fn a_challenge_expires_and_its_mark_goes() {
-        let mut bench = sign_in_bench();
-        let owner = Owner::Customer(signed_in(&mut bench, 1).0);
-        let id = added(&mut bench, owner, 1);
+        let mut harness = sign_in_bench();
+        let owner = Owner::Customer(signed_in(&mut harness, 1).0);
+        let id = added(&mut harness, owner, 1);
         for number in 0..20 {
-            let now = assertion(&bench, owner, id, number, 0);
-            opened(&mut bench, now);
+            let now = assertion(&harness, owner, id, number, 0);
+            opened(&mut harness, now);
         }
-        let late = assertion(&bench, owner, id, 90, 0);
-        let early = assertion(&bench, owner, id, 91, 0);
-        bench.pass_millis(CHALLENGE_MILLIS - 1);
-        opened(&mut bench, early);
-        refused(&mut bench, late);
+        let late = assertion(&harness, owner, id, 90, 0);
+        let early = assertion(&harness, owner, id, 91, 0);
+        harness.pass_millis(CHALLENGE_MILLIS - 1);
+        opened(&mut harness, early);
+        refused(&mut harness, late);
         for number in 100..110 {
-            let now = assertion(&bench, owner, id, number, 0);
-            opened(&mut bench, now);
+            let now = assertion(&harness, owner, id, number, 0);
+            opened(&mut harness, now);
         }
-        assert_eq!(bench.view().scan::<UsedAssertions>(Span::all()).count(), 10);
+        assert_eq!(harness.view().scan::<UsedAssertions>(Span::all()).count(), 10);
     }
 
     #[test]
     fn a_counter_that_does_not_grow_opens_nothing_and_tells_the_owner() {
-        let mut bench = sign_in_bench();
-        let owner = Owner::Customer(signed_in(&mut bench, 1).0);
-        let id = added(&mut bench, owner, 1);
-        let with = |bench: &Bench, number: u8, counter| assertion(bench, owner, id, number, counter);
-        let good = with(&bench, 1, 7);
-        opened(&mut bench, good);
+        let mut harness = sign_in_bench();
+        let owner = Owner::Customer(signed_in(&mut harness, 1).0);
+        let id = added(&mut harness, owner, 1);
+        let with = |harness: &Harness, number: u8, counter| assertion(harness, owner, id, number, counter);
+        let good = with(&harness, 1, 7);
+        opened(&mut harness, good);
         for (number, counter) in [(2, 7), (3, 6), (4, 0)] {
-            let copied = with(&bench, number, counter);
-            assert_eq!(bench.ok(command(copied)), Outcome::CounterWentBack.into());
-            assert_eq!(bench.event_kinds().last().unwrap(), "shopnode.passkey.refused.v1");
+            let copied = with(&harness, number, counter);
+            assert_eq!(harness.ok(command(copied)), Outcome::CounterWentBack.into());
+            assert_eq!(harness.event_kinds().last().unwrap(), "shopnode.passkey.refused.v1");
         }
-        assert_eq!(passkey(&bench, owner).counter, 7);
-        let good = with(&bench, 5, 8);
-        opened(&mut bench, good);
+        assert_eq!(passkey(&harness, owner).counter, 7);
+        let good = with(&harness, 5, 8);
+        opened(&mut harness, good);
     }
 
     #[test]
     fn the_last_use_is_written_once_a_day() {
-        let mut bench = sign_in_bench();
-        let owner = Owner::Customer(signed_in(&mut bench, 1).0);
-        let id = added(&mut bench, owner, 1);
+        let mut harness = sign_in_bench();
+        let owner = Owner::Customer(signed_in(&mut harness, 1).0);
+        let id = added(&mut harness, owner, 1);
         let mut used = Vec::new();
         for number in 0..4 {
-            let now = assertion(&bench, owner, id, number, 0);
-            opened(&mut bench, now);
-            used.push(passkey(&bench, owner).last_used_at.unwrap());
-            bench.pass_millis(DAY / 2);
+            let now = assertion(&harness, owner, id, number, 0);
+            opened(&mut harness, now);
+            used.push(passkey(&harness, owner).last_used_at.unwrap());
+            harness.pass_millis(DAY / 2);
         }
         assert_eq!(used[0], used[1]);
         assert!(used[1] < used[2] && used[2] == used[3], "{used:?}");
@@ -152,18 +152,18 @@ mod tests {
 
     #[test]
     fn a_passkey_that_is_gone_or_another_person_s_opens_nothing() {
-        let mut bench = sign_in_bench();
-        let ada = Owner::Customer(signed_in(&mut bench, 1).0);
-        let eve = Owner::Customer(signed_in(&mut bench, 2).0);
-        let id = added(&mut bench, ada, 1);
-        let staff = Owner::Staff(joined(&mut bench, 1, "support").0);
-        let of_staff = added(&mut bench, staff, 2);
-        let foreign = assertion(&bench, eve, id, 1, 0);
-        refused(&mut bench, foreign);
-        let foreign = assertion(&bench, staff, of_staff, 2, 0);
-        refused(&mut bench, foreign);
-        let own = assertion(&bench, ada, id, 3, 0);
-        bench.ok(RemovePasskey { owner: ada, id });
-        refused(&mut bench, own);
+        let mut harness = sign_in_bench();
+        let ada = Owner::Customer(signed_in(&mut harness, 1).0);
+        let eve = Owner::Customer(signed_in(&mut harness, 2).0);
+        let id = added(&mut harness, ada, 1);
+        let staff = Owner::Staff(joined(&mut harness, 1, "support").0);
+        let of_staff = added(&mut harness, staff, 2);
+        let foreign = assertion(&harness, eve, id, 1, 0);
+        refused(&mut harness, foreign);
+        let foreign = assertion(&harness, staff, of_staff, 2, 0);
+        refused(&mut harness, foreign);
+        let own = assertion(&harness, ada, id, 3, 0);
+        harness.ok(RemovePasskey { owner: ada, id });
+        refused(&mut harness, own);
     }
 }

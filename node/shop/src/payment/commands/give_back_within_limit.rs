@@ -15,32 +15,32 @@ use crate::staff::settings;
 /// pass the limit together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GiveBackWithinLimit {
-    pub change: GivesBack,
+    pub change: LimitedCommand,
 }
 
 /// A command that gives money back. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum GivesBack {
+pub enum LimitedCommand {
     Refund(RequestRefund),
     Cancel(CancelOrder),
     CancelUnits(CancelUnits),
     RefundOrder(RefundOrder),
 }
 
-impl GivesBack {
+impl LimitedCommand {
     /// Returns the name of the command.
     pub fn name(&self) -> &'static str {
         Command::from(self.clone()).name()
     }
 }
 
-impl From<GivesBack> for Command {
-    fn from(change: GivesBack) -> Self {
+impl From<LimitedCommand> for Command {
+    fn from(change: LimitedCommand) -> Self {
         match change {
-            GivesBack::Refund(command) => command.into(),
-            GivesBack::Cancel(command) => command.into(),
-            GivesBack::CancelUnits(command) => command.into(),
-            GivesBack::RefundOrder(command) => command.into(),
+            LimitedCommand::Refund(command) => command.into(),
+            LimitedCommand::Cancel(command) => command.into(),
+            LimitedCommand::CancelUnits(command) => command.into(),
+            LimitedCommand::RefundOrder(command) => command.into(),
         }
     }
 }
@@ -48,10 +48,10 @@ impl From<GivesBack> for Command {
 impl Execute for GiveBackWithinLimit {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let outcome = match &self.change {
-            GivesBack::Refund(command) => command.execute(ctx),
-            GivesBack::Cancel(command) => command.execute(ctx),
-            GivesBack::CancelUnits(command) => command.execute(ctx),
-            GivesBack::RefundOrder(command) => command.execute(ctx),
+            LimitedCommand::Refund(command) => command.execute(ctx),
+            LimitedCommand::Cancel(command) => command.execute(ctx),
+            LimitedCommand::CancelUnits(command) => command.execute(ctx),
+            LimitedCommand::RefundOrder(command) => command.execute(ctx),
         }?;
         let given_back = match &outcome {
             Outcome::Payment(payment::Outcome::Refund(_, order)) => order.refunding(),
@@ -69,7 +69,7 @@ impl Execute for GiveBackWithinLimit {
 
 #[cfg(test)]
 mod tests {
-    use super::{GiveBackWithinLimit, GivesBack};
+    use super::{GiveBackWithinLimit, LimitedCommand};
     use crate::actor::Caller;
     use crate::command::Dedupe;
     use crate::ids::PaymentId;
@@ -81,24 +81,24 @@ mod tests {
     #[test]
     fn small_refunds_do_not_pass_the_limit_together() {
         let mut desk = Desk::new();
-        desk.bench.active_version = 8;
+        desk.harness.active_version = 8;
         let order = desk.place(lines(&[("TEA-1", 3)]));
         desk.pay(order);
-        desk.bench.ok(SetRefundLimit { minor: 1_000 });
+        desk.harness.ok(SetRefundLimit { minor: 1_000 });
         let refund = |amount| RequestRefund { payment: PaymentId::of(order, 1), amount: Some(amount) };
         let limited = |change| GiveBackWithinLimit { change };
-        desk.bench.ok(limited(GivesBack::Refund(refund(600))));
-        let second = limited(GivesBack::Refund(refund(600)));
-        assert_eq!(desk.bench.refused(second.clone()).code.as_str(), "recent_sign_in_needed");
+        desk.harness.ok(limited(LimitedCommand::Refund(refund(600))));
+        let second = limited(LimitedCommand::Refund(refund(600)));
+        assert_eq!(desk.harness.refused(second.clone()).code.as_str(), "recent_sign_in_needed");
         let cancel = CancelOrder { order, caller: Caller::Staff };
-        let canceled = desk.bench.refused(limited(GivesBack::Cancel(cancel)));
+        let canceled = desk.harness.refused(limited(LimitedCommand::Cancel(cancel)));
         assert_eq!(canceled.code.as_str(), "recent_sign_in_needed");
         assert_eq!(desk.order(order).refunding(), 600);
 
         // With a recent sign-in there is no limit, and the repetition gets the same response later.
         let key = || Dedupe::Key { scope: [1; 32], fingerprint: [2; 32] };
-        let first = desk.bench.reply(refund(600), key());
-        let again = desk.bench.reply(second, key());
+        let first = desk.harness.reply(refund(600), key());
+        let again = desk.harness.reply(second, key());
         assert!(first.result.is_ok() && again.replayed);
         assert_eq!((first.result, desk.order(order).refunding()), (again.result, 1_200));
     }

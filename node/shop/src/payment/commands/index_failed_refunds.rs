@@ -11,7 +11,7 @@ use crate::rejection::Halt;
 use crate::tables::Present;
 
 /// The maximum number of orders of one step.
-const MOST_ORDERS: usize = 150;
+const MAX_ORDERS: usize = 150;
 
 /// Adds older orders to the index of failed refunds, one step at a time. Each step begins where the last one
 /// ended. Once all orders are read, the command changes nothing.
@@ -31,7 +31,7 @@ impl Execute for IndexFailedRefunds {
             Some(IndexProgress::UpTo(last)) => Span::after(&last),
             Some(IndexProgress::Complete) => return Ok(Outcome::Done),
         };
-        let most = (self.orders as usize).clamp(1, MOST_ORDERS);
+        let most = (self.orders as usize).clamp(1, MAX_ORDERS);
         let step = ctx.tx.scan(span).take(most).collect::<Result<Vec<_>, _>>()?;
         for (id, _) in step.iter().filter(|(_, order)| has_failed_refund(order)) {
             // `put`, not `insert`: a change of the order since level 8 may have added the entry.

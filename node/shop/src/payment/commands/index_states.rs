@@ -12,7 +12,7 @@ use crate::tables::Present;
 
 /// The maximum number of orders of one step. Each has at most five entries, so a step stays below the number
 /// of keys that a command may change.
-const MOST_ORDERS: usize = 150;
+const MAX_ORDERS: usize = 150;
 
 /// Adds orders to the index of payments by state, one step at a time. Each step begins where the last one
 /// ended. New orders are in the index from the start, but logs of earlier releases have this command.
@@ -32,7 +32,7 @@ impl Execute for IndexStates {
             Some(IndexProgress::UpTo(last)) => Span::after(&last),
             Some(IndexProgress::Complete) => return Ok(Outcome::Done),
         };
-        let most = (self.orders as usize).clamp(1, MOST_ORDERS);
+        let most = (self.orders as usize).clamp(1, MAX_ORDERS);
         let step = ctx.tx.scan(span).take(most).collect::<Result<Vec<_>, _>>()?;
         for (id, order) in &step {
             for key in States::of(order).keys() {

@@ -49,4 +49,4 @@ crate::commands! {
     "observe_dispute" => observe_dispute::ObserveDispute { adds_data: false, audited: false, since: 9 },
 }
 
-pub use give_back_within_limit::GivesBack;
+pub use give_back_within_limit::LimitedCommand;

@@ -9,7 +9,7 @@ use crate::lease::Fence;
 use crate::order::testing::{Desk, QUEUE, fence, lines};
 use crate::order::{EraseOrders, ExpireOrder, Orders, Status};
 use crate::outcome::Outcome;
-use crate::payment::queries::{MOST_LOOKED_AT, orders_with};
+use crate::payment::queries::{MAX_LOOKED_AT, orders_with};
 use crate::payment::{IndexProgress, IndexStates, Operation, PaymentsByState, State, StatesIndexed};
 
 fn index(orders: u32) -> IndexStates {
@@ -17,14 +17,14 @@ fn index(orders: u32) -> IndexStates {
 }
 
 fn progress(desk: &Desk) -> Option<IndexProgress> {
-    desk.bench.view().get::<StatesIndexed>(&()).unwrap()
+    desk.harness.view().get::<StatesIndexed>(&()).unwrap()
 }
 
 /// Returns all orders with a state, and the number of pages that it took.
 fn list(desk: &Desk, state: State, limit: usize) -> (Vec<OrderId>, usize) {
     let (mut found, mut after, mut pieces) = (Vec::new(), None, 0);
     loop {
-        let piece = orders_with(&desk.bench.view(), state, after, limit).unwrap();
+        let piece = orders_with(&desk.harness.view(), state, after, limit).unwrap();
         found.extend(piece.items.iter().map(|(id, _)| *id));
         (after, pieces) = (piece.next, pieces + 1);
         if after.is_none() {
@@ -46,18 +46,18 @@ fn copy(desk: &mut Desk, of: OrderId, count: u32) {
 #[test]
 fn a_shop_without_orders_is_complete_at_once() {
     let mut desk = Desk::new();
-    desk.bench.ok(index(9));
+    desk.harness.ok(index(9));
     assert_eq!(progress(&desk), Some(IndexProgress::Complete));
-    let before = desk.bench.store.digest();
-    assert_eq!(desk.bench.ok(index(9)), Outcome::Done);
-    assert_eq!(desk.bench.store.digest(), before);
+    let before = desk.harness.store.digest();
+    assert_eq!(desk.harness.ok(index(9)), Outcome::Done);
+    assert_eq!(desk.harness.store.digest(), before);
 }
 
 #[test]
 fn a_stale_worker_indexes_nothing() {
     let mut desk = Desk::new();
     let fence = Fence { queue: QUEUE.into(), epoch: 0 };
-    assert_eq!(desk.bench.refused(IndexStates { fence, orders: 9 }).code, Code::StaleEpoch);
+    assert_eq!(desk.harness.refused(IndexStates { fence, orders: 9 }).code, Code::StaleEpoch);
 }
 
 #[test]
@@ -67,37 +67,37 @@ fn a_rare_state_is_found_among_many_orders_at_once() {
     // Among the older orders, only the oldest has this state.
     let paid = desk.place(lines(&[("TEA-1", 1)]));
     desk.pay(paid);
-    copy(&mut desk, paid, 2 * MOST_LOOKED_AT as u32);
+    copy(&mut desk, paid, 2 * MAX_LOOKED_AT as u32);
     let oldest = OrderId([0; 16]);
     let like_rare = desk.order(rare);
     desk.write::<Orders>(&oldest, &like_rare);
 
     let mut steps = 0;
     while progress(&desk) != Some(IndexProgress::Complete) {
-        desk.bench.ok(index(u32::MAX));
+        desk.harness.ok(index(u32::MAX));
         steps += 1;
     }
-    assert_eq!(steps, 2 * MOST_LOOKED_AT / 150 + 1);
+    assert_eq!(steps, 2 * MAX_LOOKED_AT / 150 + 1);
     assert_eq!(list(&desk, State::Authorized, 2), (vec![rare, oldest], 1));
-    assert_eq!(list(&desk, State::Captured, 100).0.len(), 2 * MOST_LOOKED_AT + 1);
+    assert_eq!(list(&desk, State::Captured, 100).0.len(), 2 * MAX_LOOKED_AT + 1);
     assert_eq!(list(&desk, State::Voided, 100), (vec![], 1));
 }
 
 #[test]
 fn an_order_that_ends_leaves_no_entry_behind() {
     let mut desk = Desk::new();
-    desk.bench.ok(index(9));
+    desk.harness.ok(index(9));
     let states = |desk: &Desk| -> Vec<u8> {
-        let entries = desk.bench.view();
+        let entries = desk.harness.view();
         entries.scan(Span::<PaymentsByState>::all()).map(|entry| entry.unwrap().0.0).collect()
     };
     let (order, payment) = ordered(&mut desk);
     assert_eq!((list(&desk, State::Created, 9).0, states(&desk)), (vec![order], vec![]));
-    desk.bench.pass_millis(60 * 60 * 1_000);
-    desk.bench.ok(ExpireOrder { fence: fence(), order });
+    desk.harness.pass_millis(60 * 60 * 1_000);
+    desk.harness.ok(ExpireOrder { fence: fence(), order });
     assert_eq!(desk.order(order).status, Status::Expired);
     assert_eq!((list(&desk, State::Created, 9).0, states(&desk)), (vec![], vec![State::Canceled.key()]));
-    desk.bench.ok(EraseOrders { orders: vec![order] });
+    desk.harness.ok(EraseOrders { orders: vec![order] });
     assert_eq!(states(&desk), [State::Canceled.key()]);
     assert_eq!(list(&desk, State::Canceled, 9).0, [payment.order()]);
 

@@ -12,7 +12,7 @@ use crate::payment::{
 };
 
 fn cancel(desk: &mut Desk, order: OrderId) {
-    desk.bench.ok(CancelOrder { order, caller: Caller::Shopper(None) });
+    desk.harness.ok(CancelOrder { order, caller: Caller::Shopper(None) });
 }
 
 #[test]
@@ -22,9 +22,9 @@ fn an_unpaid_order_is_canceled_at_once() {
     cancel(&mut desk, order);
     assert_eq!((desk.order(order).status, state(&desk, payment)), (Status::Canceled, State::Canceled));
     assert_eq!((desk.levels("TEA-1").held, next(&desk, order).as_str()), (0, "nothing"));
-    let before = desk.bench.store.digest();
+    let before = desk.harness.store.digest();
     cancel(&mut desk, order);
-    assert_eq!(desk.bench.store.digest(), before);
+    assert_eq!(desk.harness.store.digest(), before);
 }
 
 #[test]
@@ -68,12 +68,12 @@ fn a_cancel_that_races_a_charge_is_remembered_and_refunded_once() {
 fn a_cancel_that_races_a_capture_is_refunded_once_if_the_capture_wins() {
     let mut desk = Desk::new();
     let (order, payment) = authorized(&mut desk);
-    desk.bench.ok(crate::payment::RequestCapture { payment, amount: None });
+    desk.harness.ok(crate::payment::RequestCapture { payment, amount: None });
     desk.send(payment, Operation::Capture, 2);
     cancel(&mut desk, order);
     assert_eq!(desk.order(order).status, Status::Open);
     let ship = FulfilOrder { order, lines: Vec::new(), tracking: None };
-    assert_eq!(desk.bench.refused(ship).code, Code::Conflict);
+    assert_eq!(desk.harness.refused(ship).code, Code::Conflict);
     desk.see(payment, PaymentStatus::Captured);
     let found = desk.order(order);
     assert_eq!((found.status, found.refunding()), (Status::Canceled, 1998));
@@ -122,14 +122,14 @@ fn an_unwanted_payment_that_is_unknown_is_looked_up_and_never_sent_again() {
     let (order, payment) = ordered(&mut desk);
     let call = Call { payment, operation: Operation::Authorize, sequence: 1 };
     desk.send(payment, Operation::Authorize, 1);
-    desk.bench.ok(ReportNoAnswer { fence: fence(), call });
+    desk.harness.ok(ReportNoAnswer { fence: fence(), call });
     cancel(&mut desk, order);
-    desk.bench.pass_millis(5_000);
+    desk.harness.pass_millis(5_000);
     assert_eq!(next(&desk, order), "lookup");
-    desk.bench.ok(ReportAbsent { fence: fence(), call });
+    desk.harness.ok(ReportAbsent { fence: fence(), call });
     assert_eq!(desk.order(order).status, Status::PendingPayment);
-    desk.bench.pass_millis(ABSENT_CERTAIN_MILLIS);
-    desk.bench.ok(ReportAbsent { fence: fence(), call });
+    desk.harness.pass_millis(ABSENT_CERTAIN_MILLIS);
+    desk.harness.ok(ReportAbsent { fence: fence(), call });
     assert_eq!(desk.order(order).status, Status::Canceled);
 }
 
@@ -138,10 +138,13 @@ fn others_cannot_cancel_it() {
     let mut desk = Desk::new();
     let (order, _) = ordered(&mut desk);
     let client = crate::ids::ClientId([9; 16]);
-    let refused = desk.bench.refused(CancelOrder { order, caller: Caller::Shopper(Some(client)) });
+    let refused = desk.harness.refused(CancelOrder { order, caller: Caller::Shopper(Some(client)) });
     assert_eq!(refused.code, Code::NotFound);
     let nobody = PaymentId::of(OrderId([1; 16]), 1).order();
-    assert_eq!(desk.bench.refused(CancelOrder { order: nobody, caller: Caller::Staff }).code, Code::NotFound);
+    assert_eq!(
+        desk.harness.refused(CancelOrder { order: nobody, caller: Caller::Staff }).code,
+        Code::NotFound
+    );
 }
 
 #[test]
@@ -149,7 +152,7 @@ fn what_has_shipped_is_not_canceled() {
     let mut desk = Desk::new();
     let (order, _) = ordered(&mut desk);
     desk.pay(order);
-    desk.bench.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
-    assert_eq!(desk.bench.refused(CancelOrder { order, caller: Caller::Staff }).code, Code::Conflict);
+    desk.harness.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+    assert_eq!(desk.harness.refused(CancelOrder { order, caller: Caller::Staff }).code, Code::Conflict);
     assert_eq!(desk.order(order).refunds.iter().filter(|r| r.state != RefundState::Failed).count(), 0);
 }

@@ -20,13 +20,13 @@ fn stock_is_let_go_only_after_the_provider_has_confirmed_the_cancel() {
     let mut desk = Desk::new();
     let (order, payment) = waiting(&mut desk);
     assert_eq!(next(&desk, order), "wait");
-    desk.bench.pass_millis(HOUR_MILLIS);
+    desk.harness.pass_millis(HOUR_MILLIS);
     assert_eq!(next(&desk, order), format!("{payment}:cancel:2"));
     desk.send(payment, Operation::Cancel, 2);
     assert_eq!((state(&desk, payment), desk.levels("TEA-1").held), (State::Canceling, 2));
     desk.see(payment, PaymentStatus::Canceled);
     assert_eq!(next(&desk, order), "expire");
-    desk.bench.ok(ExpireOrder { fence: fence(), order });
+    desk.harness.ok(ExpireOrder { fence: fence(), order });
     assert_eq!((desk.order(order).status, desk.levels("TEA-1").held), (Status::Expired, 0));
     assert_eq!(next(&desk, order), "nothing");
 }
@@ -35,7 +35,7 @@ fn stock_is_let_go_only_after_the_provider_has_confirmed_the_cancel() {
 fn a_customer_who_paid_in_the_last_moment_has_an_order() {
     let mut desk = Desk::new();
     let (order, payment) = waiting(&mut desk);
-    desk.bench.pass_millis(HOUR_MILLIS);
+    desk.harness.pass_millis(HOUR_MILLIS);
     desk.send(payment, Operation::Cancel, 2);
     desk.refuse(payment, Operation::Cancel, 2);
     desk.see_by(payment, PaymentStatus::Captured, Source::Poll);
@@ -48,7 +48,7 @@ fn a_customer_who_paid_in_the_last_moment_has_an_order() {
 fn a_waiting_payment_is_looked_up_in_case_its_webhook_is_lost() {
     let mut desk = Desk::new();
     let (order, payment) = waiting(&mut desk);
-    desk.bench.pass_millis(5_000);
+    desk.harness.pass_millis(5_000);
     assert_eq!(next(&desk, order), "lookup");
     desk.see_by(payment, PaymentStatus::RequiresAction, Source::Poll);
     assert_eq!(next(&desk, order), "wait");
@@ -58,12 +58,12 @@ fn a_waiting_payment_is_looked_up_in_case_its_webhook_is_lost() {
 fn a_cancel_that_did_nothing_is_tried_again_later() {
     let mut desk = Desk::new();
     let (order, payment) = waiting(&mut desk);
-    desk.bench.pass_millis(HOUR_MILLIS);
+    desk.harness.pass_millis(HOUR_MILLIS);
     for sequence in 2..5 {
         desk.send(payment, Operation::Cancel, sequence);
         desk.refuse(payment, Operation::Cancel, sequence);
         desk.see_by(payment, PaymentStatus::RequiresAction, Source::Poll);
         assert_eq!((state(&desk, payment), next(&desk, order).as_str()), (State::RequiresAction, "wait"));
-        desk.bench.pass_millis(HOUR_MILLIS);
+        desk.harness.pass_millis(HOUR_MILLIS);
     }
 }

@@ -20,7 +20,7 @@ fn concerned(desk: &Desk, status: Option<Status>) -> Vec<OrderId> {
     let filter = Filter { status, refund_failed: true, ..Filter::default() };
     let (mut found, mut after) = (Vec::new(), None);
     loop {
-        let piece = list(&desk.bench.view(), filter, after, 1).unwrap();
+        let piece = list(&desk.harness.view(), filter, after, 1).unwrap();
         found.extend(piece.items.iter().map(|(id, _)| *id));
         after = piece.next;
         if after.is_none() {
@@ -36,7 +36,7 @@ fn what_did_not_go_back_is_told_until_it_is_sent_again() {
     desk.pay(order);
     let mut owed = vec![not_given_back(&desk.order(order), 0)];
     let mut step = |desk: &mut Desk, amount: Option<i64>, ordinal: u8, status: RefundStatus| {
-        desk.bench.ok(RequestRefund { payment, amount });
+        desk.harness.ok(RequestRefund { payment, amount });
         owed.push(not_given_back(&desk.order(order), 0));
         hear(desk, order, ordinal, status);
         owed.push(not_given_back(&desk.order(order), 0));
@@ -59,7 +59,7 @@ fn orders_whose_refund_has_failed_are_listed_also_those_from_before_the_index() 
     let fail = |desk: &mut Desk| {
         let (order, _) = ordered(desk);
         desk.pay(order);
-        desk.bench.ok(CancelOrder { order, caller: crate::actor::Caller::Staff });
+        desk.harness.ok(CancelOrder { order, caller: crate::actor::Caller::Staff });
         hear(desk, order, 1, RefundStatus::Failed);
         order
     };
@@ -67,17 +67,17 @@ fn orders_whose_refund_has_failed_are_listed_also_those_from_before_the_index() 
     let (paid, _) = ordered(&mut desk);
     desk.pay(paid);
     let index = || IndexFailedRefunds { fence: fence(), orders: 1 };
-    assert_eq!(desk.bench.refused(index()).code, Code::LevelTooLow);
+    assert_eq!(desk.harness.refused(index()).code, Code::LevelTooLow);
     assert_eq!(concerned(&desk, None), [old]);
 
-    desk.bench.active_version = 8;
+    desk.harness.active_version = 8;
     let new = fail(&mut desk);
     assert_eq!(concerned(&desk, None), [old, new], "all are looked at until the index is complete");
     for _ in 0..4 {
-        assert!(!queries::failed_refunds_are_indexed(&desk.bench.view()).unwrap());
-        desk.bench.ok(index());
+        assert!(!queries::failed_refunds_are_indexed(&desk.harness.view()).unwrap());
+        desk.harness.ok(index());
     }
-    assert!(queries::failed_refunds_are_indexed(&desk.bench.view()).unwrap());
+    assert!(queries::failed_refunds_are_indexed(&desk.harness.view()).unwrap());
     assert_eq!(concerned(&desk, None), [old, new]);
     assert_eq!(concerned(&desk, Some(Status::Canceled)), [old, new]);
     assert_eq!(concerned(&desk, Some(Status::Open)), []);
@@ -86,7 +86,7 @@ fn orders_whose_refund_has_failed_are_listed_also_those_from_before_the_index() 
     assert_eq!(concerned(&desk, None), [old, new, later]);
 
     let payment = crate::ids::PaymentId::of(old, 1);
-    desk.bench.ok(RequestRefund { payment, amount: None });
+    desk.harness.ok(RequestRefund { payment, amount: None });
     assert_eq!(concerned(&desk, None), [new, later], "somebody sees to it");
     hear(&mut desk, old, 2, RefundStatus::Failed);
     assert_eq!(

@@ -17,8 +17,8 @@ fn expired(desk: &mut Desk) -> (OrderId, PaymentId) {
     let (order, payment) = ordered(desk);
     desk.send(payment, Operation::Authorize, 1);
     desk.see(payment, PaymentStatus::Declined);
-    desk.bench.pass_millis(31 * 60 * 1_000);
-    desk.bench.ok(ExpireOrder { fence: fence(), order });
+    desk.harness.pass_millis(31 * 60 * 1_000);
+    desk.harness.ok(ExpireOrder { fence: fence(), order });
     (order, payment)
 }
 
@@ -29,7 +29,7 @@ fn declined_and_tried_again(desk: &mut Desk) -> (OrderId, PaymentId) {
     desk.send(first, Operation::Authorize, 1);
     desk.see(first, PaymentStatus::Declined);
     let choice = card(CaptureMode::Automatic);
-    desk.bench.ok(OpenAttempt { order, caller: Caller::Staff, choice });
+    desk.harness.ok(OpenAttempt { order, caller: Caller::Staff, choice });
     (order, first)
 }
 
@@ -48,7 +48,7 @@ fn an_expired_order_is_reopened_if_its_stock_can_be_had() {
 fn otherwise_the_money_goes_back_exactly_once() {
     let mut desk = Desk::new();
     let (order, payment) = expired(&mut desk);
-    desk.bench.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 1, if_on_hand: None });
+    desk.harness.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 1, if_on_hand: None });
     desk.see_by(payment, PaymentStatus::Captured, Source::Webhook);
     desk.see_by(payment, PaymentStatus::Captured, Source::Poll);
     let found = desk.order(order);
@@ -64,7 +64,7 @@ fn whoever_canceled_gets_the_money_back() {
     let (order, payment) = ordered(&mut desk);
     desk.send(payment, Operation::Authorize, 1);
     desk.see(payment, PaymentStatus::Declined);
-    desk.bench.ok(CancelOrder { order, caller: Caller::Staff });
+    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
     desk.see_by(payment, PaymentStatus::Captured, Source::Webhook);
     let found = desk.order(order);
     assert_eq!((found.status, found.refunding()), (Status::Canceled, 1998));
@@ -78,7 +78,7 @@ fn taken_during_a_void() -> (Desk, OrderId, PaymentId) {
     let second = PaymentId::of(order, 2);
     desk.send(second, Operation::Authorize, 1);
     desk.see(second, PaymentStatus::Authorized);
-    desk.bench.ok(CancelOrder { order, caller: Caller::Staff });
+    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
     assert_eq!(desk.order(order).status, Status::Canceled);
     desk.send(second, Operation::Void, 2);
     desk.see_by(first, PaymentStatus::Captured, Source::Webhook);
@@ -109,7 +109,7 @@ fn a_refund_that_failed_is_not_opened_again() {
     let found = desk.order(order);
     assert_eq!((found.refunding(), found.refunds.len()), (0, 1));
     let payment = found.refunds[0].payment;
-    desk.bench.ok(RequestRefund { payment, amount: None });
+    desk.harness.ok(RequestRefund { payment, amount: None });
     assert_eq!(desk.order(order).refunding(), 1998);
 }
 
@@ -121,10 +121,10 @@ fn an_order_with_many_refunds_can_be_canceled() {
     desk.send(payment, Operation::Authorize, 1);
     desk.see(payment, PaymentStatus::Captured);
     for _ in 0..MAX_REFUNDS {
-        desk.bench.ok(RequestRefund { payment, amount: Some(1) });
+        desk.harness.ok(RequestRefund { payment, amount: Some(1) });
     }
-    assert_eq!(desk.bench.refused(RequestRefund { payment, amount: Some(1) }).code, Code::LimitReached);
-    desk.bench.ok(CancelOrder { order, caller: Caller::Staff });
+    assert_eq!(desk.harness.refused(RequestRefund { payment, amount: Some(1) }).code, Code::LimitReached);
+    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
     let found = desk.order(order);
     assert_eq!(
         (found.status, found.refunding(), found.refunds.len()),
@@ -164,6 +164,6 @@ fn an_order_without_a_payment_waits_for_one_and_expires() {
     command.payment = None;
     let order = desk.place(command);
     assert_eq!(next(&desk, order), "wait");
-    desk.bench.pass_millis(31 * 60 * 1_000);
+    desk.harness.pass_millis(31 * 60 * 1_000);
     assert_eq!(next(&desk, order), "expire");
 }

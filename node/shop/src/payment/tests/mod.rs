@@ -40,7 +40,7 @@ fn state(desk: &Desk, payment: PaymentId) -> State {
 /// Returns the next step for an order as a text like `pay_…:authorize:1`, `lookup`, `expire`, `wait`,
 /// `nothing`.
 fn next(desk: &Desk, order: OrderId) -> String {
-    match next_step(order, &desk.order(order), desk.bench.now()) {
+    match next_step(order, &desk.order(order), desk.harness.now()) {
         Some(Step::LookUp { .. }) => "lookup".into(),
         Some(Step::Expire) => "expire".into(),
         Some(Step::Wait { .. }) => "wait".into(),
@@ -68,7 +68,7 @@ fn a_manual_capture_waits_for_staff() {
     let found = desk.order(order);
     assert_eq!((found.status, found.payment_status()), (Status::Open, OrderPaid::Authorized));
     assert_eq!(next(&desk, order), "nothing");
-    desk.bench.ok(crate::payment::RequestCapture { payment, amount: Some(1000) });
+    desk.harness.ok(crate::payment::RequestCapture { payment, amount: Some(1000) });
     assert_eq!(next(&desk, order), format!("{payment}:capture:2"));
     desk.send(payment, Operation::Capture, 2);
     let part = crate::payment::Report::Payment(crate::payment::PaymentReport {
@@ -101,7 +101,7 @@ fn a_refused_capture_is_looked_up_and_given_up() {
     desk.see(payment, PaymentStatus::Authorized);
     desk.send(payment, Operation::Capture, 2);
     desk.refuse(payment, Operation::Capture, 2);
-    desk.bench.pass_millis(10_000);
+    desk.harness.pass_millis(10_000);
     assert_eq!(next(&desk, order), "lookup");
     // A late webhook proves nothing; a look-up does.
     desk.see_by(payment, PaymentStatus::Authorized, crate::payment::Source::Webhook);

@@ -20,11 +20,11 @@ fn a_webhook_before_the_answer_or_twice_is_one_observation() {
     let (order, payment) = ordered(&mut desk);
     desk.send(payment, Operation::Authorize, 1);
     desk.see_by(payment, PaymentStatus::Captured, Source::Webhook);
-    let before = desk.bench.store.digest();
+    let before = desk.harness.store.digest();
     assert_eq!(desk.see(payment, PaymentStatus::Captured), Outcome::NothingNew);
     assert_eq!(desk.see_by(payment, PaymentStatus::Captured, Source::Webhook), Outcome::NothingNew);
     assert_eq!(desk.see_by(payment, PaymentStatus::RequiresAction, Source::Webhook), Outcome::NothingNew);
-    assert_eq!(desk.bench.store.digest(), before);
+    assert_eq!(desk.harness.store.digest(), before);
     assert_eq!(desk.order(order).captured(), 1998);
 }
 
@@ -37,12 +37,12 @@ fn a_second_attempt_waits_for_the_first() {
         caller: crate::actor::Caller::Shopper(None),
         choice: card(CaptureMode::Automatic),
     };
-    let refused = desk.bench.refused(again());
+    let refused = desk.harness.refused(again());
     assert_eq!(refused.code, Code::PaymentInProgress);
     assert!(refused.detail.contains(&payment.to_string()));
     desk.send(payment, Operation::Authorize, 1);
     desk.see(payment, PaymentStatus::Declined);
-    desk.bench.ok(again());
+    desk.harness.ok(again());
     assert_eq!(desk.order(order).attempts.len(), 2);
     assert_eq!(desk.order(order).attempts[0].failure.as_deref(), Some("card_declined"));
 }
@@ -71,12 +71,12 @@ fn what_no_order_claims_is_quarantined_once() {
         for _ in 0..2 {
             desk.observe(Report::Payment(report.clone()), Source::Webhook);
         }
-        let found = queries::unmatched(&desk.bench.view(), None, 100).unwrap().items;
+        let found = queries::unmatched(&desk.harness.view(), None, 100).unwrap().items;
         let (_, unmatched) = found.iter().find(|(_, found)| found.object == report.object).unwrap();
         assert_eq!((unmatched.why, unmatched.seen), (why, 2));
     }
     assert_eq!(state(&desk, payment), State::Created);
-    let told = desk.bench.event_kinds().iter().filter(|kind| kind.contains("unmatched")).count();
+    let told = desk.harness.event_kinds().iter().filter(|kind| kind.contains("unmatched")).count();
     assert_eq!(told, 5);
 
     desk.see_by(payment, PaymentStatus::Captured, Source::Webhook);
@@ -84,8 +84,8 @@ fn what_no_order_claims_is_quarantined_once() {
     second.object = "another_object".into();
     let outcome = desk.observe(Report::Payment(second), Source::Webhook);
     let Outcome::Quarantined(id) = outcome else { panic!("{outcome:?}") };
-    desk.bench.ok(ResolveUnmatched { unmatched: id });
-    assert_eq!(desk.bench.refused(ResolveUnmatched { unmatched: id }).code, Code::NotFound);
+    desk.harness.ok(ResolveUnmatched { unmatched: id });
+    assert_eq!(desk.harness.refused(ResolveUnmatched { unmatched: id }).code, Code::NotFound);
 }
 
 #[test]
@@ -105,13 +105,13 @@ fn only_the_next_call_may_be_sent_and_only_by_the_lease_s_holder() {
     let call = |operation, sequence| crate::payment::Call { payment, operation, sequence };
     let send = |operation, sequence| MarkSending { fence: fence(), call: call(operation, sequence) };
     for command in [send(Operation::Capture, 1), send(Operation::Authorize, 2), send(Operation::Refund, 1)] {
-        assert_eq!(desk.bench.refused(command).code, Code::Conflict);
+        assert_eq!(desk.harness.refused(command).code, Code::Conflict);
     }
     let stale = MarkSending {
         fence: crate::lease::Fence { epoch: 7, ..fence() },
         call: call(Operation::Authorize, 1),
     };
-    assert_eq!(desk.bench.refused(stale).code, Code::StaleEpoch);
+    assert_eq!(desk.harness.refused(stale).code, Code::StaleEpoch);
     desk.send(payment, Operation::Authorize, 1);
 }
 
@@ -122,7 +122,7 @@ fn an_authorisation_that_contradicts_a_decline_waits_for_people() {
     desk.send(payment, Operation::Authorize, 1);
     desk.see(payment, PaymentStatus::Declined);
     let choice = card(CaptureMode::Automatic);
-    desk.bench.ok(OpenAttempt { order, caller: crate::actor::Caller::Staff, choice });
+    desk.harness.ok(OpenAttempt { order, caller: crate::actor::Caller::Staff, choice });
     let outcome = desk.observe(report(payment, PaymentStatus::Authorized, 1998), Source::Webhook);
     assert!(matches!(outcome, Outcome::Quarantined(_)), "{outcome:?}");
 }

@@ -21,12 +21,12 @@ use crate::payment::{
     ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, Source, Step, is_wanted, next_step,
 };
 use crate::time::Timestamp;
-use crate::version::LEVELS;
+use crate::version::VERSIONS;
 
 const TOTAL: i64 = 1998;
 /// Longer than a payment that fails under each of its keys, plus its hold. Also longer than a refund with as
 /// many faults as a test has.
-const MOST_MILLIS: u64 = 3 * 60 * 60 * 1_000;
+const MAX_MILLIS: u64 = 3 * 60 * 60 * 1_000;
 
 /// A fault in handling a call.
 #[derive(Debug, Clone, Copy)]
@@ -183,7 +183,7 @@ struct Shop {
 impl Shop {
     fn new(faults: Vec<Fault>) -> Self {
         let mut desk = Desk::new();
-        desk.bench.active_version = LEVELS.most;
+        desk.harness.active_version = VERSIONS.most;
         Self { desk, provider: Provider { faults: faults.into(), ..Provider::default() } }
     }
 
@@ -196,20 +196,20 @@ impl Shop {
     /// Runs the payment worker until no step is left, and until the provider has executed all late steps.
     fn settle(&mut self, order: OrderId) {
         self.work(order);
-        self.provider.catch_up(self.desk.bench.now().plus_millis(100 * ABSENT_CERTAIN_MILLIS));
+        self.provider.catch_up(self.desk.harness.now().plus_millis(100 * ABSENT_CERTAIN_MILLIS));
     }
 
     fn work(&mut self, order: OrderId) {
-        let begun = self.desk.bench.now();
+        let begun = self.desk.harness.now();
         loop {
-            let now = self.desk.bench.now();
+            let now = self.desk.harness.now();
             let record = self.desk.order(order);
-            assert!(now.since(begun) < MOST_MILLIS, "not settled in time: {record:?}");
+            assert!(now.since(begun) < MAX_MILLIS, "not settled in time: {record:?}");
             match next_step(order, &record, now) {
                 None => return,
-                Some(Step::Wait { until }) => self.desk.bench.pass_millis(until.since(now)),
+                Some(Step::Wait { until }) => self.desk.harness.pass_millis(until.since(now)),
                 Some(Step::Expire) => {
-                    self.desk.bench.ok(ExpireOrder { fence: fence(), order });
+                    self.desk.harness.ok(ExpireOrder { fence: fence(), order });
                 }
                 Some(Step::LookUp { call, refund, .. }) => self.look_up(call, refund),
                 Some(step) => self.send(&step, step.sends().expect("a call")),
@@ -218,27 +218,27 @@ impl Shop {
     }
 
     fn send(&mut self, step: &Step, call: Call) {
-        self.desk.bench.ok(MarkSending { fence: fence(), call });
-        match self.provider.call(step, call, self.desk.bench.now()) {
+        self.desk.harness.ok(MarkSending { fence: fence(), call });
+        match self.provider.call(step, call, self.desk.harness.now()) {
             Said::Done => match step {
                 Step::Refund { refund, .. } => self.see_refund(*refund),
                 _ => self.see(call.payment, Source::Answer),
             },
             // The first error may have been temporary.
             Said::Error(true) => {
-                self.desk.bench.ok(ReportKeptError { fence: fence(), call });
+                self.desk.harness.ok(ReportKeptError { fence: fence(), call });
             }
             Said::Error(false) | Said::Nothing => {
-                self.desk.bench.ok(ReportNoAnswer { fence: fence(), call });
+                self.desk.harness.ok(ReportNoAnswer { fence: fence(), call });
             }
             Said::Refused => {
-                self.desk.bench.ok(ReportRefused { fence: fence(), call, code: "state".into() });
+                self.desk.harness.ok(ReportRefused { fence: fence(), call, code: "state".into() });
             }
         }
     }
 
     fn look_up(&mut self, call: Call, refund: Option<RefundId>) {
-        self.provider.catch_up(self.desk.bench.now());
+        self.provider.catch_up(self.desk.harness.now());
         let wanted = is_wanted(&self.desk.order(call.payment.order()));
         match (refund, &mut self.provider.payment) {
             (Some(refund), _) if self.provider.refunds.contains(&refund) => self.see_refund(refund),
@@ -249,7 +249,7 @@ impl Shop {
                 self.see(call.payment, Source::Poll);
             }
             _ => {
-                self.desk.bench.ok(ReportAbsent { fence: fence(), call });
+                self.desk.harness.ok(ReportAbsent { fence: fence(), call });
             }
         }
     }
@@ -287,7 +287,7 @@ proptest::proptest! {
         shop.settle(order);
         shop.provider.faults = faults.into();
         let payment = PaymentId::of(order, 1);
-        shop.desk.bench.ok(RequestCapture { payment, amount: None });
+        shop.desk.harness.ok(RequestCapture { payment, amount: None });
         shop.settle(order);
         assert_eq!((shop.provider.charges(), shop.desk.order(order).captured()), (1, TOTAL));
     }
@@ -299,7 +299,7 @@ proptest::proptest! {
         if !at_once {
             shop.settle(order);
         }
-        let canceled = shop.desk.bench.run(CancelOrder { order, caller: Caller::Staff });
+        let canceled = shop.desk.harness.run(CancelOrder { order, caller: Caller::Staff });
         assert!(canceled.is_ok() || shop.desk.order(order).status == Status::Expired);
         shop.settle(order);
         let record = shop.desk.order(order);

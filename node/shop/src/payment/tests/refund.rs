@@ -15,13 +15,13 @@ fn refunds_never_exceed_what_was_captured() {
     let mut desk = Desk::new();
     let (order, payment) = ordered(&mut desk);
     let refund = |amount| RequestRefund { payment, amount };
-    assert_eq!(desk.bench.refused(refund(None)).code, Code::AmountExceeded);
+    assert_eq!(desk.harness.refused(refund(None)).code, Code::AmountExceeded);
     desk.pay(order);
-    desk.bench.ok(refund(Some(1000)));
-    assert_eq!(desk.bench.refused(refund(Some(999))).code, Code::AmountExceeded);
-    assert_eq!(desk.bench.refused(refund(Some(0))).code, Code::AmountExceeded);
-    assert_eq!(desk.bench.refused(refund(Some(-5))).code, Code::AmountExceeded);
-    desk.bench.ok(refund(None));
+    desk.harness.ok(refund(Some(1000)));
+    assert_eq!(desk.harness.refused(refund(Some(999))).code, Code::AmountExceeded);
+    assert_eq!(desk.harness.refused(refund(Some(0))).code, Code::AmountExceeded);
+    assert_eq!(desk.harness.refused(refund(Some(-5))).code, Code::AmountExceeded);
+    desk.harness.ok(refund(None));
     assert_eq!(desk.order(order).refunding(), 1998);
     assert_eq!(desk.order(order).payment_status(), OrderPaid::Paid);
 
@@ -36,20 +36,20 @@ fn a_refund_without_an_answer_is_repeated_then_looked_up() {
     let mut desk = Desk::new();
     let (order, payment) = ordered(&mut desk);
     desk.pay(order);
-    desk.bench.ok(RequestRefund { payment, amount: None });
+    desk.harness.ok(RequestRefund { payment, amount: None });
     let call = Call { payment, operation: Operation::Refund, sequence: 1 };
     desk.send(payment, Operation::Refund, 1);
-    desk.bench.ok(ReportNoAnswer { fence: fence(), call });
+    desk.harness.ok(ReportNoAnswer { fence: fence(), call });
     assert_eq!(desk.order(order).refunds[0].state, RefundState::Unknown);
-    desk.bench.pass_millis(5_000);
+    desk.harness.pass_millis(5_000);
     assert_eq!(next(&desk, order), call.to_string());
-    desk.bench.pass_millis(RESEND_MILLIS);
+    desk.harness.pass_millis(RESEND_MILLIS);
     assert_eq!(next(&desk, order), "lookup");
-    desk.bench.ok(ReportAbsent { fence: fence(), call });
+    desk.harness.ok(ReportAbsent { fence: fence(), call });
     let found = desk.order(order);
     assert_eq!((found.refunds[0].state, found.refunding()), (RefundState::Failed, 0));
     // Staff can try again, under another key.
-    desk.bench.ok(RequestRefund { payment, amount: None });
+    desk.harness.ok(RequestRefund { payment, amount: None });
     assert_eq!(next(&desk, order), format!("{payment}:refund:2"));
 }
 
@@ -58,7 +58,7 @@ fn a_refund_that_comes_back_from_the_bank_has_failed() {
     let mut desk = Desk::new();
     let (order, payment) = ordered(&mut desk);
     desk.pay(order);
-    desk.bench.ok(RequestRefund { payment, amount: None });
+    desk.harness.ok(RequestRefund { payment, amount: None });
     desk.send(payment, Operation::Refund, 1);
     let refund = RefundId::of(order, 1);
     for (status, state) in [
@@ -86,13 +86,13 @@ fn an_order_paid_by_hand_is_open_at_once_and_refunded_by_hand() {
     let found = desk.order(order);
     assert_eq!((found.status, found.payment_status()), (Status::Open, OrderPaid::None));
     assert_eq!((desk.levels("TEA-1").committed, next(&desk, order).as_str()), (1, "nothing"));
-    desk.bench.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
     assert_eq!(desk.order(order).status, Status::Open);
-    desk.bench.ok(MarkPaid { order });
+    desk.harness.ok(MarkPaid { order });
     assert_eq!(desk.order(order).status, Status::Completed);
-    assert_eq!(desk.bench.refused(MarkPaid { order }).code, Code::Conflict);
+    assert_eq!(desk.harness.refused(MarkPaid { order }).code, Code::Conflict);
     let payment = crate::ids::PaymentId::of(order, 1);
-    desk.bench.ok(RequestRefund { payment, amount: None });
+    desk.harness.ok(RequestRefund { payment, amount: None });
     assert_eq!(desk.order(order).payment_status(), OrderPaid::Refunded);
 }
 
@@ -100,10 +100,10 @@ fn an_order_paid_by_hand_is_open_at_once_and_refunded_by_hand() {
 fn a_bank_transfer_confirms_an_order_that_waits_for_payment() {
     let mut desk = Desk::new();
     let (order, payment) = ordered(&mut desk);
-    assert_eq!(desk.bench.refused(MarkPaid { order }).code, Code::PaymentInProgress);
+    assert_eq!(desk.harness.refused(MarkPaid { order }).code, Code::PaymentInProgress);
     desk.send(payment, Operation::Authorize, 1);
     desk.see(payment, crate::payment::PaymentStatus::Declined);
-    desk.bench.ok(MarkPaid { order });
+    desk.harness.ok(MarkPaid { order });
     let found = desk.order(order);
     assert_eq!((found.status, found.payment_status()), (Status::Open, OrderPaid::Paid));
 }
@@ -117,12 +117,12 @@ fn an_order_whose_authorisation_was_lost_can_be_paid_again() {
     let choice = card(CaptureMode::Automatic);
     let again =
         || crate::payment::OpenAttempt { order, caller: crate::actor::Caller::Staff, choice: choice.clone() };
-    desk.bench.ok(again());
+    desk.harness.ok(again());
     let second = crate::ids::PaymentId::of(order, 2);
     desk.send(second, Operation::Authorize, 1);
     desk.see(second, crate::payment::PaymentStatus::Captured);
     assert_eq!(desk.order(order).payment_status(), OrderPaid::Paid);
-    assert_eq!(desk.bench.refused(again()).code, Code::Conflict);
+    assert_eq!(desk.harness.refused(again()).code, Code::Conflict);
 }
 
 #[test]
@@ -133,6 +133,10 @@ fn choosing_to_pay_by_hand_makes_the_order_certain() {
     command.payment = None;
     let order = desk.place(command);
     let choice = crate::payment::Choice { provider: Provider::Manual, method: String::new(), capture: None };
-    desk.bench.ok(crate::payment::OpenAttempt { order, caller: crate::actor::Caller::Shopper(None), choice });
+    desk.harness.ok(crate::payment::OpenAttempt {
+        order,
+        caller: crate::actor::Caller::Shopper(None),
+        choice,
+    });
     assert_eq!((desk.order(order).status, desk.levels("TEA-1").committed), (Status::Open, 1));
 }

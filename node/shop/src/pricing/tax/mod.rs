@@ -14,7 +14,7 @@ pub use model::{
     Exemption, Registration, ShippingTax, Tax, TaxLine, TaxProvider, TaxRate, TaxReason, TaxTable, VatCheck,
     VatResult, VatTerritory,
 };
-pub use outside::{OutsideTax, TaxQuestion, Taxable};
+pub use outside::{ExternalTax, TaxRequest, Taxable};
 
 use self::amounts::Part;
 use super::arithmetic::spread;

@@ -15,7 +15,7 @@ use crate::rejection::Rejection;
 
 /// What a provider is asked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct TaxQuestion {
+pub struct TaxRequest {
     pub currency: Currency,
     pub place: Area,
     pub lines: Vec<Taxable>,
@@ -37,7 +37,7 @@ pub struct Taxable {
 
 /// A provider's response, in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OutsideTax {
+pub struct ExternalTax {
     /// The provider's id of the calculation. Empty for a free cart, which needs none.
     pub id: String,
     /// The hash of the question.
@@ -50,15 +50,15 @@ pub struct OutsideTax {
     pub shipping_excess: i64,
 }
 
-impl TaxQuestion {
+impl TaxRequest {
     pub fn hash(&self) -> [u8; 32] {
         // At most 100 short lines are always within the bounds of an encoding.
         Sha256::digest(storage::encode(self).unwrap_or_default()).into()
     }
 }
 
-impl OutsideTax {
-    pub fn answers(&self, question: &TaxQuestion) -> bool {
+impl ExternalTax {
+    pub fn answers(&self, question: &TaxRequest) -> bool {
         let mut pairs = self.lines.iter().zip(&question.lines).chain([(&self.shipping, &question.shipping)]);
         self.question == question.hash()
             && self.lines.len() == question.lines.len()
@@ -99,7 +99,7 @@ pub(super) fn apply(
         is_gross,
         category: item.details.tax_category.clone(),
     });
-    let question = TaxQuestion {
+    let question = TaxRequest {
         currency: basket.currency,
         place: treatments.place(found.iter().any(|treatment| treatment.is_goods)).clone(),
         lines: lines.collect(),

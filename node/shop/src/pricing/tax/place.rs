@@ -4,7 +4,7 @@ use super::{TaxRate, TaxReason, TaxTable, VatResult};
 use crate::catalog::Slug;
 use crate::pricing::place::{Missing, Place};
 use crate::pricing::{Area, Basket};
-use crate::version::LEVELS;
+use crate::version::VERSIONS;
 
 impl TaxTable {
     /// Returns whether a standard rate covers the area.
@@ -96,7 +96,7 @@ impl TaxTable {
     }
 
     pub fn is_in_eu(&self, place: &Area, is_goods: bool) -> bool {
-        self.has_eu_vat(&self.locate(place, LEVELS.most), is_goods)
+        self.has_eu_vat(&self.locate(place, VERSIONS.most), is_goods)
     }
 
     fn has_eu_vat(&self, place: &Place<'_>, is_goods: bool) -> bool {

@@ -65,22 +65,22 @@ pub(super) fn join(
 
 #[cfg(test)]
 mod tests {
-    use crate::staff::commands::fixtures::{accept, bench, invited, joined};
+    use crate::staff::commands::fixtures::{accept, harness, invited, joined};
     use crate::staff::{INVITATION_MILLIS, SetStanding, session};
     use crate::user::Scopes;
 
     #[test]
     fn an_invitation_is_good_once_and_a_while() {
-        let mut bench = bench();
-        let (id, first) = joined(&mut bench, 1, "owner");
-        assert_eq!(session(&bench.view(), first, bench.now()).unwrap(), Some((id, Scopes::EVERY)));
-        assert_eq!(bench.refused(accept(1)).code.as_str(), "invitation_invalid");
+        let mut harness = harness();
+        let (id, first) = joined(&mut harness, 1, "owner");
+        assert_eq!(session(&harness.view(), first, harness.now()).unwrap(), Some((id, Scopes::EVERY)));
+        assert_eq!(harness.refused(accept(1)).code.as_str(), "invitation_invalid");
 
-        let late = invited(&mut bench, 2, "support");
-        bench.ok(SetStanding { by: Scopes::EVERY, id: late, is_disabled: true });
-        assert_eq!(bench.refused(accept(2)).code.as_str(), "invitation_invalid");
-        bench.ok(SetStanding { by: Scopes::EVERY, id: late, is_disabled: false });
-        bench.pass_millis(INVITATION_MILLIS);
-        assert_eq!(bench.refused(accept(2)).code.as_str(), "invitation_invalid");
+        let late = invited(&mut harness, 2, "support");
+        harness.ok(SetStanding { by: Scopes::EVERY, id: late, is_disabled: true });
+        assert_eq!(harness.refused(accept(2)).code.as_str(), "invitation_invalid");
+        harness.ok(SetStanding { by: Scopes::EVERY, id: late, is_disabled: false });
+        harness.pass_millis(INVITATION_MILLIS);
+        assert_eq!(harness.refused(accept(2)).code.as_str(), "invitation_invalid");
     }
 }

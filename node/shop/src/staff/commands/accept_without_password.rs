@@ -67,11 +67,11 @@ mod tests {
     use crate::ids::StaffId;
     use crate::passkey::{AddPasskey, Owner, RemovePasskey, passkeys_of};
     use crate::private::Private;
-    use crate::staff::commands::fixtures::{accept, account, bench, invited, joined, session_of};
+    use crate::staff::commands::fixtures::{accept, account, harness, invited, joined, session_of};
     use crate::staff::{
         ChangeCredentials, NewCredential, ResetMember, SetStanding, UnlinkAccount, member, session, ways,
     };
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::Scopes;
 
     fn passkey(owner: StaffId, credential: u8) -> AddPasskey {
@@ -98,71 +98,76 @@ mod tests {
     }
 
     /// Returns whether the member has a password, and the numbers of passkeys and accounts.
-    fn found(bench: &Bench, id: StaffId) -> (bool, usize, usize) {
-        let member = member(&bench.view(), id).unwrap().unwrap();
-        let ways = ways(&bench.view(), id, &member).unwrap();
+    fn found(harness: &Harness, id: StaffId) -> (bool, usize, usize) {
+        let member = member(&harness.view(), id).unwrap().unwrap();
+        let ways = ways(&harness.view(), id, &member).unwrap();
         (ways.has_password, ways.passkeys, ways.accounts.len())
     }
 
     #[test]
     fn a_member_joins_with_a_passkey_of_their_own() {
-        let mut bench = bench();
-        let (ada, eve) = (invited(&mut bench, 1, "owner"), invited(&mut bench, 2, "support"));
+        let mut harness = harness();
+        let (ada, eve) = (invited(&mut harness, 1, "owner"), invited(&mut harness, 2, "support"));
         let foreign = accept_with(1, FirstWay::Passkey(passkey(eve, 1)));
-        assert_eq!(bench.refused(foreign).code.as_str(), "passkey_refused");
-        assert_eq!(found(&bench, ada), (false, 0, 0), "a refusal changes nothing");
+        assert_eq!(harness.refused(foreign).code.as_str(), "passkey_refused");
+        assert_eq!(found(&harness, ada), (false, 0, 0), "a refusal changes nothing");
         let own = accept_with(1, FirstWay::Passkey(passkey(ada, 1)));
-        let outcome = bench.ok(own.clone());
+        let outcome = harness.ok(own.clone());
         let opened = session_of(outcome);
-        assert_eq!(session(&bench.view(), opened, bench.now()).unwrap(), Some((ada, Scopes::EVERY)));
-        assert_eq!(found(&bench, ada), (false, 1, 0));
-        assert_eq!(bench.refused(own).code.as_str(), "invitation_invalid");
+        assert_eq!(session(&harness.view(), opened, harness.now()).unwrap(), Some((ada, Scopes::EVERY)));
+        assert_eq!(found(&harness, ada), (false, 1, 0));
+        assert_eq!(harness.refused(own).code.as_str(), "invitation_invalid");
         let too_early = passkey(eve, 2);
-        assert_eq!(bench.refused(too_early).code.as_str(), "not_found", "eve has not joined yet");
+        assert_eq!(harness.refused(too_early).code.as_str(), "not_found", "eve has not joined yet");
     }
 
     #[test]
     fn nobody_removes_the_last_way_in() {
-        let mut bench = bench();
-        let ada = invited(&mut bench, 1, "owner");
-        bench.ok(accept_with(1, FirstWay::Passkey(passkey(ada, 1))));
-        let only = passkeys_of(&bench.view(), Owner::Staff(ada)).unwrap()[0].0;
+        let mut harness = harness();
+        let ada = invited(&mut harness, 1, "owner");
+        harness.ok(accept_with(1, FirstWay::Passkey(passkey(ada, 1))));
+        let only = passkeys_of(&harness.view(), Owner::Staff(ada)).unwrap()[0].0;
         let remove = RemovePasskey { owner: Owner::Staff(ada), id: only };
-        assert_eq!(bench.refused(remove.clone()).code.as_str(), "last_way_in");
+        assert_eq!(harness.refused(remove.clone()).code.as_str(), "last_way_in");
 
-        let set_at_index = member(&bench.view(), ada).unwrap().unwrap().credentials.unwrap().set_at_index;
+        let set_at_index = member(&harness.view(), ada).unwrap().unwrap().credentials.unwrap().set_at_index;
         let credential = NewCredential::PasswordAndApp { hash: "new".into(), sealed_totp: vec![2], step: 7 };
-        bench.ok(ChangeCredentials { member: ada, if_set_at_index: set_at_index, credential, session: None });
-        assert_eq!(found(&bench, ada), (true, 1, 0));
-        bench.ok(remove.clone());
-        bench.ok(remove);
+        harness.ok(ChangeCredentials {
+            member: ada,
+            if_set_at_index: set_at_index,
+            credential,
+            session: None,
+        });
+        assert_eq!(found(&harness, ada), (true, 1, 0));
+        harness.ok(remove.clone());
+        harness.ok(remove);
 
-        let (eve, _) = joined(&mut bench, 2, "support");
+        let (eve, _) = joined(&mut harness, 2, "support");
         let outside = FirstWay::Account { account: [1; 32], issuer: "https://id.example".into() };
-        let mia = invited(&mut bench, 3, "support");
-        bench.ok(accept_with(3, outside));
+        let mia = invited(&mut harness, 3, "support");
+        harness.ok(accept_with(3, outside));
         let unlink = |member| UnlinkAccount { member, account: [1; 32] };
-        assert_eq!(bench.refused(unlink(mia)).code.as_str(), "last_way_in");
-        bench.ok(unlink(eve));
-        assert_eq!(found(&bench, mia), (false, 0, 1), "it is not eve's");
+        assert_eq!(harness.refused(unlink(mia)).code.as_str(), "last_way_in");
+        harness.ok(unlink(eve));
+        assert_eq!(found(&harness, mia), (false, 0, 1), "it is not eve's");
     }
 
     #[test]
     fn a_reset_ends_passkeys_and_accounts_and_none_comes_before_the_member_has_joined_again() {
-        let mut bench = bench();
-        let (ada, _) = joined(&mut bench, 1, "owner");
-        joined(&mut bench, 2, "owner");
-        bench.ok(passkey(ada, 1));
-        bench.ok(account(ada, 1));
-        assert_eq!(found(&bench, ada), (true, 1, 1));
-        bench.ok(ResetMember { by: Scopes::EVERY, id: ada, secret_sha256: [7; 32], mail: None });
-        assert_eq!(found(&bench, ada), (false, 0, 0));
+        let mut harness = harness();
+        let (ada, _) = joined(&mut harness, 1, "owner");
+        joined(&mut harness, 2, "owner");
+        harness.ok(passkey(ada, 1));
+        harness.ok(account(ada, 1));
+        assert_eq!(found(&harness, ada), (true, 1, 1));
+        harness.ok(ResetMember { by: Scopes::EVERY, id: ada, secret_sha256: [7; 32], mail: None });
+        assert_eq!(found(&harness, ada), (false, 0, 0));
         // A request that began before the reset must leave no way in.
-        assert_eq!(bench.refused(passkey(ada, 2)).code.as_str(), "not_found");
-        assert_eq!(bench.refused(account(ada, 2)).code.as_str(), "not_found");
-        bench.ok(accept(7));
-        assert_eq!(found(&bench, ada), (true, 0, 0));
-        bench.ok(SetStanding { by: Scopes::EVERY, id: ada, is_disabled: true });
-        assert_eq!(bench.refused(account(ada, 3)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(passkey(ada, 2)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(account(ada, 2)).code.as_str(), "not_found");
+        harness.ok(accept(7));
+        assert_eq!(found(&harness, ada), (true, 0, 0));
+        harness.ok(SetStanding { by: Scopes::EVERY, id: ada, is_disabled: true });
+        assert_eq!(harness.refused(account(ada, 3)).code.as_str(), "not_found");
     }
 }

@@ -36,26 +36,27 @@ impl Execute for AssignRole {
 #[cfg(test)]
 mod tests {
     use super::AssignRole;
-    use crate::staff::commands::fixtures::{bench, joined, manager};
+    use crate::staff::commands::fixtures::{harness, joined, manager};
     use crate::staff::session;
     use crate::user::{Scope, Scopes};
 
     #[test]
     fn a_role_counts_at_once_and_an_owner_stays() {
-        let mut bench = bench();
-        let (ada, _) = joined(&mut bench, 1, "owner");
-        let (eve, of_eve) = joined(&mut bench, 2, "warehouse");
+        let mut harness = harness();
+        let (ada, _) = joined(&mut harness, 1, "owner");
+        let (eve, of_eve) = joined(&mut harness, 2, "warehouse");
         let assign = |by, id, role: &str| AssignRole { by, id, role: role.into() };
-        let rights =
-            |bench: &crate::testing::Bench| session(&bench.view(), of_eve, bench.now()).unwrap().unwrap().1;
-        assert!(!rights(&bench).allows(Scope::PaymentsWrite));
-        bench.ok(assign(manager(), eve, "support"));
-        assert!(rights(&bench).allows(Scope::PaymentsWrite));
+        let rights = |harness: &crate::testing::Harness| {
+            session(&harness.view(), of_eve, harness.now()).unwrap().unwrap().1
+        };
+        assert!(!rights(&harness).allows(Scope::PaymentsWrite));
+        harness.ok(assign(manager(), eve, "support"));
+        assert!(rights(&harness).allows(Scope::PaymentsWrite));
 
-        assert_eq!(bench.refused(assign(manager(), eve, "owner")).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(assign(manager(), ada, "support")).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(assign(Scopes::EVERY, ada, "support")).code.as_str(), "last_owner");
-        bench.ok(assign(Scopes::EVERY, eve, "owner"));
-        bench.ok(assign(Scopes::EVERY, ada, "support"));
+        assert_eq!(harness.refused(assign(manager(), eve, "owner")).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(assign(manager(), ada, "support")).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(assign(Scopes::EVERY, ada, "support")).code.as_str(), "last_owner");
+        harness.ok(assign(Scopes::EVERY, eve, "owner"));
+        harness.ok(assign(Scopes::EVERY, ada, "support"));
     }
 }

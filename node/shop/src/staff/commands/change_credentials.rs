@@ -78,17 +78,17 @@ impl Execute for ChangeCredentials {
 #[cfg(test)]
 mod tests {
     use super::{ChangeCredentials, NewCredential};
-    use crate::staff::commands::fixtures::{bench, joined, session_of, sign_in};
+    use crate::staff::commands::fixtures::{harness, joined, session_of, sign_in};
     use crate::staff::{member, sessions_of};
 
     #[test]
     fn a_new_password_ends_what_the_old_one_opened() {
-        let mut bench = bench();
-        let (id, first) = joined(&mut bench, 1, "owner");
-        let next = sign_in(&bench, id, 5);
-        let outcome = bench.ok(next);
+        let mut harness = harness();
+        let (id, first) = joined(&mut harness, 1, "owner");
+        let next = sign_in(&harness, id, 5);
+        let outcome = harness.ok(next);
         session_of(outcome);
-        let stale = sign_in(&bench, id, 6);
+        let stale = sign_in(&harness, id, 6);
         let set_at_index = stale.compared_with;
         let change = |credential| ChangeCredentials {
             member: id,
@@ -96,15 +96,15 @@ mod tests {
             credential,
             session: Some(first),
         };
-        bench.ok(change(NewCredential::RecoveryCodes { tags: vec![[9; 32]] }));
-        assert_eq!(sessions_of(&bench.view(), id).unwrap().len(), 2);
-        bench.ok(change(NewCredential::Password { hash: "new".into() }));
-        assert_eq!(sessions_of(&bench.view(), id).unwrap()[0].0, first);
-        assert_eq!(sessions_of(&bench.view(), id).unwrap().len(), 1);
-        assert_eq!(bench.refused(stale).code.as_str(), "sign_in_failed", "the old password was compared");
+        harness.ok(change(NewCredential::RecoveryCodes { tags: vec![[9; 32]] }));
+        assert_eq!(sessions_of(&harness.view(), id).unwrap().len(), 2);
+        harness.ok(change(NewCredential::Password { hash: "new".into() }));
+        assert_eq!(sessions_of(&harness.view(), id).unwrap()[0].0, first);
+        assert_eq!(sessions_of(&harness.view(), id).unwrap().len(), 1);
+        assert_eq!(harness.refused(stale).code.as_str(), "sign_in_failed", "the old password was compared");
         let late = change(NewCredential::Totp { sealed: vec![7], step: 9 });
-        assert_eq!(bench.refused(late).code.as_str(), "conflict");
-        let now = member(&bench.view(), id).unwrap().unwrap().credentials.unwrap();
+        assert_eq!(harness.refused(late).code.as_str(), "conflict");
+        let now = member(&harness.view(), id).unwrap().unwrap().credentials.unwrap();
         assert_eq!((now.password_hash.as_str(), now.recovery_codes.len()), ("new", 1));
     }
 }

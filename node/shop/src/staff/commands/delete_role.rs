@@ -44,23 +44,23 @@ impl Execute for DeleteRole {
 #[cfg(test)]
 mod tests {
     use super::DeleteRole;
-    use crate::staff::commands::fixtures::{bench, joined, manager};
+    use crate::staff::commands::fixtures::{harness, joined, manager};
     use crate::staff::{AssignRole, PutRole, roles};
     use crate::user::{Scope, Scopes};
 
     #[test]
     fn a_role_in_use_stays() {
-        let mut bench = bench();
+        let mut harness = harness();
         let scopes = Scopes::of(&[Scope::ClusterWrite]);
-        bench.ok(PutRole { by: Scopes::EVERY, name: "operator".into(), scopes });
-        let (id, _) = joined(&mut bench, 1, "operator");
+        harness.ok(PutRole { by: Scopes::EVERY, name: "operator".into(), scopes });
+        let (id, _) = joined(&mut harness, 1, "operator");
         let delete = |by, name: &str| DeleteRole { by, name: name.into() };
-        assert_eq!(bench.refused(delete(Scopes::EVERY, "operator")).code.as_str(), "conflict");
-        assert_eq!(bench.refused(delete(manager(), "operator")).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(delete(Scopes::EVERY, "support")).code.as_str(), "conflict");
-        bench.ok(AssignRole { by: Scopes::EVERY, id, role: "support".into() });
-        bench.ok(delete(Scopes::EVERY, "operator"));
-        assert_eq!(bench.refused(delete(Scopes::EVERY, "operator")).code.as_str(), "not_found");
-        assert_eq!(roles(&bench.view()).unwrap(), []);
+        assert_eq!(harness.refused(delete(Scopes::EVERY, "operator")).code.as_str(), "conflict");
+        assert_eq!(harness.refused(delete(manager(), "operator")).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(delete(Scopes::EVERY, "support")).code.as_str(), "conflict");
+        harness.ok(AssignRole { by: Scopes::EVERY, id, role: "support".into() });
+        harness.ok(delete(Scopes::EVERY, "operator"));
+        assert_eq!(harness.refused(delete(Scopes::EVERY, "operator")).code.as_str(), "not_found");
+        assert_eq!(roles(&harness.view()).unwrap(), []);
     }
 }

@@ -42,31 +42,31 @@ mod tests {
     use super::{EndSessions, WhichSessions};
     use crate::oauth::commands::fixtures::{code, create_app, web_app};
     use crate::oauth::{Person, grants_of};
-    use crate::staff::commands::fixtures::{bench, joined, session_of, sign_in};
+    use crate::staff::commands::fixtures::{harness, joined, session_of, sign_in};
     use crate::staff::sessions_of;
 
     #[test]
     fn a_member_ends_one_session_or_the_others_and_never_another_s() {
-        let mut bench = bench();
-        let (ada, first) = joined(&mut bench, 1, "owner");
-        let (eve, of_eve) = joined(&mut bench, 2, "support");
-        let next = sign_in(&bench, ada, 5);
-        let outcome = bench.ok(next);
+        let mut harness = harness();
+        let (ada, first) = joined(&mut harness, 1, "owner");
+        let (eve, of_eve) = joined(&mut harness, 2, "support");
+        let next = sign_in(&harness, ada, 5);
+        let outcome = harness.ok(next);
         let second = session_of(outcome);
-        let open = |bench: &crate::testing::Bench, member| {
-            sessions_of(&bench.view(), member).unwrap().into_iter().map(|(id, _)| id).collect::<Vec<_>>()
+        let open = |harness: &crate::testing::Harness, member| {
+            sessions_of(&harness.view(), member).unwrap().into_iter().map(|(id, _)| id).collect::<Vec<_>>()
         };
-        let app = create_app(&mut bench, web_app());
+        let app = create_app(&mut harness, web_app());
         let person = Person::Staff(ada);
-        let code = code(&bench, 1, app, person);
-        bench.ok(code);
-        bench.ok(EndSessions { member: eve, which: WhichSessions::One(first) });
-        assert_eq!(grants_of(&bench.view(), person, bench.now()).unwrap().len(), 1);
-        assert_eq!(open(&bench, ada), [first, second]);
-        bench.ok(EndSessions { member: ada, which: WhichSessions::AllBut(Some(second)) });
-        assert_eq!(grants_of(&bench.view(), person, bench.now()).unwrap(), []);
-        assert_eq!((open(&bench, ada), open(&bench, eve)), (vec![second], vec![of_eve]));
-        bench.ok(EndSessions { member: ada, which: WhichSessions::AllBut(None) });
-        assert_eq!(open(&bench, ada), []);
+        let code = code(&harness, 1, app, person);
+        harness.ok(code);
+        harness.ok(EndSessions { member: eve, which: WhichSessions::One(first) });
+        assert_eq!(grants_of(&harness.view(), person, harness.now()).unwrap().len(), 1);
+        assert_eq!(open(&harness, ada), [first, second]);
+        harness.ok(EndSessions { member: ada, which: WhichSessions::AllBut(Some(second)) });
+        assert_eq!(grants_of(&harness.view(), person, harness.now()).unwrap(), []);
+        assert_eq!((open(&harness, ada), open(&harness, eve)), (vec![second], vec![of_eve]));
+        harness.ok(EndSessions { member: ada, which: WhichSessions::AllBut(None) });
+        assert_eq!(open(&harness, ada), []);
     }
 }

@@ -6,14 +6,14 @@ use crate::staff::role::built_in;
 use crate::staff::{
     AcceptInvitation, InviteMember, LinkAccount, Outcome, Personal, SecondFactor, SignIn, member,
 };
-use crate::testing::Bench;
+use crate::testing::Harness;
 use crate::user::Scopes;
 
 /// Creates a shop that can have staff.
-pub fn bench() -> Bench {
-    let mut bench = Bench::new();
-    bench.active_version = 8;
-    bench
+pub fn harness() -> Harness {
+    let mut harness = Harness::new();
+    harness.active_version = 8;
+    harness
 }
 
 /// What a manager may do.
@@ -33,8 +33,8 @@ pub fn invitation(number: u8, role: &str) -> InviteMember {
 }
 
 /// Invites a member.
-pub fn invited(bench: &mut Bench, number: u8, role: &str) -> StaffId {
-    match bench.ok(invitation(number, role)) {
+pub fn invited(harness: &mut Harness, number: u8, role: &str) -> StaffId {
+    match harness.ok(invitation(number, role)) {
         crate::Outcome::Staff(Outcome::Invited { id, .. }) => id,
         other => panic!("{other:?}"),
     }
@@ -58,9 +58,9 @@ pub fn account(member: StaffId, account: u8) -> LinkAccount {
 }
 
 /// Invites a member who accepts.
-pub fn joined(bench: &mut Bench, number: u8, role: &str) -> (StaffId, StaffSessionId) {
-    let id = invited(bench, number, role);
-    let outcome = bench.ok(accept(number));
+pub fn joined(harness: &mut Harness, number: u8, role: &str) -> (StaffId, StaffSessionId) {
+    let id = invited(harness, number, role);
+    let outcome = harness.ok(accept(number));
     (id, session_of(outcome))
 }
 
@@ -73,8 +73,8 @@ pub fn session_of(outcome: crate::Outcome) -> StaffSessionId {
 }
 
 /// Returns the command by which a member signs in with the code of this time step.
-pub fn sign_in(bench: &Bench, id: StaffId, step: u64) -> SignIn {
-    let found = member(&bench.view(), id).expect("a read").expect("a member");
+pub fn sign_in(harness: &Harness, id: StaffId, step: u64) -> SignIn {
+    let found = member(&harness.view(), id).expect("a read").expect("a member");
     SignIn {
         member: id,
         compared_with: found.credentials.expect("credentials").set_at_index,

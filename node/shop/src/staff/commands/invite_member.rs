@@ -84,32 +84,33 @@ pub(super) fn send(ctx: &mut Ctx<'_, '_>, mail: Option<&[u8]>) -> Result<(), Hal
 #[cfg(test)]
 mod tests {
     use super::InviteMember;
-    use crate::staff::commands::fixtures::{bench, invitation, invited, manager};
+    use crate::staff::commands::fixtures::{harness, invitation, invited, manager};
     use crate::staff::{INVITATION_MILLIS, State, by_email, by_invitation};
     use crate::user::account_mails;
 
     #[test]
     fn an_invitation_is_found_by_its_secret_for_seven_days() {
-        let mut bench = bench();
-        let id = invited(&mut bench, 1, "support");
-        let begin = bench.now();
-        let found =
-            |at| by_invitation(&bench.view(), [1; 32], at).unwrap().map(|(id, member)| (id, member.state()));
+        let mut harness = harness();
+        let id = invited(&mut harness, 1, "support");
+        let begin = harness.now();
+        let found = |at| {
+            by_invitation(&harness.view(), [1; 32], at).unwrap().map(|(id, member)| (id, member.state()))
+        };
         assert_eq!(found(begin), Some((id, State::Invited)));
         assert_eq!(found(begin.plus_millis(INVITATION_MILLIS)), None);
-        assert_eq!(by_invitation(&bench.view(), [2; 32], begin).unwrap(), None);
-        assert_eq!(by_email(&bench.view(), "1@example.com").unwrap().unwrap().0, id);
-        assert_eq!(account_mails(&bench.view(), 9).unwrap()[0].1.sealed, [1]);
-        assert_eq!(bench.event_kinds(), ["shopnode.staff.invited.v1"]);
+        assert_eq!(by_invitation(&harness.view(), [2; 32], begin).unwrap(), None);
+        assert_eq!(by_email(&harness.view(), "1@example.com").unwrap().unwrap().0, id);
+        assert_eq!(account_mails(&harness.view(), 9).unwrap()[0].1.sealed, [1]);
+        assert_eq!(harness.event_kinds(), ["shopnode.staff.invited.v1"]);
     }
 
     #[test]
     fn nobody_grants_more_than_they_have_and_an_address_is_one_member_s() {
-        let mut bench = bench();
+        let mut harness = harness();
         let by_manager = |role| InviteMember { by: manager(), ..invitation(1, role) };
-        assert_eq!(bench.refused(by_manager("owner")).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(by_manager("captain")).errors[0].pointer, "/role");
-        bench.ok(by_manager("manager"));
-        assert_eq!(bench.refused(by_manager("support")).code.as_str(), "already_exists");
+        assert_eq!(harness.refused(by_manager("owner")).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(by_manager("captain")).errors[0].pointer, "/role");
+        harness.ok(by_manager("manager"));
+        assert_eq!(harness.refused(by_manager("support")).code.as_str(), "already_exists");
     }
 }

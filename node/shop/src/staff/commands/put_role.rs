@@ -50,29 +50,29 @@ impl Execute for PutRole {
 #[cfg(test)]
 mod tests {
     use super::PutRole;
-    use crate::staff::commands::fixtures::{bench, joined, manager};
+    use crate::staff::commands::fixtures::{harness, joined, manager};
     use crate::staff::{MAX_ROLES, session};
     use crate::user::{Scope, Scopes};
 
     #[test]
     fn a_role_of_the_shop_s_own_counts_for_its_members_at_once() {
-        let mut bench = bench();
+        let mut harness = harness();
         let put = |by, name: &str, scope| PutRole { by, name: name.into(), scopes: Scopes::of(&[scope]) };
-        bench.ok(put(Scopes::EVERY, "buyer", Scope::CatalogWrite));
-        let (_, open) = joined(&mut bench, 1, "buyer");
-        bench.ok(put(manager(), "buyer", Scope::StockWrite));
-        let now = session(&bench.view(), open, bench.now()).unwrap().unwrap().1;
+        harness.ok(put(Scopes::EVERY, "buyer", Scope::CatalogWrite));
+        let (_, open) = joined(&mut harness, 1, "buyer");
+        harness.ok(put(manager(), "buyer", Scope::StockWrite));
+        let now = session(&harness.view(), open, harness.now()).unwrap().unwrap().1;
         assert_eq!(now, Scopes::of(&[Scope::StockWrite]));
 
-        bench.ok(put(Scopes::EVERY, "admin", Scope::ClusterWrite));
-        assert_eq!(bench.refused(put(manager(), "admin", Scope::StockRead)).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(put(manager(), "buyer", Scope::ClusterWrite)).code.as_str(), "forbidden");
-        assert_eq!(bench.refused(put(Scopes::EVERY, "owner", Scope::StockRead)).code.as_str(), "conflict");
+        harness.ok(put(Scopes::EVERY, "admin", Scope::ClusterWrite));
+        assert_eq!(harness.refused(put(manager(), "admin", Scope::StockRead)).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(put(manager(), "buyer", Scope::ClusterWrite)).code.as_str(), "forbidden");
+        assert_eq!(harness.refused(put(Scopes::EVERY, "owner", Scope::StockRead)).code.as_str(), "conflict");
         for number in 2..MAX_ROLES {
-            bench.ok(put(Scopes::EVERY, &format!("role-{number}"), Scope::StockRead));
+            harness.ok(put(Scopes::EVERY, &format!("role-{number}"), Scope::StockRead));
         }
         assert_eq!(
-            bench.refused(put(Scopes::EVERY, "more", Scope::StockRead)).code.as_str(),
+            harness.refused(put(Scopes::EVERY, "more", Scope::StockRead)).code.as_str(),
             "limit_reached"
         );
     }

@@ -37,23 +37,23 @@ impl Execute for RemoveMember {
 #[cfg(test)]
 mod tests {
     use super::RemoveMember;
-    use crate::staff::commands::fixtures::{accept, bench, invited, joined};
+    use crate::staff::commands::fixtures::{accept, harness, invited, joined};
     use crate::staff::{by_email, session};
     use crate::user::Scopes;
 
     #[test]
     fn nothing_of_a_member_is_left_and_the_last_owner_stays() {
-        let mut bench = bench();
-        let (ada, _) = joined(&mut bench, 1, "owner");
-        let (eve, of_eve) = joined(&mut bench, 2, "support");
-        let mistyped = invited(&mut bench, 3, "owner");
+        let mut harness = harness();
+        let (ada, _) = joined(&mut harness, 1, "owner");
+        let (eve, of_eve) = joined(&mut harness, 2, "support");
+        let mistyped = invited(&mut harness, 3, "owner");
         let remove = |id| RemoveMember { by: Scopes::EVERY, id };
-        bench.ok(remove(mistyped));
-        assert_eq!(bench.refused(accept(3)).code.as_str(), "invitation_invalid");
-        bench.ok(remove(eve));
-        assert_eq!(session(&bench.view(), of_eve, bench.now()).unwrap(), None);
-        assert_eq!(by_email(&bench.view(), "2@example.com").unwrap(), None);
-        assert_eq!(bench.refused(remove(eve)).code.as_str(), "not_found");
-        assert_eq!(bench.refused(remove(ada)).code.as_str(), "last_owner");
+        harness.ok(remove(mistyped));
+        assert_eq!(harness.refused(accept(3)).code.as_str(), "invitation_invalid");
+        harness.ok(remove(eve));
+        assert_eq!(session(&harness.view(), of_eve, harness.now()).unwrap(), None);
+        assert_eq!(by_email(&harness.view(), "2@example.com").unwrap(), None);
+        assert_eq!(harness.refused(remove(eve)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(remove(ada)).code.as_str(), "last_owner");
     }
 }

@@ -57,34 +57,37 @@ mod tests {
     use crate::oauth::{Person, grants_of};
     use crate::passkey::{AddPasskey, Owner, passkeys_of};
     use crate::private::Private;
-    use crate::staff::commands::fixtures::{accept, bench, joined, manager, session_of, sign_in};
+    use crate::staff::commands::fixtures::{accept, harness, joined, manager, session_of, sign_in};
     use crate::staff::{INVITATION_MILLIS, RemoveMember, by_invitation, session};
     use crate::user::Scopes;
 
     #[test]
     fn what_a_member_had_before_opens_nothing() {
-        let mut bench = bench();
-        let (id, first) = joined(&mut bench, 1, "owner");
-        joined(&mut bench, 2, "owner");
-        let old = sign_in(&bench, id, 2);
-        let app = create_app(&mut bench, web_app());
-        let code = code(&bench, 1, app, Person::Staff(id));
-        bench.ok(code);
+        let mut harness = harness();
+        let (id, first) = joined(&mut harness, 1, "owner");
+        joined(&mut harness, 2, "owner");
+        let old = sign_in(&harness, id, 2);
+        let app = create_app(&mut harness, web_app());
+        let code = code(&harness, 1, app, Person::Staff(id));
+        harness.ok(code);
         let reset = ResetMember { by: Scopes::EVERY, id, secret_sha256: [7; 32], mail: None };
-        assert_eq!(bench.refused(ResetMember { by: manager(), ..reset.clone() }).code.as_str(), "forbidden");
-        bench.ok(reset.clone());
-        assert_eq!(session(&bench.view(), first, bench.now()).unwrap(), None);
-        assert_eq!(grants_of(&bench.view(), Person::Staff(id), bench.now()).unwrap(), []);
-        assert_eq!(bench.refused(old.clone()).code.as_str(), "sign_in_failed");
+        assert_eq!(
+            harness.refused(ResetMember { by: manager(), ..reset.clone() }).code.as_str(),
+            "forbidden"
+        );
+        harness.ok(reset.clone());
+        assert_eq!(session(&harness.view(), first, harness.now()).unwrap(), None);
+        assert_eq!(grants_of(&harness.view(), Person::Staff(id), harness.now()).unwrap(), []);
+        assert_eq!(harness.refused(old.clone()).code.as_str(), "sign_in_failed");
 
-        bench.ok(ResetMember { secret_sha256: [8; 32], ..reset });
+        harness.ok(ResetMember { secret_sha256: [8; 32], ..reset });
         assert!(
-            by_invitation(&bench.view(), [7; 32], bench.now()).unwrap().is_none(),
+            by_invitation(&harness.view(), [7; 32], harness.now()).unwrap().is_none(),
             "the newest invitation counts"
         );
-        bench.ok(accept(8));
+        harness.ok(accept(8));
         assert_eq!(
-            bench.refused(old).code.as_str(),
+            harness.refused(old).code.as_str(),
             "sign_in_failed",
             "it was compared with the old password"
         );
@@ -92,9 +95,9 @@ mod tests {
 
     #[test]
     fn the_last_owner_keeps_the_old_credentials_until_there_are_new_ones() {
-        let mut bench = bench();
-        let (id, first) = joined(&mut bench, 1, "owner");
-        bench.ok(AddPasskey {
+        let mut harness = harness();
+        let (id, first) = joined(&mut harness, 1, "owner");
+        harness.ok(AddPasskey {
             owner: Owner::Staff(id),
             credential: vec![1; 16],
             party: "shop.example".into(),
@@ -105,21 +108,21 @@ mod tests {
             name: Private("Phone".into()),
         });
         let reset = |number| ResetMember { by: Scopes::EVERY, id, secret_sha256: [number; 32], mail: None };
-        bench.ok(reset(7));
-        assert_eq!(session(&bench.view(), first, bench.now()).unwrap(), None, "the member is signed out");
-        assert_eq!(bench.refused(RemoveMember { by: Scopes::EVERY, id }).code.as_str(), "last_owner");
-        bench.pass_millis(INVITATION_MILLIS);
-        assert_eq!(bench.refused(accept(7)).code.as_str(), "invitation_invalid");
-        bench.ok(reset(8));
-        let (old, later) = (sign_in(&bench, id, 5), sign_in(&bench, id, 6));
-        let outcome = bench.ok(old);
+        harness.ok(reset(7));
+        assert_eq!(session(&harness.view(), first, harness.now()).unwrap(), None, "the member is signed out");
+        assert_eq!(harness.refused(RemoveMember { by: Scopes::EVERY, id }).code.as_str(), "last_owner");
+        harness.pass_millis(INVITATION_MILLIS);
+        assert_eq!(harness.refused(accept(7)).code.as_str(), "invitation_invalid");
+        harness.ok(reset(8));
+        let (old, later) = (sign_in(&harness, id, 5), sign_in(&harness, id, 6));
+        let outcome = harness.ok(old);
         let second = session_of(outcome);
-        assert!(session(&bench.view(), second, bench.now()).unwrap().is_some());
-        assert_eq!(passkeys_of(&bench.view(), Owner::Staff(id)).unwrap().len(), 1);
+        assert!(session(&harness.view(), second, harness.now()).unwrap().is_some());
+        assert_eq!(passkeys_of(&harness.view(), Owner::Staff(id)).unwrap().len(), 1);
 
-        bench.ok(accept(8));
-        assert_eq!(bench.refused(later).code.as_str(), "sign_in_failed", "there is another password now");
-        assert_eq!(session(&bench.view(), second, bench.now()).unwrap(), None);
-        assert_eq!(passkeys_of(&bench.view(), Owner::Staff(id)).unwrap(), []);
+        harness.ok(accept(8));
+        assert_eq!(harness.refused(later).code.as_str(), "sign_in_failed", "there is another password now");
+        assert_eq!(session(&harness.view(), second, harness.now()).unwrap(), None);
+        assert_eq!(passkeys_of(&harness.view(), Owner::Staff(id)).unwrap(), []);
     }
 }

@@ -22,14 +22,14 @@ impl Execute for SetRefundLimit {
 #[cfg(test)]
 mod tests {
     use super::SetRefundLimit;
-    use crate::staff::commands::fixtures::bench;
+    use crate::staff::commands::fixtures::harness;
     use crate::staff::settings;
 
     #[test]
     fn the_limit_is_what_was_set_last() {
-        let mut bench = bench();
-        assert_eq!(settings(&bench.view()).unwrap().refund_limit_minor, 20_000);
-        bench.ok(SetRefundLimit { minor: 0 });
-        assert_eq!(settings(&bench.view()).unwrap().refund_limit_minor, 0);
+        let mut harness = harness();
+        assert_eq!(settings(&harness.view()).unwrap().refund_limit_minor, 20_000);
+        harness.ok(SetRefundLimit { minor: 0 });
+        assert_eq!(settings(&harness.view()).unwrap().refund_limit_minor, 0);
     }
 }

@@ -41,30 +41,33 @@ impl Execute for SetStanding {
 #[cfg(test)]
 mod tests {
     use super::SetStanding;
-    use crate::staff::commands::fixtures::{bench, invited, joined, manager, sign_in};
+    use crate::staff::commands::fixtures::{harness, invited, joined, manager, sign_in};
     use crate::staff::session;
     use crate::user::Scopes;
 
     #[test]
     fn a_disabled_member_has_no_session_and_opens_none() {
-        let mut bench = bench();
-        let (ada, _) = joined(&mut bench, 1, "owner");
-        let (eve, of_eve) = joined(&mut bench, 2, "owner");
+        let mut harness = harness();
+        let (ada, _) = joined(&mut harness, 1, "owner");
+        let (eve, of_eve) = joined(&mut harness, 2, "owner");
         let set = |id, is_disabled| SetStanding { by: Scopes::EVERY, id, is_disabled };
-        let again = sign_in(&bench, eve, 5);
-        assert_eq!(bench.refused(SetStanding { by: manager(), ..set(eve, true) }).code.as_str(), "forbidden");
-        bench.ok(set(eve, true));
-        assert_eq!(session(&bench.view(), of_eve, bench.now()).unwrap(), None);
-        assert_eq!(bench.refused(again.clone()).code.as_str(), "sign_in_failed");
-        assert_eq!(bench.refused(set(ada, true)).code.as_str(), "last_owner");
-        invited(&mut bench, 3, "owner");
+        let again = sign_in(&harness, eve, 5);
         assert_eq!(
-            bench.refused(set(ada, true)).code.as_str(),
+            harness.refused(SetStanding { by: manager(), ..set(eve, true) }).code.as_str(),
+            "forbidden"
+        );
+        harness.ok(set(eve, true));
+        assert_eq!(session(&harness.view(), of_eve, harness.now()).unwrap(), None);
+        assert_eq!(harness.refused(again.clone()).code.as_str(), "sign_in_failed");
+        assert_eq!(harness.refused(set(ada, true)).code.as_str(), "last_owner");
+        invited(&mut harness, 3, "owner");
+        assert_eq!(
+            harness.refused(set(ada, true)).code.as_str(),
             "last_owner",
             "an invited owner has not joined yet"
         );
-        bench.ok(set(eve, false));
-        assert_eq!(session(&bench.view(), of_eve, bench.now()).unwrap(), None, "old sessions stay ended");
-        bench.ok(again);
+        harness.ok(set(eve, false));
+        assert_eq!(session(&harness.view(), of_eve, harness.now()).unwrap(), None, "old sessions stay ended");
+        harness.ok(again);
     }
 }

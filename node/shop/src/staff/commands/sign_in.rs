@@ -72,65 +72,69 @@ mod tests {
     use storage::{Read, Span};
 
     use super::{SecondFactor, SignIn};
-    use crate::staff::commands::fixtures::{bench, joined, session_of, sign_in};
+    use crate::staff::commands::fixtures::{harness, joined, session_of, sign_in};
     use crate::staff::{MAX_SESSIONS, SESSION_MILLIS, Sessions, member, session, sessions_of};
 
     #[test]
     fn no_code_is_good_twice() {
-        let mut bench = bench();
-        let (id, _) = joined(&mut bench, 1, "owner");
-        let by = |factor| SignIn { factor, ..sign_in(&bench, id, 0) };
+        let mut harness = harness();
+        let (id, _) = joined(&mut harness, 1, "owner");
+        let by = |factor| SignIn { factor, ..sign_in(&harness, id, 0) };
         let (used, next, earlier) =
-            (by(SecondFactor::Totp { step: 1 }), sign_in(&bench, id, 5), sign_in(&bench, id, 4));
+            (by(SecondFactor::Totp { step: 1 }), sign_in(&harness, id, 5), sign_in(&harness, id, 4));
         let recovery = by(SecondFactor::Recovery { tag: [3; 32] });
         let unknown = by(SecondFactor::Recovery { tag: [99; 32] });
         assert_eq!(
-            bench.refused(used).code.as_str(),
+            harness.refused(used).code.as_str(),
             "sign_in_failed",
             "the invitation was accepted with it"
         );
-        bench.ok(next.clone());
+        harness.ok(next.clone());
         for again in [next, earlier, unknown] {
-            assert_eq!(bench.refused(again).errors[0].pointer, "/code");
+            assert_eq!(harness.refused(again).errors[0].pointer, "/code");
         }
-        bench.ok(recovery.clone());
-        bench.refused(recovery);
-        assert_eq!(member(&bench.view(), id).unwrap().unwrap().credentials.unwrap().recovery_codes.len(), 9);
+        harness.ok(recovery.clone());
+        harness.refused(recovery);
+        assert_eq!(
+            member(&harness.view(), id).unwrap().unwrap().credentials.unwrap().recovery_codes.len(),
+            9
+        );
     }
 
     #[test]
     fn to_prove_it_again_replaces_the_session() {
-        let mut bench = bench();
-        let (id, first) = joined(&mut bench, 1, "owner");
-        let (_, of_other) = joined(&mut bench, 2, "owner");
-        let again = SignIn { replaces: Some(first), ..sign_in(&bench, id, 5) };
-        let outcome = bench.ok(again);
+        let mut harness = harness();
+        let (id, first) = joined(&mut harness, 1, "owner");
+        let (_, of_other) = joined(&mut harness, 2, "owner");
+        let again = SignIn { replaces: Some(first), ..sign_in(&harness, id, 5) };
+        let outcome = harness.ok(again);
         let second = session_of(outcome);
-        let open =
-            |bench: &crate::testing::Bench, id| session(&bench.view(), id, bench.now()).unwrap().is_some();
-        assert!(!open(&bench, first) && open(&bench, second));
-        let foreign = SignIn { replaces: Some(of_other), ..sign_in(&bench, id, 6) };
-        bench.ok(foreign);
-        assert!(open(&bench, of_other), "a member ends no other member's session");
+        let open = |harness: &crate::testing::Harness, id| {
+            session(&harness.view(), id, harness.now()).unwrap().is_some()
+        };
+        assert!(!open(&harness, first) && open(&harness, second));
+        let foreign = SignIn { replaces: Some(of_other), ..sign_in(&harness, id, 6) };
+        harness.ok(foreign);
+        assert!(open(&harness, of_other), "a member ends no other member's session");
     }
 
     #[test]
     fn sessions_are_bounded_and_come_to_an_end() {
-        let mut bench = bench();
-        let (id, first) = joined(&mut bench, 1, "owner");
+        let mut harness = harness();
+        let (id, first) = joined(&mut harness, 1, "owner");
         for step in 0..MAX_SESSIONS as u64 {
-            let next = sign_in(&bench, id, 10 + step);
-            bench.ok(next);
+            let next = sign_in(&harness, id, 10 + step);
+            harness.ok(next);
         }
-        assert_eq!(sessions_of(&bench.view(), id).unwrap().len(), MAX_SESSIONS);
-        assert_eq!(session(&bench.view(), first, bench.now()).unwrap(), None, "the oldest has ended");
-        bench.pass_millis(SESSION_MILLIS);
+        assert_eq!(sessions_of(&harness.view(), id).unwrap().len(), MAX_SESSIONS);
+        assert_eq!(session(&harness.view(), first, harness.now()).unwrap(), None, "the oldest has ended");
+        harness.pass_millis(SESSION_MILLIS);
         for step in 0..MAX_SESSIONS as u64 {
-            let next = sign_in(&bench, id, 100 + step);
-            let outcome = bench.ok(next);
+            let next = sign_in(&harness, id, 100 + step);
+            let outcome = harness.ok(next);
             let newest = session_of(outcome);
-            assert!(session(&bench.view(), newest, bench.now()).unwrap().is_some());
+            assert!(session(&harness.view(), newest, harness.now()).unwrap().is_some());
         }
-        assert_eq!(bench.view().scan::<Sessions>(Span::all()).count(), MAX_SESSIONS);
+        assert_eq!(harness.view().scan::<Sessions>(Span::all()).count(), MAX_SESSIONS);
     }
 }

@@ -83,17 +83,17 @@ mod tests {
     use crate::ids::{CustomerId, StaffId};
     use crate::passkey::{self, AddPasskey, Assertion, Owner, passkeys_of};
     use crate::private::Private;
-    use crate::staff::commands::fixtures::{account, bench, joined, session_of};
+    use crate::staff::commands::fixtures::{account, harness, joined, session_of};
     use crate::staff::{SetStanding, session};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::Scopes;
 
     fn sign_in(proof: Proof) -> SignInWithoutPassword {
         SignInWithoutPassword { proof, replaces: None, user_agent: Private("Browser".into()) }
     }
 
-    fn add_passkey(bench: &mut Bench, member: StaffId) {
-        bench.ok(AddPasskey {
+    fn add_passkey(harness: &mut Harness, member: StaffId) {
+        harness.ok(AddPasskey {
             owner: Owner::Staff(member),
             credential: vec![1; 16],
             party: "shop.example".into(),
@@ -106,57 +106,57 @@ mod tests {
     }
 
     /// Returns the proof by a member's only passkey.
-    fn by_passkey(bench: &Bench, member: StaffId, challenge: u8, counter: u32) -> Proof {
+    fn by_passkey(harness: &Harness, member: StaffId, challenge: u8, counter: u32) -> Proof {
         let owner = Owner::Staff(member);
         Proof::Passkey(Assertion {
             owner,
-            passkey: passkeys_of(&bench.view(), owner).unwrap()[0].0,
+            passkey: passkeys_of(&harness.view(), owner).unwrap()[0].0,
             counter,
             is_backed_up: false,
-            challenged_at: bench.now(),
+            challenged_at: harness.now(),
             challenge: [challenge; 32],
         })
     }
 
     #[test]
     fn an_assertion_opens_one_session_which_replaces_the_one_before() {
-        let mut bench = bench();
-        let (ada, first) = joined(&mut bench, 1, "owner");
-        add_passkey(&mut bench, ada);
-        let proof = by_passkey(&bench, ada, 1, 6);
+        let mut harness = harness();
+        let (ada, first) = joined(&mut harness, 1, "owner");
+        add_passkey(&mut harness, ada);
+        let proof = by_passkey(&harness, ada, 1, 6);
         let again = SignInWithoutPassword { replaces: Some(first), ..sign_in(proof) };
-        let outcome = bench.ok(again.clone());
+        let outcome = harness.ok(again.clone());
         let second = session_of(outcome);
-        let is_open = |bench: &Bench, id| session(&bench.view(), id, bench.now()).unwrap().is_some();
-        assert!(!is_open(&bench, first) && is_open(&bench, second));
-        let outcome = bench.ok(again);
+        let is_open = |harness: &Harness, id| session(&harness.view(), id, harness.now()).unwrap().is_some();
+        assert!(!is_open(&harness, first) && is_open(&harness, second));
+        let outcome = harness.ok(again);
         assert_eq!(session_of(outcome), second);
 
-        let copied = by_passkey(&bench, ada, 2, 6);
-        assert_eq!(bench.ok(sign_in(copied)), passkey::Outcome::CounterWentBack.into());
-        let Proof::Passkey(assertion) = by_passkey(&bench, ada, 3, 7) else { panic!("no assertion") };
+        let copied = by_passkey(&harness, ada, 2, 6);
+        assert_eq!(harness.ok(sign_in(copied)), passkey::Outcome::CounterWentBack.into());
+        let Proof::Passkey(assertion) = by_passkey(&harness, ada, 3, 7) else { panic!("no assertion") };
         let customer = Assertion { owner: Owner::Customer(CustomerId([1; 16])), ..assertion };
-        assert_eq!(bench.refused(sign_in(Proof::Passkey(customer))).code.as_str(), "passkey_refused");
+        assert_eq!(harness.refused(sign_in(Proof::Passkey(customer))).code.as_str(), "passkey_refused");
     }
 
     #[test]
     fn disabled_in_the_shop_means_out() {
-        let mut bench = bench();
-        let (ada, _) = joined(&mut bench, 1, "owner");
-        let (eve, _) = joined(&mut bench, 2, "support");
-        add_passkey(&mut bench, eve);
+        let mut harness = harness();
+        let (ada, _) = joined(&mut harness, 1, "owner");
+        let (eve, _) = joined(&mut harness, 2, "support");
+        add_passkey(&mut harness, eve);
         let by_account = sign_in(Proof::Account([1; 32]));
-        assert_eq!(bench.refused(by_account.clone()).code.as_str(), "sign_in_failed");
-        bench.ok(account(eve, 1));
-        assert_eq!(bench.refused(account(ada, 1)).code.as_str(), "already_exists", "it stays eve's");
-        bench.ok(by_account.clone());
+        assert_eq!(harness.refused(by_account.clone()).code.as_str(), "sign_in_failed");
+        harness.ok(account(eve, 1));
+        assert_eq!(harness.refused(account(ada, 1)).code.as_str(), "already_exists", "it stays eve's");
+        harness.ok(by_account.clone());
         let set = |is_disabled| SetStanding { by: Scopes::EVERY, id: eve, is_disabled };
-        bench.ok(set(true));
-        let proof = by_passkey(&bench, eve, 1, 6);
-        assert_eq!(bench.refused(by_account.clone()).code.as_str(), "sign_in_failed");
-        assert_eq!(bench.refused(sign_in(proof.clone())).code.as_str(), "passkey_refused");
-        bench.ok(set(false));
-        bench.ok(by_account);
-        bench.ok(sign_in(proof));
+        harness.ok(set(true));
+        let proof = by_passkey(&harness, eve, 1, 6);
+        assert_eq!(harness.refused(by_account.clone()).code.as_str(), "sign_in_failed");
+        assert_eq!(harness.refused(sign_in(proof.clone())).code.as_str(), "passkey_refused");
+        harness.ok(set(false));
+        harness.ok(by_account);
+        harness.ok(sign_in(proof));
     }
 }

@@ -62,7 +62,7 @@ impl Execute for AddSigningKey {
 #[cfg(test)]
 mod tests {
     use super::{AddSigningKey, RETIRED_KEPT_MILLIS};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::{RetireSigningKey, signing_keys};
 
     fn add(key_id: &str) -> AddSigningKey {
@@ -71,16 +71,16 @@ mod tests {
 
     #[test]
     fn long_retired_keys_go() {
-        let mut bench = Bench::new();
-        bench.ok(add("a"));
-        assert_eq!(bench.refused(add("a")).code.as_str(), "already_exists");
-        bench.ok(RetireSigningKey { key_id: "a".into() });
-        bench.ok(add("b"));
-        assert_eq!(signing_keys(&bench.view()).unwrap().len(), 2);
-        bench.pass_millis(RETIRED_KEPT_MILLIS);
-        bench.ok(add("c"));
+        let mut harness = Harness::new();
+        harness.ok(add("a"));
+        assert_eq!(harness.refused(add("a")).code.as_str(), "already_exists");
+        harness.ok(RetireSigningKey { key_id: "a".into() });
+        harness.ok(add("b"));
+        assert_eq!(signing_keys(&harness.view()).unwrap().len(), 2);
+        harness.pass_millis(RETIRED_KEPT_MILLIS);
+        harness.ok(add("c"));
         let left: Vec<String> =
-            signing_keys(&bench.view()).unwrap().into_iter().map(|(key_id, _)| key_id).collect();
+            signing_keys(&harness.view()).unwrap().into_iter().map(|(key_id, _)| key_id).collect();
         assert_eq!(left, ["b", "c"]);
     }
 }

@@ -117,44 +117,44 @@ mod tests {
 
     #[test]
     fn only_a_proven_address_becomes_the_new_one() {
-        let mut bench = sign_in_bench();
-        let (id, _) = signed_in(&mut bench, 1);
-        let (_, session) = signed_in(&mut bench, 1);
-        assert_eq!(bench.refused(change_email(id, session, 1, 2)).code.as_str(), "sign_in_code_invalid");
-        bench.ok(request_code(2, 1, 8));
-        let wrong = bench.ok(change_email(id, session, 1, 2));
+        let mut harness = sign_in_bench();
+        let (id, _) = signed_in(&mut harness, 1);
+        let (_, session) = signed_in(&mut harness, 1);
+        assert_eq!(harness.refused(change_email(id, session, 1, 2)).code.as_str(), "sign_in_code_invalid");
+        harness.ok(request_code(2, 1, 8));
+        let wrong = harness.ok(change_email(id, session, 1, 2));
         assert_eq!(wrong, Outcome::WrongCode { tries_left: 4 }.into());
-        bench.ok(request_code(2, 1, 1));
-        assert_eq!(bench.refused(change_email(id, session, 3, 2)).code.as_str(), "precondition_failed");
-        bench.ok(change_email(id, session, 1, 2));
-        let changed = customer(&bench.view(), id, None).unwrap().unwrap();
+        harness.ok(request_code(2, 1, 1));
+        assert_eq!(harness.refused(change_email(id, session, 3, 2)).code.as_str(), "precondition_failed");
+        harness.ok(change_email(id, session, 1, 2));
+        let changed = customer(&harness.view(), id, None).unwrap().unwrap();
         assert_eq!(changed.revision, 2);
         assert_eq!(changed.personal.unwrap().reveal().email, "2@example.com");
-        let open: Vec<_> = sessions_of(&bench.view(), id).unwrap().into_iter().map(|(id, _)| id).collect();
+        let open: Vec<_> = sessions_of(&harness.view(), id).unwrap().into_iter().map(|(id, _)| id).collect();
         assert_eq!(open, [session], "the others have ended");
-        assert_eq!(account_mails(&bench.view(), 9).unwrap().last().unwrap().1.sealed, b"notice");
-        assert_eq!(signed_in(&mut bench, 2).0, id);
+        assert_eq!(account_mails(&harness.view(), 9).unwrap().last().unwrap().1.sealed, b"notice");
+        assert_eq!(signed_in(&mut harness, 2).0, id);
     }
 
     #[test]
     fn an_address_of_another_account_stays_with_it() {
-        let mut bench = sign_in_bench();
-        let (id, session) = signed_in(&mut bench, 1);
-        create_customer(&mut bench, None, "2@example.com");
-        bench.ok(request_code(2, 1, 1));
-        assert_eq!(bench.refused(change_email(id, session, 1, 2)).errors[0].pointer, "/email");
-        assert_eq!(signed_in(&mut bench, 1).0, id);
+        let mut harness = sign_in_bench();
+        let (id, session) = signed_in(&mut harness, 1);
+        create_customer(&mut harness, None, "2@example.com");
+        harness.ok(request_code(2, 1, 1));
+        assert_eq!(harness.refused(change_email(id, session, 1, 2)).errors[0].pointer, "/email");
+        assert_eq!(signed_in(&mut harness, 1).0, id);
     }
 
     #[test]
     fn changes_are_bounded() {
-        let mut bench = sign_in_bench();
-        let (id, session) = signed_in(&mut bench, 1);
+        let mut harness = sign_in_bench();
+        let (id, session) = signed_in(&mut harness, 1);
         for from in 1..=10 {
-            bench.ok(request_code(from + 1, 1, 1));
-            bench.ok(change_email(id, session, from, from + 1));
+            harness.ok(request_code(from + 1, 1, 1));
+            harness.ok(change_email(id, session, from, from + 1));
         }
-        bench.ok(request_code(12, 1, 1));
-        assert_eq!(bench.refused(change_email(id, session, 11, 12)).code.as_str(), "limit_reached");
+        harness.ok(request_code(12, 1, 1));
+        assert_eq!(harness.refused(change_email(id, session, 11, 12)).code.as_str(), "limit_reached");
     }
 }

@@ -63,16 +63,16 @@ impl Execute for CreateApiKey {
 #[cfg(test)]
 mod tests {
     use super::CreateApiKey;
-    use crate::testing::{BEGIN_MILLIS, Bench};
+    use crate::testing::{BEGIN_MILLIS, Harness};
     use crate::time::Timestamp;
     use crate::user::commands::fixtures::{create_client, create_key};
     use crate::user::{MAX_KEYS_PER_CLIENT, RevokeClient, Scope, Scopes, api_key};
 
     #[test]
     fn a_key_may_do_no_more_than_its_client() {
-        let mut bench = Bench::new();
+        let mut harness = Harness::new();
         let reads = Scopes::of(&[Scope::OrdersRead]);
-        let owner = create_client(&mut bench, reads);
+        let owner = create_client(&mut harness, reads);
         let client = Some(owner);
         let key = |scopes| CreateApiKey {
             name: "k".into(),
@@ -81,20 +81,20 @@ mod tests {
             scopes,
             expires_at: None,
         };
-        assert_eq!(bench.refused(key(Scopes::EVERY)).errors[0].pointer, "/scopes");
+        assert_eq!(harness.refused(key(Scopes::EVERY)).errors[0].pointer, "/scopes");
         for _ in 0..MAX_KEYS_PER_CLIENT {
-            create_key(&mut bench, client, reads);
+            create_key(&mut harness, client, reads);
         }
-        assert_eq!(bench.refused(key(reads)).code.as_str(), "limit_reached");
-        bench.ok(RevokeClient { id: owner });
-        assert_eq!(bench.refused(key(reads)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(key(reads)).code.as_str(), "limit_reached");
+        harness.ok(RevokeClient { id: owner });
+        assert_eq!(harness.refused(key(reads)).code.as_str(), "not_found");
     }
 
     #[test]
     fn keys_expire_only_if_told_to() {
-        let mut bench = Bench::new();
-        let id = create_key(&mut bench, None, Scopes::EVERY);
-        let mut key = api_key(&bench.view(), id).unwrap().unwrap();
+        let mut harness = Harness::new();
+        let id = create_key(&mut harness, None, Scopes::EVERY);
+        let mut key = api_key(&harness.view(), id).unwrap().unwrap();
         let at = |plus| Timestamp::from_millis(BEGIN_MILLIS + plus);
         assert!(key.is_valid_at(at(u64::MAX / 2)));
         key.expires_at = Some(at(10));

@@ -35,16 +35,16 @@ impl Execute for CreateClient {
 
 #[cfg(test)]
 mod tests {
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::create_client;
     use crate::user::{Scopes, client};
 
     #[test]
     fn a_client_is_there_at_once() {
-        let mut bench = Bench::new();
-        let id = create_client(&mut bench, Scopes::EVERY);
-        let client = client(&bench.view(), id).unwrap().unwrap();
+        let mut harness = Harness::new();
+        let id = create_client(&mut harness, Scopes::EVERY);
+        let client = client(&harness.view(), id).unwrap().unwrap();
         assert_eq!((client.name.as_str(), client.revoked_at), ("storefront", None));
-        assert_eq!(bench.event_kinds(), ["shopnode.client.created.v1"]);
+        assert_eq!(harness.event_kinds(), ["shopnode.client.created.v1"]);
     }
 }

@@ -81,19 +81,19 @@ pub(super) fn create(
 #[cfg(test)]
 mod tests {
     use super::CreateCustomer;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::Scopes;
     use crate::user::commands::fixtures::{create_client, create_customer, personal};
 
     #[test]
     fn an_address_is_unique_for_each_owner() {
-        let mut bench = Bench::new();
-        let client = Some(create_client(&mut bench, Scopes::EVERY));
-        let first = create_customer(&mut bench, client, "ada@example.com");
-        let second = create_customer(&mut bench, None, "ada@example.com");
+        let mut harness = Harness::new();
+        let client = Some(create_client(&mut harness, Scopes::EVERY));
+        let first = create_customer(&mut harness, client, "ada@example.com");
+        let second = create_customer(&mut harness, None, "ada@example.com");
         assert_ne!(first, second);
         let again = CreateCustomer { owner: client, personal: personal("ada@example.com") };
-        assert_eq!(bench.refused(again).errors[0].pointer, "/email");
+        assert_eq!(harness.refused(again).errors[0].pointer, "/email");
     }
 
     #[test]

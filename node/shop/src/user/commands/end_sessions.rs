@@ -45,44 +45,44 @@ impl Execute for EndSessions {
 mod tests {
     use super::{EndSessions, WhichSessions};
     use crate::ids::{CustomerId, SessionId};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{personal, sign_in_bench, signed_in};
     use crate::user::sign_in::sessions_of;
     use crate::user::{EraseCustomer, UpdateCustomer};
 
-    fn open(bench: &Bench, customer: CustomerId) -> Vec<SessionId> {
-        sessions_of(&bench.view(), customer).unwrap().into_iter().map(|(id, _)| id).collect()
+    fn open(harness: &Harness, customer: CustomerId) -> Vec<SessionId> {
+        sessions_of(&harness.view(), customer).unwrap().into_iter().map(|(id, _)| id).collect()
     }
 
     #[test]
     fn a_customer_ends_one_session_or_the_others_and_never_another_s() {
-        let mut bench = sign_in_bench();
-        let (ada, first) = signed_in(&mut bench, 1);
-        let (_, second) = signed_in(&mut bench, 1);
-        let (_, third) = signed_in(&mut bench, 1);
-        let (eve, of_eve) = signed_in(&mut bench, 2);
-        bench.ok(EndSessions { customer: eve, which: WhichSessions::One(first) });
-        assert_eq!(open(&bench, ada), [first, second, third]);
-        bench.ok(EndSessions { customer: ada, which: WhichSessions::One(second) });
-        assert_eq!(open(&bench, ada), [first, third]);
-        bench.ok(EndSessions { customer: ada, which: WhichSessions::AllBut(third) });
-        assert_eq!((open(&bench, ada), open(&bench, eve)), (vec![third], vec![of_eve]));
+        let mut harness = sign_in_bench();
+        let (ada, first) = signed_in(&mut harness, 1);
+        let (_, second) = signed_in(&mut harness, 1);
+        let (_, third) = signed_in(&mut harness, 1);
+        let (eve, of_eve) = signed_in(&mut harness, 2);
+        harness.ok(EndSessions { customer: eve, which: WhichSessions::One(first) });
+        assert_eq!(open(&harness, ada), [first, second, third]);
+        harness.ok(EndSessions { customer: ada, which: WhichSessions::One(second) });
+        assert_eq!(open(&harness, ada), [first, third]);
+        harness.ok(EndSessions { customer: ada, which: WhichSessions::AllBut(third) });
+        assert_eq!((open(&harness, ada), open(&harness, eve)), (vec![third], vec![of_eve]));
     }
 
     #[test]
     fn no_session_outlives_the_address_that_it_was_opened_with() {
-        let mut bench = sign_in_bench();
-        let (id, _) = signed_in(&mut bench, 1);
+        let mut harness = sign_in_bench();
+        let (id, _) = signed_in(&mut harness, 1);
         let update =
             |if_revision, email| UpdateCustomer { id, client: None, if_revision, personal: personal(email) };
-        bench.ok(update(1, "1@example.com"));
-        assert_eq!(open(&bench, id).len(), 1, "a new name ends nothing");
-        bench.ok(update(2, "other@example.com"));
-        assert_eq!(open(&bench, id), []);
+        harness.ok(update(1, "1@example.com"));
+        assert_eq!(open(&harness, id).len(), 1, "a new name ends nothing");
+        harness.ok(update(2, "other@example.com"));
+        assert_eq!(open(&harness, id), []);
 
-        let (id, _) = signed_in(&mut bench, 2);
-        bench.ok(EraseCustomer { id, client: None, orders_after: None });
-        assert_eq!(open(&bench, id), []);
-        assert_ne!(signed_in(&mut bench, 2).0, id, "the next sign-in is a new customer's");
+        let (id, _) = signed_in(&mut harness, 2);
+        harness.ok(EraseCustomer { id, client: None, orders_after: None });
+        assert_eq!(open(&harness, id), []);
+        assert_ne!(signed_in(&mut harness, 2).0, id, "the next sign-in is a new customer's");
     }
 }

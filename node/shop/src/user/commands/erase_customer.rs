@@ -88,7 +88,7 @@ mod tests {
     use crate::oauth::{Person, apps_of};
     use crate::passkey::{AddPasskey, Owner, passkeys_of};
     use crate::private::Private;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{
         change_email, create_customer, request_code, sign_in_bench, signed_in,
     };
@@ -96,32 +96,32 @@ mod tests {
 
     #[test]
     fn nothing_personal_stays() {
-        let mut bench = Bench::new();
-        let id = create_customer(&mut bench, None, "ada@example.com");
-        bench.ok(EraseCustomer { id, client: None, orders_after: None });
-        let stub = customer(&bench.view(), id, None).unwrap().unwrap();
+        let mut harness = Harness::new();
+        let id = create_customer(&mut harness, None, "ada@example.com");
+        harness.ok(EraseCustomer { id, client: None, orders_after: None });
+        let stub = customer(&harness.view(), id, None).unwrap().unwrap();
         assert!(stub.personal.is_none() && stub.erased_at.is_some() && stub.revision == 2);
-        assert_eq!(bench.view().scan::<CustomersByEmail>(Span::all()).count(), 0);
+        assert_eq!(harness.view().scan::<CustomersByEmail>(Span::all()).count(), 0);
         let everything = storage::KeyRange { start: vec![0], end: None };
-        for record in bench.view().scan_bytes(everything, storage::Direction::Forward) {
+        for record in harness.view().scan_bytes(everything, storage::Direction::Forward) {
             let (key, value) = record.unwrap();
             let text = [&key[..], &value[..]].concat();
             assert!(!text.windows(3).any(|window| window == b"ada" || window == b"Ada"), "{key:?}");
         }
-        let before = bench.store.digest();
-        bench.ok(EraseCustomer { id, client: None, orders_after: None });
-        assert_eq!(before, bench.store.digest());
-        create_customer(&mut bench, None, "ada@example.com");
+        let before = harness.store.digest();
+        harness.ok(EraseCustomer { id, client: None, orders_after: None });
+        assert_eq!(before, harness.store.digest());
+        create_customer(&mut harness, None, "ada@example.com");
     }
 
     #[test]
     fn no_way_to_sign_in_and_no_earlier_address_stays() {
-        let mut bench = sign_in_bench();
-        let (id, session) = signed_in(&mut bench, 1);
-        bench.ok(request_code(2, 1, 1));
-        bench.ok(change_email(id, session, 1, 2));
-        bench.ok(LinkAccount { customer: id, account: [1; 32], issuer: "https://id.example".into() });
-        bench.ok(AddPasskey {
+        let mut harness = sign_in_bench();
+        let (id, session) = signed_in(&mut harness, 1);
+        harness.ok(request_code(2, 1, 1));
+        harness.ok(change_email(id, session, 1, 2));
+        harness.ok(LinkAccount { customer: id, account: [1; 32], issuer: "https://id.example".into() });
+        harness.ok(AddPasskey {
             owner: Owner::Customer(id),
             credential: vec![1; 16],
             party: "shop.example".into(),
@@ -131,23 +131,23 @@ mod tests {
             transports: Vec::new(),
             name: Private("Phone".into()),
         });
-        let app = create_app(&mut bench, web_app());
-        let code = code(&bench, 1, app, Person::Customer(id));
-        bench.ok(code);
-        let left = |bench: &Bench| {
-            let view = bench.view();
+        let app = create_app(&mut harness, web_app());
+        let code = code(&harness, 1, app, Person::Customer(id));
+        harness.ok(code);
+        let left = |harness: &Harness| {
+            let view = harness.view();
             [
                 sessions_of(&view, id).unwrap().len(),
                 changes_of(&view, id).unwrap().len(),
                 outside_accounts(&view, id).unwrap().len(),
                 passkeys_of(&view, Owner::Customer(id)).unwrap().len(),
-                apps_of(&view, Person::Customer(id), bench.now()).unwrap().len(),
+                apps_of(&view, Person::Customer(id), harness.now()).unwrap().len(),
             ]
         };
-        assert_eq!(left(&bench), [1; 5]);
-        bench.ok(EraseCustomer { id, client: None, orders_after: None });
-        assert_eq!(left(&bench), [0; 5]);
-        assert_eq!(bench.view().scan::<CustomersByEmail>(Span::all()).count(), 0);
+        assert_eq!(left(&harness), [1; 5]);
+        harness.ok(EraseCustomer { id, client: None, orders_after: None });
+        assert_eq!(left(&harness), [0; 5]);
+        assert_eq!(harness.view().scan::<CustomersByEmail>(Span::all()).count(), 0);
     }
 
     #[test]
@@ -155,16 +155,16 @@ mod tests {
         use crate::order::testing::{Desk, lines};
         use crate::user::Outcome;
         let mut desk = Desk::new();
-        let id = create_customer(&mut desk.bench, None, "ada@example.com");
+        let id = create_customer(&mut desk.harness, None, "ada@example.com");
         let orders: Vec<_> = (0..super::ORDERS_AT_ONCE + 3)
             .map(|_| desk.place(crate::order::PlaceOrder { customer: Some(id), ..lines(&[("CUP-1", 1)]) }))
             .collect();
         let other = desk.place(lines(&[("CUP-1", 1)]));
-        let outcome = desk.bench.ok(EraseCustomer { id, client: None, orders_after: None });
+        let outcome = desk.harness.ok(EraseCustomer { id, client: None, orders_after: None });
         let next = orders[super::ORDERS_AT_ONCE - 1];
         assert_eq!(outcome, Outcome::Erased { next: Some(next) }.into());
         assert!(desk.order(*orders.last().unwrap()).personal.is_some());
-        let outcome = desk.bench.ok(EraseCustomer { id, client: None, orders_after: Some(next) });
+        let outcome = desk.harness.ok(EraseCustomer { id, client: None, orders_after: Some(next) });
         assert_eq!(outcome, Outcome::Erased { next: None }.into());
         assert!(orders.iter().all(|order| desk.order(*order).personal.is_none()));
         assert!(desk.order(other).personal.is_some(), "a guest's order is nobody's");

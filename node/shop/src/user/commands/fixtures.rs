@@ -4,7 +4,7 @@
 
 use crate::ids::{ApiKeyId, ClientId, CustomerId, SessionId};
 use crate::private::Private;
-use crate::testing::Bench;
+use crate::testing::Harness;
 use crate::user::{
     ChangeEmail, CreateApiKey, CreateClient, CreateCustomer, Outcome, Personal, RequestSignInCode, Scopes,
     SignIn,
@@ -24,35 +24,35 @@ pub fn personal(email: &str) -> Private<Personal> {
 }
 
 /// Creates a customer.
-pub fn create_customer(bench: &mut Bench, owner: Option<ClientId>, email: &str) -> CustomerId {
-    match bench.ok(CreateCustomer { owner, personal: personal(email) }) {
+pub fn create_customer(harness: &mut Harness, owner: Option<ClientId>, email: &str) -> CustomerId {
+    match harness.ok(CreateCustomer { owner, personal: personal(email) }) {
         crate::Outcome::User(Outcome::Customer { id, revision: 1 }) => id,
         other => panic!("{other:?}"),
     }
 }
 
 /// Creates a client.
-pub fn create_client(bench: &mut Bench, scopes: Scopes) -> ClientId {
-    match bench.ok(CreateClient { name: "storefront".into(), scopes, secret_hash: "$argon2id$x".into() }) {
+pub fn create_client(harness: &mut Harness, scopes: Scopes) -> ClientId {
+    match harness.ok(CreateClient { name: "storefront".into(), scopes, secret_hash: "$argon2id$x".into() }) {
         crate::Outcome::User(Outcome::Client { id }) => id,
         other => panic!("{other:?}"),
     }
 }
 
 /// Creates a key of that client with these scopes.
-pub fn create_key(bench: &mut Bench, client: Option<ClientId>, scopes: Scopes) -> ApiKeyId {
+pub fn create_key(harness: &mut Harness, client: Option<ClientId>, scopes: Scopes) -> ApiKeyId {
     let command = CreateApiKey { name: "k".into(), client, secret_sha256: [7; 32], scopes, expires_at: None };
-    match bench.ok(command) {
+    match harness.ok(command) {
         crate::Outcome::User(Outcome::ApiKey { id }) => id,
         other => panic!("{other:?}"),
     }
 }
 
 /// Creates a shop in which customers can sign in.
-pub fn sign_in_bench() -> Bench {
-    let mut bench = Bench::new();
-    bench.active_version = 8;
-    bench
+pub fn sign_in_bench() -> Harness {
+    let mut harness = Harness::new();
+    harness.active_version = 8;
+    harness
 }
 
 /// Returns a new device's request for a code. Small numbers replace the tags.
@@ -73,9 +73,9 @@ pub fn sign_in(address: u8, device: u8, code: u8) -> SignIn {
 }
 
 /// Signs in with this address on device 1. Returns the customer and the session.
-pub fn signed_in(bench: &mut Bench, address: u8) -> (CustomerId, SessionId) {
-    bench.ok(request_code(address, 1, 1));
-    match bench.ok(sign_in(address, 1, 1)) {
+pub fn signed_in(harness: &mut Harness, address: u8) -> (CustomerId, SessionId) {
+    harness.ok(request_code(address, 1, 1));
+    match harness.ok(sign_in(address, 1, 1)) {
         crate::Outcome::User(Outcome::SignedIn { customer, session }) => (customer, session),
         other => panic!("{other:?}"),
     }

@@ -51,7 +51,7 @@ mod tests {
 
     use super::LinkAccount;
     use crate::ids::CustomerId;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{sign_in_bench, signed_in};
     use crate::user::{
         EraseCustomer, MAX_OUTSIDE_ACCOUNTS, Outcome, OutsideAccounts, SignInWithAccount, outside_accounts,
@@ -61,10 +61,10 @@ mod tests {
         LinkAccount { customer, account: [account; 32], issuer: "https://id.example".into() }
     }
 
-    fn owner(bench: &mut Bench, account: u8) -> Option<CustomerId> {
+    fn owner(harness: &mut Harness, account: u8) -> Option<CustomerId> {
         let command =
             SignInWithAccount { account: [account; 32], user_agent: crate::Private("Browser".into()) };
-        match bench.run(command) {
+        match harness.run(command) {
             Ok(crate::Outcome::User(Outcome::SignedIn { customer, .. })) => Some(customer),
             Err(refused) if refused.code.as_str() == "not_found" => None,
             other => panic!("{other:?}"),
@@ -73,23 +73,23 @@ mod tests {
 
     #[test]
     fn an_account_signs_in_the_customer_who_linked_it_last() {
-        let mut bench = sign_in_bench();
-        let (ada, eve) = (signed_in(&mut bench, 1).0, signed_in(&mut bench, 2).0);
-        assert_eq!(owner(&mut bench, 1), None);
+        let mut harness = sign_in_bench();
+        let (ada, eve) = (signed_in(&mut harness, 1).0, signed_in(&mut harness, 2).0);
+        assert_eq!(owner(&mut harness, 1), None);
         for _ in 0..2 {
-            bench.ok(link(ada, 1));
+            harness.ok(link(ada, 1));
         }
-        assert_eq!((owner(&mut bench, 1), owner(&mut bench, 2)), (Some(ada), None));
-        bench.ok(link(eve, 1));
-        assert_eq!(owner(&mut bench, 1), Some(eve));
-        assert!(outside_accounts(&bench.view(), ada).unwrap().is_empty());
+        assert_eq!((owner(&mut harness, 1), owner(&mut harness, 2)), (Some(ada), None));
+        harness.ok(link(eve, 1));
+        assert_eq!(owner(&mut harness, 1), Some(eve));
+        assert!(outside_accounts(&harness.view(), ada).unwrap().is_empty());
 
         for account in 2..=MAX_OUTSIDE_ACCOUNTS as u8 {
-            bench.ok(link(eve, account));
+            harness.ok(link(eve, account));
         }
-        assert_eq!(bench.refused(link(eve, 99)).code.as_str(), "limit_reached");
-        bench.ok(EraseCustomer { id: eve, client: None, orders_after: None });
-        assert_eq!(bench.view().scan::<OutsideAccounts>(Span::all()).count(), 0);
-        assert_eq!(bench.refused(link(eve, 1)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(link(eve, 99)).code.as_str(), "limit_reached");
+        harness.ok(EraseCustomer { id: eve, client: None, orders_after: None });
+        assert_eq!(harness.view().scan::<OutsideAccounts>(Span::all()).count(), 0);
+        assert_eq!(harness.refused(link(eve, 1)).code.as_str(), "not_found");
     }
 }

@@ -37,15 +37,15 @@ mod tests {
 
     #[test]
     fn a_mail_that_was_sent_is_gone_and_its_code_is_good() {
-        let mut bench = sign_in_bench();
-        bench.lease(QUEUE);
-        bench.ok(request_code(1, 1, 1));
-        let mails = vec![account_mails(&bench.view(), 9).unwrap()[0].0];
+        let mut harness = sign_in_bench();
+        harness.lease(QUEUE);
+        harness.ok(request_code(1, 1, 1));
+        let mails = vec![account_mails(&harness.view(), 9).unwrap()[0].0];
         let fence = |epoch| Fence { queue: QUEUE.into(), epoch };
         let stale = ReportAccountMails { fence: fence(0), mails: mails.clone() };
-        assert_eq!(bench.refused(stale).code.as_str(), "stale_epoch");
-        bench.ok(ReportAccountMails { fence: fence(1), mails });
-        assert!(account_mails(&bench.view(), 9).unwrap().is_empty());
-        bench.ok(sign_in(1, 1, 1));
+        assert_eq!(harness.refused(stale).code.as_str(), "stale_epoch");
+        harness.ok(ReportAccountMails { fence: fence(1), mails });
+        assert!(account_mails(&harness.view(), 9).unwrap().is_empty());
+        harness.ok(sign_in(1, 1, 1));
     }
 }

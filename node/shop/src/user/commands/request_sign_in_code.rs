@@ -60,43 +60,47 @@ impl Execute for RequestSignInCode {
 #[cfg(test)]
 mod tests {
     use super::RequestSignInCode;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::account_mails;
     use crate::user::commands::fixtures::{request_code, sign_in_bench};
     use crate::user::sign_in::{MAX_CODES_OF_STRANGERS, MAX_CODES_PER_HOUR, NETWORK_BYTES};
 
     const HOUR: u64 = 60 * 60 * 1_000;
 
-    fn mails(bench: &Bench) -> usize {
-        account_mails(&bench.view(), 1_000).unwrap().len()
+    fn mails(harness: &Harness) -> usize {
+        account_mails(&harness.view(), 1_000).unwrap().len()
     }
 
     #[test]
     fn the_devices_of_a_network_share_a_limit_and_leave_the_owner_theirs() {
-        let mut bench = sign_in_bench();
+        let mut harness = sign_in_bench();
         let request = |network: u8, device: u8| {
             let mut id = [device; 16];
             id[..NETWORK_BYTES].fill(network);
             RequestSignInCode { device: id, ..request_code(1, 1, 1) }
         };
         for device in 0..20 {
-            bench.ok(request(1, device));
+            harness.ok(request(1, device));
         }
-        assert_eq!(mails(&bench), MAX_CODES_PER_HOUR);
-        bench.ok(request(2, 1));
-        assert_eq!(mails(&bench), MAX_CODES_PER_HOUR + 1, "another network has a limit of its own");
+        assert_eq!(mails(&harness), MAX_CODES_PER_HOUR);
+        harness.ok(request(2, 1));
+        assert_eq!(mails(&harness), MAX_CODES_PER_HOUR + 1, "another network has a limit of its own");
         for network in 3..100 {
-            bench.ok(request(network, 1));
+            harness.ok(request(network, 1));
         }
-        assert_eq!(mails(&bench), MAX_CODES_OF_STRANGERS);
+        assert_eq!(mails(&harness), MAX_CODES_OF_STRANGERS);
         for _ in 0..20 {
-            bench.ok(RequestSignInCode { is_known: true, ..request(1, 99) });
+            harness.ok(RequestSignInCode { is_known: true, ..request(1, 99) });
         }
-        assert_eq!(mails(&bench), MAX_CODES_OF_STRANGERS + MAX_CODES_PER_HOUR);
-        bench.ok(request_code(2, 1, 1));
-        assert_eq!(mails(&bench), MAX_CODES_OF_STRANGERS + MAX_CODES_PER_HOUR + 1, "so has another address");
-        bench.pass_millis(HOUR);
-        bench.ok(request(1, 1));
-        assert_eq!(account_mails(&bench.view(), 1_000).unwrap().last().unwrap().1.sealed, [1]);
+        assert_eq!(mails(&harness), MAX_CODES_OF_STRANGERS + MAX_CODES_PER_HOUR);
+        harness.ok(request_code(2, 1, 1));
+        assert_eq!(
+            mails(&harness),
+            MAX_CODES_OF_STRANGERS + MAX_CODES_PER_HOUR + 1,
+            "so has another address"
+        );
+        harness.pass_millis(HOUR);
+        harness.ok(request(1, 1));
+        assert_eq!(account_mails(&harness.view(), 1_000).unwrap().last().unwrap().1.sealed, [1]);
     }
 }

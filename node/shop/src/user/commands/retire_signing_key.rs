@@ -31,11 +31,11 @@ impl Execute for RetireSigningKey {
 #[cfg(test)]
 mod tests {
     use super::RetireSigningKey;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
 
     #[test]
     fn an_unknown_key_is_told() {
-        let rejection = Bench::new().refused(RetireSigningKey { key_id: "a".into() });
+        let rejection = Harness::new().refused(RetireSigningKey { key_id: "a".into() });
         assert_eq!(rejection.code.as_str(), "not_found");
     }
 }

@@ -38,20 +38,20 @@ impl Execute for RevokeApiKey {
 #[cfg(test)]
 mod tests {
     use super::RevokeApiKey;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{create_client, create_key};
     use crate::user::{Scopes, api_key, client};
 
     #[test]
     fn it_makes_room_for_another() {
-        let mut bench = Bench::new();
-        let owner = create_client(&mut bench, Scopes::EVERY);
+        let mut harness = Harness::new();
+        let owner = create_client(&mut harness, Scopes::EVERY);
         let (first, second) = (
-            create_key(&mut bench, Some(owner), Scopes::EVERY),
-            create_key(&mut bench, Some(owner), Scopes::EVERY),
+            create_key(&mut harness, Some(owner), Scopes::EVERY),
+            create_key(&mut harness, Some(owner), Scopes::EVERY),
         );
-        bench.ok(RevokeApiKey { id: first });
-        assert_eq!(client(&bench.view(), owner).unwrap().unwrap().keys, [second]);
-        assert!(api_key(&bench.view(), first).unwrap().unwrap().revoked_at.is_some());
+        harness.ok(RevokeApiKey { id: first });
+        assert_eq!(client(&harness.view(), owner).unwrap().unwrap().keys, [second]);
+        assert!(api_key(&harness.view(), first).unwrap().unwrap().revoked_at.is_some());
     }
 }

@@ -39,23 +39,23 @@ impl Execute for RevokeClient {
 #[cfg(test)]
 mod tests {
     use super::RevokeClient;
-    use crate::testing::{BEGIN_MILLIS, Bench};
+    use crate::testing::{BEGIN_MILLIS, Harness};
     use crate::time::Timestamp;
     use crate::user::commands::fixtures::{create_client, create_key};
     use crate::user::{Scopes, api_key, client};
 
     #[test]
     fn its_keys_end_with_it() {
-        let mut bench = Bench::new();
-        let id = create_client(&mut bench, Scopes::EVERY);
-        let key = create_key(&mut bench, Some(id), Scopes::EVERY);
+        let mut harness = Harness::new();
+        let id = create_client(&mut harness, Scopes::EVERY);
+        let key = create_key(&mut harness, Some(id), Scopes::EVERY);
         let now = Timestamp::from_millis(BEGIN_MILLIS);
-        assert!(api_key(&bench.view(), key).unwrap().unwrap().is_valid_at(now));
-        bench.ok(RevokeClient { id });
-        assert!(!api_key(&bench.view(), key).unwrap().unwrap().is_valid_at(now));
-        assert!(client(&bench.view(), id).unwrap().unwrap().revoked_at.is_some());
-        let before = bench.store.digest();
-        bench.ok(RevokeClient { id });
-        assert_eq!(before, bench.store.digest());
+        assert!(api_key(&harness.view(), key).unwrap().unwrap().is_valid_at(now));
+        harness.ok(RevokeClient { id });
+        assert!(!api_key(&harness.view(), key).unwrap().unwrap().is_valid_at(now));
+        assert!(client(&harness.view(), id).unwrap().unwrap().revoked_at.is_some());
+        let before = harness.store.digest();
+        harness.ok(RevokeClient { id });
+        assert_eq!(before, harness.store.digest());
     }
 }

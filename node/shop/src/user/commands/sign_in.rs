@@ -93,101 +93,104 @@ fn begin_anew(ctx: &mut Ctx<'_, '_>, id: CustomerId, mut personal: Private<Perso
 mod tests {
     use crate::Timestamp;
     use crate::actor::Actor;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{create_customer, request_code, sign_in, sign_in_bench, signed_in};
     use crate::user::sign_in::{CODE_MILLIS, MAX_SESSIONS, session, sessions_of};
     use crate::user::{Outcome, SignIn, customer};
 
-    fn wrong(bench: &mut Bench, command: SignIn) -> u8 {
-        match bench.ok(command) {
+    fn wrong(harness: &mut Harness, command: SignIn) -> u8 {
+        match harness.ok(command) {
             crate::Outcome::User(Outcome::WrongCode { tries_left }) => tries_left,
             other => panic!("{other:?}"),
         }
     }
 
-    fn refused(bench: &mut Bench, command: SignIn) {
-        assert_eq!(bench.refused(command).code.as_str(), "sign_in_code_invalid");
+    fn refused(harness: &mut Harness, command: SignIn) {
+        assert_eq!(harness.refused(command).code.as_str(), "sign_in_code_invalid");
     }
 
     #[test]
     fn the_first_sign_in_creates_the_customer_and_the_next_finds_it() {
-        let mut bench = sign_in_bench();
-        let (id, first) = signed_in(&mut bench, 1);
-        let created = customer(&bench.view(), id, None).unwrap().unwrap();
+        let mut harness = sign_in_bench();
+        let (id, first) = signed_in(&mut harness, 1);
+        let created = customer(&harness.view(), id, None).unwrap().unwrap();
         assert_eq!(
             (created.owner, created.personal.unwrap().reveal().email.as_str()),
             (None, "1@example.com")
         );
-        let (again, second) = signed_in(&mut bench, 1);
+        let (again, second) = signed_in(&mut harness, 1);
         assert_eq!((again, first == second), (id, false));
-        assert_eq!(sessions_of(&bench.view(), id).unwrap().len(), 2);
-        assert_eq!(bench.event_kinds(), ["shopnode.customer.created.v1"]);
+        assert_eq!(sessions_of(&harness.view(), id).unwrap().len(), 2);
+        assert_eq!(harness.event_kinds(), ["shopnode.customer.created.v1"]);
 
-        let before = create_customer(&mut bench, None, "2@example.com");
-        assert_eq!(signed_in(&mut bench, 2).0, before, "the shop's own record is used");
+        let before = create_customer(&mut harness, None, "2@example.com");
+        assert_eq!(signed_in(&mut harness, 2).0, before, "the shop's own record is used");
     }
 
     #[test]
     fn what_a_stranger_has_written_is_gone_once_the_address_is_proven() {
-        let mut bench = sign_in_bench();
-        let name = |bench: &Bench, id| {
-            let found = customer(&bench.view(), id, None).unwrap().unwrap();
+        let mut harness = sign_in_bench();
+        let name = |harness: &Harness, id| {
+            let found = customer(&harness.view(), id, None).unwrap().unwrap();
             (found.personal.unwrap().into_inner().name, found.revision)
         };
-        bench.actor = Actor::Guest;
-        let by_guest = create_customer(&mut bench, None, "1@example.com");
-        bench.actor = Actor::System;
-        let by_staff = create_customer(&mut bench, None, "2@example.com");
-        assert_eq!((signed_in(&mut bench, 1).0, signed_in(&mut bench, 2).0), (by_guest, by_staff));
-        assert_eq!((name(&bench, by_guest), name(&bench, by_staff)), ((None, 2), (Some("Ada".into()), 1)));
-        signed_in(&mut bench, 1);
-        assert_eq!(name(&bench, by_guest).1, 2, "from then on the record is the customer's");
+        harness.actor = Actor::Guest;
+        let by_guest = create_customer(&mut harness, None, "1@example.com");
+        harness.actor = Actor::System;
+        let by_staff = create_customer(&mut harness, None, "2@example.com");
+        assert_eq!((signed_in(&mut harness, 1).0, signed_in(&mut harness, 2).0), (by_guest, by_staff));
+        assert_eq!(
+            (name(&harness, by_guest), name(&harness, by_staff)),
+            ((None, 2), (Some("Ada".into()), 1))
+        );
+        signed_in(&mut harness, 1);
+        assert_eq!(name(&harness, by_guest).1, 2, "from then on the record is the customer's");
     }
 
     #[test]
     fn a_code_is_good_once_for_one_device_and_a_while() {
-        let mut bench = sign_in_bench();
-        bench.ok(request_code(1, 1, 7));
-        refused(&mut bench, sign_in(1, 2, 7));
-        refused(&mut bench, sign_in(2, 1, 7));
-        bench.ok(request_code(1, 1, 8));
-        assert_eq!(wrong(&mut bench, sign_in(1, 1, 7)), 4, "a new code ends the old one");
-        bench.ok(sign_in(1, 1, 8));
-        refused(&mut bench, sign_in(1, 1, 8));
-        refused(&mut bench, sign_in(1, 1, 7));
+        let mut harness = sign_in_bench();
+        harness.ok(request_code(1, 1, 7));
+        refused(&mut harness, sign_in(1, 2, 7));
+        refused(&mut harness, sign_in(2, 1, 7));
+        harness.ok(request_code(1, 1, 8));
+        assert_eq!(wrong(&mut harness, sign_in(1, 1, 7)), 4, "a new code ends the old one");
+        harness.ok(sign_in(1, 1, 8));
+        refused(&mut harness, sign_in(1, 1, 8));
+        refused(&mut harness, sign_in(1, 1, 7));
 
-        bench.ok(request_code(1, 1, 9));
-        bench.pass_millis(CODE_MILLIS - 1);
-        refused(&mut bench, sign_in(1, 1, 9));
-        bench.ok(request_code(1, 1, 9));
-        bench.pass_millis(CODE_MILLIS - 2);
-        bench.ok(sign_in(1, 1, 9));
+        harness.ok(request_code(1, 1, 9));
+        harness.pass_millis(CODE_MILLIS - 1);
+        refused(&mut harness, sign_in(1, 1, 9));
+        harness.ok(request_code(1, 1, 9));
+        harness.pass_millis(CODE_MILLIS - 2);
+        harness.ok(sign_in(1, 1, 9));
     }
 
     #[test]
     fn five_wrong_tries_end_a_code_and_no_account() {
-        let mut bench = sign_in_bench();
-        bench.ok(request_code(1, 1, 7));
-        let left: Vec<u8> = (0..5).map(|_| wrong(&mut bench, sign_in(1, 1, 1))).collect();
+        let mut harness = sign_in_bench();
+        harness.ok(request_code(1, 1, 7));
+        let left: Vec<u8> = (0..5).map(|_| wrong(&mut harness, sign_in(1, 1, 1))).collect();
         assert_eq!(left, [4, 3, 2, 1, 0]);
-        refused(&mut bench, sign_in(1, 1, 7));
-        bench.ok(request_code(1, 1, 8));
-        bench.ok(sign_in(1, 1, 8));
+        refused(&mut harness, sign_in(1, 1, 7));
+        harness.ok(request_code(1, 1, 8));
+        harness.ok(sign_in(1, 1, 8));
     }
 
     #[test]
     fn sessions_are_bounded_and_come_to_an_end() {
-        let mut bench = sign_in_bench();
-        let (id, first) = signed_in(&mut bench, 1);
+        let mut harness = sign_in_bench();
+        let (id, first) = signed_in(&mut harness, 1);
         let mut last = first;
         for _ in 0..MAX_SESSIONS {
-            last = signed_in(&mut bench, 1).1;
+            last = signed_in(&mut harness, 1).1;
         }
-        let open = sessions_of(&bench.view(), id).unwrap();
+        let open = sessions_of(&harness.view(), id).unwrap();
         assert_eq!((open.len(), open.iter().any(|(id, _)| *id == first)), (MAX_SESSIONS, false));
         let ends_at = open.last().unwrap().1.expires_at;
         let just_before = Timestamp::from_millis(ends_at.millis() - 1);
-        assert!(session(&bench.view(), last, just_before).unwrap().is_some());
-        assert!(session(&bench.view(), last, ends_at).unwrap().is_none());
+        assert!(session(&harness.view(), last, just_before).unwrap().is_some());
+        assert!(session(&harness.view(), last, ends_at).unwrap().is_none());
     }
 }

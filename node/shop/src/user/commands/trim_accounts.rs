@@ -47,7 +47,7 @@ mod tests {
 
     use super::{TrimAccounts, accounts_need_trimming};
     use crate::lease::Fence;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{change_email, request_code, sign_in_bench, signed_in};
     use crate::user::sign_in::SESSION_MILLIS;
     use crate::user::{
@@ -56,10 +56,10 @@ mod tests {
     };
 
     /// Trims until nothing is left to remove. Returns the number of commands.
-    fn trim(bench: &mut Bench) -> usize {
+    fn trim(harness: &mut Harness) -> usize {
         let mut commands = 0;
-        while accounts_need_trimming(&bench.view(), bench.now()).unwrap() {
-            bench.ok(TrimAccounts { fence: Fence { queue: "retention".into(), epoch: 1 } });
+        while accounts_need_trimming(&harness.view(), harness.now()).unwrap() {
+            harness.ok(TrimAccounts { fence: Fence { queue: "retention".into(), epoch: 1 } });
             commands += 1;
         }
         commands
@@ -67,20 +67,20 @@ mod tests {
 
     #[test]
     fn what_is_over_goes_and_what_is_young_stays() {
-        let mut bench = sign_in_bench();
-        bench.lease("retention");
-        let (id, session) = signed_in(&mut bench, 1);
-        bench.ok(request_code(2, 1, 1));
-        bench.ok(change_email(id, session, 1, 2));
+        let mut harness = sign_in_bench();
+        harness.lease("retention");
+        let (id, session) = signed_in(&mut harness, 1);
+        harness.ok(request_code(2, 1, 1));
+        harness.ok(change_email(id, session, 1, 2));
         for address in 10..=210 {
-            bench.ok(request_code(address, 1, 1));
+            harness.ok(request_code(address, 1, 1));
         }
-        assert_eq!(trim(&mut bench), 0);
-        bench.pass_millis(SESSION_MILLIS);
-        signed_in(&mut bench, 3);
-        bench.ok(request_code(4, 1, 1));
-        assert_eq!(trim(&mut bench), 3);
-        let view = bench.view();
+        assert_eq!(trim(&mut harness), 0);
+        harness.pass_millis(SESSION_MILLIS);
+        signed_in(&mut harness, 3);
+        harness.ok(request_code(4, 1, 1));
+        assert_eq!(trim(&mut harness), 3);
+        let view = harness.view();
         assert_eq!(view.scan::<SignInCodes>(Span::all()).count(), 1);
         assert_eq!(view.scan::<SignInCodesByAddress>(Span::all()).count(), 1);
         assert_eq!(view.scan::<Sessions>(Span::all()).count(), 1);

@@ -57,7 +57,7 @@ mod tests {
 
     use super::UndoEmailChange;
     use crate::ids::{AccountMailId, CustomerId, SessionId};
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{
         change_email, create_customer, personal, request_code, sign_in, sign_in_bench, signed_in,
     };
@@ -66,85 +66,90 @@ mod tests {
     use crate::user::{CustomersByEmail, EmailChanges, EraseCustomer, UpdateCustomer, customer};
 
     /// Changes the address, and returns the id of the change.
-    fn change(bench: &mut Bench, (id, session): (CustomerId, SessionId), from: u8, to: u8) -> AccountMailId {
-        bench.ok(request_code(to, 1, 1));
-        bench.ok(change_email(id, session, from, to));
-        bench.view().scan::<EmailChanges>(Span::all()).last().unwrap().unwrap().0
+    fn change(
+        harness: &mut Harness,
+        (id, session): (CustomerId, SessionId),
+        from: u8,
+        to: u8,
+    ) -> AccountMailId {
+        harness.ok(request_code(to, 1, 1));
+        harness.ok(change_email(id, session, from, to));
+        harness.view().scan::<EmailChanges>(Span::all()).last().unwrap().unwrap().0
     }
 
-    fn email(bench: &Bench, id: CustomerId) -> String {
-        customer(&bench.view(), id, None).unwrap().unwrap().personal.unwrap().into_inner().email
+    fn email(harness: &Harness, id: CustomerId) -> String {
+        customer(&harness.view(), id, None).unwrap().unwrap().personal.unwrap().into_inner().email
     }
 
-    fn addresses(bench: &Bench) -> usize {
-        bench.view().scan::<CustomersByEmail>(Span::all()).count()
+    fn addresses(harness: &Harness) -> usize {
+        harness.view().scan::<CustomersByEmail>(Span::all()).count()
     }
 
     #[test]
     fn the_owner_of_the_old_address_gets_the_account_back() {
-        let mut bench = sign_in_bench();
-        let ada = signed_in(&mut bench, 1);
-        let first = change(&mut bench, ada, 1, 2);
-        bench.pass_millis(1_000);
-        let second = change(&mut bench, ada, 2, 3);
-        bench.ok(request_code(1, 1, 1));
-        assert_eq!(bench.refused(sign_in(1, 1, 1)).code.as_str(), "email_changed", "no second account");
-        bench.ok(UndoEmailChange { change: first });
-        assert_eq!((email(&bench, ada.0).as_str(), addresses(&bench)), ("1@example.com", 1));
-        assert!(sessions_of(&bench.view(), ada.0).unwrap().is_empty());
+        let mut harness = sign_in_bench();
+        let ada = signed_in(&mut harness, 1);
+        let first = change(&mut harness, ada, 1, 2);
+        harness.pass_millis(1_000);
+        let second = change(&mut harness, ada, 2, 3);
+        harness.ok(request_code(1, 1, 1));
+        assert_eq!(harness.refused(sign_in(1, 1, 1)).code.as_str(), "email_changed", "no second account");
+        harness.ok(UndoEmailChange { change: first });
+        assert_eq!((email(&harness, ada.0).as_str(), addresses(&harness)), ("1@example.com", 1));
+        assert!(sessions_of(&harness.view(), ada.0).unwrap().is_empty());
         for used in [first, second] {
-            assert_eq!(bench.refused(UndoEmailChange { change: used }).code.as_str(), "not_found");
+            assert_eq!(harness.refused(UndoEmailChange { change: used }).code.as_str(), "not_found");
         }
-        assert_eq!(signed_in(&mut bench, 1).0, ada.0);
-        assert_ne!(signed_in(&mut bench, 3).0, ada.0, "the other addresses are free");
+        assert_eq!(signed_in(&mut harness, 1).0, ada.0);
+        assert_ne!(signed_in(&mut harness, 3).0, ada.0, "the other addresses are free");
     }
 
     #[test]
     fn an_earlier_change_stays_when_a_later_one_is_undone() {
-        let mut bench = sign_in_bench();
-        let ada = signed_in(&mut bench, 1);
-        let first = change(&mut bench, ada, 1, 2);
-        bench.pass_millis(1_000);
-        let second = change(&mut bench, ada, 2, 3);
-        bench.ok(UndoEmailChange { change: second });
-        assert_eq!((email(&bench, ada.0).as_str(), addresses(&bench)), ("2@example.com", 2));
-        bench.ok(UndoEmailChange { change: first });
-        assert_eq!((email(&bench, ada.0).as_str(), addresses(&bench)), ("1@example.com", 1));
+        let mut harness = sign_in_bench();
+        let ada = signed_in(&mut harness, 1);
+        let first = change(&mut harness, ada, 1, 2);
+        harness.pass_millis(1_000);
+        let second = change(&mut harness, ada, 2, 3);
+        harness.ok(UndoEmailChange { change: second });
+        assert_eq!((email(&harness, ada.0).as_str(), addresses(&harness)), ("2@example.com", 2));
+        harness.ok(UndoEmailChange { change: first });
+        assert_eq!((email(&harness, ada.0).as_str(), addresses(&harness)), ("1@example.com", 1));
     }
 
     #[test]
     fn an_address_that_an_earlier_change_reserves_stays_reserved() {
-        let mut bench = sign_in_bench();
-        let ada = signed_in(&mut bench, 1);
-        let first = change(&mut bench, ada, 1, 2);
-        bench.pass_millis(1_000);
-        let back = change(&mut bench, ada, 2, 1);
-        bench.ok(UndoEmailChange { change: back });
-        bench.ok(UndoEmailChange { change: first });
-        assert_eq!((email(&bench, ada.0).as_str(), addresses(&bench)), ("1@example.com", 1));
-        assert_eq!(signed_in(&mut bench, 1).0, ada.0);
+        let mut harness = sign_in_bench();
+        let ada = signed_in(&mut harness, 1);
+        let first = change(&mut harness, ada, 1, 2);
+        harness.pass_millis(1_000);
+        let back = change(&mut harness, ada, 2, 1);
+        harness.ok(UndoEmailChange { change: back });
+        harness.ok(UndoEmailChange { change: first });
+        assert_eq!((email(&harness, ada.0).as_str(), addresses(&harness)), ("1@example.com", 1));
+        assert_eq!(signed_in(&mut harness, 1).0, ada.0);
     }
 
     #[test]
     fn an_address_that_staff_set_is_final() {
-        let mut bench = sign_in_bench();
-        let ada = signed_in(&mut bench, 1);
-        let stolen = change(&mut bench, ada, 1, 2);
+        let mut harness = sign_in_bench();
+        let ada = signed_in(&mut harness, 1);
+        let stolen = change(&mut harness, ada, 1, 2);
         let personal = personal("1@example.com");
-        bench.ok(UpdateCustomer { id: ada.0, client: None, if_revision: 2, personal });
-        assert_eq!(bench.refused(UndoEmailChange { change: stolen }).code.as_str(), "not_found");
-        assert_eq!((email(&bench, ada.0).as_str(), addresses(&bench)), ("1@example.com", 1));
+        harness.ok(UpdateCustomer { id: ada.0, client: None, if_revision: 2, personal });
+        assert_eq!(harness.refused(UndoEmailChange { change: stolen }).code.as_str(), "not_found");
+        assert_eq!((email(&harness, ada.0).as_str(), addresses(&harness)), ("1@example.com", 1));
     }
 
     #[test]
     fn after_a_week_a_change_stays_and_erasing_leaves_no_address() {
-        let mut bench = sign_in_bench();
-        let ada = signed_in(&mut bench, 1);
-        let first = change(&mut bench, ada, 1, 2);
-        bench.pass_millis(UNDO_MILLIS);
-        assert_eq!(bench.refused(UndoEmailChange { change: first }).code.as_str(), "not_found");
-        bench.ok(EraseCustomer { id: ada.0, client: None, orders_after: None });
-        assert_eq!((addresses(&bench), bench.view().scan::<EmailChanges>(Span::all()).count()), (0, 0));
-        create_customer(&mut bench, None, "1@example.com");
+        let mut harness = sign_in_bench();
+        let ada = signed_in(&mut harness, 1);
+        let first = change(&mut harness, ada, 1, 2);
+        harness.pass_millis(UNDO_MILLIS);
+        assert_eq!(harness.refused(UndoEmailChange { change: first }).code.as_str(), "not_found");
+        harness.ok(EraseCustomer { id: ada.0, client: None, orders_after: None });
+        assert_eq!((addresses(&harness), harness.view().scan::<EmailChanges>(Span::all()).count()), (0, 0));
+        create_customer(&mut harness, None, "1@example.com");
     }
 }

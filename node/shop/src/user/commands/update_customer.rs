@@ -76,36 +76,41 @@ pub(super) fn owned(ctx: &Ctx<'_, '_>, id: CustomerId, client: Option<ClientId>)
 #[cfg(test)]
 mod tests {
     use super::UpdateCustomer;
-    use crate::testing::Bench;
+    use crate::testing::Harness;
     use crate::user::commands::fixtures::{create_client, create_customer, personal};
     use crate::user::{Filter, Scopes, customers};
 
     #[test]
     fn a_new_address_is_found_and_the_old_one_is_free() {
-        let mut bench = Bench::new();
-        let id = create_customer(&mut bench, None, "ada@example.com");
-        bench.ok(UpdateCustomer { id, client: None, if_revision: 1, personal: personal("ada@new.example") });
+        let mut harness = Harness::new();
+        let id = create_customer(&mut harness, None, "ada@example.com");
+        harness.ok(UpdateCustomer {
+            id,
+            client: None,
+            if_revision: 1,
+            personal: personal("ada@new.example"),
+        });
         let by = |email: &str| Filter { email: Some(email.into()), ..Filter::default() };
-        assert!(customers(&bench.view(), &by("ada@example.com"), None, 9).unwrap().items.is_empty());
-        assert_eq!(customers(&bench.view(), &by("ada@new.example"), None, 9).unwrap().items[0].0, id);
-        create_customer(&mut bench, None, "ada@example.com");
+        assert!(customers(&harness.view(), &by("ada@example.com"), None, 9).unwrap().items.is_empty());
+        assert_eq!(customers(&harness.view(), &by("ada@new.example"), None, 9).unwrap().items[0].0, id);
+        create_customer(&mut harness, None, "ada@example.com");
         let taken =
             UpdateCustomer { id, client: None, if_revision: 2, personal: personal("ada@example.com") };
-        assert_eq!(bench.refused(taken).code.as_str(), "already_exists");
+        assert_eq!(harness.refused(taken).code.as_str(), "already_exists");
     }
 
     #[test]
     fn only_the_owner_and_staff_may() {
-        let mut bench = Bench::new();
-        let owner = Some(create_client(&mut bench, Scopes::EVERY));
-        let other = Some(create_client(&mut bench, Scopes::EVERY));
-        let id = create_customer(&mut bench, owner, "ada@example.com");
+        let mut harness = Harness::new();
+        let owner = Some(create_client(&mut harness, Scopes::EVERY));
+        let other = Some(create_client(&mut harness, Scopes::EVERY));
+        let id = create_customer(&mut harness, owner, "ada@example.com");
         let by =
             |client, if_revision| UpdateCustomer { id, client, if_revision, personal: personal("a@b.c") };
-        assert_eq!(bench.refused(by(other, 1)).code.as_str(), "not_found");
-        assert_eq!(bench.refused(by(owner, 7)).code.as_str(), "precondition_failed");
-        bench.ok(by(owner, 1));
-        bench.ok(by(None, 2));
-        assert_eq!(bench.event_kinds().len(), 4, "the same data again is no event");
+        assert_eq!(harness.refused(by(other, 1)).code.as_str(), "not_found");
+        assert_eq!(harness.refused(by(owner, 7)).code.as_str(), "precondition_failed");
+        harness.ok(by(owner, 1));
+        harness.ok(by(None, 2));
+        assert_eq!(harness.event_kinds().len(), 4, "the same data again is no event");
     }
 }

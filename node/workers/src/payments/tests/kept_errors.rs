@@ -7,84 +7,86 @@ use shop::ids::OrderId;
 use shop::order;
 use shop::order::Status;
 use shop::payment::{ABSENT_CERTAIN_MILLIS, Answer, RefundState, RequestRefund, State};
-use shop::version::LEVELS;
+use shop::version::VERSIONS;
 use shopnode_cluster::testing::until;
 
-use super::{Bench, KEY};
+use super::{Harness, KEY};
 
-async fn newest() -> Bench {
-    let bench = Bench::new().await;
-    for to in 2..=LEVELS.most {
-        bench.run(RaiseActiveVersion { to, program: "test".into() }).await;
+async fn newest() -> Harness {
+    let harness = Harness::new().await;
+    for to in 2..=VERSIONS.most {
+        harness.run(RaiseActiveVersion { to, program: "test".into() }).await;
     }
-    bench
+    harness
 }
 
-async fn fault(bench: &Bench, fault: &str, on: &str) {
-    bench.control(json!({"faults": [{"fault": fault, "on": on}]})).await;
+async fn fault(harness: &Harness, fault: &str, on: &str) {
+    harness.control(json!({"faults": [{"fault": fault, "on": on}]})).await;
 }
 
-fn answer(bench: &Bench, id: OrderId) -> Option<Answer> {
-    bench.order(id).attempts[0].sent.map(|sent| sent.answer)
+fn answer(harness: &Harness, id: OrderId) -> Option<Answer> {
+    harness.order(id).attempts[0].sent.map(|sent| sent.answer)
 }
 
 #[tokio::test]
 async fn a_payment_that_failed_goes_on_under_another_key_once_nothing_can_have_been_charged() {
-    let mut bench = newest().await;
-    let (stop, worker) = bench.work();
-    fault(&bench, "error_kept", "make").await;
-    let order = bench.place().await;
-    until("the error is not taken for one that is kept", || answer(&bench, order) == Some(Answer::KeptError))
-        .await;
-    assert_eq!(bench.state(order), State::Unknown);
+    let mut harness = newest().await;
+    let (stop, worker) = harness.work();
+    fault(&harness, "error_kept", "make").await;
+    let order = harness.place().await;
+    until("the error is not taken for one that is kept", || {
+        answer(&harness, order) == Some(Answer::KeptError)
+    })
+    .await;
+    assert_eq!(harness.state(order), State::Unknown);
     stop.cancel();
     worker.await.unwrap();
-    assert_eq!(bench.ledger().await, []);
+    assert_eq!(harness.ledger().await, []);
 
-    bench.away(ABSENT_CERTAIN_MILLIS).await;
-    let (stop, worker) = bench.work();
-    until("the order is not paid", || bench.order(order).status == Status::Open).await;
-    assert_eq!(bench.ledger().await, [("charge".to_owned(), order.to_string())]);
-    assert_eq!(bench.order(order).attempts[0].sequence, 2);
+    harness.away(ABSENT_CERTAIN_MILLIS).await;
+    let (stop, worker) = harness.work();
+    until("the order is not paid", || harness.order(order).status == Status::Open).await;
+    assert_eq!(harness.ledger().await, [("charge".to_owned(), order.to_string())]);
+    assert_eq!(harness.order(order).attempts[0].sequence, 2);
 
     // The refund fails in the same way.
-    fault(&bench, "error_kept", "refund").await;
+    fault(&harness, "error_kept", "refund").await;
     let payment = order::payment_id(order, 0);
-    bench.run(RequestRefund { payment, amount: None }).await;
-    let sent = || bench.order(order).refunds[0].sent.map(|sent| sent.answer);
+    harness.run(RequestRefund { payment, amount: None }).await;
+    let sent = || harness.order(order).refunds[0].sent.map(|sent| sent.answer);
     until("the refund's error is not taken for one that is kept", || sent() == Some(Answer::KeptError)).await;
     stop.cancel();
     worker.await.unwrap();
     // The offset counts from the real time, not from the last one.
-    bench.away(2 * ABSENT_CERTAIN_MILLIS).await;
-    let (stop, worker) = bench.work();
-    until("the money is not given back", || bench.order(order).refunds[0].state == RefundState::Succeeded)
+    harness.away(2 * ABSENT_CERTAIN_MILLIS).await;
+    let (stop, worker) = harness.work();
+    until("the money is not given back", || harness.order(order).refunds[0].state == RefundState::Succeeded)
         .await;
-    let kinds: Vec<String> = bench.ledger().await.into_iter().map(|(kind, _)| kind).collect();
+    let kinds: Vec<String> = harness.ledger().await.into_iter().map(|(kind, _)| kind).collect();
     assert_eq!(kinds, ["charge", "refund"]);
     stop.cancel();
     worker.await.unwrap();
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }
 
 #[tokio::test]
 async fn what_was_charged_before_the_error_is_found_and_what_was_half_done_is_finished() {
-    let bench = newest().await;
-    let (stop, worker) = bench.work();
+    let harness = newest().await;
+    let (stop, worker) = harness.work();
     for kept in ["error_after", "error_kept"] {
-        fault(&bench, kept, "create").await;
-        let order = bench.place().await;
-        until(kept, || bench.order(order).status == Status::Open).await;
-        let of_it = bench.ledger().await.into_iter().filter(|(_, of)| *of == order.to_string());
+        fault(&harness, kept, "create").await;
+        let order = harness.place().await;
+        until(kept, || harness.order(order).status == Status::Open).await;
+        let of_it = harness.ledger().await.into_iter().filter(|(_, of)| *of == order.to_string());
         assert_eq!(of_it.map(|(kind, _)| kind).collect::<Vec<_>>(), ["charge"], "{kept}");
     }
     stop.cancel();
     worker.await.unwrap();
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }
 
 /// Creates a payment at the sandbox, like a request whose response never came.
-async fn make(bench: &Bench, order: OrderId, more: &[(&str, &str)]) {
+async fn make(harness: &Harness, order: OrderId, more: &[(&str, &str)]) {
     let (payment, order) = (order::payment_id(order, 0).to_string(), order.to_string());
     let mut form = vec![
         ("amount", "999"),
@@ -95,37 +97,37 @@ async fn make(bench: &Bench, order: OrderId, more: &[(&str, &str)]) {
         ("metadata[order]", &order),
     ];
     form.extend(more);
-    let url = format!("{}/v1/payment_intents", bench.sandbox.base_url());
-    let answer = bench.http.post(url).bearer_auth(KEY).form(&form).send().await.unwrap();
+    let url = format!("{}/v1/payment_intents", harness.sandbox.base_url());
+    let answer = harness.http.post(url).bearer_auth(KEY).form(&form).send().await.unwrap();
     assert_eq!(answer.status(), 200, "{}", answer.text().await.unwrap());
 }
 
 #[tokio::test]
 async fn payments_left_behind_are_canceled_unless_another_one_pays_the_order() {
-    let bench = newest().await;
-    let (stop, worker) = bench.work();
+    let harness = newest().await;
+    let (stop, worker) = harness.work();
     for (charged, status, kinds) in
         [(false, Status::PendingPayment, vec!["cancel", "cancel"]), (true, Status::Open, vec!["charge"])]
     {
         // Look-ups fail until all payments exist.
-        bench
+        harness
             .control(json!({"faults": [
                 {"fault": "error_kept", "on": "make"},
                 {"fault": "error_before", "on": "read", "times": 1000},
             ]}))
             .await;
-        let order = bench.place().await;
-        until("the error is not kept", || answer(&bench, order) == Some(Answer::KeptError)).await;
-        make(&bench, order, &[]).await;
-        make(&bench, order, if charged { &[("confirm", "true")] } else { &[] }).await;
-        bench.control(json!({"clear_faults": true})).await;
+        let order = harness.place().await;
+        until("the error is not kept", || answer(&harness, order) == Some(Answer::KeptError)).await;
+        make(&harness, order, &[]).await;
+        make(&harness, order, if charged { &[("confirm", "true")] } else { &[] }).await;
+        harness.control(json!({"clear_faults": true})).await;
         let state = if charged { State::Captured } else { State::Canceled };
-        until("the payments are not sorted out", || bench.state(order) == state).await;
-        assert_eq!(bench.order(order).status, status);
-        let of_it = bench.ledger().await.into_iter().filter(|(_, of)| *of == order.to_string());
+        until("the payments are not sorted out", || harness.state(order) == state).await;
+        assert_eq!(harness.order(order).status, status);
+        let of_it = harness.ledger().await.into_iter().filter(|(_, of)| *of == order.to_string());
         assert_eq!(of_it.map(|(kind, _)| kind).collect::<Vec<_>>(), kinds);
     }
     stop.cancel();
     worker.await.unwrap();
-    bench.cluster.close().await;
+    harness.cluster.close().await;
 }

@@ -1,16 +1,16 @@
 use std::collections::BTreeMap;
 
 use shop::cluster::Standing;
-use shop::{Levels, Timestamp};
+use shop::{Timestamp, VersionRange};
 use shopnode_base::disk_space::{DiskSpace, Room};
-use shopnode_cluster::clock_skew::MOST_OFFSET_MS;
+use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
 use shopnode_cluster::peers::CertificateExpiry;
 use shopnode_cluster::view::{ClockView, ClocksView, ClusterView, DigestView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
 use super::{
-    BACKUP_AGE_MS, Backups, CERTIFICATE_LEFT_MS, DAY_MS, DUE_MS, FailedBackup, MOST_FAILED, MOST_GROUP_LAG,
-    MOST_PAYMENTS_DUE, Messages, Work, apply, backup_failed, backup_old, certificates_end, clocks_apart,
+    BACKUP_AGE_MS, Backups, CERTIFICATE_LEFT_MS, DAY_MS, DUE_MS, FailedBackup, MAX_FAILED, MAX_GROUP_LAG,
+    MAX_PAYMENTS_DUE, Messages, Work, apply, backup_failed, backup_old, certificates_end, clocks_apart,
     digest_differs, disk_low, messages, not_ready, unreachable, upgrade, voter_missing, work_waits,
 };
 use crate::cluster::findings::FindingView;
@@ -28,7 +28,7 @@ fn node(id: u64) -> NodeView {
         http: String::new(),
         cluster: String::new(),
         version: "1".into(),
-        levels: Some(Levels { least: 1, most: 2 }),
+        levels: Some(VersionRange { least: 1, most: 2 }),
         started_at: None,
         applied_index: 1,
         lag: 0,
@@ -124,7 +124,7 @@ fn digests_are_compared_at_one_index() {
 
 #[test]
 fn a_clock_is_compared_with_the_middle_one() {
-    let most = MOST_OFFSET_MS as i64;
+    let most = MAX_OFFSET_MS as i64;
     check(clocks_apart(&clocks(&[])), &[]);
     check(clocks_apart(&clocks(&[Some(0), Some(0), Some(most)])), &[]);
     check(clocks_apart(&clocks(&[Some(0), Some(0), Some(most + 1)])), &[("clocks_apart", Some(3))]);
@@ -173,9 +173,9 @@ fn work_may_wait_up_to_a_bound() {
         group_lag: BTreeMap::from([("erp".to_owned(), lag)]),
         ..Backlog::default()
     };
-    check(work_waits(&backlog(MOST_PAYMENTS_DUE, 0, MOST_GROUP_LAG)), &[]);
+    check(work_waits(&backlog(MAX_PAYMENTS_DUE, 0, MAX_GROUP_LAG)), &[]);
     let expect = [("payments_wait", None), ("refund_failed", None), ("group_behind", None)];
-    check(work_waits(&backlog(MOST_PAYMENTS_DUE + 1, 1, MOST_GROUP_LAG + 1)), &expect);
+    check(work_waits(&backlog(MAX_PAYMENTS_DUE + 1, 1, MAX_GROUP_LAG + 1)), &expect);
     check(work_waits(&Backlog { refunds_to_send: 1, ..Backlog::default() }), &[("refund_to_send", None)]);
 }
 
@@ -185,17 +185,17 @@ fn messages_may_be_late_and_a_few_may_fail() {
         let mails = Messages { due: Some(NOW.minus_millis(late_ms)), failed };
         check(messages(&mails, ["mail_waits", "mail_failed"], "notification", NOW), expect);
     };
-    check_mails(DUE_MS, vec![NOW; MOST_FAILED], &[]);
+    check_mails(DUE_MS, vec![NOW; MAX_FAILED], &[]);
     check_mails(DUE_MS + 1, Vec::new(), &[("mail_waits", None)]);
-    check_mails(0, vec![NOW; MOST_FAILED + 1], &[("mail_failed", None)]);
-    check_mails(0, vec![NOW.minus_millis(DAY_MS); MOST_FAILED + 1], &[]);
+    check_mails(0, vec![NOW; MAX_FAILED + 1], &[("mail_failed", None)]);
+    check_mails(0, vec![NOW.minus_millis(DAY_MS); MAX_FAILED + 1], &[]);
 }
 
 #[test]
 fn an_upgrade_that_is_not_finished_is_found() {
     let check_levels = |active_version, most: &[u32], expect: &[(&str, Option<u64>)]| {
         let node = |(place, most): (usize, &u32)| NodeView {
-            levels: Some(Levels { least: 1, most: *most }),
+            levels: Some(VersionRange { least: 1, most: *most }),
             ..node(place as u64 + 1)
         };
         let nodes = most.iter().enumerate().map(node).collect();

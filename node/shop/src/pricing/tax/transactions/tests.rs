@@ -6,7 +6,7 @@ use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::order::testing::{Desk, fence, lines, refund_report};
 use crate::payment::{Operation, RefundOrder, RefundStatus, Source};
 use crate::pricing::tax::problems::{TaxProblemKind, recent};
-use crate::pricing::tax::{OutsideTax, TaxLine};
+use crate::pricing::tax::{ExternalTax, TaxLine};
 use crate::pricing::{ReportTaxCall, RulesCache, SetTax};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
@@ -14,18 +14,18 @@ const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 /// Places an order of 45.00 with a tax of 4.50 at this active version, and pays it by card at version 9.
 fn sell(version: u32) -> (Desk, OrderId) {
     let mut shop = Desk::new();
-    shop.bench.active_version = version;
+    shop.harness.active_version = version;
     let table = json!({"home": "DE", "prices_include_tax": false, "provider": "outside"});
-    shop.bench.ok(SetTax { table: from_value(table).unwrap() });
+    shop.harness.ok(SetTax { table: from_value(table).unwrap() });
     let mut order = lines(&[("POT-1", 1)]);
-    let rules = RulesCache::default().get(&shop.bench.view()).unwrap();
+    let rules = RulesCache::default().get(&shop.harness.view()).unwrap();
     let question = order
         .quote(
-            &shop.bench.view(),
+            &shop.harness.view(),
             &rules,
             crate::pricing::Occasion {
-                now: shop.bench.now(),
-                active_version: shop.bench.active_version,
+                now: shop.harness.now(),
+                active_version: shop.harness.active_version,
                 actor: crate::Actor::Guest,
             },
         )
@@ -38,22 +38,22 @@ fn sell(version: u32) -> (Desk, OrderId) {
             .unwrap();
     let (id, taxes) = ("taxcalc_1".to_owned(), vec![tax]);
     order.checkout.outside_tax =
-        Some(OutsideTax { id, question, lines: vec![450], shipping: 0, taxes, shipping_excess: 0 });
+        Some(ExternalTax { id, question, lines: vec![450], shipping: 0, taxes, shipping_excess: 0 });
     let order = shop.place(order);
-    shop.bench.active_version = 9;
+    shop.harness.active_version = 9;
     assert_eq!(call(&shop, order), None);
     shop.pay(order);
     (shop, order)
 }
 
 fn call(shop: &Desk, order: OrderId) -> Option<TaxCall> {
-    shop.bench.view().get::<TaxCalls>(&order).unwrap()
+    shop.harness.view().get::<TaxCalls>(&order).unwrap()
 }
 
 fn report(shop: &mut Desk, order: OrderId, result: Result<&str, TaxCallError>) -> ReportTaxCall {
     let TaxCall { number, failures, .. } = call(shop, order).unwrap();
     let report = ReportTaxCall { fence: fence(), order, number, failures, result: result.map(str::to_owned) };
-    shop.bench.ok(report.clone());
+    shop.harness.ok(report.clone());
     report
 }
 
@@ -72,13 +72,13 @@ fn only_a_refund_that_succeeded_is_reversed() {
     let (mut shop, order) = sell(9);
     let sale = report(&mut shop, order, Ok("tax_1"));
     for (ordinal, status) in [(1, RefundStatus::Failed), (2, RefundStatus::Succeeded)] {
-        shop.bench.ok(RefundOrder { order, amount: Some(1100), items: Default::default() });
+        shop.harness.ok(RefundOrder { order, amount: Some(1100), items: Default::default() });
         assert_eq!(call(&shop, order), None);
         shop.send(PaymentId::of(order, 1), Operation::Refund, ordinal.into());
         shop.observe(refund_report(RefundId::of(order, ordinal), status, 1100), Source::Answer);
     }
     // A repeated report is not taken for that of the next call.
-    shop.bench.ok(sale);
+    shop.harness.ok(sale);
     let TaxRequest::Reverse { shares, .. } = call(&shop, order).unwrap().request else {
         panic!("no reversal")
     };
@@ -103,17 +103,17 @@ fn a_reversal_that_no_longer_holds_is_canceled() {
 fn a_refused_call_is_given_up_after_three_days() {
     let (mut shop, order) = sell(9);
     let first = report(&mut shop, order, error(true));
-    shop.bench.ok(first);
+    shop.harness.ok(first);
     assert_eq!(call(&shop, order).map(|call| (call.failures, call.spent_keys)), Some((1, 1)));
-    shop.bench.pass_millis(3 * DAY_MILLIS);
+    shop.harness.pass_millis(3 * DAY_MILLIS);
     report(&mut shop, order, error(false));
     report(&mut shop, order, error(true));
     assert_eq!(call(&shop, order), None);
-    let problems = recent(&shop.bench.view(), shop.bench.now()).unwrap();
+    let problems = recent(&shop.harness.view(), shop.harness.now()).unwrap();
     assert_eq!(
         (problems[0].kind, &problems[0].orders),
         (TaxProblemKind::TransactionFailed, &vec![shop.order(order).number])
     );
-    shop.bench.pass_millis(DAY_MILLIS);
-    assert_eq!(recent(&shop.bench.view(), shop.bench.now()).unwrap(), []);
+    shop.harness.pass_millis(DAY_MILLIS);
+    assert_eq!(recent(&shop.harness.view(), shop.harness.now()).unwrap(), []);
 }

@@ -14,14 +14,14 @@ use crate::stripe::{Stripe, StripeConfig};
 pub(super) const KEY: &str = "sk_sandbox";
 pub(super) const WEBHOOK_SECRET: &str = "whsec_sandbox";
 
-pub(super) struct Bench {
+pub(super) struct Harness {
     sandbox: Handle,
     pub stripe: Stripe,
     http: reqwest::Client,
 }
 
-impl Bench {
-    pub(super) async fn start() -> Bench {
+impl Harness {
+    pub(super) async fn start() -> Harness {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let options = Options {
             webhook_urls: Vec::new(),
@@ -30,7 +30,7 @@ impl Bench {
         };
         let sandbox = sandbox::serve(listener, options).unwrap();
         let stripe = adapter(&sandbox.base_url(), KEY, Duration::from_secs(10));
-        Bench { sandbox, stripe, http: reqwest::Client::builder().no_proxy().build().unwrap() }
+        Harness { sandbox, stripe, http: reqwest::Client::builder().no_proxy().build().unwrap() }
     }
 
     /// Returns an adapter with another deadline or key.
