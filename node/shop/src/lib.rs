@@ -32,6 +32,7 @@ pub mod metadata;
 pub mod money;
 pub mod oauth;
 pub mod order;
+pub mod outbox;
 pub mod outcome;
 pub mod pagination;
 pub mod passkey;

@@ -15,6 +15,7 @@ mod context;
 pub mod email;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
+mod outbox;
 pub mod payments;
 mod retention;
 pub mod sms;

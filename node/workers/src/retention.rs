@@ -16,23 +16,21 @@ use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::ids::CartId;
 use shop::lease::Fence;
 use shop::order::{IndexGuestOrders, guest_orders_are_indexed};
+use shop::outbox::cursor;
 use shop::payment::{self, IndexFailedRefunds};
 use shop::sms::{self, TrimMessages};
 use shop::user::{TrimAccounts, accounts_need_trimming};
-use shop::{Command, Outcome, Timestamp};
+use shop::{Command, Outcome};
 use shopnode_base::throttle::LONGEST_REST;
 
 use super::context::{WorkerContext, WorkerError};
+use super::outbox;
 use super::supervisor::{Fences, Pass, Reconciler};
 
 /// The queue whose lease the retention worker holds.
 const QUEUE: &str = "retention";
 /// The pause between the end of a sweep and the start of the next.
 const PAUSE: Duration = Duration::from_secs(600);
-/// Finished notifications and text messages are kept for 30 days.
-const NOTIFICATIONS_KEPT_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
-/// Notifications, or text messages, that are read in one step.
-const NOTIFICATIONS_PER_STEP: usize = 250;
 /// How far log time may be behind this node's clock. What is due by log time is then due for apply, too.
 const LOG_TIME_BEHIND_MILLIS: u64 = 60 * 1_000;
 /// Orders that are read for an index in one step.
@@ -134,25 +132,13 @@ impl Retention {
                 }
             }
             Stage::Notifications { after } => {
-                let ended_before: Timestamp = now.minus_millis(NOTIFICATIONS_KEPT_MILLIS);
-                let query = move |view: &storage::View<'_>| {
-                    email::queries::ended_before(view, ended_before, after, NOTIFICATIONS_PER_STEP)
-                };
-                let (seqs, next) = context.read(query).await?;
-                if !seqs.is_empty() {
-                    context.submit(TrimNotifications { fence, seqs, ended_before }, None).await?;
-                }
+                let command = |seqs, ended_before| TrimNotifications { fence, seqs, ended_before }.into();
+                let next = outbox::trim::<email::Notification>(context, after, command).await?;
                 Some(next.map_or(Stage::Texts { after: 0 }, |after| Stage::Notifications { after }))
             }
             Stage::Texts { after } => {
-                let ended_before: Timestamp = now.minus_millis(NOTIFICATIONS_KEPT_MILLIS);
-                let query = move |view: &storage::View<'_>| {
-                    sms::queries::ended_before(view, ended_before, after, NOTIFICATIONS_PER_STEP)
-                };
-                let (seqs, next) = context.read(query).await?;
-                if !seqs.is_empty() {
-                    context.submit(TrimMessages { fence, seqs, ended_before }, None).await?;
-                }
+                let command = |seqs, ended_before| TrimMessages { fence, seqs, ended_before }.into();
+                let next = outbox::trim::<sms::Message>(context, after, command).await?;
                 Some(next.map_or(Stage::Accounts, |after| Stage::Texts { after }))
             }
             Stage::Accounts => {
@@ -190,8 +176,8 @@ impl Retention {
 /// Returns the last event that all workers have read. A shop without text messages has no cursor for them, so
 /// only the mail worker counts.
 pub(super) fn seen_by_all(view: &storage::View<'_>) -> Result<u64, storage::Fault> {
-    let mails = email::queries::cursor(view)?;
-    Ok(sms::queries::cursor(view)?.map_or(mails, |texts| texts.min(mails)))
+    let mails = cursor::<email::Cursor>(view)?.unwrap_or(0);
+    Ok(cursor::<sms::Cursor>(view)?.map_or(mails, |texts| texts.min(mails)))
 }
 
 impl Reconciler for Retention {

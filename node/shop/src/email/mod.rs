@@ -5,7 +5,6 @@ mod commands;
 mod event;
 mod model;
 pub mod queries;
-mod record;
 #[cfg(test)]
 mod tests;
 
@@ -13,7 +12,7 @@ pub use commands::*;
 pub use event::Event;
 pub use model::{
     Cursor, IndexProgress, Kind, MailedFindings, MailedFindingsTable, Notification, Notifications,
-    NotificationsByStatus, NotificationsDue, Position, State, Status, StatusesIndexed,
+    NotificationsByStatus, NotificationsDue, State, Status, StatusesIndexed,
 };
 
 /// The queue whose lease the notification worker holds.

@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::OrderId;
+use crate::outbox::{Position, Record};
 use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
@@ -55,12 +56,6 @@ pub enum IndexProgress {
 
 storage::versioned!(IndexProgress, 1);
 
-/// The last event that the worker has read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Position(pub u64);
-
-storage::versioned!(Position, 1);
-
 /// The event that a notification is about. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -111,6 +106,39 @@ pub struct Notification {
 }
 
 storage::versioned!(Notification, 1);
+
+impl Record for Notification {
+    const NAME: &'static str = "notification";
+    type Table = Notifications;
+    type Due = NotificationsDue;
+    type ByStatus = NotificationsByStatus;
+
+    fn status_key(&self) -> u8 {
+        self.state.status().key()
+    }
+
+    fn due_at(&self) -> Option<Timestamp> {
+        match self.state {
+            State::Pending { next_at } => Some(next_at),
+            State::Sent { .. } | State::Failed { .. } => None,
+        }
+    }
+
+    fn ended_at(&self) -> Option<Timestamp> {
+        match self.state {
+            State::Sent { at } | State::Failed { at, .. } => Some(at),
+            State::Pending { .. } => None,
+        }
+    }
+
+    fn retried(&self, now: Timestamp) -> Result<Self, &'static str> {
+        match self.state {
+            State::Failed { .. } => Ok(Self { tries: 0, state: State::Pending { next_at: now }, ..*self }),
+            State::Pending { .. } => Err("is still pending"),
+            State::Sent { .. } => Err("was already sent"),
+        }
+    }
+}
 
 /// The state of a notification. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,9 +2,8 @@ use std::collections::BTreeSet;
 
 use storage::{Read, Span};
 
-use crate::Code;
 use crate::email::{
-    Command, Delivery, Enqueue, IndexProgress, IndexStatuses, Item, Kind, Notifications,
+    Command, Delivery, Enqueue, IndexProgress, IndexStatuses, Item, Kind, Notification, Notifications,
     NotificationsByStatus, QUEUE, Report, RetryNotification, State, Status, StatusesIndexed,
     TrimNotifications, queries,
 };
@@ -12,6 +11,7 @@ use crate::ids::OrderId;
 use crate::lease::Fence;
 use crate::testing::{BEGIN_MILLIS, Harness};
 use crate::time::Timestamp;
+use crate::{Code, outbox};
 
 /// Makes a shop in which a node holds the queue's lease, with epoch 1.
 fn harness() -> Harness {
@@ -39,7 +39,7 @@ fn later(millis: u64) -> Timestamp {
 }
 
 fn due(harness: &Harness, millis: u64) -> Vec<u64> {
-    let due = queries::due(&harness.view(), later(millis), 10).unwrap();
+    let due = outbox::due::<Notification>(&harness.view(), later(millis), 10).unwrap();
     due.into_iter().map(|(seq, _)| seq).collect()
 }
 

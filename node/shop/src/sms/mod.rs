@@ -15,7 +15,7 @@ mod tests;
 
 pub use commands::*;
 pub use event::Event;
-pub use model::{Cursor, Kind, Message, Messages, MessagesByStatus, MessagesDue, Position, State, Status};
+pub use model::{Cursor, Kind, Message, Messages, MessagesByStatus, MessagesDue, State, Status};
 
 use serde::{Deserialize, Serialize};
 

@@ -1,11 +1,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::OrderId;
+use crate::outbox::{Position, Record};
 use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
-
-pub use crate::email::Position;
 
 table!(
     /// One SMS message per event that calls for one, under the event's sequence number.
@@ -55,6 +54,35 @@ pub struct Message {
 }
 
 storage::versioned!(Message, 1);
+
+impl Record for Message {
+    const NAME: &'static str = "SMS message";
+    type Table = Messages;
+    type Due = MessagesDue;
+    type ByStatus = MessagesByStatus;
+
+    fn status_key(&self) -> u8 {
+        self.state.status().key()
+    }
+
+    fn due_at(&self) -> Option<Timestamp> {
+        self.state.due_at()
+    }
+
+    fn ended_at(&self) -> Option<Timestamp> {
+        self.state.ended_at()
+    }
+
+    fn retried(&self, now: Timestamp) -> Result<Self, &'static str> {
+        let state = State::Pending { since: now, next_at: now };
+        match self.state {
+            State::Failed { .. } => Ok(Self { tries: 0, state, ..*self }),
+            State::Pending { .. } => Err("is still pending"),
+            State::Sending { .. } => Err("may have been sent: its status is being checked"),
+            State::Sent { .. } => Err("was already sent"),
+        }
+    }
+}
 
 /// The state of an SMS message: `pending → sending → sent | failed`. It returns from `sending` to `pending`
 /// if the provider provably did not accept the message, and from `failed` if staff retry it. Append-only.

@@ -3,15 +3,16 @@ use std::collections::BTreeMap;
 use proptest::prelude::{Strategy, any, prop_oneof, proptest};
 use storage::Read;
 
-use crate::Code;
 use crate::ids::OrderId;
 use crate::lease::Fence;
 use crate::sms::{
-    BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, MAX_BEGUN, Messages, MessagesByStatus,
-    MessagesDue, Outcome, QUEUE, ReportMessages, RetryMessage, State, Status, TrimMessages, queries,
+    BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, MAX_BEGUN, Message, Messages,
+    MessagesByStatus, MessagesDue, Outcome, QUEUE, ReportMessages, RetryMessage, State, Status, TrimMessages,
+    queries,
 };
 use crate::testing::{BEGIN_MILLIS, Harness};
 use crate::time::Timestamp;
+use crate::{Code, outbox};
 
 const MINUTE: u64 = 60_000;
 
@@ -49,7 +50,7 @@ fn later(millis: u64) -> Timestamp {
 }
 
 fn due(harness: &Harness, at: Timestamp) -> Vec<u64> {
-    queries::due(&harness.view(), at, 10).unwrap().into_iter().map(|(seq, _)| seq).collect()
+    outbox::due::<Message>(&harness.view(), at, 10).unwrap().into_iter().map(|(seq, _)| seq).collect()
 }
 
 fn state(harness: &Harness, seq: u64) -> Option<State> {
@@ -189,7 +190,7 @@ fn only_what_ended_long_ago_is_trimmed() {
     });
     let is_kept = [1, 2, 3, 4].map(|seq| status(&harness, seq).is_some());
     assert_eq!(is_kept, [false, true, true, true]);
-    let (found, next) = queries::ended_before(&harness.view(), later(MINUTE), 0, 2).unwrap();
+    let (found, next) = outbox::ended_before::<Message>(&harness.view(), later(MINUTE), 0, 2).unwrap();
     assert_eq!((found, next), (vec![2], Some(3)));
 }
 

@@ -1,10 +1,11 @@
 use shop::Timestamp;
 use shop::email::{
     Command, Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings,
-    Notification, Position, Report, RetryNotification, SetMailedFindings, State, TrimNotifications,
+    Notification, Report, RetryNotification, SetMailedFindings, State, TrimNotifications,
 };
 use shop::ids::OrderId;
 use shop::lease::Fence;
+use shop::outbox::Position;
 
 use crate::{check, command, event, part, sixteen, value};
 

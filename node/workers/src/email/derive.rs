@@ -1,27 +1,15 @@
 //! Derives notifications from events: mails to customers, and log warnings for the operator.
 
-use shop::email::{Item, Kind, queries};
+use shop::email::{Cursor, Item, Kind};
 use shop::event::Event;
 use shop::ids::{OrderId, PaymentId, RefundId};
-use shop::{Money, Timestamp, broker, inventory, order, payment};
+use shop::{Money, Timestamp, inventory, order, outbox, payment};
 use storage::{Fault, View};
+
+use crate::outbox::Derived;
 
 /// Events older than this bring no mail. That matters in a shop whose mail was off for a while.
 const NEWS_MILLIS: u64 = 3 * 24 * 60 * 60 * 1_000;
-
-/// The result of reading some events.
-pub struct Found {
-    pub items: Vec<Item>,
-    /// Failed refunds of any age, because the shop still has the money.
-    pub failed_refunds: Vec<FailedRefund>,
-    /// The last event read.
-    pub up_to: u64,
-    /// The last event that the committed cursor has passed.
-    pub committed: u64,
-    /// Events after `up_to` that are still unread.
-    pub lag: u64,
-    pub more: bool,
-}
 
 /// A refund that did not reach the customer.
 pub struct FailedRefund {
@@ -34,38 +22,26 @@ pub struct FailedRefund {
 }
 
 /// Reads the events after the committed cursor, or after `seen` if that is later. It skips kinds of
-/// notification that the active version does not include.
+/// notification that the active version does not include. It also returns failed refunds of any age, because
+/// the shop still has the money.
 pub fn after(
     view: &View<'_>,
     seen: u64,
     now: Timestamp,
     active_version: u32,
     limit: usize,
-) -> Result<Found, Fault> {
-    let committed = queries::cursor(view)?;
-    let start = committed.max(seen);
-    let (items, failed_refunds) = (Vec::new(), Vec::new());
-    let mut found = Found { items, failed_refunds, up_to: start, committed, lag: 0, more: false };
-    for (count, entry) in broker::queries::batches_after(view, start)?.enumerate() {
-        if count == limit {
-            found.more = true;
-            break;
+) -> Result<(Derived<Item>, Vec<FailedRefund>), Fault> {
+    let committed = outbox::cursor::<Cursor>(view)?.unwrap_or(0);
+    let mut failed_refunds = Vec::new();
+    let found = Derived::read(view, committed, seen, limit, |seq, event, batch| {
+        failed_refunds.extend(failed_refund(event));
+        if now.since(batch.at) >= NEWS_MILLIS {
+            return Ok(None);
         }
-        let (first, batch) = entry?;
-        let is_news = now.since(batch.at) < NEWS_MILLIS;
-        for (seq, event) in (first..).zip(&batch.events).filter(|(seq, _)| *seq > start) {
-            found.up_to = seq;
-            if is_news
-                && let Some((kind, order)) = notification(event, &batch.events)
-                && kind.min_active_version() <= active_version
-            {
-                found.items.push(Item { seq, kind, order });
-            }
-            found.failed_refunds.extend(failed_refund(event));
-        }
-    }
-    found.lag = broker::queries::last_seq(view)?.saturating_sub(found.up_to);
-    Ok(found)
+        let item = notification(event, &batch.events).map(|(kind, order)| Item { seq, kind, order });
+        Ok(item.filter(|item| item.kind.min_active_version() <= active_version))
+    })?;
+    Ok((found, failed_refunds))
 }
 
 fn failed_refund(event: &Event) -> Option<FailedRefund> {

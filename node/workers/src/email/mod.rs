@@ -20,12 +20,10 @@ pub mod testing;
 mod tests;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures::StreamExt;
 use futures::future::BoxFuture;
-use shop::email::{Delivery, Enqueue, Notification, QUEUE, Report, queries};
+use shop::email::{Delivery, Enqueue, Notification, QUEUE, Report};
 use shop::lease::Fence;
 use storage::View;
 use tokio_util::task::AbortOnDropHandle;
@@ -40,16 +38,13 @@ use shopnode_integrations::email::MailError;
 use shopnode_telemetry::{adopt, mark_failed};
 
 use super::Mail;
-use super::breaker::{Breaker, Health, RoundHealth};
+use super::breaker::{Breaker, Health};
 use super::context::{WorkerContext, WorkerError, trace_of_order};
+use super::outbox::{self, BATCHES_PER_PASS, Round};
 use super::supervisor::{Fences, Pass, Reconciler};
 
-/// Batches of events read in one pass: their notifications fit into one command.
-const BATCHES_PER_PASS: usize = 100;
 /// Mails sent in one pass, and reported in one command.
 const MAILS_PER_PASS: usize = 50;
-/// The cursor stays in memory while this many events bring no mail. After that it is committed.
-const IDLE_EVENTS: u64 = 1_000;
 /// How long a deferred mail is tried. RFC 5321, section 4.5.4.1, asks for four to five days. Some of them may
 /// have passed before the server took any mail.
 const PATIENCE_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
@@ -115,21 +110,15 @@ impl Notifications {
     async fn derive(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
         let (seen, now, version) = (self.seen, context.now(), context.active_version());
         let query = move |view: &View<'_>| derive::after(view, seen, now, version, BATCHES_PER_PASS);
-        let mut found = context.read(query).await?;
+        let (mut found, failed_refunds) = context.read(query).await?;
         if self.mail.is_none() {
             found.items.clear();
         }
-        context.metrics.shop.queue_lag(QUEUE, found.lag);
-        let is_quiet = found.items.is_empty() && found.failed_refunds.is_empty();
-        if is_quiet && found.up_to.saturating_sub(found.committed) < IDLE_EVENTS {
-            self.seen = found.up_to;
-            return Ok(found.more);
-        }
-        let enqueue = Enqueue { fence: fence.clone(), up_to: found.up_to, items: found.items };
-        context.submit(enqueue, None).await?;
-        self.seen = found.up_to;
+        let more = found.more;
+        let command = |up_to, items| Enqueue { fence: fence.clone(), up_to, items }.into();
+        self.seen = found.enqueue(context, QUEUE, !failed_refunds.is_empty(), command).await?;
         // Logged only after the cursor has passed them, so that no other node logs them again.
-        for failed in &found.failed_refunds {
+        for failed in &failed_refunds {
             context.metrics.shop.refund_failed();
             warn!(
                 order = %failed.order,
@@ -141,7 +130,7 @@ impl Notifications {
                 failed.payment
             );
         }
-        Ok(found.more)
+        Ok(more)
     }
 
     /// Sends due mails. Returns whether more may wait.
@@ -151,51 +140,36 @@ impl Notifications {
         if most == 0 {
             return Ok(false);
         }
-        let due = context.read(move |view| queries::due(view, now, most)).await?;
+        let due = context.read(move |view| shop::outbox::due::<Notification>(view, now, most)).await?;
         if due.is_empty() {
             return Ok(false);
         }
         let is_full = due.len() == most;
-        // When the server takes no mail, the mails not yet tried stay due as they are.
-        let is_halted = &AtomicBool::new(false);
         let unanswered = &self.unanswered;
-        let mut tries = futures::stream::iter(due)
-            .map(|(seq, notification)| async move {
-                if is_halted.load(Ordering::Relaxed) {
-                    return (seq, None);
-                }
-                let unanswered = unanswered.get(&seq).copied().unwrap_or(0);
-                (seq, Some(send(mail, context, seq, &notification, unanswered).await))
-            })
-            .buffer_unordered(context.parallel());
-        let (mut results, mut health, mut trouble) = (Vec::new(), RoundHealth::default(), None);
-        let mut without_answer = Vec::new();
-        while let Some((seq, tried)) = tries.next().await {
-            match tried {
-                Some(Ok(Try { delivery, server, is_unanswered })) => {
-                    without_answer.extend(is_unanswered.then_some(seq));
-                    results.push((seq, delivery));
-                    health.add(server);
-                    is_halted.store(health.is_failure(), Ordering::Relaxed);
-                }
-                Some(Err(error)) => trouble = Some(error),
-                None => {}
+        let call = |seq, notification: Notification, is_halted| async move {
+            // When the server takes no mail, the mails not yet tried stay due as they are.
+            if is_halted {
+                return Ok((None, Health::Unknown));
             }
-        }
-        drop(tries);
-        for (seq, delivery) in &results {
-            if !matches!(delivery, Delivery::Retry { .. }) {
-                self.unanswered.remove(seq);
+            let unanswered = unanswered.get(&seq).copied().unwrap_or(0);
+            let tried = send(mail, context, seq, &notification, unanswered).await?;
+            Ok((Some((tried.delivery, tried.is_unanswered)), tried.server))
+        };
+        let Round { results: tries, health, error } = outbox::round(context, due, call).await;
+        let mut results = Vec::new();
+        for (seq, (delivery, is_unanswered)) in tries {
+            if is_unanswered {
+                *self.unanswered.entry(seq).or_default() += 1;
+            } else if !matches!(delivery, Delivery::Retry { .. }) {
+                self.unanswered.remove(&seq);
             }
-        }
-        for seq in without_answer {
-            *self.unanswered.entry(seq).or_default() += 1;
+            results.push((seq, delivery));
         }
         self.breaker.record(context, health);
         if !results.is_empty() {
             context.submit(Report { fence: fence.clone(), results }, None).await?;
         }
-        trouble.map_or(Ok(is_full && !self.breaker.is_open()), Err)
+        error.map_or(Ok(is_full && !self.breaker.is_open()), Err)
     }
 }
 

@@ -9,7 +9,7 @@ use super::derive;
 
 /// Returns the emails that follow from all events so far, as they would be sent now.
 pub fn emails(view: &storage::View<'_>, now: shop::Timestamp) -> Vec<Rendered> {
-    let items = derive::after(view, 0, now, shop::VERSIONS.most, usize::MAX).unwrap().items;
+    let items = derive::after(view, 0, now, shop::VERSIONS.most, usize::MAX).unwrap().0.items;
     let compose = |item: &shop::email::Item| {
         let state = shop::email::State::Pending { next_at: now };
         let due = Notification { kind: item.kind, order: item.order, created_at: now, tries: 0, state };

@@ -323,7 +323,8 @@ async fn the_customer_hears_that_a_confirmed_order_is_canceled_once_every_progra
     }
     let follows = |active_version| {
         let view = harness.cluster.replica(1).store.view().in_scope(STORE);
-        let found = derive::after(&view, 0, harness.cluster.clock(1).now(), active_version, 100).unwrap();
+        let (found, _) =
+            derive::after(&view, 0, harness.cluster.clock(1).now(), active_version, 100).unwrap();
         found.items.iter().map(|item| (item.kind, item.order)).collect::<Vec<_>>()
     };
     assert_eq!(follows(7), [(Kind::Confirmed, paid)]);

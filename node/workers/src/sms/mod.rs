@@ -16,10 +16,8 @@ pub mod testing;
 mod tests;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use futures::StreamExt;
 use futures::future::BoxFuture;
 use shop::Outcome;
 use shop::command::Trace;
@@ -37,13 +35,10 @@ use tracing::{Instrument, Span, debug, info_span, warn};
 
 use super::breaker::{Breaker, Health, RoundHealth};
 use super::context::{WorkerContext, WorkerError, trace_of_order};
+use super::outbox::{self, BATCHES_PER_PASS, Round};
 use super::payments::restored;
 use super::supervisor::{Fences, Pass, Reconciler};
 
-/// Batches of events read in one pass: their texts fit into one command.
-const BATCHES_PER_PASS: usize = 100;
-/// The cursor stays in memory while this many events bring no text. After that it is committed.
-const IDLE_EVENTS: u64 = 1_000;
 /// How long a text is tried that the provider does not accept: longer than any run of holidays. Later its
 /// parcel has arrived.
 const PATIENCE_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -78,22 +73,17 @@ impl Sms {
             Some(_) => context.read(move |view| derive::after(view, seen, now, BATCHES_PER_PASS)).await?,
             None => context.read(derive::nothing).await?,
         };
-        context.metrics.shop.queue_lag(QUEUE, found.lag);
-        if found.items.is_empty() && found.up_to.saturating_sub(found.committed) < IDLE_EVENTS {
-            self.seen = found.up_to;
-            return Ok(found.more);
-        }
-        let enqueue = EnqueueMessages { fence: fence.clone(), up_to: found.up_to, items: found.items };
-        context.submit(enqueue, None).await?;
-        self.seen = found.up_to;
-        Ok(found.more)
+        let more = found.more;
+        let command = |up_to, items| EnqueueMessages { fence: fence.clone(), up_to, items }.into();
+        self.seen = found.enqueue(context, QUEUE, false, command).await?;
+        Ok(more)
     }
 
     /// Sends pending texts and looks up those that may have been sent. Returns whether more may wait.
     async fn work(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
         let Some(provider) = &self.provider else { return Ok(false) };
         let now = context.now();
-        let due = context.read(move |view| queries::due(view, now, MAX_BEGUN)).await?;
+        let due = context.read(move |view| shop::outbox::due::<Message>(view, now, MAX_BEGUN)).await?;
         let is_full = due.len() == MAX_BEGUN;
         let (mut pending, mut sending): (Vec<_>, Vec<_>) =
             due.into_iter().partition(|(_, message)| matches!(message.state, State::Pending { .. }));
@@ -157,9 +147,8 @@ async fn send_all(
     provider: &Twilio,
     context: &WorkerContext,
     fence: &Fence,
-    pending: Due,
+    mut pending: Due,
 ) -> Result<RoundHealth, WorkerError> {
-    let mut health = RoundHealth::default();
     let made = context.read(|view| restored::cluster_created_at(view)).await?;
     let began = Instant::now();
     let seqs = pending.iter().map(|(seq, _)| *seq).collect();
@@ -168,30 +157,16 @@ async fn send_all(
     let Outcome::Sms(shop::sms::Outcome::Begun { attempt, seqs }) = begun else {
         return Err(WorkerError::Interrupted);
     };
-    let is_ours = |(seq, message): &(u64, Message)| seqs.contains(seq) && !is_restored(message, made);
-    let is_halted = &AtomicBool::new(false);
-    let mut tries = futures::stream::iter(pending.into_iter().filter(is_ours))
-        .map(|(seq, message)| async move {
-            // A text that was not sent was certainly not accepted.
-            let is_late = is_halted.load(Ordering::Relaxed) || began.elapsed() >= SEND_WITHIN;
-            let not_tried = || (Some(Finding::NotAccepted { at: context.now() }), Health::Unknown);
-            (seq, if is_late { Ok(not_tried()) } else { send(provider, context, began, seq, &message).await })
-        })
-        .buffer_unordered(context.parallel());
-    let mut found = Vec::new();
-    while let Some((seq, tried)) = tries.next().await {
-        found.push((
-            seq,
-            tried.map(|(finding, of_call)| {
-                health.add(of_call);
-                finding
-            }),
-        ));
-        is_halted.store(health.is_failure(), Ordering::Relaxed);
-    }
-    drop(tries);
-    report(context, fence, found, |_| attempt).await?;
-    Ok(health)
+    pending.retain(|(seq, message)| seqs.contains(seq) && !is_restored(message, made));
+    let call = |seq, message: Message, is_halted| async move {
+        // A text that was not sent was certainly not accepted.
+        if is_halted || began.elapsed() >= SEND_WITHIN {
+            return Ok((Some(Finding::NotAccepted { at: context.now() }), Health::Unknown));
+        }
+        send(provider, context, began, seq, &message).await
+    };
+    let round = outbox::round(context, pending, call).await;
+    report(context, fence, round, |_| attempt).await
 }
 
 /// Returns whether the text was pending when the backup was made from which this cluster comes.
@@ -212,44 +187,27 @@ async fn look_up_all(
             _ => None,
         })
         .collect();
-    let look_ups = futures::stream::iter(sending)
-        .map(|(seq, message)| async move { (seq, look_up(provider, context, seq, &message).await) });
-    let looked_up: Vec<_> = look_ups.buffer_unordered(context.parallel()).collect().await;
-    let mut health = RoundHealth::default();
-    let mut found = Vec::new();
-    for (seq, result) in looked_up {
-        found.push((
-            seq,
-            result.map(|(finding, of_call)| {
-                health.add(of_call);
-                Some(finding)
-            }),
-        ));
-    }
-    report(context, fence, found, |seq| attempts.get(&seq).copied().unwrap_or_default()).await?;
-    Ok(health)
+    let call = |seq, message: Message, _| async move {
+        let (finding, health) = look_up(provider, context, seq, &message).await?;
+        Ok((Some(finding), health))
+    };
+    let round = outbox::round(context, sending, call).await;
+    report(context, fence, round, |seq| attempts.get(&seq).copied().unwrap_or_default()).await
 }
 
 /// Records the findings. A text without a finding stays `sending`, and is looked up later.
 async fn report(
     context: &WorkerContext,
     fence: &Fence,
-    found: Vec<(u64, Result<Option<Finding>, WorkerError>)>,
+    round: Round<Finding>,
     attempt: impl Fn(u64) -> u64,
-) -> Result<(), WorkerError> {
-    let (mut results, mut trouble) = (Vec::new(), None);
-    for (seq, finding) in found {
-        match finding {
-            Ok(finding) => {
-                results.extend(finding.map(|finding| Ended { seq, attempt: attempt(seq), finding }));
-            }
-            Err(error) => trouble = Some(error),
-        }
-    }
+) -> Result<RoundHealth, WorkerError> {
+    let ended = |(seq, finding)| Ended { seq, attempt: attempt(seq), finding };
+    let results: Vec<_> = round.results.into_iter().map(ended).collect();
     if !results.is_empty() {
         context.submit(ReportMessages { fence: fence.clone(), results }, None).await?;
     }
-    trouble.map_or(Ok(()), Err)
+    round.error.map_or(Ok(round.health), Err)
 }
 
 /// Tries to send one text that was begun. Returns no finding when the result is unknown.

@@ -1,13 +1,10 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use crate::command::Execute;
-use crate::email::model::Position;
-use crate::email::{Cursor, Kind, Notification, NotificationsDue, State, record};
+use crate::email::{Cursor, Kind, Notification, State};
 use crate::ids::OrderId;
 use crate::lease::Fence;
-use crate::tables::Present;
-use crate::{Ctx, Halt, Outcome};
+use crate::{Ctx, Halt, Outcome, outbox};
 
 /// Adds notifications for events, and moves the cursor past these events in the same command. So each event
 /// is handled exactly once.
@@ -31,21 +28,12 @@ pub struct Item {
 impl Execute for Enqueue {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        let done = ctx.tx.get::<Cursor>(&())?.map_or(0, |position| position.0);
-        for item in self.items.iter().filter(|item| item.seq > done && item.seq <= self.up_to) {
-            let notification = Notification {
-                kind: item.kind,
-                order: item.order,
-                created_at: ctx.now,
-                tries: 0,
-                state: State::Pending { next_at: ctx.now },
-            };
-            record::store(ctx, item.seq, None, &notification)?;
-            ctx.tx.put::<NotificationsDue>(&(ctx.now, item.seq), &Present)?;
-        }
-        if self.up_to > done {
-            ctx.tx.put::<Cursor>(&(), &Position(self.up_to))?;
-        }
+        let now = ctx.now;
+        let records = self.items.iter().map(|&Item { seq, kind, order }| {
+            let state = State::Pending { next_at: now };
+            (seq, Notification { kind, order, created_at: now, tries: 0, state })
+        });
+        outbox::enqueue::<Cursor>(ctx, self.up_to, records)?;
         Ok(Outcome::Done)
     }
 }

@@ -1,12 +1,8 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
-use crate::codes::Code;
 use crate::command::Execute;
-use crate::email::{Event, Notifications, NotificationsDue, State, Status, record};
-use crate::rejection::Rejection;
-use crate::tables::Present;
-use crate::{Ctx, Event as ShopEvent, Halt, Outcome};
+use crate::email::{Event, Notification};
+use crate::{Ctx, Event as ShopEvent, Halt, Outcome, outbox};
 
 /// Makes a failed notification due again, with its earlier tries counted. Staff use it after a repair, such
 /// as that of a mail server that was down for days.
@@ -19,22 +15,7 @@ pub struct RetryNotification {
 impl Execute for RetryNotification {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let seq = self.seq;
-        let Some(mut notification) = ctx.tx.get::<Notifications>(&seq)? else {
-            return Err(Rejection::new(Code::NotFound, format!("there is no notification {seq}")).into());
-        };
-        let why = match notification.state {
-            State::Failed { .. } => None,
-            State::Pending { .. } => Some("is still pending"),
-            State::Sent { .. } => Some("was already sent"),
-        };
-        if let Some(why) = why {
-            return Err(Rejection::new(Code::Conflict, format!("notification {seq} {why}")).into());
-        }
-        notification.tries = 0;
-        notification.state = State::Pending { next_at: ctx.now };
-        record::store(ctx, seq, Some(Status::Failed), &notification)?;
-        ctx.tx.put::<NotificationsDue>(&(ctx.now, seq), &Present)?;
-        let (order, kind) = (notification.order, notification.kind);
+        let Notification { order, kind, .. } = outbox::retry(ctx, seq)?;
         ctx.emit(ShopEvent::Notification(Event::Retried { order, kind, seq }));
         Ok(Outcome::Done)
     }
@@ -45,11 +26,11 @@ mod tests {
     use storage::Read;
 
     use super::RetryNotification;
-    use crate::Code;
-    use crate::email::{Delivery, Enqueue, Item, Kind, Notifications, QUEUE, Report, State, queries};
+    use crate::email::{Delivery, Enqueue, Item, Kind, Notification, Notifications, QUEUE, Report, State};
     use crate::ids::OrderId;
     use crate::lease::Fence;
     use crate::testing::Harness;
+    use crate::{Code, outbox};
 
     /// Makes a shop with a pending email, a sent one and a failed one.
     fn harness() -> Harness {
@@ -75,7 +56,8 @@ mod tests {
     }
 
     fn due(harness: &Harness) -> Vec<u64> {
-        queries::due(&harness.view(), harness.now(), 9).unwrap().into_iter().map(|(seq, _)| seq).collect()
+        let due = outbox::due::<Notification>(&harness.view(), harness.now(), 9).unwrap();
+        due.into_iter().map(|(seq, _)| seq).collect()
     }
 
     #[test]

@@ -1,11 +1,10 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use crate::command::Execute;
-use crate::email::{Notification, Notifications, State, record};
+use crate::email::Notification;
 use crate::lease::Fence;
 use crate::time::Timestamp;
-use crate::{Ctx, Halt, Outcome};
+use crate::{Ctx, Halt, Outcome, outbox};
 
 /// Deletes notifications that ended before a time. Named notifications that are pending or younger stay.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,14 +19,7 @@ pub struct TrimNotifications {
 impl Execute for TrimNotifications {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        for seq in &self.seqs {
-            let Some(Notification { state, .. }) = ctx.tx.get::<Notifications>(seq)? else { continue };
-            if let State::Sent { at } | State::Failed { at, .. } = state
-                && at < self.ended_before
-            {
-                record::remove(ctx, *seq, state.status())?;
-            }
-        }
+        outbox::trim::<Notification>(ctx, &self.seqs, self.ended_before)?;
         Ok(Outcome::Done)
     }
 }

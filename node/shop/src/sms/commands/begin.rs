@@ -1,11 +1,10 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use super::change;
 use crate::command::Execute;
 use crate::lease::Fence;
-use crate::sms::{self, Messages, State};
-use crate::{Ctx, Halt, Outcome};
+use crate::sms::{self, Message, Messages, State};
+use crate::{Ctx, Halt, Outcome, outbox};
 
 /// The maximum number of SMS messages that one command begins to send.
 pub const MAX_BEGUN: usize = 50;
@@ -28,10 +27,11 @@ impl Execute for BeginMessages {
         let (attempt, since) = (ctx.index, ctx.now);
         let mut begun = Vec::new();
         for seq in self.seqs.iter().take(MAX_BEGUN) {
-            let Some(mut message) = ctx.tx.get::<Messages>(seq)? else { continue };
+            let Some(message) = ctx.tx.get::<Messages>(seq)? else { continue };
             let State::Pending { .. } = message.state else { continue };
             let look_up_at = since.plus_millis(FIRST_LOOK_UP_MILLIS);
-            change(ctx, *seq, &mut message, State::Sending { attempt, since, look_up_at, look_ups: 0 })?;
+            let state = State::Sending { attempt, since, look_up_at, look_ups: 0 };
+            outbox::replace(ctx, *seq, &message, &Message { state, ..message })?;
             begun.push(*seq);
         }
         Ok(Outcome::Sms(sms::Outcome::Begun { attempt, seqs: begun }))

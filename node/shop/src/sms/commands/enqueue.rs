@@ -1,11 +1,10 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::lease::Fence;
-use crate::sms::{Cursor, Kind, Message, Position, State};
-use crate::{Ctx, Halt, Outcome};
+use crate::sms::{Cursor, Kind, Message, State};
+use crate::{Ctx, Halt, Outcome, outbox};
 
 /// Adds SMS messages for events, and moves the cursor past these events in the same command. So each event is
 /// handled exactly once.
@@ -29,20 +28,12 @@ pub struct Item {
 impl Execute for EnqueueMessages {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        let done = ctx.tx.get::<Cursor>(&())?.map_or(0, |position| position.0);
-        for item in self.items.iter().filter(|item| item.seq > done && item.seq <= self.up_to) {
-            let message = Message {
-                kind: item.kind,
-                order: item.order,
-                created_at: ctx.now,
-                tries: 0,
-                state: State::Pending { since: ctx.now, next_at: ctx.now },
-            };
-            super::store(ctx, item.seq, &message)?;
-        }
-        if self.up_to > done {
-            ctx.tx.put::<Cursor>(&(), &Position(self.up_to))?;
-        }
+        let now = ctx.now;
+        let records = self.items.iter().map(|&Item { seq, kind, order }| {
+            let state = State::Pending { since: now, next_at: now };
+            (seq, Message { kind, order, created_at: now, tries: 0, state })
+        });
+        outbox::enqueue::<Cursor>(ctx, self.up_to, records)?;
         Ok(Outcome::Done)
     }
 }

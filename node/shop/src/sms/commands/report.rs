@@ -1,15 +1,12 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use super::change;
 use crate::command::Execute;
 use crate::lease::Fence;
 use crate::sms::{Event, Message, Messages, State};
 use crate::time::Timestamp;
-use crate::{Ctx, Event as ShopEvent, Halt, Outcome};
+use crate::{Ctx, Event as ShopEvent, Halt, Outcome, outbox};
 
-/// The maximum number of characters that are stored of the reason why an SMS message failed.
-const MAX_REASON_CHARS: usize = 200;
 /// The pause after the first look-up without a result, and the longest pause. Each is twice the one before.
 const LOOK_UP_PAUSE_MILLIS: (u64, u64) = (10_000, 320_000);
 /// How long after the try a provider must still not know the message, before that proves that the provider
@@ -56,7 +53,7 @@ impl Execute for ReportMessages {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
         for Ended { seq, attempt, finding } in &self.results {
-            let Some(mut message) = ctx.tx.get::<Messages>(seq)? else { continue };
+            let Some(message) = ctx.tx.get::<Messages>(seq)? else { continue };
             let next = match message.state {
                 State::Sending { attempt: current, since, look_ups, .. } if current == *attempt => {
                     next_state(ctx.now, finding, current, since, look_ups)
@@ -64,19 +61,17 @@ impl Execute for ReportMessages {
                 // A second report of the same try, or a late one of an earlier try, changes nothing.
                 _ => continue,
             };
-            if !matches!(next, State::Sending { .. }) {
-                message.tries = message.tries.saturating_add(1);
-            }
+            let try_has_ended = !matches!(next, State::Sending { .. });
+            let tries = message.tries.saturating_add(u32::from(try_has_ended));
             emit_result(ctx, *seq, &message, &next);
-            change(ctx, *seq, &mut message, next)?;
+            outbox::replace(ctx, *seq, &message, &Message { tries, state: next, ..message })?;
         }
         Ok(Outcome::Done)
     }
 }
 
 fn next_state(now: Timestamp, finding: &Finding, attempt: u64, since: Timestamp, look_ups: u32) -> State {
-    let failed =
-        |reason: &str| State::Failed { at: now, reason: reason.chars().take(MAX_REASON_CHARS).collect() };
+    let failed = |reason: &str| State::Failed { at: now, reason: outbox::truncate_reason(reason) };
     let look_up_again = || {
         let (first, longest) = LOOK_UP_PAUSE_MILLIS;
         let pause = first.saturating_mul(1 << look_ups.min(20)).min(longest);

@@ -1,11 +1,10 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use crate::command::Execute;
 use crate::lease::Fence;
-use crate::sms::Messages;
+use crate::sms::Message;
 use crate::time::Timestamp;
-use crate::{Ctx, Halt, Outcome};
+use crate::{Ctx, Halt, Outcome, outbox};
 
 /// Deletes SMS messages that ended before a time. Named messages that have not ended, or ended later, stay.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,13 +18,7 @@ pub struct TrimMessages {
 impl Execute for TrimMessages {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        for seq in &self.seqs {
-            let Some(message) = ctx.tx.get::<Messages>(seq)? else { continue };
-            if message.state.ended_at().is_some_and(|at| at < self.ended_before) {
-                super::unlist(ctx, *seq, &message)?;
-                ctx.tx.delete::<Messages>(seq)?;
-            }
-        }
+        outbox::trim::<Message>(ctx, &self.seqs, self.ended_before)?;
         Ok(Outcome::Done)
     }
 }
