@@ -10,11 +10,10 @@ use shopnode_api_types::Page;
 use shopnode_api_types::audit::{
     AuditChangeView, AuditEntryDetail, AuditEntryView, AuditQuery, AuditRetention,
 };
+use shopnode_app::names::{Nameable, ambiguous};
 use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes};
 use storage::View;
 use utoipa_axum::routes;
-
-use crate::names::{Nameable, ambiguous};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -1,27 +1,19 @@
-//! Routes for carts. A guest accesses a cart with its token. Clients and signed-in customers access their own carts.
+//! Routes for carts.
 
 use axum::response::Response;
 use http::StatusCode;
-use shop::actor::Caller;
-use shop::cart::{self, Cart, RemoveItem, queries};
 use shop::ids::{CartId, CartItemId};
-use shop::order::Wanted;
-use shop::private::Private;
 use shop::user::Scope;
-use shop::{Code, Halt, Outcome};
-use shopnode_api_types::cart::{CartInput, CartPatch, CartView, ItemPatch, add_item};
+use shopnode_api_types::cart::{CartInput, CartPatch, CartView, ItemPatch};
 use shopnode_api_types::order::{LineInput, OrderView, PlaceCartInput};
-use shopnode_api_types::pricing::{CartQuery, QuoteView};
-use shopnode_auth::CART_TOKEN;
-use shopnode_gateway::{
-    Call, CommandResult, Field, Json, PathId, PathIds, Policy, Problem, Query, Routes, Tagged,
-    optional_revision, unexpected,
+use shopnode_api_types::pricing::CartQuery;
+use shopnode_app::carts::{
+    ChangedCart, add_to_cart, create_cart, find_cart, place_cart, remove_item, replace_items, update_item,
 };
-use storage::View;
+use shopnode_gateway::{Call, Field, Json, PathId, PathIds, Policy, Problem, Query, Routes, Tagged};
 use utoipa_axum::routes;
 
-use super::orders::{placed, placing};
-use super::pricing::{ask_tax_services, quote};
+use super::orders::placed;
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::guest_or(Scope::OrdersPlace).looks_at(&[Field::CartToken]);
@@ -36,29 +28,6 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(place), changing.key_required())
 }
 
-fn missing() -> Problem {
-    Problem::new(
-        Code::NotFound,
-        "cart not found, or not accessible with these credentials (guests must send the `cart_token` in the Shopnode-Cart-Token header)",
-    )
-}
-
-/// Returns the caller of a request about a cart. Staff without a client use guests' carts, with the carts' tokens.
-async fn caller(call: &Call, id: CartId) -> Result<Caller, Problem> {
-    if let Some(client) = call.principal.client() {
-        return Ok(Caller::Shopper(Some(client)));
-    }
-    let token = call.headers.get(CART_TOKEN).and_then(|value| value.to_str().ok());
-    let opened = token.is_some_and(|token| call.app.keys.guests.opens_cart(id, token));
-    if opened || is_own(call, id).await? { Ok(Caller::Shopper(None)) } else { Err(missing()) }
-}
-
-/// Returns whether the signed-in customer created the cart.
-async fn is_own(call: &Call, id: CartId) -> Result<bool, Problem> {
-    let Some(customer) = call.principal.customer() else { return Ok(false) };
-    Ok(call.read_records(|view| Ok(queries::customer(view, id)?)).await?.value == Some(customer))
-}
-
 /// Creates a cart.
 ///
 /// A cart reserves no stock and always shows current prices.
@@ -68,12 +37,7 @@ async fn is_own(call: &Call, id: CartId) -> Result<bool, Problem> {
     responses((status = 201, description = "The cart, with a `cart_token` for guests", body = CartView))
 )]
 async fn create(call: Call, body: Json<CartInput>) -> Result<Response, Problem> {
-    let command = body.value.command(call.principal.client())?;
-    let done = call.execute(command, body.fingerprint).await?;
-    let mut view = view_of(&call, &done).await?;
-    if call.principal.client().is_none() {
-        view.cart_token = Some(Private(call.app.keys.guests.for_cart(view.id)));
-    }
+    let ChangedCart { done, view } = create_cart(&call, body.value, body.fingerprint).await?;
     done.created(&format!("/store/v1/carts/{}", view.id), &view)?.tagged(view.revision)
 }
 
@@ -88,13 +52,7 @@ async fn get(
     PathId(id): PathId<CartId>,
     Query(query): Query<CartQuery>,
 ) -> Result<Response, Problem> {
-    let asking = call.clone();
-    let caller = caller(&call, id).await?;
-    let seen = call.read(move |view| {
-        let cart = queries::get(view, id)?.filter(|cart| caller.may_touch(cart.owner)).ok_or_else(missing)?;
-        priced(&asking, view, id, &cart, query)
-    });
-    let seen = seen.await?;
+    let seen = find_cart(&call, id, query).await?;
     seen.answer()?.tagged(seen.value.revision)
 }
 
@@ -106,13 +64,7 @@ async fn get(
     responses((status = 200, description = "The updated cart", body = CartView))
 )]
 async fn patch(call: Call, PathId(id): PathId<CartId>, body: Json<CartPatch>) -> Result<Response, Problem> {
-    let caller = caller(&call, id).await?;
-    let expected = optional_revision(&call.headers)?;
-    let command = body.value.command(id, caller, None)?;
-    let done = call
-        .carry_out_if(expected, command, body.fingerprint, |command, revision| command.revision = revision);
-    let done = done.await?;
-    changed(&call, &done, StatusCode::OK).await
+    changed(&replace_items(&call, id, body.value, body.fingerprint).await?, StatusCode::OK)
 }
 
 /// Adds units of a SKU to a cart.
@@ -123,13 +75,7 @@ async fn patch(call: Call, PathId(id): PathId<CartId>, body: Json<CartPatch>) ->
     responses((status = 201, description = "The updated cart", body = CartView))
 )]
 async fn add(call: Call, PathId(id): PathId<CartId>, body: Json<LineInput>) -> Result<Response, Problem> {
-    let caller = caller(&call, id).await?;
-    let expected = optional_revision(&call.headers)?;
-    let command = add_item(body.value, id, caller, None)?;
-    let done = call
-        .carry_out_if(expected, command, body.fingerprint, |command, revision| command.revision = revision);
-    let done = done.await?;
-    changed(&call, &done, StatusCode::CREATED).await
+    changed(&add_to_cart(&call, id, body.value, body.fingerprint).await?, StatusCode::CREATED)
 }
 
 /// Updates the quantity of a cart item.
@@ -144,13 +90,7 @@ async fn change(
     PathIds(id, item): PathIds<CartId, CartItemId>,
     body: Json<ItemPatch>,
 ) -> Result<Response, Problem> {
-    let caller = caller(&call, id).await?;
-    let expected = optional_revision(&call.headers)?;
-    let command = body.value.command(id, item, caller, None);
-    let done = call
-        .carry_out_if(expected, command, body.fingerprint, |command, revision| command.revision = revision);
-    let done = done.await?;
-    changed(&call, &done, StatusCode::OK).await
+    changed(&update_item(&call, id, item, body.value, body.fingerprint).await?, StatusCode::OK)
 }
 
 /// Removes an item from a cart.
@@ -160,13 +100,7 @@ async fn change(
     responses((status = 200, description = "The updated cart", body = CartView))
 )]
 async fn remove(call: Call, PathIds(cart, item): PathIds<CartId, CartItemId>) -> Result<Response, Problem> {
-    let caller = caller(&call, cart).await?;
-    let expected = optional_revision(&call.headers)?;
-    let command = RemoveItem { cart, caller, revision: None, item };
-    let done =
-        call.carry_out_if(expected, command, call.no_body(), |command, revision| command.revision = revision);
-    let done = done.await?;
-    changed(&call, &done, StatusCode::OK).await
+    changed(&remove_item(&call, cart, item).await?, StatusCode::OK)
 }
 
 /// Places an order for the items in a cart.
@@ -181,58 +115,9 @@ async fn place(
     PathId(id): PathId<CartId>,
     body: Json<PlaceCartInput>,
 ) -> Result<Response, Problem> {
-    caller(&call, id).await?;
-    let expected = optional_revision(&call.headers)?;
-    let mut command = body.value.command(id, None, placing(&call))?;
-    ask_tax_services(&call, &mut command).await?;
-    let done = call.carry_out_if(expected, command, body.fingerprint, |command, expected| {
-        if let Wanted::Cart { revision, .. } = &mut command.wanted {
-            *revision = expected;
-        }
-    });
-    placed(&call, &done.await?)
+    placed(&call, &place_cart(&call, id, body.value, body.fingerprint).await?)
 }
 
-async fn changed(call: &Call, done: &CommandResult, status: StatusCode) -> Result<Response, Problem> {
-    let view = view_of(call, done).await?;
-    done.answer(status, &view)?.tagged(view.revision)
-}
-
-/// Returns the cart as the command left it, with current prices.
-async fn view_of(call: &Call, done: &CommandResult) -> Result<CartView, Problem> {
-    let (id, cart): (CartId, Cart) = match &done.outcome {
-        Outcome::Cart(cart::Outcome::Cart(id, cart)) => (*id, cart.clone()),
-        other => return Err(unexpected(other)),
-    };
-    let asking = call.clone();
-    let seen =
-        call.read_after(done.index, move |view| priced(&asking, view, id, &cart, CartQuery::default()));
-    Ok(seen.await?.value)
-}
-
-/// Prices a cart as an order of its sellable items would be. No outside service is asked.
-fn priced(
-    call: &Call,
-    view: &View<'_>,
-    id: CartId,
-    cart: &Cart,
-    query: CartQuery,
-) -> Result<CartView, Problem> {
-    let mut shown = CartView::of(id, cart, &queries::offers(view, id, cart)?, call.app.clock.now());
-    let lines = shown.sellable();
-    if lines.is_empty() {
-        return Ok(shown);
-    }
-    let order = query.input(cart.currency, lines).order(placing(call));
-    let order = order.map_err(|wrong| Problem::new(Code::InvalidParameter, wrong.detail))?;
-    match quote(call, view, &order) {
-        Err(Halt::Rejected(too_large)) if too_large.code == Code::InvalidValue => shown.show(None),
-        priced => {
-            let mut priced = priced?;
-            // Placing the order asks the provider.
-            priced.obstacles.retain(|obstacle| obstacle.code != Code::TaxUnavailable);
-            shown.show(Some(QuoteView::of(priced, cart.currency)));
-        }
-    }
-    Ok(shown)
+fn changed(cart: &ChangedCart, status: StatusCode) -> Result<Response, Problem> {
+    cart.done.answer(status, &cart.view)?.tagged(cart.view.revision)
 }

@@ -1,44 +1,36 @@
-//! The HTTP routes of the JSON API, one module for each area. A handler parses the request, submits commands and
-//! renders the response.
+//! The routes of the JSON API, one module for each area: extractors, access policies, OpenAPI attributes, status codes
+//! and headers.
 //!
-//! These modules also contain use cases, many of which the pages call too: sign-in, passkeys, invitations, calls to tax
-//! services, imports, jobs and the health rules. They make the decisions that the state machine cannot, such as
-//! verifying credentials, as well as checking that the caller owns an object.
+//! A handler parses the request, calls a use case in `shopnode_app` or submits a command itself, and renders the
+//! response. [`router_with`] is the crate's only export.
 
 mod audit;
 mod backups;
 mod broker;
 mod carts;
 mod catalog;
-pub mod cluster;
+mod cluster;
 mod errors;
 mod grafana;
 mod imports;
-mod jobs;
 mod join_tokens;
 mod metadata;
 mod names;
 mod notifications;
-pub mod oauth;
+mod oauth;
 mod openapi;
 mod orders;
-pub mod outside;
-pub mod passkeys;
 mod payments;
 mod pricing;
 mod probes;
 mod sms;
-pub mod staff;
+mod staff;
 mod stock;
-pub mod telemetry;
+mod telemetry;
 #[cfg(test)]
 mod testing;
-pub mod users;
+mod users;
 mod waiting_room;
-
-pub use broker::may_see_job;
-pub use jobs::resume_jobs;
-pub use probes::backlog;
 
 use shop::Code;
 use shopnode_gateway::{App, Problem, Routes, document, upstream};

@@ -8,8 +8,9 @@ use http::StatusCode;
 use http::header::CONTENT_TYPE;
 use serde::{Deserialize, Serialize};
 use shop::Code;
+use shopnode_app::backlog::count_backlog;
 use shopnode_gateway::{App, Policy, Problem, Routes, json};
-use shopnode_telemetry::metrics::{self, Backlog};
+use shopnode_telemetry::metrics;
 use shopnode_workers::backlog::Part;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -78,26 +79,12 @@ async fn count(app: &App) {
         return;
     }
     *counted = Some(Instant::now());
-    match tokio::time::timeout(COUNT_WITHIN, backlog(app, Part::FIRST)).await {
+    match tokio::time::timeout(COUNT_WITHIN, count_backlog(app, Part::FIRST)).await {
         Ok(Ok(backlog)) => app.metrics.shop.sample(&backlog),
         ended => {
             tracing::warn!(problem = ?ended.err().map(|_| "timed out"), "failed to count the backlogs")
         }
     }
-}
-
-/// Counts the backlogs in this node's state, from `first` on.
-pub async fn backlog(app: &App, first: Part) -> Result<Backlog, Problem> {
-    let now = app.clock.now();
-    let (mut backlog, mut part) = (Backlog::default(), Some(first));
-    while let Some(next) = part {
-        let step = app.read_local(move |view| {
-            let part = shopnode_workers::backlog::step(&mut backlog, view, now, next)?;
-            Ok((part, backlog))
-        });
-        (part, backlog) = step.await?.value;
-    }
-    Ok(backlog)
 }
 
 /// Returns the metrics of this node.

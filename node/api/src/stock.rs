@@ -13,11 +13,10 @@ use shopnode_api_types::inventory::{
     SetStockInput, StockQuery, StockView, ThresholdsInput, TransferStockInput,
 };
 use shopnode_api_types::{Cursor, Page, Reference};
+use shopnode_app::names::{Place, resolve};
 use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Query, Routes, unexpected};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
-
-use super::names::{Place, resolve};
 
 pub fn routes(routes: Routes) -> Routes {
     let write = Policy::only(Scope::StockWrite);

@@ -11,9 +11,11 @@ use http::{StatusCode, Uri};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use shop::private::Private;
-use shopnode_api::users::outside::{link, provider_name};
-use shopnode_api::users::session::{asked_cookie, asked_for, check_is_on, open_session, send_code};
 use shopnode_api_types::user::{SignInCodeInput, SignInInput};
+use shopnode_app::customer::identity_provider::{link, provider_name};
+use shopnode_app::customer::sign_in::{
+    open_session, pending_email, pending_sign_in_cookie, require_enabled, send_code,
+};
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
 use super::form::{Form, parameter};
@@ -62,10 +64,10 @@ async fn show_email(call: Call, uri: Uri) -> Result<Response, Problem> {
     if call.principal.customer().is_some() && parameter(&uri, "again").is_none() {
         return Ok(lead_on(&next));
     }
-    check_is_on(&call)?;
+    require_enabled(&call)?;
     let provider = provider_link(&call, &next);
     // An app may know who wants to sign in.
-    let email = parameter(&uri, "email").or_else(|| asked_for(&call)).unwrap_or_default();
+    let email = parameter(&uri, "email").or_else(|| pending_email(&call)).unwrap_or_default();
     let form = Form::of([("email", email), ("next", next)]);
     page(&call, StatusCode::OK, "login.html", &Login { form, provider, ..Login::default() })
 }
@@ -88,14 +90,14 @@ async fn send(
     let next = utf8_percent_encode(form.text("next"), NON_ALPHANUMERIC);
     let again = if form.has("again") { "&again" } else { "" };
     let mut response = see_other(&format!("/login/code?next={next}{again}"));
-    response.headers_mut().append(SET_COOKIE, asked_cookie(&token)?);
+    response.headers_mut().append(SET_COOKIE, pending_sign_in_cookie(&token)?);
     Ok(response)
 }
 
 /// Shows the form for the code. In a browser that has not requested a code, it says so.
 async fn show_code(call: Call, uri: Uri) -> Result<Response, Problem> {
     let next = parameter(&uri, "next").unwrap_or_default();
-    let Some(email) = asked_for(&call) else {
+    let Some(email) = pending_email(&call) else {
         if call.principal.customer().is_some() {
             return Ok(lead_on(&next));
         }
@@ -111,7 +113,7 @@ async fn sign_in(
     Extension(address): Extension<ClientAddress>,
     form: Form,
 ) -> Result<Response, Problem> {
-    let asked = asked_for(&call);
+    let asked = pending_email(&call);
     // The customer may have opened the mail's link, which has signed in this browser in another tab.
     if asked.is_none() && call.principal.customer().is_some() {
         return Ok(lead_on(form.text("next")));
@@ -122,7 +124,7 @@ async fn sign_in(
             let mut response = lead_on(form.text("next"));
             signed_in.set_cookies(response.headers_mut())?;
             // The customer is signed in, even if the outside account cannot be kept.
-            match link(&call, signed_in.customer()).await {
+            match link(&call, signed_in.customer).await {
                 Ok(Some(cookie)) => {
                     response.headers_mut().append(SET_COOKIE, cookie);
                 }

@@ -5,9 +5,11 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
-use shopnode_api::outside::Returned;
-use shopnode_api::users::me::me;
-use shopnode_api::users::outside::{Arrival, begin, finish, provider_name, unlink};
+use shopnode_app::customer::current_session;
+use shopnode_app::customer::identity_provider::{
+    CallbackResult, handle_callback, provider_name, start_sign_in, unlink,
+};
+use shopnode_app::identity_provider::CallbackParams;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
 use super::form::{Form, parameter};
@@ -29,7 +31,7 @@ async fn leave(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let next = parameter(&uri, "next").unwrap_or_default();
-    let (url, cookie) = begin(&call, address, &next).await?;
+    let (url, cookie) = start_sign_in(&call, address, &next).await?;
     let mut response = see_other(&url);
     response.headers_mut().append(SET_COOKIE, cookie);
     Ok(response)
@@ -41,14 +43,14 @@ async fn come_back(
     Extension(address): Extension<ClientAddress>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let returned = Returned {
+    let returned = CallbackParams {
         state: parameter(&uri, "state"),
         code: parameter(&uri, "code"),
         issuer: parameter(&uri, "iss"),
     };
-    let (mut response, cookie) = match finish(&call, address, &returned).await? {
-        Arrival::SignedIn { cookie, next } => (lead_on(&next), cookie),
-        Arrival::Unknown { cookie, next, email } => {
+    let (mut response, cookie) = match handle_callback(&call, address, &returned).await? {
+        CallbackResult::SignedIn { cookie, next } => (lead_on(&next), cookie),
+        CallbackResult::Unknown { cookie, next, email } => {
             let form = Form::of([("email", email.unwrap_or_default()), ("next", next)]);
             let content = Login { form, linked: provider_name(&call), ..Login::default() };
             (page(&call, StatusCode::OK, "login.html", &content)?, cookie)
@@ -60,7 +62,7 @@ async fn come_back(
 
 /// Removes the account in the field `account`.
 async fn unlink_one(call: Call, form: Form) -> Result<Response, Problem> {
-    let (customer, _) = me(&call)?;
+    let (customer, _) = current_session(&call)?;
     unlink(&call, customer, form.text("account")).await?;
     Ok(see_other("/account/passkeys"))
 }

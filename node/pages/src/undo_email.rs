@@ -5,7 +5,7 @@ use axum::response::Response;
 use axum::routing::get;
 use http::{StatusCode, Uri};
 use serde::Serialize;
-use shopnode_api::users::email::undo_with;
+use shopnode_app::customer::email::undo_email_change;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
 use super::form::{Form, parameter};
@@ -34,7 +34,7 @@ async fn undo(
     Extension(address): Extension<ClientAddress>,
     form: Form,
 ) -> Result<Response, Problem> {
-    if let Err(problem) = undo_with(&call, address, form.text("token"), form.fingerprint()).await {
+    if let Err(problem) = undo_email_change(&call, address, form.text("token"), form.fingerprint()).await {
         let content = UndoEmail { form: form.refused(&problem), is_done: false };
         return refused_page(&call, &problem, "undo_email.html", &content);
     }

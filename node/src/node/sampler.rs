@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use shopnode_api::backlog;
+use shopnode_app::backlog::count_backlog;
 use shopnode_base::clock::wall_us;
 use shopnode_gateway::App;
 use shopnode_telemetry::samples::{Reading, Rollup, SAMPLE_US};
@@ -21,7 +21,7 @@ pub async fn run(node: Arc<Node>, app: App, store: Arc<Store>) {
         let now_us = wall_us();
         let time_us = (now_us + SAMPLE_US / 10).next_multiple_of(SAMPLE_US);
         tokio::time::sleep(Duration::from_micros(time_us - now_us)).await;
-        if let Ok(backlog) = backlog(&app, Part::QUEUES).await {
+        if let Ok(backlog) = count_backlog(&app, Part::QUEUES).await {
             node.metrics.shop.sample_queues(&backlog);
         }
         node.replica.sample(&node.metrics);

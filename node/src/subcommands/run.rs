@@ -130,7 +130,7 @@ async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result
     // Most nodes can serve at once, so their first clients get a result and not an error. A node that cannot serve says
     // why.
     let _ = node.replica.ready(READY_BEFORE_LISTENING).await;
-    shopnode_api::passkeys::warn_if_lost(&app);
+    shopnode_app::passkeys::warn_if_host_changed(&app);
     let clients = ClientListeners::open(&node)?;
     let address = clients.address;
     let cluster = node.cluster_address();
@@ -269,7 +269,7 @@ fn finding_mails(config: &Config, app: App) -> Option<FindingMails> {
         sending: Arc::default(),
         find: Arc::new(move || {
             let app = app.clone();
-            Box::pin(async move { shopnode_api::cluster::findings::find(&app).await.ok() })
+            Box::pin(async move { shopnode_app::findings::find(&app).await.ok() })
         }),
     })
 }
@@ -320,7 +320,7 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     let consumers = node.consumers.clone().watch(node.replica.clone(), node.metrics.clone());
     let consumers = AbortOnDropHandle::new(tokio::spawn(consumers));
     let blobs = AbortOnDropHandle::new(tokio::spawn(node.blobs.clone().follow()));
-    let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_api::resume_jobs(app.clone())));
+    let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_app::jobs::resume_jobs(app.clone())));
     let serving = tokio::spawn(clients.serve(app, node.shutdown.clone()));
     let ending = tokio::select! {
         () = node.shutdown.begun() => Ok(Ending::Asked),

@@ -558,7 +558,7 @@ async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
         other => panic!("{other:?}"),
     };
     let ended = async |id, advice: &str| {
-        shopnode_api::resume_jobs(harness.app.clone()).await;
+        shopnode_app::jobs::resume_jobs(harness.app.clone()).await;
         let job = harness.admin(&format!("GET /admin/v1/jobs/{id}"), &[], "").await.expect(200);
         assert_eq!(job["status"], "failed");
         assert!(job["detail"].as_str().unwrap().contains(advice), "{job}");

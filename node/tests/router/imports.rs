@@ -8,8 +8,8 @@ use shop::broker::Outcome;
 use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind, Progress, ReportJob};
 use shop::money::Currency;
-use shopnode_api::resume_jobs;
 use shopnode_api_types::import::Hints;
+use shopnode_app::jobs::resume_jobs;
 use shopnode_base::clock::random;
 use shopnode_gateway::state::spool::Spool;
 

@@ -1,13 +1,13 @@
 //! Routes for background jobs and their progress.
 
 use axum::response::Response;
+use http::{HeaderValue, StatusCode, header};
 use shop::Code;
 use shop::ids::JobId;
-use shop::job::{Job, JobKind};
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::job::{JobView, JobsQuery};
-use shopnode_auth::Principal;
+use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
+use shopnode_app::jobs::{StartedJob, may_see_job};
 use shopnode_gateway::{Call, PathId, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
 
@@ -15,13 +15,6 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .add(routes!(list), Policy::only(Scope::CatalogRead))
         .add(routes!(get), Policy::only(Scope::CatalogRead))
-}
-
-/// Returns whether the caller may see a job. Backup jobs reveal directories, buckets and their errors.
-pub fn may_see_job(principal: &Principal, job: &Job) -> bool {
-    !matches!(job.kind, JobKind::Backup | JobKind::BackupVerification)
-        || principal.has(Scope::BackupsWrite)
-        || principal.has(Scope::ClusterRead)
 }
 
 /// Lists jobs, newest first.
@@ -59,4 +52,13 @@ async fn get(call: Call, PathId(id): PathId<JobId>) -> Result<Response, Problem>
         ))
     });
     seen.await?.answer()
+}
+
+/// Responds with 202 and the location of a new job.
+pub(crate) fn job_accepted(StartedJob { done, id }: StartedJob) -> Result<Response, Problem> {
+    let mut response = done.answer(StatusCode::ACCEPTED, &JobAccepted { id })?;
+    if let Ok(location) = HeaderValue::from_str(&format!("/admin/v1/jobs/{id}")) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    Ok(response)
 }

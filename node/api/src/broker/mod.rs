@@ -7,7 +7,7 @@ mod jobs;
 mod settings;
 mod topics;
 
-pub use jobs::may_see_job;
+pub(crate) use jobs::job_accepted;
 
 use shopnode_gateway::Routes;
 

@@ -1,9 +1,7 @@
 //! Routes for images that the shop hosts. An image's URL contains the hash of its content, so responses can be cached
 //! indefinitely and uploads are idempotent.
 
-use std::collections::BTreeSet;
 use std::io::SeekFrom;
-use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
@@ -14,27 +12,22 @@ use http::header::{
     X_CONTENT_TYPE_OPTIONS,
 };
 use http::{Method, StatusCode};
-use shop::catalog::{Content, ImageType, image_url};
-use shop::rejection::At;
+use shop::Code;
+use shop::catalog::ImageType;
 use shop::user::Scope;
-use shop::{Code, Rejection};
 use shopnode_api_types::catalog::{ImageBytes, ImageQuery, ImageView, ImageWidth};
-use shopnode_api_types::item;
-use shopnode_base::unavailable::Unavailable;
+use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_cluster::replica::images::Image;
 use shopnode_gateway::{
     Call, ClientAddress, Media, PathId, Policy, Problem, Query, Raw, Routes, json, media_type, tagged,
     wanted_bytes,
 };
-use shopnode_images::{Rendition, accept};
+use shopnode_images::Rendition;
 use storage::{BlobHash, Fault, MAX_BLOB_BYTES};
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
-use tokio::task::spawn_blocking;
 use tokio_util::io::ReaderStream;
 use utoipa_axum::routes;
 
-/// How long an upload waits for a free slot. Uploads are held in memory.
-const TURN_LIMIT: Duration = Duration::from_secs(2);
 /// The bytes of a file that are in memory at once while it is sent.
 const PIECE_BYTES: usize = 64 * 1024;
 /// The cache header of an image: the bytes of a hash never change.
@@ -62,9 +55,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 201, description = "The image, even if it was already uploaded", body = ImageView))
 )]
 async fn create(call: Call, request: Request) -> Result<Response, Problem> {
-    let turn = tokio::time::timeout(TURN_LIMIT, call.app.uploads.acquire()).await;
-    let _turn =
-        turn.map_err(|_| Problem::new(Code::Overloaded, "too many concurrent image uploads").retry_after(1))?;
+    let _permit = upload_permit(&call).await?;
     let said = ImageType::parse(&media_type(request.headers()));
     let Raw(uploaded) = Raw::from_request(request, &call.app).await?;
     let format = ImageType::of(&uploaded).filter(|format| said == Some(*format)).ok_or_else(|| {
@@ -73,20 +64,7 @@ async fn create(call: Call, request: Request) -> Result<Response, Problem> {
             "the request body is not an image in the format specified by Content-Type",
         )
     })?;
-    // An image is not a command, so the log does not reject it when a disk is full.
-    if call.app.health.refuses_data() {
-        return Err(Unavailable::DiskFull.into());
-    }
-    let (sent, length) = (uploaded.clone(), uploaded.len() as u64);
-    let accepted = spawn_blocking(move || accept(uploaded)).await;
-    let bytes = accepted
-        .map_err(|_| Problem::new(Code::Internal, "the image could not be read"))?
-        .map_err(|why| Problem::new(Code::InvalidValue, why))?;
-    let is_as_sent = bytes == sent;
-    let shown = call.app.images.keep(bytes).await?;
-    // A client may make the address of its file itself, or compare the hash.
-    let hash = if is_as_sent { shown } else { call.app.images.keep(sent).await? };
-    let view = ImageView { url: image_url(shown), ..ImageView::of(hash, format, length) };
+    let view = store_image(&call, uploaded, format).await?;
     let mut response = json(StatusCode::CREATED, &view, None)?;
     if let Ok(location) = HeaderValue::from_str(&view.url) {
         response.headers_mut().insert(LOCATION, location);
@@ -213,28 +191,4 @@ async fn send(
         }
     }
     Ok(response)
-}
-
-/// Makes sure that a majority of the voters stores each image of this shop that a product names.
-///
-/// # Errors
-/// `invalid_value` with the position of each missing image; `no_quorum`.
-pub(super) async fn confirm(call: &Call, content: &Content) -> Result<(), Problem> {
-    let named: Vec<(usize, BlobHash)> = content.own_images().collect();
-    if named.is_empty() {
-        return Ok(());
-    }
-    let hashes: BTreeSet<BlobHash> = named.iter().map(|(_, hash)| *hash).collect();
-    let missing = call.app.images.confirm(hashes.into_iter().collect()).await?;
-    let errors = named.iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| no_image(*at));
-    match Rejection::of_all(Code::InvalidValue, "an image does not exist", errors.collect()) {
-        Some(rejection) => Err(rejection.into()),
-        None => Ok(()),
-    }
-}
-
-/// Returns the error for a product that names a missing image.
-pub fn no_image(at: usize) -> At {
-    let detail = "image not found: upload it first".to_owned();
-    At { pointer: item("/images", at), code: Code::InvalidValue, detail }
 }

@@ -2,10 +2,8 @@
 
 mod categories;
 mod images;
-pub(super) mod products;
+mod products;
 mod store;
-
-pub use images::no_image;
 
 use shopnode_gateway::Routes;
 

@@ -3,18 +3,17 @@
 use axum::response::Response;
 use http::StatusCode;
 use serde_json::Value;
-use shop::Code;
-use shop::catalog::{DeleteProduct, Outcome, Product, product, products};
+use shop::catalog::{DeleteProduct, Outcome, product, products};
 use shop::ids::ProductId;
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::catalog::{ProductInput, ProductView, ProductsQuery, patch_product};
+use shopnode_api_types::catalog::{ProductInput, ProductView, ProductsQuery};
+use shopnode_app::catalog::products::{create_product, product_not_found, shown_to, update_product};
 use shopnode_gateway::{
     Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
 };
 use utoipa_axum::routes;
 
-use super::images::confirm;
 use crate::names::Named;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -24,10 +23,6 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(get), Policy::only(Scope::CatalogRead))
         .add(routes!(patch), Policy::only(Scope::CatalogWrite).conditional())
         .add(routes!(delete), Policy::only(Scope::CatalogWrite).conditional())
-}
-
-pub(super) fn missing() -> Problem {
-    Problem::new(Code::NotFound, "product not found")
 }
 
 /// Lists all products, including drafts.
@@ -52,9 +47,7 @@ async fn list(call: Call, Query(query): Query<ProductsQuery>) -> Result<Response
     responses((status = 201, description = "The product", body = ProductView))
 )]
 async fn create(call: Call, body: Json<ProductInput>) -> Result<Response, Problem> {
-    let command = body.value.command()?;
-    confirm(&call, &command.content).await?;
-    let done = call.execute(command, body.fingerprint).await?;
+    let done = create_product(&call, body.value, body.fingerprint).await?;
     let view = view_of(&done)?;
     done.created(&format!("/admin/v1/products/{}", view.id), &view)?.tagged(view.revision)
 }
@@ -68,7 +61,7 @@ async fn create(call: Call, body: Json<ProductInput>) -> Result<Response, Proble
 async fn get(call: Call, Named(id): Named<ProductId>) -> Result<Response, Problem> {
     let show = shown_to(&call);
     let seen = call.read(move |view| {
-        let product = product(view, id)?.ok_or_else(missing)?;
+        let product = product(view, id)?.ok_or_else(product_not_found)?;
         Ok(show(id, &product))
     });
     let seen = seen.await?;
@@ -83,14 +76,7 @@ async fn get(call: Call, Named(id): Named<ProductId>) -> Result<Response, Proble
     responses((status = 200, description = "The updated product", body = ProductView))
 )]
 async fn patch(call: Call, Named(id): Named<ProductId>, body: Json<Value>) -> Result<Response, Problem> {
-    let expected = expected_revision(&call.headers)?;
-    let current = call.read(move |view| product(view, id)?.ok_or_else(missing)).await?;
-    let mut command = patch_product(id, &current.value, body.value)?;
-    confirm(&call, &command.content).await?;
-    // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
-    // revision is now.
-    command.if_revision = expected.revision(command.if_revision);
-    let done = call.execute(command, body.fingerprint).await?;
+    let done = update_product(&call, id, body.value, body.fingerprint).await?;
     let view = view_of(&done)?;
     done.answer(StatusCode::OK, &view)?.tagged(view.revision)
 }
@@ -113,15 +99,5 @@ fn view_of(done: &CommandResult) -> Result<ProductView, Problem> {
     match &done.outcome {
         shop::Outcome::Catalog(Outcome::Product { id, product }) => Ok(ProductView::of(*id, product)),
         other => Err(unexpected(other)),
-    }
-}
-
-/// Returns how the caller sees products. A client that only reads the catalogue learns no costs.
-pub(crate) fn shown_to(call: &Call) -> impl Fn(ProductId, &Product) -> ProductView + use<> {
-    let (sees_all, now) =
-        (call.principal.is_staff() || call.principal.has(Scope::CatalogWrite), call.app.clock.now());
-    move |id, product| {
-        let view = ProductView::of(id, product);
-        if sees_all { view } else { view.without_secrets(now) }
     }
 }

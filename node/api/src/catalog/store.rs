@@ -8,11 +8,10 @@ use shop::catalog::{Slug, Status, categories, product, product_id, products};
 use shop::ids::ProductId;
 use shopnode_api_types::Page;
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductView, StoreProductsQuery};
+use shopnode_app::catalog::products::product_not_found;
 use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
 use shopnode_gateway::{Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil};
 use utoipa_axum::routes;
-
-use super::products::missing;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -52,9 +51,9 @@ async fn get_product(call: Call, PathId(name): PathId<String>) -> Result<Respons
             (_, Ok(slug)) => product_id(view, &slug)?,
             _ => None,
         };
-        let id = id.ok_or_else(missing)?;
+        let id = id.ok_or_else(product_not_found)?;
         let product = product(view, id)?.filter(|product| product.status == Status::Published);
-        Ok(ProductView::public(view, id, &product.ok_or_else(missing)?, call.app.clock.now())?)
+        Ok(ProductView::public(view, id, &product.ok_or_else(product_not_found)?, call.app.clock.now())?)
     });
     let seen = seen.await?;
     let shows = seen.value.0.id.to_string();

@@ -4,12 +4,13 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::audit::Operation;
 use shop::user::Scope;
+use shopnode_app::names::NodeId;
 use shopnode_cluster::view::ClocksView;
 use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json};
 use utoipa_axum::routes;
 
 use super::tell;
-use crate::names::{Named, NodeId};
+use crate::names::Named;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -1,30 +1,14 @@
-//! The route that lists what needs an operator's attention. It combines the nodes' reports with the state, and stores
-//! nothing.
-
-mod pricing;
-mod rules;
-mod tax;
+//! The route that lists what needs an operator's attention.
 
 use axum::response::Response;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
-use shop::email::{self, NotificationsDue};
-use shop::job::{JobKind, JobStatus, Jobs};
-use shop::sms::{self, MessagesDue};
 use shop::user::Scope;
-use shop::{Timestamp, cluster};
+use shopnode_app::findings::find;
 use shopnode_cluster::view::FindingView;
-use shopnode_gateway::{App, Call, Policy, Problem, Routes, json};
-use shopnode_workers::backlog::Part;
-use storage::{Fault, Read, Span, Table, View};
+use shopnode_gateway::{Call, Policy, Problem, Routes, json};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
-
-use self::rules::{Backups, FailedBackup, MAX_FAILED, Messages, Work};
-use crate::probes;
-
-/// The maximum number of jobs, newest first, that are searched for the last backup.
-const MAX_JOBS: usize = 5_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::only(Scope::ClusterRead).stateless())
@@ -46,63 +30,6 @@ pub struct FindingsView {
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &FindingsView { data: find(&call.app).await? }, None)
-}
-
-/// Returns what needs an operator's attention.
-pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
-    let (cluster, clocks) = tokio::join!(app.cluster.view(), app.cluster.clocks());
-    let backlog = probes::backlog(app, Part::FIRST).await?;
-    let work = app.read_local(move |view| Ok(Work { backlog, ..work(view)? })).await?.value;
-    let now = app.clock.now();
-    let mut findings = rules::apply(&cluster, &clocks, &work, now);
-    findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
-    let active_version = cluster.active_version;
-    findings.extend(app.read_local(move |view| Ok(pricing::find(view, now, active_version)?)).await?.value);
-    Ok(findings)
-}
-
-/// Reads all but the backlog.
-fn work(view: &View<'_>) -> Result<Work, Fault> {
-    let mails = email::queries::list(view, Some(email::Status::Failed), None, MAX_FAILED + 1)?;
-    let mail_failed = mails.items.iter().filter_map(|(_, mail)| match &mail.state {
-        email::State::Failed { at, .. } => Some(*at),
-        _ => None,
-    });
-    let texts = sms::queries::list(view, Some(sms::Status::Failed), None, MAX_FAILED + 1)?;
-    let text_failed = texts.items.iter().filter_map(|(_, text)| text.state.ended_at());
-    Ok(Work {
-        mails: Messages { due: oldest::<NotificationsDue>(view)?, failed: mail_failed.collect() },
-        texts: Messages { due: oldest::<MessagesDue>(view)?, failed: text_failed.collect() },
-        backups: backups(view)?,
-        settings: shop::settings::settings(view)?,
-        ..Work::default()
-    })
-}
-
-/// Returns the time of the first entry in a queue.
-fn oldest<T: Table<Key = (Timestamp, u64)>>(view: &View<'_>) -> Result<Option<Timestamp>, Fault> {
-    Ok(view.scan::<T>(Span::all()).next().transpose()?.map(|((at, _), _)| at))
-}
-
-fn backups(view: &View<'_>) -> Result<Backups, Fault> {
-    let founded = cluster::nodes(view)?.iter().map(|(_, node)| node.joined_at).min();
-    let mut backups = Backups { last: founded, failed: None };
-    for entry in view.scan::<Jobs>(Span::all().reversed()).take(MAX_JOBS) {
-        let (_, job) = entry?;
-        match job.status {
-            _ if job.kind != JobKind::Backup => {}
-            JobStatus::Running => {}
-            JobStatus::Completed => {
-                backups.last = job.finished_at;
-                break;
-            }
-            JobStatus::Failed => {
-                let why = job.detail.unwrap_or_default();
-                backups.failed.get_or_insert(FailedBackup { node: job.node, at: job.finished_at, why });
-            }
-        }
-    }
-    Ok(backups)
 }
 
 #[cfg(test)]

@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 use shop::audit::Operation;
 use shop::user::Scope;
 use shopnode_api_types::Reference;
+use shopnode_app::names::{NodeId, Place, resolve_locally};
 use shopnode_cluster::peers::membership::MembershipChange;
 use shopnode_gateway::{Call, MaybeJson, Policy, Problem, Routes, json};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::tell;
-use crate::names::{NodeId, Place, resolve_locally};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(transfer), Policy::only(Scope::ClusterWrite).recent())

@@ -4,7 +4,7 @@ mod authorities;
 mod autopilot;
 mod cache;
 mod clocks;
-pub mod findings;
+mod findings;
 mod leader;
 mod nodes;
 mod upgrade;

@@ -6,6 +6,7 @@ use shop::Code;
 use shop::audit::Operation;
 use shop::cluster::{self, SetNodeStanding, Standing};
 use shop::user::Scope;
+use shopnode_app::names::NodeId;
 use shopnode_cluster::peers::membership::MembershipChange;
 use shopnode_cluster::view::{NodeRole, NodeState, NodeView};
 use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json};
@@ -13,7 +14,7 @@ use utoipa_axum::routes;
 
 use super::tell;
 use super::view::view_of;
-use crate::names::{Named, NodeId};
+use crate::names::Named;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

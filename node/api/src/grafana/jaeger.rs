@@ -6,12 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::routing::get;
 use serde_json::{Map, Value, json};
 use shop::user::Scope;
+use shopnode_app::telemetry::nodes::{Merged, members};
+use shopnode_app::telemetry::traces;
+use shopnode_app::telemetry::traces::{ROOT_SPANS, TraceView};
+use shopnode_app::telemetry::tree::SpanView;
 use shopnode_gateway::{Call, PathId, Policy, Routes};
 use shopnode_telemetry::store::{Condition, Kind, Query, Test, text_of};
 
 use super::{BASE, Parameters, SERVICE, TestResponse, success};
-use crate::telemetry::nodes::{Merged, members};
-use crate::telemetry::traces::{self, BEGINNINGS, SpanView, TraceView};
 
 const MAX_TRACES: usize = 100;
 /// Several spans of one trace may meet the conditions.
@@ -21,7 +23,7 @@ pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::LogsRead).takes_any_query();
     let all = [
         ("services", get(async || success([SERVICE], []))),
-        ("services/{name}/operations", get(async || success(BEGINNINGS, []))),
+        ("services/{name}/operations", get(async || success(ROOT_SPANS, []))),
         ("traces", get(search)),
         ("traces/{id}", get(one)),
     ];
@@ -53,7 +55,7 @@ async fn search(call: Call, asked: Parameters) -> TestResponse {
     }
     match asked.text("operation") {
         Some(name) => conditions.push(Condition::equals("span", name)),
-        None if conditions.is_empty() => conditions.push(traces::beginnings()),
+        None if conditions.is_empty() => conditions.push(traces::root_spans()),
         None => {}
     }
     let (least, most) = (asked.duration_us("minDuration")?, asked.duration_us("maxDuration")?);
@@ -71,7 +73,7 @@ async fn search(call: Call, asked: Parameters) -> TestResponse {
     let mut seen = BTreeSet::new();
     let ids = merged.records.drain(..).filter_map(|record| record.fields().take("trace_id"));
     let ids = ids.filter(|id| seen.insert(id.clone())).take(limit).collect();
-    let found = traces::whole(&call.app, ids, &mut merged).await?;
+    let found = traces::full_traces(&call.app, ids, &mut merged).await?;
     success(Vec::from_iter(found.iter().map(trace)), merged.missing)
 }
 

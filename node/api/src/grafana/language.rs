@@ -6,10 +6,10 @@
 //! selector   = [name] ["{" matchers "}"] {line filter | "|" ("json" | "drop" names | matcher)}
 //! ```
 
+use shopnode_app::telemetry::parameters::duration_us;
 use shopnode_telemetry::store::{Condition, Test};
 
 use super::MAX_US;
-use crate::telemetry::parameters::duration_us;
 
 /// The label that has a metric's name.
 pub const NAME: &str = "__name__";

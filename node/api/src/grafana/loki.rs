@@ -6,14 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::routing::get;
 use serde_json::json;
 use shop::user::Scope;
+use shopnode_app::telemetry::logs::{LogLineView, of_levels};
+use shopnode_app::telemetry::nodes::{Merged, members};
 use shopnode_gateway::{App, Call, PathId, Policy, Routes};
 use shopnode_telemetry::store::{Condition, Kind, Query, Wanted};
 
 use super::language::{Counted, Expression, Selection, parse};
 use super::series::{Data, Labels, Series, Steps, aggregated};
 use super::{BASE, Parameters, Refusal, SERVICE, TestResponse, success};
-use crate::telemetry::logs::{LogLineView, of_levels};
-use crate::telemetry::nodes::{Merged, members};
 
 const LABELS: [&str; 4] = ["level", "node", "service_name", "target"];
 /// Newer versions of Grafana ask for the level under this name.

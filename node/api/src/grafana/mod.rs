@@ -13,12 +13,11 @@ use http::Method;
 use serde::Serialize;
 use serde_json::json;
 use shop::Code;
+use shopnode_app::telemetry::nodes::MissingNode;
+use shopnode_app::telemetry::parameters::{duration_us, invalid, time_us};
 use shopnode_base::clock::wall_us;
 use shopnode_gateway::{App, OwnErrorBody, Problem, Raw, Routes, form_pairs};
 use shopnode_telemetry::store::{Condition, DAY_US};
-
-use super::telemetry::nodes::MissingNode;
-use super::telemetry::parameters::{duration_us, invalid, time_us};
 
 const BASE: &str = "/admin/v1/grafana";
 /// The one service, and the label that all log lines have.

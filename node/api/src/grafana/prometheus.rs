@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use axum::routing::get;
 use serde_json::json;
 use shop::user::Scope;
+use shopnode_app::telemetry::metrics;
+use shopnode_app::telemetry::nodes::members;
 use shopnode_gateway::{App, Call, PathId, Policy, Routes};
 use shopnode_telemetry::samples::{self, ROLLUP_US};
 use shopnode_telemetry::store::Condition;
@@ -13,8 +15,6 @@ use shopnode_telemetry::store::Condition;
 use super::language::{Expression, NAME, parse};
 use super::series::{Labels, Series, Steps, aggregated};
 use super::{BASE, Parameters, Refusal, TestResponse, success};
-use crate::telemetry::metrics;
-use crate::telemetry::nodes::members;
 
 /// With a colon, as Prometheus names series that are computed from others.
 const PREFIX: &str = "shopnode:";

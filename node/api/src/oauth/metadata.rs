@@ -6,13 +6,12 @@ use http::StatusCode;
 use http::header::{CACHE_CONTROL, HeaderValue};
 use serde::{Deserialize, Serialize};
 use shop::user::Scope;
+use shopnode_app::oauth::id_token;
+use shopnode_app::oauth::token::DEVICE_CODE;
 use shopnode_auth::{Jwk, id_token as tokens};
 use shopnode_gateway::{App, Policy, Problem, Routes, json, verify};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
-
-use super::id_token;
-use super::token::DEVICE_CODE;
 
 /// The active version from which people can sign in for apps.
 const APPS_SINCE: u32 = 8;

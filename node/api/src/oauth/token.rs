@@ -1,32 +1,18 @@
-//! The token endpoint: issues access tokens, refresh tokens and ID tokens.
+//! The token endpoint.
 
 use axum::extract::Extension;
 use axum::response::Response;
 use http::header::HeaderMap;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
-use shop::ids::{GrantId, SessionId, StaffSessionId};
-use shop::oauth::{
-    self, DEVICE_MILLIS, DeviceAnswer, Grant, OpenGrant, Outcome, Person, RedeemDevice, RotateGrant, device,
-};
-use shop::user::{Scope, Scopes};
-use shop::{Code, Command};
-use shopnode_auth::grant::AuthorizationCode;
-use shopnode_auth::{SigningKeys, token};
-use shopnode_gateway::{App, Call, ClientAddress, Media, Policy, Problem, Raw, Routes, unexpected, verify};
+use shopnode_app::oauth::token::{TokenView, issue_tokens};
+use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, Raw, Routes};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::client::{Caller, authenticate};
-use super::error::{Refusal, TokenError, TokenErrorView, answer};
-use super::form::Form;
-use super::id_token;
+use super::error::{TokenErrorView, answer};
 
 /// The limit of the body, above the size of any valid request.
 pub(super) const BODY_BYTES: usize = 16 * 1024;
-
-/// The grant type of devices without a browser (RFC 8628, section 3.4).
-pub(super) const DEVICE_CODE: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(issue), Policy::open().stateless().reads(Media::Form, Some(BODY_BYTES)))
@@ -54,25 +40,6 @@ pub struct TokenRequest {
     pub device_code: Option<String>,
 }
 
-/// An access token (RFC 6749, section 5.1).
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct TokenView {
-    pub access_token: String,
-    #[schema(example = "Bearer")]
-    pub token_type: String,
-    /// The lifetime in seconds.
-    #[schema(example = 900)]
-    pub expires_in: u64,
-    /// The scopes of the token, separated by spaces.
-    pub scope: String,
-    /// Returned to apps that may stay signed in. It replaces the refresh token that the app sent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub refresh_token: Option<String>,
-    /// Returned with the scope `openid`. Identifies the user who signed in (OpenID Connect Core, section 2).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub id_token: Option<String>,
-}
-
 /// Issues an access token.
 ///
 /// The client sends its id and secret in the form or with HTTP Basic authentication.
@@ -93,208 +60,5 @@ async fn issue(
     headers: HeaderMap,
     Raw(body): Raw,
 ) -> Result<Response, Problem> {
-    answer(&call.app, address, answer_to(&call, &headers, &body).await)
-}
-
-async fn answer_to(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<TokenView, Refusal> {
-    let form = Form::read(body)?;
-    let kind = form.get("grant_type").ok_or(TokenError::new("invalid_request", "grant_type is missing"))?;
-    if !["client_credentials", "authorization_code", "refresh_token", DEVICE_CODE].contains(&kind) {
-        return Err(TokenError::new(
-            "unsupported_grant_type",
-            "unsupported grant type: see grant_types_supported in the server metadata",
-        )
-        .into());
-    }
-    let caller = authenticate(&call.app, headers, &form).await?;
-    match kind {
-        "client_credentials" => of_client(&call.app, &caller, &form).await,
-        "authorization_code" => of_code(call, &caller, &form).await,
-        "refresh_token" => of_refresh_token(call, &caller, &form).await,
-        _ => of_device(call, &caller, &form).await,
-    }
-}
-
-async fn of_client(app: &App, caller: &Caller, form: &Form) -> Result<TokenView, Refusal> {
-    let Some(client) = caller.client.as_ref().filter(|_| !caller.is_public()) else {
-        return Err(TokenError::new(
-            "unauthorized_client",
-            "a public app cannot use the client_credentials grant",
-        )
-        .into());
-    };
-    // Only people can grant the others.
-    let scopes = narrowed(client.scopes.without(Scopes::OF_PEOPLE), form.get("scope"))?.to_string();
-    if scopes.is_empty() {
-        return Err(TokenError::new("invalid_scope", "the client has no scopes of its own").into());
-    }
-    let client_id = caller.id.to_string();
-    signed(app, scopes, |keys, us, scopes, now_s| token::issue(keys, us, (&client_id, scopes), now_s)).await
-}
-
-async fn of_code(call: &Call, caller: &Caller, form: &Form) -> Result<TokenView, Refusal> {
-    let code = call.app.keys.grants.open_code(form.need("code")?).ok_or(TokenError::grant())?;
-    let uri: [u8; 32] = Sha256::digest(form.need("redirect_uri")?).into();
-    let is_whole = code.client == caller.id && code.redirect_uri == uri;
-    if !is_whole || !code.is_proven_by(form.get("code_verifier")) {
-        return Err(TokenError::grant().into());
-    }
-    // The command ends the grant of a code that is used twice, also after the person has signed out.
-    if !has_session(&call.app, &code).await? && !has_grant(&call.app, code.id)? {
-        return Err(TokenError::grant().into());
-    }
-    let command = OpenGrant {
-        id: code.id,
-        person: code.person,
-        client: code.client,
-        scopes: code.scopes,
-        signed_in_at: code.signed_in_at,
-        has_agreed: code.has_agreed,
-    };
-    let (id, grant) = carry_out(call, command).await?;
-    tokens(&call.app, id, &grant, (code.nonce, None)).await
-}
-
-/// Returns whether the session in which the person got the code is open. Without this check, a code would outlive the sign-out of all
-/// devices by a minute, and its refresh tokens by a year.
-async fn has_session(app: &App, code: &AuthorizationCode) -> Result<bool, Problem> {
-    let look = || match code.person {
-        Person::Customer(_) => verify::session(app, SessionId(code.session)),
-        Person::Staff(_) => verify::staff_session(app, StaffSessionId(code.session)),
-    };
-    if look()?.is_some() {
-        return Ok(true);
-    }
-    // Another node may have just opened the session.
-    verify::catch_up(app).await?;
-    Ok(look()?.is_some())
-}
-
-fn has_grant(app: &App, id: GrantId) -> Result<bool, Problem> {
-    let now = app.clock.now();
-    Ok(app.read_now(|view| Ok(oauth::grant(view, id, now)?))?.value.is_some())
-}
-
-async fn of_refresh_token(call: &Call, caller: &Caller, form: &Form) -> Result<TokenView, Refusal> {
-    let shown = call.app.keys.grants.open_refresh_token(form.need("refresh_token")?);
-    let (id, number) = shown.ok_or(TokenError::grant())?;
-    let asked = form.get("scope");
-    if asked.is_some() {
-        check_scopes(&call.app, caller, id, asked).await?;
-    }
-    let (id, grant) = carry_out(call, RotateGrant { id, client: caller.id, number }).await?;
-    tokens(&call.app, id, &grant, (None, asked)).await
-}
-
-/// Rejects scopes that the person has not granted, before the refresh token is exchanged. Otherwise the app would lose it. A grant
-/// keeps its scopes, so an old state of this node is good enough.
-async fn check_scopes(app: &App, caller: &Caller, id: GrantId, asked: Option<&str>) -> Result<(), Refusal> {
-    let now = app.clock.now();
-    let look = || app.read_now(|view| Ok(oauth::grant(view, id, now)?));
-    let mut found = look()?.value;
-    if found.is_none() {
-        verify::catch_up(app).await?;
-        found = look()?.value;
-    }
-    // The command rejects a grant that has ended, and that of another app.
-    if let Some(grant) = found.filter(|grant| grant.client == caller.id) {
-        narrowed(grant.scopes, asked)?;
-    }
-    Ok(())
-}
-
-async fn of_device(call: &Call, caller: &Caller, form: &Form) -> Result<TokenView, Refusal> {
-    let app = &call.app;
-    let id = app.keys.grants.open_device_code(form.need("device_code")?).ok_or(TokenError::grant())?;
-    if app.device_polls.is_too_soon(id) {
-        return Err(
-            TokenError::new("slow_down", "polling too fast: increase the interval by 5 seconds").into()
-        );
-    }
-    let now = app.clock.now();
-    // A request that this node does not know is used, too old, or newer than the node's state. The command finds out which.
-    let request = app.read_now(|view| Ok(device(view, id, now)?))?.value;
-    if let Some(request) = request.filter(|request| request.client == caller.id) {
-        match request.answer {
-            None => {
-                let detail = "the user has not yet approved or denied the request";
-                return Err(TokenError::new("authorization_pending", detail).into());
-            }
-            Some(DeviceAnswer::Refused) => {
-                return Err(TokenError::new("access_denied", "the user denied the request").into());
-            }
-            Some(DeviceAnswer::Allowed { .. }) => {}
-        }
-    } else if now.since(id.created_at()) >= DEVICE_MILLIS {
-        return Err(
-            TokenError::new("expired_token", "the device code has expired: request a new code").into()
-        );
-    }
-    let (id, grant) = carry_out(call, RedeemDevice { id, client: caller.id }).await?;
-    tokens(app, id, &grant, (None, None)).await
-}
-
-/// Carries out a command that opens or renews a grant. With an `Idempotency-Key`, a copied token would get the stored response, and
-/// nobody would notice the copy.
-async fn carry_out(call: &Call, command: impl Into<Command>) -> Result<(GrantId, Grant), Refusal> {
-    let done = call.execute_without_key(command).await?;
-    match done.outcome {
-        shop::Outcome::Grant(Outcome::Granted { id, grant }) => Ok((id, grant)),
-        shop::Outcome::Grant(Outcome::Misused) => {
-            tracing::warn!("a code or refresh token was reused, so its grant was revoked");
-            Err(TokenError::grant().into())
-        }
-        other => Err(unexpected(&other).into()),
-    }
-}
-
-/// Returns the tokens of a grant. An ID token contains the nonce of the request that opened it.
-async fn tokens(
-    app: &App,
-    id: GrantId,
-    grant: &Grant,
-    (nonce, asked): (Option<String>, Option<&str>),
-) -> Result<TokenView, Refusal> {
-    let scopes = narrowed(grant.scopes, asked)?;
-    let (person, client) = (grant.person.to_string(), grant.client.to_string());
-    let view = signed(app, scopes.to_string(), |keys, us, scopes, now_s| {
-        token::issue_for(keys, us, (&person, &client, scopes), id, now_s)
-    });
-    let mut view = view.await?;
-    view.refresh_token = (grant.number > 0).then(|| app.keys.grants.refresh_token(id, grant.number));
-    if scopes.names(Scope::OpenId) {
-        view.id_token = Some(id_token::issue(app, grant, nonce).await?);
-    }
-    Ok(view)
-}
-
-async fn signed(
-    app: &App,
-    scope: String,
-    sign: impl FnOnce(&SigningKeys, (&str, &str), &str, u64) -> Result<String, token::TokenError>,
-) -> Result<TokenView, Refusal> {
-    let keys = verify::ensure_signing_key(app).await?;
-    let us = (app.public_base.as_str(), app.keys.audience.as_str());
-    let access_token = sign(&keys, us, &scope, app.clock.now_ms() / 1_000).map_err(|error| {
-        tracing::error!(%error, "failed to sign a token");
-        Problem::new(Code::NotReady, "this shop has no token signing key yet").retry_after(1)
-    })?;
-    Ok(TokenView {
-        access_token,
-        token_type: "Bearer".to_owned(),
-        expires_in: token::MAX_LIFETIME_S,
-        scope,
-        refresh_token: None,
-        id_token: None,
-    })
-}
-
-/// Returns the requested scopes if they are all allowed. Without a request, returns all that are allowed.
-fn narrowed(allowed: Scopes, asked: Option<&str>) -> Result<Scopes, TokenError> {
-    let Some(asked) = asked.filter(|asked| !asked.trim().is_empty()) else { return Ok(allowed) };
-    match asked.parse::<Scopes>() {
-        Ok(asked) if allowed.covers(asked) => Ok(asked),
-        Ok(_) => Err(TokenError::new("invalid_scope", "the client does not have all of these scopes")),
-        Err(_) => Err(TokenError::new("invalid_scope", "unknown scope")),
-    }
+    answer(&call.app, address, issue_tokens(&call, &headers, &body).await)
 }

@@ -4,19 +4,19 @@ use axum::response::Response;
 use http::StatusCode;
 use serde_json::Value;
 use shop::ids::{FulfilmentId, OrderId};
-use shop::order::{DeliverFulfilment, EraseOrders, queries};
+use shop::order::{DeliverFulfilment, queries};
 use shop::user::Scope;
 use shopnode_api_types::order::{
     CancelInput, FulfilmentInput, OrderPatch, OrderView, OrdersQuery, TimelineStepView,
 };
 use shopnode_api_types::{Cursor, Page};
+use shopnode_app::orders::{erase_order, order_not_found, order_of, update_order};
+use shopnode_app::payments::execute_refund;
 use shopnode_base::terms::STORE;
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes, expected_revision};
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
 
-use super::{missing, order_of};
 use crate::names::Named;
-use crate::staff::give_back;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -55,7 +55,7 @@ async fn list(call: Call, Query(query): Query<OrdersQuery>) -> Result<Response, 
 )]
 async fn get(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
     let seen = call
-        .read(move |view| Ok(OrderView::for_staff(id, &queries::get(view, id)?.ok_or_else(missing)?)))
+        .read(move |view| Ok(OrderView::for_staff(id, &queries::get(view, id)?.ok_or_else(order_not_found)?)))
         .await?;
     seen.answer_revision(seen.value.revision, &call)
 }
@@ -70,7 +70,7 @@ async fn get(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem>
 )]
 async fn timeline(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
-        let order = queries::get(view, id)?.ok_or_else(missing)?;
+        let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
         let steps = queries::timeline(view, id, &order)?;
         let data = steps.iter().map(|step| TimelineStepView::of(STORE.0, step)).collect();
         Ok(Page { data, next_cursor: None })
@@ -93,7 +93,7 @@ async fn cancel(
     body: MaybeJson<CancelInput>,
 ) -> Result<Response, Problem> {
     let change = body.value.unwrap_or_default().command(order)?;
-    let done = give_back(&call, change, body.fingerprint).await?;
+    let done = execute_refund(&call, change, body.fingerprint).await?;
     let (id, order) = order_of(&done)?;
     done.answer(StatusCode::OK, &OrderView::of(id, order))
 }
@@ -144,10 +144,7 @@ async fn deliver(
     responses((status = 204, description = "The personal data was erased, by this or an earlier request"))
 )]
 async fn erase(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
-    // The command skips unknown orders, because it also erases many at once.
-    call.read(move |view| queries::get(view, id)?.map(|_| ()).ok_or_else(missing)).await?;
-    let done = call.execute(EraseOrders { orders: vec![id] }, call.no_body()).await?;
-    Ok(done.no_content())
+    Ok(erase_order(&call, id).await?.no_content())
 }
 
 /// Updates an order's details and internal details with a JSON merge patch (RFC 7396).
@@ -158,9 +155,5 @@ async fn erase(call: Call, Named(id): Named<OrderId>) -> Result<Response, Proble
     responses((status = 204, description = "The order was updated"))
 )]
 async fn patch(call: Call, Named(id): Named<OrderId>, body: Json<Value>) -> Result<Response, Problem> {
-    let expected = expected_revision(&call.headers)?;
-    let current = call.read_records(|view| queries::get(view, id)?.ok_or_else(missing)).await?;
-    let mut command = OrderPatch::command(id, &current.value, body.value)?;
-    command.if_revision = expected.revision(command.if_revision);
-    Ok(call.execute(command, body.fingerprint).await?.no_content())
+    Ok(update_order(&call, id, body.value, body.fingerprint).await?.no_content())
 }

@@ -2,24 +2,20 @@
 
 use axum::response::Response;
 use http::StatusCode;
-use shop::actor::Caller;
 use shop::ids::OrderId;
-use shop::order::CancelOrder;
 use shop::order::queries::{self, OwnedKey};
-use shop::payment::{LimitedCommand, OpenAttempt};
 use shop::user::Scope;
 use shop::{Code, Outcome, payment};
 use shopnode_api_types::order::{OrderView, OwnOrdersQuery, PlaceOrderInput};
 use shopnode_api_types::payment::{AttemptView, PaymentInput};
 use shopnode_api_types::{Cursor, Page, Sort};
+use shopnode_app::orders::{VisibleOrder, cancel_order, find_order, order_of, pay_order, place_order};
 use shopnode_gateway::{
     Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
 };
 use utoipa_axum::routes;
 
-use super::{caller, client_library, missing, order_of, placed, placing};
-use crate::pricing::ask_tax_services;
-use crate::staff::give_back;
+use super::placed;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -40,9 +36,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 201, description = "The order, with an `order_token` for guests", body = OrderView))
 )]
 async fn place(call: Call, body: Json<PlaceOrderInput>) -> Result<Response, Problem> {
-    let mut command = body.value.command(placing(&call))?;
-    ask_tax_services(&call, &mut command).await?;
-    placed(&call, &call.execute(command, body.fingerprint).await?)
+    placed(&call, &place_order(&call, body.value, body.fingerprint).await?)
 }
 
 /// Lists the client's own orders.
@@ -79,19 +73,12 @@ async fn list(call: Call, Query(query): Query<OwnOrdersQuery>) -> Result<Respons
     responses((status = 200, description = "The order", body = OrderView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, PathId(id): PathId<OrderId>) -> Result<Response, Problem> {
-    let caller = caller(&call, id, Scope::OrdersRead).await?;
-    let mut seen = call.read_records(|view| visible(view, id, caller)).await?;
-    if matches!(caller, Caller::Shopper(_)) && client_library::is_awaited(&seen.value) {
-        client_library::add_client_secret(&call, &mut seen.value).await;
+    let VisibleOrder { seen, awaits_provider_library } = find_order(&call, id).await?;
+    if awaits_provider_library {
         // The response has no entity tag: the client secret is not part of the order's revision.
         return seen.answer();
     }
     seen.answer_revision(seen.value.revision, &call)
-}
-
-fn visible(view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<OrderView, Problem> {
-    let order = queries::get(view, id)?.filter(|order| caller.may_touch(order.owner)).ok_or_else(missing)?;
-    Ok(OrderView::of(id, &order))
 }
 
 /// Starts a new payment for an unpaid order.
@@ -106,9 +93,7 @@ async fn pay(
     PathId(order): PathId<OrderId>,
     body: Json<PaymentInput>,
 ) -> Result<Response, Problem> {
-    let caller = caller(&call, order, Scope::OrdersWrite).await?;
-    let choice = placing(&call).choice(body.value, "")?;
-    let done = call.execute(OpenAttempt { order, caller, choice }, body.fingerprint).await?;
+    let done = pay_order(&call, order, body.value, body.fingerprint).await?;
     match &done.outcome {
         Outcome::Payment(payment::Outcome::Attempt(id, order)) => {
             let view = AttemptView::of(*id, order).ok_or_else(|| unexpected(&done.outcome))?;
@@ -132,9 +117,7 @@ async fn cancel(
     PathId(order): PathId<OrderId>,
     body: MaybeJson<Empty>,
 ) -> Result<Response, Problem> {
-    let caller = caller(&call, order, Scope::OrdersWrite).await?;
-    let change = LimitedCommand::Cancel(CancelOrder { order, caller });
-    let done = give_back(&call, change, body.fingerprint).await?;
+    let done = cancel_order(&call, order, body.fingerprint).await?;
     let (id, order) = order_of(&done)?;
     done.answer(StatusCode::OK, &OrderView::of(id, order))
 }

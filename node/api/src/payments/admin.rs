@@ -3,15 +3,16 @@
 use axum::response::Response;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
+use shop::Outcome;
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
-use shop::order::{self, Order, queries as orders};
-use shop::payment::{self, LimitedCommand, RequestVoid, ResolveUnmatched, State, queries};
+use shop::order::{self, queries as orders};
+use shop::payment::{self, RequestVoid, ResolveUnmatched, State, queries};
 use shop::user::Scope;
-use shop::{Code, Outcome};
 use shopnode_api_types::payment::{
     AttemptView, CaptureInput, OrderRefundInput, RefundInput, RefundView, UnmatchedView, WarningView,
 };
 use shopnode_api_types::{Cursor, Limit, Page};
+use shopnode_app::payments::{self, capture_payment, payment_not_found, refund_payment};
 use shopnode_gateway::{
     Call, CommandResult, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
 };
@@ -19,7 +20,6 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use crate::names::Named;
-use crate::staff::give_back;
 
 pub fn routes(routes: Routes) -> Routes {
     let write = Policy::only(Scope::PaymentsWrite).key_required();
@@ -55,10 +55,6 @@ pub struct PaymentsQuery {
 pub struct PageQuery {
     pub limit: Option<Limit>,
     pub cursor: Option<Cursor>,
-}
-
-fn missing() -> Problem {
-    Problem::new(Code::NotFound, "payment not found")
 }
 
 /// Lists payment attempts, newest order first.
@@ -109,8 +105,8 @@ async fn unmatched(call: Call, Query(query): Query<PageQuery>) -> Result<Respons
 )]
 async fn get(call: Call, Named(id): Named<PaymentId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
-        let order = queries::get(view, id)?.ok_or_else(missing)?;
-        AttemptView::of(id, &order).ok_or_else(missing)
+        let order = queries::get(view, id)?.ok_or_else(payment_not_found)?;
+        AttemptView::of(id, &order).ok_or_else(payment_not_found)
     });
     seen.await?.answer()
 }
@@ -129,9 +125,8 @@ async fn capture(
     Named(id): Named<PaymentId>,
     body: MaybeJson<CaptureInput>,
 ) -> Result<Response, Problem> {
-    let order = order_of(&call, id).await?;
-    let command = body.value.unwrap_or_default().command(id, order.currency)?;
-    attempt(&call.execute(command, body.fingerprint).await?, StatusCode::ACCEPTED)
+    let done = capture_payment(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
+    attempt(&done, StatusCode::ACCEPTED)
 }
 
 /// Voids an authorised payment, which releases the funds without a charge.
@@ -162,9 +157,7 @@ async fn refund(
     Named(id): Named<PaymentId>,
     body: MaybeJson<RefundInput>,
 ) -> Result<Response, Problem> {
-    let order = order_of(&call, id).await?;
-    let command = body.value.unwrap_or_default().command(id, order.currency)?;
-    let done = give_back(&call, LimitedCommand::Refund(command), body.fingerprint).await?;
+    let done = refund_payment(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
     match &done.outcome {
         Outcome::Payment(payment::Outcome::Refund(refund, order)) => {
             let view = RefundView::of(*refund, order).ok_or_else(|| unexpected(&done.outcome))?;
@@ -189,10 +182,7 @@ async fn refund_order(
     Named(id): Named<OrderId>,
     body: MaybeJson<OrderRefundInput>,
 ) -> Result<Response, Problem> {
-    let missing = || Problem::new(Code::NotFound, format!("order {id} not found"));
-    let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(missing)).await?.value;
-    let command = body.value.unwrap_or_default().command(id, order.currency)?;
-    let done = give_back(&call, LimitedCommand::RefundOrder(command), body.fingerprint).await?;
+    let done = payments::refund_order(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
     match &done.outcome {
         Outcome::Payment(payment::Outcome::Refund(_, order)) => {
             done.answer(StatusCode::OK, &shopnode_api_types::order::OrderView::of(id, order))
@@ -257,10 +247,6 @@ async fn resolve(
     body: MaybeJson<Empty>,
 ) -> Result<Response, Problem> {
     Ok(call.execute(ResolveUnmatched { unmatched }, body.fingerprint).await?.no_content())
-}
-
-async fn order_of(call: &Call, id: PaymentId) -> Result<Order, Problem> {
-    Ok(call.read(move |view| queries::get(view, id)?.ok_or_else(missing)).await?.value)
 }
 
 fn attempt(done: &CommandResult, status: StatusCode) -> Result<Response, Problem> {

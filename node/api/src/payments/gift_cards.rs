@@ -4,18 +4,15 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::ids::GiftCardId;
 use shop::pagination::Found;
-use shop::payment::gift_card::{self, GiftCards, GiftCode};
-use shop::payment::{self, DisableGiftCard, RenewGiftCard, gift_card_limit};
-use shop::private::Private;
+use shop::payment::DisableGiftCard;
+use shop::payment::gift_card::{self, GiftCards};
 use shop::user::Scope;
-use shop::{Code, Money, Outcome};
 use shopnode_api_types::payment::gift_card::{
-    GiftBalanceView, GiftCardInput, GiftCardView, GiftCodeInput, RenewalInput, code_of, hash_of,
+    GiftBalanceView, GiftCardInput, GiftCardView, GiftCodeInput, RenewalInput, hash_of,
 };
 use shopnode_api_types::{Cursor, Page};
-use shopnode_gateway::{
-    Call, CommandResult, Empty, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
-};
+use shopnode_app::payments::gift_cards::{card_view, issue_card, renew_card};
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, PathId, Policy, Problem, Query, Routes};
 use storage::{Read, Span};
 use utoipa_axum::routes;
 
@@ -41,11 +38,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 201, description = "The card with its code", body = GiftCardView))
 )]
 async fn issue(call: Call, body: Json<GiftCardInput>) -> Result<Response, Problem> {
-    let (code, kept) = new_code(&call, body.fingerprint)?;
-    let command = body.value.command(kept)?;
-    check_limit_before_upgrade(&call, command.amount).await?;
-    let done = call.execute(command, body.fingerprint).await?;
-    let view = GiftCardView { code: Some(code), ..view_of(&done)? };
+    let (done, view) = issue_card(&call, body.value, body.fingerprint).await?;
     done.created(&format!("/admin/v1/gift-cards/{}", view.id), &view)
 }
 
@@ -63,12 +56,8 @@ async fn renew(
     PathId(id): PathId<GiftCardId>,
     body: MaybeJson<RenewalInput>,
 ) -> Result<Response, Problem> {
-    let (code, kept) = new_code(&call, body.fingerprint)?;
-    let card = call.read(move |view| Ok(gift_card::get(view, id)?)).await?.value;
-    check_limit_before_upgrade(&call, card.amount).await?;
-    let command = RenewGiftCard { id, code: kept, expires_at: body.value.unwrap_or_default().expires_at };
-    let done = call.execute(command, body.fingerprint).await?;
-    done.answer(StatusCode::OK, &GiftCardView { code: Some(code), ..view_of(&done)? })
+    let (done, view) = renew_card(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view)
 }
 
 /// Lists the gift cards, oldest first.
@@ -111,7 +100,7 @@ async fn disable(
     body: MaybeJson<Empty>,
 ) -> Result<Response, Problem> {
     let done = call.execute(DisableGiftCard { id }, body.fingerprint).await?;
-    done.answer(StatusCode::OK, &view_of(&done)?)
+    done.answer(StatusCode::OK, &card_view(&done)?)
 }
 
 /// Returns the balance of a gift card.
@@ -134,29 +123,4 @@ async fn balance(call: Call, body: Json<GiftCodeInput>) -> Result<Response, Prob
         })
     });
     seen.await?.answer()
-}
-
-/// Holds each single card to the member's limit, as long as apply does not add them up.
-async fn check_limit_before_upgrade(call: &Call, card: Money) -> Result<(), Problem> {
-    if call.app.health.active_version() < gift_card_limit::SINCE {
-        let (actor, now) = (call.principal.actor(), call.app.clock.now());
-        call.read(move |view| Ok(gift_card_limit::check(view, actor, card, now)?)).await?;
-    }
-    Ok(())
-}
-
-fn view_of(done: &CommandResult) -> Result<GiftCardView, Problem> {
-    match &done.outcome {
-        Outcome::Payment(payment::Outcome::GiftCard(id, card)) => Ok(GiftCardView::of(*id, card.clone())),
-        other => Err(unexpected(other)),
-    }
-}
-
-/// Makes a code. A repeated request gets the same one.
-fn new_code(call: &Call, fingerprint: [u8; 32]) -> Result<(Private<String>, GiftCode), Problem> {
-    let secret = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "failed to generate a code");
-        Problem::new(Code::Internal, "failed to generate a code")
-    })?;
-    Ok(code_of(&secret)?)
 }

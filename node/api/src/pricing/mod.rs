@@ -4,10 +4,6 @@ mod promotions;
 mod quotes;
 mod simulations;
 mod tables;
-mod tax_services;
-
-pub(super) use quotes::quote;
-pub(super) use tax_services::ask_tax_services;
 
 use shopnode_gateway::Routes;
 

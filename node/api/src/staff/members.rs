@@ -3,24 +3,16 @@
 use axum::response::Response;
 use http::StatusCode;
 use shop::ids::StaffId;
-use shop::private::Private;
-use shop::staff::{
-    AssignRole, InviteMember, Outcome, RemoveMember, ResetMember, SetStanding, by_email, member, members,
-    ways,
-};
+use shop::staff::{AssignRole, RemoveMember, SetStanding, by_email, member, members, ways};
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleInput, StaffInput, StaffInvited, StaffQuery, StaffView};
-use shopnode_auth::Message;
-use shopnode_gateway::{
-    Call, CommandResult, Empty, Json, MaybeJson, Policy, Problem, Query, Routes, unexpected,
-};
+use shopnode_app::staff::member_not_found;
+use shopnode_app::staff::members::{invite_member, reset_member};
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
 
-use super::invitation::Secret;
-use super::missing;
 use crate::names::Named;
-use crate::users::session::sealed_mail;
 
 pub fn routes(routes: Routes) -> Routes {
     let change = Policy::staff(Scope::StaffWrite).recent();
@@ -62,16 +54,8 @@ async fn list(call: Call, Query(query): Query<StaffQuery>) -> Result<Response, P
     responses((status = 201, description = "The staff member and the invitation link", body = StaffInvited))
 )]
 async fn invite(call: Call, body: Json<StaffInput>) -> Result<Response, Problem> {
-    let (personal, secret) = (body.value.personal()?, Secret::new(&call, body.fingerprint)?);
-    let command = InviteMember {
-        by: call.principal.scopes(),
-        mail: mail(&call, &personal.email, &secret)?,
-        personal: Private(personal),
-        role: body.value.role,
-        secret_sha256: secret.sha256(),
-    };
-    let done = call.execute(command, body.fingerprint).await?;
-    invited(&call, &done, &secret)
+    let (done, view) = invite_member(&call, body.value, body.fingerprint).await?;
+    done.answer(StatusCode::CREATED, &view)
 }
 
 /// Returns a staff member.
@@ -82,7 +66,7 @@ async fn invite(call: Call, body: Json<StaffInput>) -> Result<Response, Problem>
 )]
 async fn get(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
-        let member = member(view, id)?.ok_or_else(missing)?;
+        let member = member(view, id)?.ok_or_else(member_not_found)?;
         Ok(StaffView::whole(id, &member, ways(view, id, &member)?))
     });
     seen.await?.answer()
@@ -151,32 +135,6 @@ async fn enable(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -
     responses((status = 201, description = "The invitation link, which is returned only in this response", body = StaffInvited))
 )]
 async fn reset(call: Call, Named(id): Named<StaffId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
-    let secret = Secret::new(&call, body.fingerprint)?;
-    let found = call.read_records(|view| member(view, id)?.ok_or_else(missing)).await?.value;
-    let command = ResetMember {
-        by: call.principal.scopes(),
-        id,
-        secret_sha256: secret.sha256(),
-        mail: mail(&call, &found.personal.reveal().email, &secret)?,
-    };
-    let done = call.execute(command, body.fingerprint).await?;
-    invited(&call, &done, &secret)
-}
-
-/// Returns the email with the invitation, or `None` in a shop that sends none.
-fn mail(call: &Call, to: &str, secret: &Secret) -> Result<Option<Vec<u8>>, Problem> {
-    // Customers can sign in only where the shop sends email.
-    let sealed = || sealed_mail(call, to, Message::Invitation(secret.text()));
-    call.app.customers_sign_in.then(sealed).transpose()
-}
-
-fn invited(call: &Call, done: &CommandResult, secret: &Secret) -> Result<Response, Problem> {
-    match &done.outcome {
-        shop::Outcome::Staff(Outcome::Invited { id, expires_at }) => {
-            let url = secret.link(&call.app.public_base);
-            let view = StaffInvited { id: *id, url, expires_at: *expires_at };
-            done.answer(StatusCode::CREATED, &view)
-        }
-        other => Err(unexpected(other)),
-    }
+    let (done, view) = reset_member(&call, id, body.fingerprint).await?;
+    done.answer(StatusCode::CREATED, &view)
 }

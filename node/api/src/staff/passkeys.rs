@@ -1,32 +1,26 @@
-//! Routes for staff passkeys, and for signing in with one. A passkey replaces both the password and the authenticator
-//! app, so user verification is required.
+//! Routes for staff passkeys, and for signing in with one.
 
 use axum::extract::Extension;
 use axum::response::Response;
 use http::StatusCode;
 use http::header::SET_COOKIE;
-use shop::Code;
 use shop::ids::PasskeyId;
-use shop::passkey::{Outcome, Owner};
-use shop::private::Private;
-use shop::staff::{Proof, SignInWithoutPassword};
+use shop::passkey::Outcome;
 use shopnode_api_types::Page;
 use shopnode_api_types::passkey::{
     PasskeyAddedView, PasskeyCreationOptions, PasskeyInput, PasskeyNameInput, PasskeyRequestOptions,
     PasskeySignInInput, PasskeyView,
 };
 use shopnode_api_types::staff::StaffSignedInView;
-use shopnode_auth::Principal;
+use shopnode_app::passkeys;
+use shopnode_app::staff::passkeys::{passkey_owner, registration_options, sign_in_with_passkey};
+use shopnode_app::staff::require_enabled;
 use shopnode_auth::passkey::People;
 use shopnode_gateway::{Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, unexpected};
 use utoipa_axum::routes;
 
-use super::check_is_on;
-use super::me::stored;
-use super::sign_in::{SignedIn, present_session};
-use crate::passkeys::{self, Person};
+use super::sign_in::session_response;
 use crate::users::passkeys::BODY_BYTES;
-use crate::users::session::user_agent;
 
 pub fn routes(routes: Routes) -> Routes {
     let (open, member) = (Policy::open(), Policy::member());
@@ -51,7 +45,7 @@ pub fn routes(routes: Routes) -> Routes {
     )
 )]
 async fn sign_in_options(call: Call) -> Result<Response, Problem> {
-    check_is_on(&call)?;
+    require_enabled(&call)?;
     let (options, cookie) = passkeys::request_options(&call, People::Staff)?;
     let mut response = json(StatusCode::OK, &options, None)?;
     response.headers_mut().append(SET_COOKIE, cookie);
@@ -75,26 +69,8 @@ async fn sign_in(
     Extension(address): Extension<ClientAddress>,
     body: Json<PasskeySignInInput>,
 ) -> Result<Response, Problem> {
-    check_is_on(&call)?;
-    let assertion = passkeys::prove(&call, People::Staff, address, &body.value.credential).await?;
-    let (replaces, user_agent) = (present_session(&call), Private(user_agent(&call.headers)));
-    let command =
-        move |assertion| SignInWithoutPassword { proof: Proof::Passkey(assertion), replaces, user_agent };
-    let done = passkeys::sign_in(&call, address, assertion, body.fingerprint, command).await?;
-    SignedIn::found(&call, done).await?.answer(false)
-}
-
-/// Returns the member as the owner of passkeys.
-///
-/// # Errors
-/// `internal` on a route that admits other callers.
-pub fn person(call: &Call) -> Result<Person, Problem> {
-    match call.principal {
-        Principal::Staff { id, session: Some(session), .. } => {
-            Ok(Person { owner: Owner::Staff(id), session: session.0, signed_in_at: session.created_at() })
-        }
-        _ => Err(Problem::new(Code::Internal, "the route's policy admits callers without a session")),
-    }
+    let signed_in = sign_in_with_passkey(&call, address, &body.value.credential, body.fingerprint).await?;
+    session_response(&signed_in, false)
 }
 
 /// Lists the staff member's passkeys in one page, oldest first.
@@ -103,7 +79,7 @@ pub fn person(call: &Call) -> Result<Person, Problem> {
     responses((status = 200, description = "Passkeys", body = Page<PasskeyView>))
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
-    passkeys::list(&call, person(&call)?.owner).await?.answer()
+    passkeys::list(&call, passkey_owner(&call)?.owner).await?.answer()
 }
 
 /// Returns the options for `navigator.credentials.create()`.
@@ -114,11 +90,7 @@ async fn list(call: Call) -> Result<Response, Problem> {
     responses((status = 200, description = "The options, valid for 10 minutes in this session", body = PasskeyCreationOptions))
 )]
 async fn creation_options(call: Call) -> Result<Response, Problem> {
-    let personal = stored(&call).await?.value.personal.into_inner();
-    let display_name = personal.name.unwrap_or_else(|| personal.email.clone());
-    let (person, email) = (person(&call)?, Private(personal.email));
-    let options = passkeys::creation_options(&call, &person, email, Private(display_name)).await?;
-    json(StatusCode::OK, &options, None)
+    json(StatusCode::OK, &registration_options(&call).await?, None)
 }
 
 /// Adds a passkey.
@@ -130,7 +102,7 @@ async fn creation_options(call: Call) -> Result<Response, Problem> {
     responses((status = 201, description = "The passkey", body = PasskeyAddedView))
 )]
 async fn add(call: Call, body: Json<PasskeyInput>) -> Result<Response, Problem> {
-    let done = passkeys::add(&call, &person(&call)?, body.value, body.fingerprint).await?;
+    let done = passkeys::add(&call, &passkey_owner(&call)?, body.value, body.fingerprint).await?;
     match &done.outcome {
         shop::Outcome::Passkey(Outcome::Added { id }) => {
             done.created(&format!("/admin/v1/staff/me/passkeys/{id}"), &PasskeyAddedView { id: *id })
@@ -151,7 +123,7 @@ async fn rename(
     PathId(id): PathId<PasskeyId>,
     body: Json<PasskeyNameInput>,
 ) -> Result<Response, Problem> {
-    let owner = person(&call)?.owner;
+    let owner = passkey_owner(&call)?.owner;
     Ok(passkeys::rename(&call, owner, id, &body.value, body.fingerprint).await?.no_content())
 }
 
@@ -164,5 +136,5 @@ async fn rename(
     responses((status = 204, description = "The passkey was removed, by this or an earlier request"))
 )]
 async fn remove(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
-    Ok(passkeys::remove(&call, person(&call)?.owner, id).await?.no_content())
+    Ok(passkeys::remove(&call, passkey_owner(&call)?.owner, id).await?.no_content())
 }

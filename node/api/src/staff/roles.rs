@@ -1,12 +1,12 @@
 //! Routes for roles.
 
 use axum::response::Response;
-use shop::staff::{BUILT_IN, DeleteRole, roles, scopes_of};
+use shop::staff::DeleteRole;
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleScopes, RoleView};
+use shopnode_app::staff::roles::all_roles;
 use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes};
-use storage::{Fault, View};
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -22,18 +22,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "Roles", body = Page<RoleView>))
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
-    call.read(|view| Ok(Page { data: all(view)?, next_cursor: None })).await?.answer()
-}
-
-fn all(view: &View<'_>) -> Result<Vec<RoleView>, Fault> {
-    let mut all = Vec::new();
-    for (name, _) in BUILT_IN {
-        let scopes = scopes_of(view, name)?.unwrap_or_default();
-        all.push(RoleView { name: name.to_owned(), scopes, is_built_in: true });
-    }
-    let own = roles(view)?.into_iter();
-    all.extend(own.map(|(name, role)| RoleView { name, scopes: role.scopes, is_built_in: false }));
-    Ok(all)
+    call.read(|view| Ok(Page { data: all_roles(view)?, next_cursor: None })).await?.answer()
 }
 
 /// Creates a role, or updates its scopes.

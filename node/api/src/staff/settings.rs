@@ -1,12 +1,10 @@
 //! Routes for the settings that apply to staff.
 
 use axum::response::Response;
-use shop::Code;
-use shop::payment::{GiveBackWithinLimit, LimitedCommand};
 use shop::staff::settings;
 use shop::user::Scope;
 use shopnode_api_types::staff::StaffSettings;
-use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Routes, recent_staff};
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -32,25 +30,4 @@ async fn get(call: Call) -> Result<Response, Problem> {
 )]
 async fn put(call: Call, body: Json<StaffSettings>) -> Result<Response, Problem> {
     Ok(call.execute(body.value.command()?, body.fingerprint).await?.no_content())
-}
-
-/// Submits a change that causes a refund. A staff member who has not signed in recently can refund at most the limit,
-/// counting all refunds of the order. Apply checks the limit after it has looked for a stored response, so a repeated
-/// request gets the first one.
-///
-/// # Errors
-/// `recent_sign_in_needed`, and as [`Call::execute`].
-pub async fn give_back(
-    call: &Call,
-    change: LimitedCommand,
-    fingerprint: [u8; 32],
-) -> Result<CommandResult, Problem> {
-    match recent_staff(&call.principal, call.app.clock.now()) {
-        Ok(()) => call.execute(change, fingerprint).await,
-        Err(too_old) => {
-            let done = call.execute(GiveBackWithinLimit { change }, fingerprint).await;
-            // This problem has the challenge for the client.
-            done.map_err(|refused| if refused.code() == Code::RecentSignInNeeded { too_old } else { refused })
-        }
-    }
 }

@@ -1,79 +1,15 @@
-//! Searches the log lines of all nodes.
-
-use std::collections::BTreeSet;
+//! The route that searches log lines.
 
 use axum::response::Response;
 use http::StatusCode;
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
-use shop::Timestamp;
 use shop::user::Scope;
-use shopnode_gateway::{App, Call, Policy, Problem, Query, Routes, json};
-use shopnode_telemetry::store::{self, Condition, Kind, Test};
-use utoipa::{IntoParams, ToSchema};
+use shopnode_app::telemetry::logs::{LevelQuery, LogsView, search};
+use shopnode_app::telemetry::parameters::SearchQuery;
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, json};
 use utoipa_axum::routes;
-
-use super::nodes::{Merged, MissingNode, Record, members};
-use super::parameters::{SearchQuery, invalid, timestamp};
-
-const VERSIONS: [&str; 5] = ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
-/// Of an order or a SKU, the traces of so many recent spans of each node are searched.
-const MAX_SPANS: usize = 100;
-/// Such a span may have begun so long before its lines.
-const EARLIER_US: u64 = 600_000_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::only(Scope::LogsRead).stateless())
-}
-
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct LevelQuery {
-    /// The minimum level: `error`, `warn`, `info`, `debug` or `trace`.
-    pub level: Option<String>,
-}
-
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct LogsView {
-    pub data: Vec<LogLineView>,
-    /// Null on the last page.
-    pub next_cursor: Option<String>,
-    pub missing: BTreeSet<MissingNode>,
-}
-
-#[derive(Debug, Serialize, ToSchema)]
-pub struct LogLineView {
-    /// When the line was logged, by the clock of its node.
-    pub time: Timestamp,
-    /// The same time, in microseconds since the Unix epoch.
-    pub time_us: u64,
-    /// The node that logged the line.
-    pub node: u64,
-    #[schema(example = "warn")]
-    pub level: String,
-    /// The module that logged the line.
-    pub target: String,
-    pub message: String,
-    pub trace_id: Option<String>,
-    /// The line's other fields, and those of its enclosing spans.
-    #[schema(value_type = Object)]
-    pub fields: Map<String, Value>,
-}
-
-impl LogLineView {
-    pub fn of(record: &Record) -> LogLineView {
-        let mut fields = record.fields();
-        LogLineView {
-            time: timestamp(record.time_us),
-            time_us: record.time_us,
-            node: record.node,
-            level: fields.take("level").unwrap_or_default().to_lowercase(),
-            target: fields.take("target").unwrap_or_default(),
-            message: fields.take("message").unwrap_or_default(),
-            trace_id: fields.take("trace_id"),
-            fields: fields.0,
-        }
-    }
 }
 
 /// Searches the logs of all nodes, newest first.
@@ -90,47 +26,4 @@ async fn list(
     Query(level): Query<LevelQuery>,
 ) -> Result<Response, Problem> {
     json(StatusCode::OK, &search(&call.app, &asked, &level).await?, None)
-}
-
-pub async fn search(app: &App, asked: &SearchQuery, level: &LevelQuery) -> Result<LogsView, Problem> {
-    let (mut query, nodes) = (asked.read(Kind::Logs)?, members(app, asked.node.as_ref())?);
-    query.conditions.extend(level.level.as_deref().map(at_least).transpose()?);
-    let with =
-        |more: &[Condition]| store::Query { conditions: [&query.conditions, more].concat(), ..query.clone() };
-    let subjects = asked.subjects(app).await?;
-    let mut merged = Merged::default();
-    if !subjects.is_empty() {
-        let spans = store::Query::newest(Kind::Spans, MAX_SPANS);
-        let spans = store::Query {
-            conditions: subjects.clone(),
-            since_us: query.since_us.saturating_sub(EARLIER_US),
-            until_us: query.until_us,
-            ..spans
-        };
-        merged.add(app, &members(app, None)?, &spans).await;
-        let traces: BTreeSet<_> =
-            merged.records.drain(..).filter_map(|it| it.fields().take("trace_id")).collect();
-        merged
-            .add(app, &nodes, &with(&[Condition::of("trace_id", Test::OneOf(Vec::from_iter(traces)))]))
-            .await;
-    }
-    merged.add(app, &nodes, &with(&subjects)).await;
-    let next_cursor = merged.page(&query.wanted).map(|last_us| last_us.to_string());
-    Ok(LogsView {
-        data: merged.records.iter().map(LogLineView::of).collect(),
-        next_cursor,
-        missing: merged.missing,
-    })
-}
-
-fn at_least(level: &str) -> Result<Condition, Problem> {
-    let place = VERSIONS.iter().position(|known| known.eq_ignore_ascii_case(level));
-    let place = place.ok_or_else(|| invalid("level", level, "error, warn, info, debug or trace"))?;
-    Ok(of_levels(|level| VERSIONS[..=place].iter().any(|severe| severe.eq_ignore_ascii_case(level))))
-}
-
-/// Returns the condition for the levels that `is_wanted` takes, by their names in lower case.
-pub fn of_levels(is_wanted: impl Fn(&str) -> bool) -> Condition {
-    let levels = VERSIONS.into_iter().filter(|level| is_wanted(&level.to_lowercase()));
-    Condition::of("level", Test::OneOf(levels.map(str::to_owned).collect()))
 }

@@ -1,12 +1,8 @@
-//! Routes that search the logs, traces and samples of all nodes. They need no quorum, and list each node whose results
-//! are missing. The console and Grafana's routes use the same functions.
+//! Routes that search the logs, traces and samples of all nodes.
 
-pub mod logs;
-pub mod metrics;
-pub mod nodes;
-pub mod parameters;
-pub mod traces;
-mod tree;
+mod logs;
+mod metrics;
+mod traces;
 
 use shopnode_gateway::Routes;
 

@@ -1,56 +1,16 @@
-//! Searches the spans of all nodes, and assembles traces.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! Routes that search spans and return traces.
 
 use axum::response::Response;
 use http::StatusCode;
-use serde::{Deserialize, Serialize};
-use shop::Code;
 use shop::user::Scope;
-use utoipa::{IntoParams, ToSchema};
+use shopnode_app::telemetry::parameters::SearchQuery;
+use shopnode_app::telemetry::traces::{OutcomeQuery, SpansView, TraceView, find, search};
+use shopnode_gateway::{Call, PathId, Policy, Problem, Query, Routes, json};
 use utoipa_axum::routes;
-
-use super::nodes::{Merged, MissingNode, enrolled, members};
-use super::parameters::{SearchQuery, order_id};
-pub use super::tree::SpanView;
-use shopnode_gateway::{App, Call, PathId, Policy, Problem, Query, Routes, json};
-use shopnode_telemetry::store::{self, Condition, Kind, Test, Wanted};
-
-use super::tree::connect;
-
-/// The spans with which a piece of work begins.
-pub const BEGINNINGS: [&str; 5] = ["http.request", "job", "notification", "payment", "text_message"];
-/// The maximum number of spans that one node adds to a result.
-const MAX_SPANS: usize = 5_000;
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::LogsRead).stateless();
     routes.add(routes!(list), policy).add(routes!(get), policy)
-}
-
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct OutcomeQuery {
-    /// If true, only failed spans. If false, only successful spans.
-    pub failed: Option<bool>,
-    /// Only spans that took at least this many milliseconds.
-    pub min_ms: Option<u32>,
-}
-
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct SpansView {
-    pub data: Vec<SpanView>,
-    /// Null on the last page.
-    pub next_cursor: Option<String>,
-    pub missing: BTreeSet<MissingNode>,
-}
-
-#[derive(Debug, Serialize, ToSchema)]
-pub struct TraceView {
-    pub trace_id: String,
-    /// Each span follows its parent.
-    pub spans: Vec<SpanView>,
-    pub missing: BTreeSet<MissingNode>,
 }
 
 /// Searches the traces of all nodes, newest first.
@@ -70,30 +30,6 @@ async fn list(
     json(StatusCode::OK, &search(&call.app, &asked, &outcome).await?, None)
 }
 
-pub async fn search(app: &App, asked: &SearchQuery, outcome: &OutcomeQuery) -> Result<SpansView, Problem> {
-    let mut query = asked.read(Kind::Spans)?;
-    query.conditions.extend(asked.subjects(app).await?);
-    query.conditions.extend(
-        outcome.failed.map(|failed| Condition { is_negated: !failed, ..Condition::equals("failed", true) }),
-    );
-    let slow = |millis| Condition::of("duration_us", Test::Between(f64::from(millis) * 1e3, f64::MAX));
-    query.conditions.extend(outcome.min_ms.map(slow));
-    if asked.text.is_none() && outcome.failed.is_none() {
-        query.conditions.push(beginnings());
-    }
-    let mut merged = Merged::of(app, &members(app, asked.node.as_ref())?, &query).await;
-    let next_cursor = merged.page(&query.wanted).map(|last_us| last_us.to_string());
-    Ok(SpansView {
-        data: merged.records.iter().map(SpanView::of).collect(),
-        next_cursor,
-        missing: merged.missing,
-    })
-}
-
-pub fn beginnings() -> Condition {
-    Condition::of("span", Test::OneOf(BEGINNINGS.map(str::to_owned).into()))
-}
-
 /// Returns one trace, with the spans of all nodes.
 ///
 /// A span named `missing` is a placeholder for a span that no node has, but whose children are known.
@@ -104,67 +40,4 @@ pub fn beginnings() -> Condition {
 )]
 async fn get(call: Call, PathId(id): PathId<String>) -> Result<Response, Problem> {
     json(StatusCode::OK, &find(&call.app, &id).await?, None)
-}
-
-/// Returns the trace for a trace id, a request id, or an order's id or number.
-pub async fn find(app: &App, id: &str) -> Result<TraceView, Problem> {
-    let (id, mut merged) = (id.trim().to_ascii_lowercase(), Merged::default());
-    let trace_id = if id.starts_with("req_") {
-        let conditions = vec![Condition::equals("request_id", &id)];
-        merged
-            .add(
-                app,
-                &members(app, None)?,
-                &store::Query { conditions, ..store::Query::newest(Kind::Spans, 1) },
-            )
-            .await;
-        merged.records.drain(..).find_map(|record| record.fields().take("trace_id"))
-    } else if id.len() == 32 {
-        Some(id)
-    } else if let Some(order) = order_id(app, &id).await? {
-        let placing = app.read_local(move |view| Ok(shopnode_workers::trace_of_order(view, order)?)).await?;
-        placing.value.map(|trace| trace.id_text())
-    } else {
-        None
-    };
-    whole(app, Vec::from_iter(trace_id), &mut merged).await?.pop().ok_or_else(|| {
-        let reasons: String = merged.missing.iter().map(|it| format!("; {}", it.reason)).collect();
-        Problem::new(
-            Code::NotFound,
-            format!("trace not found on any node: it is unknown, too old, or was not sampled{reasons}"),
-        )
-    })
-}
-
-/// Returns those of these traces of which any node has a span. `merged` knows which nodes are missing.
-pub async fn whole(app: &App, ids: Vec<String>, merged: &mut Merged) -> Result<Vec<TraceView>, Problem> {
-    let (conditions, wanted) = (vec![Condition::of("trace_id", Test::OneOf(ids))], Wanted::Oldest(MAX_SPANS));
-    let nodes = members(app, None)?;
-    merged
-        .add(app, &nodes, &store::Query { conditions, wanted, ..store::Query::newest(Kind::Spans, 0) })
-        .await;
-    let has_more =
-        |node: &u64| merged.records.iter().filter(|record| record.node == *node).count() >= MAX_SPANS;
-    merged.missing.extend(
-        nodes
-            .into_iter()
-            .filter(has_more)
-            .map(|node| MissingNode::new(node, "has more spans than are shown")),
-    );
-    let mut traces: BTreeMap<String, Vec<SpanView>> = BTreeMap::new();
-    for span in merged.records.iter().map(SpanView::of) {
-        traces.entry(span.trace_id.clone()).or_default().push(span);
-    }
-    let enrolled = enrolled(app)?;
-    let view = |(trace_id, spans): (String, Vec<SpanView>)| {
-        let removed = enrolled.iter().filter(|(_, node)| {
-            !node.is_member()
-                && spans.iter().any(|span| (node.joined_at..=node.changed_at).contains(&span.time))
-        });
-        let removed =
-            removed.map(|(node, _)| MissingNode::new(*node, "was removed, so its spans are unavailable"));
-        let missing = merged.missing.iter().cloned().chain(removed).collect();
-        TraceView { trace_id, spans: connect(spans), missing }
-    };
-    Ok(traces.into_iter().map(view).collect())
 }

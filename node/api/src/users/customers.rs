@@ -4,10 +4,10 @@ use axum::extract::Extension;
 use axum::response::Response;
 use http::StatusCode;
 use serde_json::Value;
-use shop::Code;
-use shop::ids::{ClientId, CustomerId};
-use shop::user::{EraseCustomer, Outcome, Scope, customer};
+use shop::ids::CustomerId;
+use shop::user::{Outcome, Scope, customer};
 use shopnode_api_types::user::{CustomerInput, CustomerView, patch_customer};
+use shopnode_app::customer::{create_customer, customer_not_found, erase_customer};
 use shopnode_gateway::{
     Call, ClientAddress, Json, PathId, Policy, Problem, ReadResult, Routes, Tagged, unexpected,
 };
@@ -35,30 +35,8 @@ async fn create(
     Extension(address): Extension<ClientAddress>,
     body: Json<CustomerInput>,
 ) -> Result<Response, Problem> {
-    let command = body.value.command(call.principal.client())?;
-    let personal = Some(command.personal.clone());
-    let done = call.execute(command, body.fingerprint).await.map_err(|refused| {
-        // A guest learns that a customer has this address, so it counts like failed credentials.
-        let is_guess = refused.code() == Code::AlreadyExists && call.principal.client().is_none();
-        let too_many = is_guess.then(|| call.app.rate_limits.charge_failure(address).err()).flatten();
-        too_many.unwrap_or(refused)
-    })?;
-    match &done.outcome {
-        // The state stores outcomes, and must not store personal data with them. The response therefore takes it from the
-        // request.
-        shop::Outcome::User(Outcome::Customer { id, revision }) => {
-            let customer = shop::user::Customer {
-                owner: call.principal.client(),
-                created_at: done.at,
-                updated_at: done.at,
-                erased_at: None,
-                revision: *revision,
-                personal,
-            };
-            done.created(&format!("/store/v1/customers/{id}"), &CustomerView::of(*id, &customer))
-        }
-        other => Err(unexpected(other)),
-    }
+    let (done, view) = create_customer(&call, address, body.value, body.fingerprint).await?;
+    done.created(&format!("/store/v1/customers/{}", view.id), &view)
 }
 
 /// Returns a customer.
@@ -81,7 +59,8 @@ async fn get(call: Call, PathId(id): PathId<CustomerId>) -> Result<Response, Pro
 )]
 async fn patch(call: Call, PathId(id): PathId<CustomerId>, body: Json<Value>) -> Result<Response, Problem> {
     let client = call.principal.client();
-    let current = call.read(move |view| customer(view, id, client)?.ok_or_else(missing)).await?.value;
+    let current =
+        call.read(move |view| customer(view, id, client)?.ok_or_else(customer_not_found)).await?.value;
     let command = patch_customer(id, &current, client, body.value)?;
     let personal = Some(command.personal.clone());
     let done = call.execute(command, body.fingerprint).await?;
@@ -103,39 +82,13 @@ async fn patch(call: Call, PathId(id): PathId<CustomerId>, body: Json<Value>) ->
 )]
 async fn erase(call: Call, PathId(id): PathId<CustomerId>) -> Result<Response, Problem> {
     let client = call.principal.client();
-    erase_whole(&call, id, client).await
-}
-
-pub(super) fn missing() -> Problem {
-    Problem::new(Code::NotFound, "customer not found, or not accessible with these credentials")
+    Ok(erase_customer(&call, id, client).await?.no_content())
 }
 
 async fn find(call: &Call, id: CustomerId) -> Result<ReadResult<CustomerView>, Problem> {
     let client = call.principal.client();
-    call.read(move |view| Ok(CustomerView::of(id, &customer(view, id, client)?.ok_or_else(missing)?))).await
-}
-
-/// The number of commands that one request sends at most. Each erases up to 100 orders.
-const ERASE_STEPS: usize = 64;
-
-/// Erases a customer and the customer's orders, a bounded number at a time. `client` limits it to that client's
-/// customers. If it stops half-way, the client can repeat the request.
-pub(super) async fn erase_whole(
-    call: &Call,
-    id: CustomerId,
-    client: Option<ClientId>,
-) -> Result<Response, Problem> {
-    let command = |orders_after| EraseCustomer { id, client, orders_after };
-    let first = call.execute(command(None), call.no_body()).await?;
-    let mut outcome = first.outcome.clone();
-    for _ in 0..ERASE_STEPS {
-        match outcome {
-            shop::Outcome::User(Outcome::Erased { next: Some(next) }) => {
-                outcome = call.carry_on(command(Some(next))).await?.outcome;
-            }
-            _ => return Ok(first.no_content()),
-        }
-    }
-    let detail = "the customer has too many orders to erase in one request: retry with a new idempotency key to erase the rest";
-    Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1))
+    call.read(move |view| {
+        Ok(CustomerView::of(id, &customer(view, id, client)?.ok_or_else(customer_not_found)?))
+    })
+    .await
 }

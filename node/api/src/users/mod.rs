@@ -1,14 +1,13 @@
 //! Routes for customers, their sessions and passkeys, API clients and their keys.
 
 mod admin_customers;
-pub mod apps;
+mod apps;
 mod clients;
 mod customers;
-pub mod email;
-pub mod me;
-pub mod outside;
-pub mod passkeys;
-pub mod session;
+mod email;
+mod me;
+pub(crate) mod passkeys;
+mod session;
 
 use shopnode_gateway::Routes;
 

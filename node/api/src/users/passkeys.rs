@@ -5,27 +5,24 @@ use axum::response::Response;
 use http::StatusCode;
 use http::header::SET_COOKIE;
 use shop::ids::PasskeyId;
-use shop::passkey::{Outcome, Owner, SignInWithPasskey};
-use shop::private::Private;
-use shop::user::{self, SESSION_MILLIS, customer};
+use shop::passkey::Outcome;
+use shop::user::{self, SESSION_MILLIS};
 use shopnode_api_types::Page;
 use shopnode_api_types::passkey::{
     PasskeyAddedView, PasskeyCreationOptions, PasskeyInput, PasskeyNameInput, PasskeyRequestOptions,
     PasskeySignInInput, PasskeyView,
 };
 use shopnode_api_types::user::SignedInView;
+use shopnode_app::customer::passkeys::{passkey_owner, registration_options, sign_in_with_passkey};
+use shopnode_app::customer::sign_in::require_enabled;
+use shopnode_app::passkeys;
 use shopnode_auth::passkey::People;
 use shopnode_gateway::cookies::{self, set_cookie};
 use shopnode_gateway::{Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, unexpected};
 use utoipa_axum::routes;
 
-use super::customers::missing;
-use super::me::me;
-use super::session::{check_is_on, user_agent};
-use crate::passkeys::{self, Person};
-
 /// The maximum size of a browser's response. An attestation with certificates has a few thousand bytes.
-pub const BODY_BYTES: usize = 64 * 1_024;
+pub(crate) const BODY_BYTES: usize = 64 * 1_024;
 
 pub fn routes(routes: Routes) -> Routes {
     let (open, customer) = (Policy::open(), Policy::customer());
@@ -50,7 +47,7 @@ pub fn routes(routes: Routes) -> Routes {
     )
 )]
 async fn sign_in_options(call: Call) -> Result<Response, Problem> {
-    check_is_on(&call)?;
+    require_enabled(&call)?;
     let (options, cookie) = passkeys::request_options(&call, People::Customers)?;
     let mut response = json(StatusCode::OK, &options, None)?;
     response.headers_mut().append(SET_COOKIE, cookie);
@@ -73,11 +70,7 @@ async fn sign_in(
     Extension(address): Extension<ClientAddress>,
     body: Json<PasskeySignInInput>,
 ) -> Result<Response, Problem> {
-    check_is_on(&call)?;
-    let assertion = passkeys::prove(&call, People::Customers, address, &body.value.credential).await?;
-    let user_agent = Private(user_agent(&call.headers));
-    let command = move |assertion| SignInWithPasskey { assertion, user_agent };
-    let done = passkeys::sign_in(&call, address, assertion, body.fingerprint, command).await?;
+    let done = sign_in_with_passkey(&call, address, &body.value.credential, body.fingerprint).await?;
     let (customer_id, session_id) = match &done.outcome {
         shop::Outcome::User(user::Outcome::SignedIn { customer, session }) => (*customer, *session),
         other => return Err(unexpected(other)),
@@ -95,22 +88,13 @@ async fn sign_in(
     Ok(response)
 }
 
-/// Returns the customer as the owner of passkeys.
-///
-/// # Errors
-/// `internal` on a route that admits other callers.
-pub fn person(call: &Call) -> Result<Person, Problem> {
-    let (id, session) = me(call)?;
-    Ok(Person { owner: Owner::Customer(id), session: session.0, signed_in_at: session.created_at() })
-}
-
 /// Lists the customer's passkeys in one page, oldest first.
 #[utoipa::path(
     get, path = "/store/v1/me/passkeys", tag = "store", operation_id = "list_my_passkeys",
     responses((status = 200, description = "Passkeys", body = Page<PasskeyView>))
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
-    passkeys::list(&call, person(&call)?.owner).await?.answer()
+    passkeys::list(&call, passkey_owner(&call)?.owner).await?.answer()
 }
 
 /// Returns the options for `navigator.credentials.create()`.
@@ -121,13 +105,7 @@ async fn list(call: Call) -> Result<Response, Problem> {
     responses((status = 200, description = "The options, valid for 10 minutes in this session", body = PasskeyCreationOptions))
 )]
 async fn creation_options(call: Call) -> Result<Response, Problem> {
-    let (id, _) = me(&call)?;
-    let found = call.read(move |view| customer(view, id, None)?.ok_or_else(missing)).await?.value;
-    let personal = found.personal.ok_or_else(missing)?.into_inner();
-    let display_name = personal.name.unwrap_or_else(|| personal.email.clone());
-    let (person, email) = (person(&call)?, Private(personal.email));
-    let options = passkeys::creation_options(&call, &person, email, Private(display_name)).await?;
-    json(StatusCode::OK, &options, None)
+    json(StatusCode::OK, &registration_options(&call).await?, None)
 }
 
 /// Adds a passkey.
@@ -139,7 +117,7 @@ async fn creation_options(call: Call) -> Result<Response, Problem> {
     responses((status = 201, description = "The passkey", body = PasskeyAddedView))
 )]
 async fn add(call: Call, body: Json<PasskeyInput>) -> Result<Response, Problem> {
-    let done = passkeys::add(&call, &person(&call)?, body.value, body.fingerprint).await?;
+    let done = passkeys::add(&call, &passkey_owner(&call)?, body.value, body.fingerprint).await?;
     match &done.outcome {
         shop::Outcome::Passkey(Outcome::Added { id }) => {
             done.created(&format!("/store/v1/me/passkeys/{id}"), &PasskeyAddedView { id: *id })
@@ -160,7 +138,7 @@ async fn rename(
     PathId(id): PathId<PasskeyId>,
     body: Json<PasskeyNameInput>,
 ) -> Result<Response, Problem> {
-    let owner = person(&call)?.owner;
+    let owner = passkey_owner(&call)?.owner;
     Ok(passkeys::rename(&call, owner, id, &body.value, body.fingerprint).await?.no_content())
 }
 
@@ -173,5 +151,5 @@ async fn rename(
     responses((status = 204, description = "The passkey was removed, by this or an earlier request"))
 )]
 async fn remove(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
-    Ok(passkeys::remove(&call, person(&call)?.owner, id).await?.no_content())
+    Ok(passkeys::remove(&call, passkey_owner(&call)?.owner, id).await?.no_content())
 }

@@ -6,10 +6,10 @@ use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
 use shop::user::Address;
-use shopnode_api::users::me::{add, remove, replace};
+use shopnode_app::customer::addresses::{add, remove, replace};
 use shopnode_gateway::{PathId, language};
 
-use super::{Call, Form, Policy, Problem, Routes, me, page, see_other, stored};
+use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
 use crate::countries::{Country, countries, country_name};
 use crate::response::refused_page;
 
@@ -49,8 +49,8 @@ struct Edited {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let (id, _) = me(&call)?;
-    let (customer, personal) = stored(&call, id).await?;
+    let (id, _) = current_session(&call)?;
+    let (customer, personal) = load_customer(&call, id).await?;
     let shown = |address: Address| {
         let town = [address.postal_code.as_deref().unwrap_or_default(), address.city.as_str()].join(" ");
         let country = country_name(language(&call.headers), &address.country).to_owned();
@@ -71,8 +71,8 @@ async fn show(call: Call) -> Result<Response, Problem> {
 }
 
 async fn show_new(call: Call) -> Result<Response, Problem> {
-    let (id, _) = me(&call)?;
-    let (_, personal) = stored(&call, id).await?;
+    let (id, _) = current_session(&call)?;
+    let (_, personal) = load_customer(&call, id).await?;
     let country = personal.addresses.into_iter().next().map(|address| address.country);
     let values = [
         ("name", personal.name.unwrap_or_default()),
@@ -88,8 +88,8 @@ async fn save_new(call: Call, form: Form) -> Result<Response, Problem> {
 }
 
 async fn show_one(call: Call, PathId(place): PathId<u8>) -> Result<Response, Problem> {
-    let (id, _) = me(&call)?;
-    let (customer, personal) = stored(&call, id).await?;
+    let (id, _) = current_session(&call)?;
+    let (customer, personal) = load_customer(&call, id).await?;
     let missing = || Problem::new(Code::NotFound, "no address exists at this position");
     let address = personal.addresses.into_iter().nth(usize::from(place)).ok_or_else(missing)?;
     let values = [

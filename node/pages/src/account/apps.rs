@@ -6,7 +6,7 @@ use http::StatusCode;
 use serde::Serialize;
 use shop::Timestamp;
 use shop::ids::ClientId;
-use shopnode_api::users::apps::{end, granted};
+use shopnode_app::customer::apps::{granted_apps, revoke_app};
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::apps::texts_of;
@@ -38,7 +38,7 @@ struct App {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let found = granted(&call).await?.value.data.into_iter();
+    let found = granted_apps(&call).await?.value.data.into_iter();
     let apps = found.map(|app| App {
         id: app.client_id,
         name: app.name,
@@ -50,6 +50,6 @@ async fn show(call: Call) -> Result<Response, Problem> {
 
 /// Ends what the app in the field `app` may do.
 async fn end_one(call: Call, form: Form) -> Result<Response, Problem> {
-    end(&call, form.parse("app")?).await?;
+    revoke_app(&call, form.parse("app")?).await?;
     Ok(see_other(LIST))
 }

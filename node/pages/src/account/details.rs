@@ -5,9 +5,9 @@ use axum::routing::get;
 use http::StatusCode;
 use serde::Serialize;
 use serde_json::json;
-use shopnode_api::users::me::change;
+use shopnode_app::customer::account::update_details;
 
-use super::{Call, Form, Policy, Problem, Routes, me, page, see_other, stored};
+use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
 use crate::response::refused_page;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -21,15 +21,15 @@ struct Details {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let (id, _) = me(&call)?;
-    let (_, personal) = stored(&call, id).await?;
+    let (id, _) = current_session(&call)?;
+    let (_, personal) = load_customer(&call, id).await?;
     let values = [("name", personal.name.unwrap_or_default()), ("phone", personal.phone.unwrap_or_default())];
     page(&call, StatusCode::OK, "account/details.html", &Details { form: Form::of(values) })
 }
 
 async fn save(call: Call, form: Form) -> Result<Response, Problem> {
     let patch = json!({"name": form.optional("name"), "phone": form.optional("phone")});
-    match change(&call, patch, form.fingerprint()).await {
+    match update_details(&call, patch, form.fingerprint()).await {
         Ok(_) => Ok(see_other("/account")),
         Err(problem) => {
             let content = Details { form: form.refused(&problem) };

@@ -8,8 +8,8 @@ use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
 use shop::private::Private;
-use shopnode_api::users::email::{ask, change_to, check_recent};
 use shopnode_api_types::user::{ChangeEmailInput, NewEmailInput};
+use shopnode_app::customer::email::{change_email, require_recent_sign_in, send_verification_code};
 use shopnode_auth::CODE_DIGITS;
 use shopnode_gateway::ClientAddress;
 
@@ -33,7 +33,7 @@ struct NewEmail {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    match check_recent(&call) {
+    match require_recent_sign_in(&call) {
         Ok(()) => page(&call, StatusCode::OK, "account/email.html", &NewEmail::default()),
         Err(problem) => refused(&call, problem, Form::default(), "account/email.html"),
     }
@@ -52,7 +52,7 @@ async fn send(
 
 async fn requested(call: &Call, address: ClientAddress, form: &Form) -> Result<(), Problem> {
     let email = NewEmailInput { email: Private(form.text("email").to_owned()) }.address()?;
-    ask(call, address, &email, form.fingerprint()).await.map(drop)
+    send_verification_code(call, address, &email, form.fingerprint()).await.map(drop)
 }
 
 async fn change(
@@ -70,7 +70,7 @@ async fn changed(call: &Call, address: ClientAddress, form: &Form) -> Result<(),
     let typed = |name: &str| Private(form.text(name).to_owned());
     let input = ChangeEmailInput { email: typed("email"), code: typed("code") };
     let (email, code) = input.read(CODE_DIGITS)?;
-    change_to(call, address, email, &code, form.fingerprint()).await.map(drop)
+    change_email(call, address, email, &code, form.fingerprint()).await.map(drop)
 }
 
 /// Shows the form again with its errors. After an old sign-in it leads to a new one, and back.

@@ -6,10 +6,10 @@ use http::StatusCode;
 use http::header::SET_COOKIE;
 use serde::Serialize;
 use shop::Code;
-use shopnode_api::users::email::check_recent;
-use shopnode_api::users::me::erase_me;
+use shopnode_app::customer::account::erase_account;
+use shopnode_app::customer::email::require_recent_sign_in;
 
-use super::{Call, Form, Policy, Problem, Routes, forget_session, page, see_other};
+use super::{Call, Form, Policy, Problem, Routes, clear_session_cookie, page, see_other};
 use crate::response::refused_page;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -28,14 +28,14 @@ struct Erase {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    check_recent(&call)?;
+    require_recent_sign_in(&call)?;
     page(&call, StatusCode::OK, "account/erase.html", &Erase::default())
 }
 
 async fn erase(call: Call, form: Form) -> Result<Response, Problem> {
-    check_recent(&call)?;
+    require_recent_sign_in(&call)?;
     let erased = if form.has("confirm") {
-        erase_me(&call).await.map(drop)
+        erase_account(&call).await.map(drop)
     } else {
         Err(Problem::at(Code::InvalidValue, "/confirm", "the customer has not confirmed the erasure"))
     };
@@ -44,7 +44,7 @@ async fn erase(call: Call, form: Form) -> Result<Response, Problem> {
         return refused_page(&call, &problem, "account/erase.html", &content);
     }
     let mut response = see_other("/account/erased");
-    response.headers_mut().append(SET_COOKIE, forget_session()?);
+    response.headers_mut().append(SET_COOKIE, clear_session_cookie()?);
     Ok(response)
 }
 

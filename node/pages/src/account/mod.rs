@@ -14,8 +14,8 @@ use axum::routing::{get, post};
 use http::StatusCode;
 use http::header::SET_COOKIE;
 use serde::Serialize;
-use shopnode_api::users::me::{me, stored};
-use shopnode_api::users::session::{end_own_session, forget_session};
+use shopnode_app::customer::sign_in::{clear_session_cookie, revoke_current_session};
+use shopnode_app::customer::{current_session, load_customer};
 use shopnode_gateway::{Call, Policy, Problem, Routes};
 
 use super::form::Form;
@@ -61,15 +61,15 @@ struct Account {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let (id, _) = me(&call)?;
-    let (_, personal) = stored(&call, id).await?;
+    let (id, _) = current_session(&call)?;
+    let (_, personal) = load_customer(&call, id).await?;
     page(&call, StatusCode::OK, "account.html", &Account { email: personal.email, pages: PAGES })
 }
 
 /// Signs out. The session may have ended before.
 async fn sign_out(call: Call, _: Form) -> Result<Response, Problem> {
-    end_own_session(&call).await?;
+    revoke_current_session(&call).await?;
     let mut response = see_other("/login");
-    response.headers_mut().append(SET_COOKIE, forget_session()?);
+    response.headers_mut().append(SET_COOKIE, clear_session_cookie()?);
     Ok(response)
 }

@@ -10,9 +10,9 @@ use shop::money::Money;
 use shop::order::{Deliveries, MAX_CLAIMED, queries};
 use shop::private::Private;
 use shop::settings::settings;
-use shopnode_api::users::me::{claim, claim_by_postal_code, orders, unclaimed_orders};
 use shopnode_api_types::Cursor;
 use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, UnclaimedOrderView};
+use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::form::parameter;
@@ -77,7 +77,7 @@ async fn add_by_postal_code(call: &Call, form: &Form) -> Result<(), Problem> {
 }
 
 async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
-    let found = orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
+    let found = own_orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
     let seen = call.read(move |view| {

@@ -7,13 +7,14 @@ use serde::Serialize;
 use shop::Code;
 use shop::ids::PasskeyId;
 use shop::private::Private;
-use shopnode_api::passkeys::{list, remove, rename};
-use shopnode_api::users::outside::{LinkedAccount, accounts};
-use shopnode_api::users::passkeys::person;
 use shopnode_api_types::passkey::{PasskeyNameInput, PasskeyView};
+use shopnode_app::customer::identity_provider::linked_accounts;
+use shopnode_app::customer::passkeys::passkey_owner;
+use shopnode_app::identity_provider::LinkedAccount;
+use shopnode_app::passkeys::{list, remove, rename};
 use shopnode_gateway::PathId;
 
-use super::{Call, Form, Policy, Problem, Routes, me, page, see_other};
+use super::{Call, Form, Policy, Problem, Routes, current_session, page, see_other};
 use crate::response::refused_page;
 
 const LIST: &str = "/account/passkeys";
@@ -47,16 +48,16 @@ pub struct Renamed {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let person = person(&call)?;
+    let person = passkey_owner(&call)?;
     let passkeys = list(&call, person.owner).await?.value.data;
-    let (customer, _) = me(&call)?;
-    let accounts = accounts(&call, customer).await?;
+    let (customer, _) = current_session(&call)?;
+    let accounts = linked_accounts(&call, customer).await?;
     let content = List { passkeys, is_recent: person.has_signed_in_recently(&call), accounts };
     page(&call, StatusCode::OK, "account/passkeys.html", &content)
 }
 
 async fn show_one(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
-    let passkeys = list(&call, person(&call)?.owner).await?.value.data;
+    let passkeys = list(&call, passkey_owner(&call)?.owner).await?.value.data;
     let found = passkeys.into_iter().find(|passkey| passkey.id == id);
     let missing = || Problem::new(Code::NotFound, "passkey not found");
     let name = found.ok_or_else(missing)?.name.into_inner();
@@ -70,7 +71,7 @@ async fn show_one(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response,
 
 async fn save_one(call: Call, PathId(id): PathId<PasskeyId>, form: Form) -> Result<Response, Problem> {
     let input = PasskeyNameInput { name: Private(form.text(PASSKEY_NAME).to_owned()) };
-    match rename(&call, person(&call)?.owner, id, &input, form.fingerprint()).await {
+    match rename(&call, passkey_owner(&call)?.owner, id, &input, form.fingerprint()).await {
         Ok(_) => Ok(see_other(LIST)),
         Err(problem) => {
             let problem = problem.renamed("/name", &format!("/{PASSKEY_NAME}"));
@@ -81,6 +82,6 @@ async fn save_one(call: Call, PathId(id): PathId<PasskeyId>, form: Form) -> Resu
 }
 
 async fn remove_one(call: Call, PathId(id): PathId<PasskeyId>, _: Form) -> Result<Response, Problem> {
-    remove(&call, person(&call)?.owner, id).await?;
+    remove(&call, passkey_owner(&call)?.owner, id).await?;
     Ok(see_other(LIST))
 }

@@ -7,10 +7,10 @@ use serde::Serialize;
 use shop::Timestamp;
 use shop::private::Private;
 use shop::user::WhichSessions;
-use shopnode_api::users::me::{end, sessions};
+use shopnode_app::customer::sessions::{active_sessions, revoke_sessions};
 use shopnode_base::user_agent::device;
 
-use super::{Call, Form, Policy, Problem, Routes, me, page, see_other};
+use super::{Call, Form, Policy, Problem, Routes, current_session, page, see_other};
 
 const LIST: &str = "/account/sessions";
 
@@ -48,7 +48,7 @@ impl Device {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let open = sessions(&call).await?.value.data.into_iter();
+    let open = active_sessions(&call).await?.value.data.into_iter();
     let shown = open.map(|session| {
         Device::of(session.id.to_string(), &session.user_agent, session.created_at, session.is_current)
     });
@@ -64,11 +64,11 @@ pub fn devices(call: &Call, account: &'static str, mut sessions: Vec<Device>) ->
 
 /// Ends the session in the field `session`, or without it all but the current one.
 async fn end_some(call: Call, form: Form) -> Result<Response, Problem> {
-    let (_, current) = me(&call)?;
+    let (_, current) = current_session(&call)?;
     let which = match form.optional("session") {
         Some(_) => WhichSessions::One(form.parse("session")?),
         None => WhichSessions::AllBut(current),
     };
-    end(&call, which).await?;
+    revoke_sessions(&call, which).await?;
     Ok(see_other(LIST))
 }

@@ -10,7 +10,7 @@ use shop::Code;
 use shop::ids::ClientId;
 use shop::oauth::{RegisteredApp, SHOPCTL, consent, registered};
 use shop::private::Private;
-use shopnode_api::oauth::id_token;
+use shopnode_app::oauth::id_token;
 use shopnode_auth::grant::AuthorizationCode;
 use shopnode_auth::id_token::read_hint;
 use shopnode_gateway::cookies::refuse_cross_site;

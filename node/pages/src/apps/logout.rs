@@ -11,7 +11,7 @@ use serde::Serialize;
 use shop::oauth::registered;
 use shop::user::{EndSessions, WhichSessions};
 use shop::{Actor, Code, staff};
-use shopnode_api::oauth::id_token;
+use shopnode_app::oauth::id_token;
 use shopnode_auth::Principal;
 use shopnode_auth::id_token::read_hint;
 use shopnode_gateway::cookies::{self, refuse_cross_site, set_cookie};

@@ -1,5 +1,5 @@
-//! Pages for apps: a person signs in for an app, agrees to what it may do, lets a device in, and signs out. `api/oauth` has the
-//! endpoints that the apps call themselves.
+//! Pages for apps: a person signs in for an app, agrees to what it may do, lets a device in, and signs out.
+//! `node/api/src/oauth` has the endpoints that the apps call themselves.
 
 mod authorize;
 mod device;

@@ -7,10 +7,11 @@ use http::StatusCode;
 use http::header::SET_COOKIE;
 use serde::Serialize;
 use shop::staff::WhichSessions;
-use shopnode_api::staff::me::{
-    change_password, change_totp, end, me, next_totp, renew_recovery_codes, sessions, stored,
+use shopnode_app::staff::account::{
+    active_sessions, change_password, change_totp, current_member, load_member, next_totp,
+    renew_recovery_codes, revoke_sessions,
 };
-use shopnode_api::staff::sign_in::{end_own_session, forget_session};
+use shopnode_app::staff::sign_in::{clear_session_cookie, revoke_current_session};
 use shopnode_gateway::{Call, Policy, Problem, Routes};
 
 use super::passkeys::LIST;
@@ -50,7 +51,7 @@ struct Account {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    let member = stored(&call).await?.value;
+    let member = load_member(&call).await?.value;
     let passwords = call.app.staff_passwords;
     let has_password = member.credentials.as_ref().is_some_and(|credentials| credentials.has_password());
     let is_shown = |path: &str| match path {
@@ -69,9 +70,9 @@ async fn show(call: Call) -> Result<Response, Problem> {
 
 /// Signs out. The session may have ended before.
 async fn sign_out(call: Call, _: Form) -> Result<Response, Problem> {
-    end_own_session(&call).await?;
+    revoke_current_session(&call).await?;
     let mut response = see_other("/console/login");
-    response.headers_mut().append(SET_COOKIE, forget_session()?);
+    response.headers_mut().append(SET_COOKIE, clear_session_cookie()?);
     Ok(response)
 }
 
@@ -85,7 +86,7 @@ struct NewPassword {
 
 impl NewPassword {
     async fn of(call: &Call, form: Form) -> Result<Self, Problem> {
-        let current = stored(call).await?.value.credentials;
+        let current = load_member(call).await?.value.credentials;
         let is_first = !current.is_some_and(|credentials| credentials.has_password());
         let app = if is_first { Some(App::of(&next_totp(call).await?)?) } else { None };
         Ok(Self { form, app })
@@ -152,7 +153,7 @@ pub(super) fn show_codes(call: &Call, codes: Vec<String>) -> Result<Response, Pr
 }
 
 async fn show_sessions(call: Call) -> Result<Response, Problem> {
-    let open = sessions(&call).await?.value.data.into_iter();
+    let open = active_sessions(&call).await?.value.data.into_iter();
     let shown = open.map(|session| {
         Device::of(session.id.to_string(), &session.user_agent, session.created_at, session.is_current)
     });
@@ -161,11 +162,11 @@ async fn show_sessions(call: Call) -> Result<Response, Problem> {
 
 /// Ends the session in the field `session`, or without it all but the current one.
 async fn end_some(call: Call, form: Form) -> Result<Response, Problem> {
-    let (_, current) = me(&call)?;
+    let (_, current) = current_member(&call)?;
     let which = match form.optional("session") {
         Some(_) => WhichSessions::One(form.parse("session")?),
         None => WhichSessions::AllBut(current),
     };
-    end(&call, which).await?;
+    revoke_sessions(&call, which).await?;
     Ok(see_other(SESSIONS))
 }

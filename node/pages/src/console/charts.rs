@@ -8,7 +8,7 @@ use http::Uri;
 use serde::Serialize;
 use serde_json::json;
 use shop::user::Scope;
-use shopnode_api::telemetry::metrics::{self, MetricsRangeView};
+use shopnode_app::telemetry::metrics::{self, MetricsRangeView};
 use shopnode_gateway::{Call, Policy, Problem, Routes};
 
 use super::frame::{asked, framed};
@@ -93,7 +93,7 @@ fn round_above(value: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use shop::Timestamp;
-    use shopnode_api::telemetry::metrics::MetricsPointView;
+    use shopnode_app::telemetry::metrics::MetricsPointView;
 
     use super::{MetricsRangeView, chart};
 

@@ -5,7 +5,7 @@ use axum::routing::get;
 use http::Uri;
 use serde_json::json;
 use shop::user::Scope;
-use shopnode_api::cluster::findings;
+use shopnode_app::findings;
 use shopnode_gateway::{Call, Policy, Problem, Routes};
 
 use super::frame::{framed, sections};

@@ -10,10 +10,10 @@ use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
-use shopnode_api::staff::check_is_on;
-use shopnode_api::staff::invitation::{Invitation, PAGE};
-use shopnode_api::staff::outside::way;
-use shopnode_api::staff::sign_in::SignedIn;
+use shopnode_app::staff::identity_provider::provider_link;
+use shopnode_app::staff::invitation::{Invitation, PAGE};
+use shopnode_app::staff::require_enabled;
+use shopnode_app::staff::sign_in::SignedIn;
 use shopnode_auth::passkey::RelyingParty;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
@@ -59,7 +59,7 @@ struct Second {
 impl Second {
     fn of(call: &Call, found: &Invitation, form: Form) -> Result<Self, Problem> {
         let (email, role) = (found.email().to_owned(), found.member.role.clone());
-        let provider = way(call, found.intent())?;
+        let provider = provider_link(call, found.intent())?;
         Ok(Self {
             form,
             email,
@@ -73,7 +73,7 @@ impl Second {
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
-    check_is_on(&call)?;
+    require_enabled(&call)?;
     page(&call, StatusCode::OK, FIRST, &First::default())
 }
 

@@ -7,11 +7,11 @@ use http::Uri;
 use serde_json::json;
 use shop::user::Scope;
 use shop::{Code, Command, email, sms};
-use shopnode_api::may_see_job;
 use shopnode_api_types::Page;
 use shopnode_api_types::email::NotificationView;
 use shopnode_api_types::job::JobView;
 use shopnode_api_types::sms::SmsView;
+use shopnode_app::jobs::may_see_job;
 use shopnode_gateway::{Call, Policy, Problem, Routes};
 
 use super::frame::framed;

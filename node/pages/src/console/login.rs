@@ -7,9 +7,9 @@ use http::{StatusCode, Uri};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use shop::private::Private;
-use shopnode_api::staff::check_is_on;
-use shopnode_api::staff::me::stored;
-use shopnode_api::staff::sign_in::{Typed, device_of, open_session};
+use shopnode_app::staff::account::load_member;
+use shopnode_app::staff::require_enabled;
+use shopnode_app::staff::sign_in::{EnteredCredentials, known_device, open_session};
 use shopnode_auth::Principal;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
@@ -61,9 +61,9 @@ async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
         if !is_again {
             return Ok(lead_on(&next));
         }
-        form = form.with("email", stored(&call).await?.value.personal.reveal().email.as_str());
+        form = form.with("email", load_member(&call).await?.value.personal.reveal().email.as_str());
     }
-    check_is_on(&call)?;
+    require_enabled(&call)?;
     let is_recovery = parameter(&uri, "recovery").is_some();
     let content = Login { is_again, is_recovery, ..Login::of(&call, form.with("next", next)) };
     page(&call, StatusCode::OK, TEMPLATE, &content)
@@ -75,8 +75,8 @@ async fn sign_in(
     form: Form,
 ) -> Result<Response, Problem> {
     let password = Private(form.exact("password").to_owned());
-    let opened = match Typed::read(form.text("email"), &password, form.text("factor")) {
-        Ok(typed) => open_session(&call, address, typed, device_of(&call), form.fingerprint()).await,
+    let opened = match EnteredCredentials::read(form.text("email"), &password, form.text("factor")) {
+        Ok(typed) => open_session(&call, address, typed, known_device(&call), form.fingerprint()).await,
         Err(rejection) => Err(rejection.into()),
     };
     match opened {

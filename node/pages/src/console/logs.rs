@@ -5,7 +5,7 @@ use axum::routing::get;
 use http::Uri;
 use serde_json::json;
 use shop::user::Scope;
-use shopnode_api::telemetry::{logs, traces};
+use shopnode_app::telemetry::{logs, traces};
 use shopnode_gateway::{Call, PathId, Policy, Problem, Routes};
 
 use super::frame::{asked, framed};

@@ -6,8 +6,8 @@ use axum::routing::get;
 use http::Uri;
 use http::header::SET_COOKIE;
 use serde::Serialize;
-use shopnode_api::outside::Returned;
-use shopnode_api::staff::outside::{Arrival, begin, finish};
+use shopnode_app::identity_provider::CallbackParams;
+use shopnode_app::staff::identity_provider::{CallbackResult, handle_callback, start_sign_in};
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
 
 use super::login::lead_on;
@@ -32,7 +32,7 @@ async fn leave(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let (intent, next) = (parameter(&uri, "errand"), parameter(&uri, "next").unwrap_or_default());
-    match begin(&call, address, intent.as_deref(), &next).await {
+    match start_sign_in(&call, address, intent.as_deref(), &next).await {
         Ok((url, cookie)) => {
             let mut response = see_other(&url);
             response.headers_mut().append(SET_COOKIE, cookie);
@@ -47,16 +47,18 @@ async fn come_back(
     Extension(address): Extension<ClientAddress>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let returned = Returned {
+    let returned = CallbackParams {
         state: parameter(&uri, "state"),
         code: parameter(&uri, "code"),
         issuer: parameter(&uri, "iss"),
     };
-    let (mut response, signed_in) = match finish(&call, address, &returned).await {
-        Ok(Arrival::SignedIn { signed_in, next }) => (lead_on(&next), signed_in),
+    let (mut response, signed_in) = match handle_callback(&call, address, &returned).await {
+        Ok(CallbackResult::SignedIn { signed_in, next }) => (lead_on(&next), signed_in),
         // A response with the codes, and not a redirect: nothing shows them again.
-        Ok(Arrival::Joined { signed_in, codes }) => (super::account::show_codes(&call, codes)?, signed_in),
-        Ok(Arrival::Added) => return Ok(see_other(LIST)),
+        Ok(CallbackResult::Joined { signed_in, codes }) => {
+            (super::account::show_codes(&call, codes)?, signed_in)
+        }
+        Ok(CallbackResult::Added) => return Ok(see_other(LIST)),
         Err(problem) => return refused(&call, &problem),
     };
     signed_in.set_cookies(response.headers_mut())?;

@@ -7,11 +7,11 @@ use serde::Serialize;
 use shop::Code;
 use shop::ids::PasskeyId;
 use shop::private::Private;
-use shopnode_api::passkeys::{list, remove, rename};
-use shopnode_api::staff::outside::{Intent, accounts, unlink, way};
-use shopnode_api::staff::passkeys::person;
-use shopnode_api::users::outside::LinkedAccount;
 use shopnode_api_types::passkey::{PasskeyNameInput, PasskeyView};
+use shopnode_app::identity_provider::LinkedAccount;
+use shopnode_app::passkeys::{list, remove, rename};
+use shopnode_app::staff::identity_provider::{Intent, linked_accounts, provider_link, unlink};
+use shopnode_app::staff::passkeys::passkey_owner;
 use shopnode_gateway::{Call, PathId, Policy, Problem, Routes};
 
 use crate::account::{PASSKEY_NAME, Renamed};
@@ -44,12 +44,12 @@ struct List {
 
 impl List {
     async fn of(call: &Call, form: Form) -> Result<Self, Problem> {
-        let person = person(call)?;
-        let provider = way(call, Intent::Add(person.session))?;
+        let person = passkey_owner(call)?;
+        let provider = provider_link(call, Intent::Add(person.session))?;
         Ok(Self {
             form,
             passkeys: list(call, person.owner).await?.value.data,
-            accounts: accounts(call).await?,
+            accounts: linked_accounts(call).await?,
             provider: provider.map(|(name, href)| ProviderLink { name, href }),
         })
     }
@@ -60,7 +60,7 @@ async fn show(call: Call) -> Result<Response, Problem> {
 }
 
 async fn show_one(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response, Problem> {
-    let passkeys = list(&call, person(&call)?.owner).await?.value.data;
+    let passkeys = list(&call, passkey_owner(&call)?.owner).await?.value.data;
     let found = passkeys.into_iter().find(|passkey| passkey.id == id);
     let missing = || Problem::new(Code::NotFound, "passkey not found");
     let name = found.ok_or_else(missing)?.name.into_inner();
@@ -70,7 +70,7 @@ async fn show_one(call: Call, PathId(id): PathId<PasskeyId>) -> Result<Response,
 
 async fn save_one(call: Call, PathId(id): PathId<PasskeyId>, form: Form) -> Result<Response, Problem> {
     let input = PasskeyNameInput { name: Private(form.text(PASSKEY_NAME).to_owned()) };
-    match rename(&call, person(&call)?.owner, id, &input, form.fingerprint()).await {
+    match rename(&call, passkey_owner(&call)?.owner, id, &input, form.fingerprint()).await {
         Ok(_) => Ok(see_other(LIST)),
         Err(problem) => {
             let problem = problem.renamed("/name", &format!("/{PASSKEY_NAME}"));
@@ -81,7 +81,7 @@ async fn save_one(call: Call, PathId(id): PathId<PasskeyId>, form: Form) -> Resu
 }
 
 async fn remove_one(call: Call, PathId(id): PathId<PasskeyId>, _: Form) -> Result<Response, Problem> {
-    let removed = remove(&call, person(&call)?.owner, id).await.map(drop);
+    let removed = remove(&call, passkey_owner(&call)?.owner, id).await.map(drop);
     removed_page(&call, removed).await
 }
 

@@ -12,7 +12,7 @@ use shop::staff::{InviteMember, OWNER, Personal};
 use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
 use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, Outcome};
-use shopnode_api::staff::invitation::Secret;
+use shopnode_app::staff::invitation::Secret;
 use shopnode_auth::{ApiKeySecret, new_signing_key};
 use shopnode_base::clock::random;
 use shopnode_base::secrets::SealKey;

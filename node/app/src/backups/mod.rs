@@ -1,0 +1,85 @@
+//! Creates, lists and verifies this node's backups. A backup is specified by name, never by path.
+
+mod run;
+
+use shop::job::{CreateJob, JobKind};
+use shop::{Code, Rejection};
+use shopnode_api_types::backup::{BackupManifest, BackupView, BackupsQuery};
+use shopnode_api_types::{Cursor, Page};
+use shopnode_backup::{BackupError, Name, StoredBackup};
+use shopnode_gateway::{Call, Problem};
+
+use crate::jobs::{StartedJob, start_job};
+
+/// Returns a page of this node's backups, newest first.
+///
+/// # Errors
+/// `invalid_parameter` for the cursor, and when the backups cannot be read.
+pub async fn list_backups(call: &Call, query: &BackupsQuery) -> Result<Page<BackupView>, Problem> {
+    let before: Option<String> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let bad = |_| Rejection::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
+    let before: Option<Name> = before.map(|name| name.parse()).transpose().map_err(bad)?;
+    let limit = query.limit.unwrap_or_default().get();
+    let (keeper, node) = (call.app.backups.clone(), call.app.node);
+    let listed = tokio::task::spawn_blocking(move || match keeper.open_store() {
+        Err(BackupError::NotConfigured(_)) => Ok(Vec::new()),
+        shelf => shelf?.list(before.as_ref(), limit + 1),
+    });
+    let mut found =
+        listed.await.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
+    let more = found.len() > limit;
+    found.truncate(limit);
+    let next_cursor = found.last().filter(|_| more).map(|last| Cursor::at(&last.name.to_string()));
+    let data = found.into_iter().map(|shelved| view(node, shelved)).collect();
+    Ok(Page { data, next_cursor })
+}
+
+fn view(node: u64, shelved: StoredBackup) -> BackupView {
+    let manifest = shelved.manifest.map(|manifest| BackupManifest {
+        cluster: manifest.cluster,
+        cluster_id: manifest.cluster_id,
+        index: manifest.index,
+        records: manifest.records,
+        digest: manifest.digest,
+        created_at: manifest.created_at,
+        shopnode: manifest.shopnode,
+    });
+    BackupView { name: shelved.name.to_string(), node, bytes: shelved.bytes, manifest }
+}
+
+/// Starts a job that creates a backup.
+///
+/// # Errors
+/// `backup_not_configured`, `backup_unusable`, and as [`Call::execute`].
+pub async fn start_backup(call: &Call, fingerprint: [u8; 32]) -> Result<StartedJob, Problem> {
+    // Runs in a separate task, so that a failure is recorded even if the client disconnects.
+    let checked = tokio::spawn(run::check(call.app.clone())).await;
+    checked.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
+    start(call, fingerprint, JobKind::Backup, run::Work::Create).await
+}
+
+/// Starts a job that verifies a backup.
+///
+/// # Errors
+/// When the backup cannot be found, and as [`Call::execute`].
+pub async fn start_verification(
+    call: &Call,
+    name: Name,
+    fingerprint: [u8; 32],
+) -> Result<StartedJob, Problem> {
+    let (keeper, wanted) = (call.app.backups.clone(), name.clone());
+    let found = tokio::task::spawn_blocking(move || keeper.open_store()?.find(&wanted)).await;
+    found.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
+    start(call, fingerprint, JobKind::BackupVerification, run::Work::Verify(name)).await
+}
+
+async fn start(
+    call: &Call,
+    fingerprint: [u8; 32],
+    kind: JobKind,
+    work: run::Work,
+) -> Result<StartedJob, Problem> {
+    let place = call.app.jobs.begin_backup().await?;
+    let command = CreateJob { kind, node: call.app.node, dry_run: false, total: 0 };
+    start_job(call, place, fingerprint, command, |job| run::run(job, work)).await
+}

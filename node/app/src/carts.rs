@@ -1,0 +1,211 @@
+//! Carts. A guest accesses a cart with its token. Clients and signed-in customers access their own carts.
+//!
+//! A function that changes a cart honours the `If-Match` header of the request.
+
+use shop::actor::Caller;
+use shop::cart::{self, Cart, RemoveItem, queries};
+use shop::ids::{CartId, CartItemId};
+use shop::order::Wanted;
+use shop::private::Private;
+use shop::{Code, Halt, Outcome};
+use shopnode_api_types::cart::{CartInput, CartPatch, CartView, ItemPatch, add_item};
+use shopnode_api_types::order::{LineInput, PlaceCartInput};
+use shopnode_api_types::pricing::{CartQuery, QuoteView};
+use shopnode_auth::CART_TOKEN;
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, optional_revision, unexpected};
+use storage::View;
+
+use super::orders::placing;
+use crate::pricing::quotes::quote;
+use crate::pricing::tax_services::apply_tax_services;
+
+fn cart_not_found() -> Problem {
+    Problem::new(
+        Code::NotFound,
+        "cart not found, or not accessible with these credentials (guests must send the `cart_token` in the Shopnode-Cart-Token header)",
+    )
+}
+
+/// Returns the caller of a request about a cart. Staff without a client use guests' carts, with the carts' tokens.
+async fn caller(call: &Call, id: CartId) -> Result<Caller, Problem> {
+    if let Some(client) = call.principal.client() {
+        return Ok(Caller::Shopper(Some(client)));
+    }
+    let token = call.headers.get(CART_TOKEN).and_then(|value| value.to_str().ok());
+    let opened = token.is_some_and(|token| call.app.keys.guests.opens_cart(id, token));
+    if opened || is_own(call, id).await? { Ok(Caller::Shopper(None)) } else { Err(cart_not_found()) }
+}
+
+/// Returns whether the signed-in customer created the cart.
+async fn is_own(call: &Call, id: CartId) -> Result<bool, Problem> {
+    let Some(customer) = call.principal.customer() else { return Ok(false) };
+    Ok(call.read_records(|view| Ok(queries::customer(view, id)?)).await?.value == Some(customer))
+}
+
+/// The result of a command, and the cart after it.
+pub struct ChangedCart {
+    pub done: CommandResult,
+    pub view: CartView,
+}
+
+/// Creates a cart. A caller that is not a client also gets the cart's token.
+///
+/// # Errors
+/// `invalid_value`, and as [`Call::execute`].
+pub async fn create_cart(
+    call: &Call,
+    input: CartInput,
+    fingerprint: [u8; 32],
+) -> Result<ChangedCart, Problem> {
+    let command = input.command(call.principal.client())?;
+    let done = call.execute(command, fingerprint).await?;
+    let ChangedCart { done, mut view } = changed_cart(call, done).await?;
+    if call.principal.client().is_none() {
+        view.cart_token = Some(Private(call.app.keys.guests.for_cart(view.id)));
+    }
+    Ok(ChangedCart { done, view })
+}
+
+/// Returns a cart with current prices.
+///
+/// # Errors
+/// `not_found`, `invalid_parameter`, and as [`Call::read`].
+pub async fn find_cart(call: &Call, id: CartId, query: CartQuery) -> Result<ReadResult<CartView>, Problem> {
+    let asking = call.clone();
+    let caller = caller(call, id).await?;
+    let seen = call.read(move |view| {
+        let cart =
+            queries::get(view, id)?.filter(|cart| caller.may_touch(cart.owner)).ok_or_else(cart_not_found)?;
+        priced(&asking, view, id, &cart, query)
+    });
+    seen.await
+}
+
+/// Replaces the items of a cart.
+///
+/// # Errors
+/// `not_found`, `precondition_failed`, and as [`Call::execute`].
+pub async fn replace_items(
+    call: &Call,
+    id: CartId,
+    input: CartPatch,
+    fingerprint: [u8; 32],
+) -> Result<ChangedCart, Problem> {
+    let caller = caller(call, id).await?;
+    let expected = optional_revision(&call.headers)?;
+    let command = input.command(id, caller, None)?;
+    let done =
+        call.carry_out_if(expected, command, fingerprint, |command, revision| command.revision = revision);
+    changed_cart(call, done.await?).await
+}
+
+/// Adds units of a SKU to a cart.
+///
+/// # Errors
+/// `not_found`, `precondition_failed`, and as [`Call::execute`].
+pub async fn add_to_cart(
+    call: &Call,
+    id: CartId,
+    input: LineInput,
+    fingerprint: [u8; 32],
+) -> Result<ChangedCart, Problem> {
+    let caller = caller(call, id).await?;
+    let expected = optional_revision(&call.headers)?;
+    let command = add_item(input, id, caller, None)?;
+    let done =
+        call.carry_out_if(expected, command, fingerprint, |command, revision| command.revision = revision);
+    changed_cart(call, done.await?).await
+}
+
+/// Updates the quantity of a cart item.
+///
+/// # Errors
+/// `not_found`, `precondition_failed`, and as [`Call::execute`].
+pub async fn update_item(
+    call: &Call,
+    id: CartId,
+    item: CartItemId,
+    input: ItemPatch,
+    fingerprint: [u8; 32],
+) -> Result<ChangedCart, Problem> {
+    let caller = caller(call, id).await?;
+    let expected = optional_revision(&call.headers)?;
+    let command = input.command(id, item, caller, None);
+    let done =
+        call.carry_out_if(expected, command, fingerprint, |command, revision| command.revision = revision);
+    changed_cart(call, done.await?).await
+}
+
+/// Removes an item from a cart.
+///
+/// # Errors
+/// `not_found`, `precondition_failed`, and as [`Call::execute`].
+pub async fn remove_item(call: &Call, cart: CartId, item: CartItemId) -> Result<ChangedCart, Problem> {
+    let caller = caller(call, cart).await?;
+    let expected = optional_revision(&call.headers)?;
+    let command = RemoveItem { cart, caller, revision: None, item };
+    let done =
+        call.carry_out_if(expected, command, call.no_body(), |command, revision| command.revision = revision);
+    changed_cart(call, done.await?).await
+}
+
+/// Places an order for the items in a cart, after calling the tax services that it needs.
+///
+/// # Errors
+/// `not_found`, `precondition_failed`, and as [`Call::execute`].
+pub async fn place_cart(
+    call: &Call,
+    id: CartId,
+    input: PlaceCartInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    caller(call, id).await?;
+    let expected = optional_revision(&call.headers)?;
+    let mut command = input.command(id, None, placing(call))?;
+    apply_tax_services(call, &mut command).await?;
+    let done = call.carry_out_if(expected, command, fingerprint, |command, expected| {
+        if let Wanted::Cart { revision, .. } = &mut command.wanted {
+            *revision = expected;
+        }
+    });
+    done.await
+}
+
+/// Returns the cart as the command left it, with current prices.
+async fn changed_cart(call: &Call, done: CommandResult) -> Result<ChangedCart, Problem> {
+    let (id, cart): (CartId, Cart) = match &done.outcome {
+        Outcome::Cart(cart::Outcome::Cart(id, cart)) => (*id, cart.clone()),
+        other => return Err(unexpected(other)),
+    };
+    let asking = call.clone();
+    let seen =
+        call.read_after(done.index, move |view| priced(&asking, view, id, &cart, CartQuery::default()));
+    Ok(ChangedCart { view: seen.await?.value, done })
+}
+
+/// Prices a cart as an order of its sellable items would be. No external service is called.
+fn priced(
+    call: &Call,
+    view: &View<'_>,
+    id: CartId,
+    cart: &Cart,
+    query: CartQuery,
+) -> Result<CartView, Problem> {
+    let mut shown = CartView::of(id, cart, &queries::offers(view, id, cart)?, call.app.clock.now());
+    let lines = shown.sellable();
+    if lines.is_empty() {
+        return Ok(shown);
+    }
+    let order = query.input(cart.currency, lines).order(placing(call));
+    let order = order.map_err(|wrong| Problem::new(Code::InvalidParameter, wrong.detail))?;
+    match quote(call, view, &order) {
+        Err(Halt::Rejected(too_large)) if too_large.code == Code::InvalidValue => shown.show(None),
+        priced => {
+            let mut priced = priced?;
+            // Placing the order asks the provider.
+            priced.obstacles.retain(|obstacle| obstacle.code != Code::TaxUnavailable);
+            shown.show(Some(QuoteView::of(priced, cart.currency)));
+        }
+    }
+    Ok(shown)
+}

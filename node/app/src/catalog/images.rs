@@ -1,0 +1,77 @@
+//! Stores uploaded images, and checks that the images of a product exist.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use bytes::Bytes;
+use shop::catalog::{Content, ImageType, image_url};
+use shop::rejection::At;
+use shop::{Code, Rejection};
+use shopnode_api_types::catalog::ImageView;
+use shopnode_api_types::item;
+use shopnode_base::unavailable::Unavailable;
+use shopnode_gateway::{Call, Problem};
+use shopnode_images::accept;
+use storage::BlobHash;
+use tokio::sync::SemaphorePermit;
+use tokio::task::spawn_blocking;
+
+/// How long an upload waits for a free slot. Uploads are held in memory.
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Waits until this node may hold one more upload in memory.
+///
+/// # Errors
+/// `overloaded`.
+pub async fn upload_permit(call: &Call) -> Result<SemaphorePermit<'_>, Problem> {
+    let permit = tokio::time::timeout(PERMIT_TIMEOUT, call.app.uploads.acquire()).await;
+    // The semaphore is never closed.
+    let permit = permit.ok().and_then(Result::ok);
+    permit.ok_or_else(|| Problem::new(Code::Overloaded, "too many concurrent image uploads").retry_after(1))
+}
+
+/// Checks an uploaded image, strips its metadata, and stores it on a majority of the nodes. The caller holds an
+/// [`upload_permit`].
+///
+/// # Errors
+/// `disk_full`, `invalid_value`, and `no_quorum`.
+pub async fn store_image(call: &Call, uploaded: Bytes, format: ImageType) -> Result<ImageView, Problem> {
+    // An image is not a command, so the log does not reject it when a disk is full.
+    if call.app.health.refuses_data() {
+        return Err(Unavailable::DiskFull.into());
+    }
+    let (sent, length) = (uploaded.clone(), uploaded.len() as u64);
+    let accepted = spawn_blocking(move || accept(uploaded)).await;
+    let bytes = accepted
+        .map_err(|_| Problem::new(Code::Internal, "the image could not be read"))?
+        .map_err(|why| Problem::new(Code::InvalidValue, why))?;
+    let is_as_sent = bytes == sent;
+    let shown = call.app.images.keep(bytes).await?;
+    // A client may make the address of its file itself, or compare the hash.
+    let hash = if is_as_sent { shown } else { call.app.images.keep(sent).await? };
+    Ok(ImageView { url: image_url(shown), ..ImageView::of(hash, format, length) })
+}
+
+/// Makes sure that a majority of the voters stores each image of this shop that a product names.
+///
+/// # Errors
+/// `invalid_value` with the position of each missing image; `no_quorum`.
+pub(crate) async fn confirm_images(call: &Call, content: &Content) -> Result<(), Problem> {
+    let named: Vec<(usize, BlobHash)> = content.own_images().collect();
+    if named.is_empty() {
+        return Ok(());
+    }
+    let hashes: BTreeSet<BlobHash> = named.iter().map(|(_, hash)| *hash).collect();
+    let missing = call.app.images.confirm(hashes.into_iter().collect()).await?;
+    let errors = named.iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| image_not_found(*at));
+    match Rejection::of_all(Code::InvalidValue, "an image does not exist", errors.collect()) {
+        Some(rejection) => Err(rejection.into()),
+        None => Ok(()),
+    }
+}
+
+/// Returns the error for a product that names a missing image.
+pub(crate) fn image_not_found(at: usize) -> At {
+    let detail = "image not found: upload it first".to_owned();
+    At { pointer: item("/images", at), code: Code::InvalidValue, detail }
+}

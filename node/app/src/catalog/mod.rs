@@ -1,0 +1,4 @@
+//! Products and their images.
+
+pub mod images;
+pub mod products;

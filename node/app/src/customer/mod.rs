@@ -1,0 +1,117 @@
+//! Customers: creating and erasing them, and what a signed-in customer does with the account.
+
+pub mod account;
+pub mod addresses;
+pub mod apps;
+pub mod email;
+pub mod export;
+pub mod identity_provider;
+pub mod orders;
+pub mod passkeys;
+pub mod sessions;
+pub mod sign_in;
+
+use shop::Code;
+use shop::ids::{ClientId, CustomerId, SessionId};
+use shop::user::{Customer, EraseCustomer, Outcome, Personal, customer};
+use shopnode_api_types::user::{CustomerInput, CustomerView};
+use shopnode_auth::Principal;
+use shopnode_gateway::{Call, ClientAddress, CommandResult, Problem, unexpected};
+
+/// The number of commands that one request sends at most. Each erases up to 100 orders.
+const ERASE_STEPS: usize = 64;
+
+pub fn customer_not_found() -> Problem {
+    Problem::new(Code::NotFound, "customer not found, or not accessible with these credentials")
+}
+
+/// Erases a customer and the customer's orders, a bounded number at a time. `client` limits it to that client's
+/// customers. If it stops half-way, the client can repeat the request.
+pub async fn erase_customer(
+    call: &Call,
+    id: CustomerId,
+    client: Option<ClientId>,
+) -> Result<CommandResult, Problem> {
+    let command = |orders_after| EraseCustomer { id, client, orders_after };
+    let first = call.execute(command(None), call.no_body()).await?;
+    let mut outcome = first.outcome.clone();
+    for _ in 0..ERASE_STEPS {
+        match outcome {
+            shop::Outcome::User(Outcome::Erased { next: Some(next) }) => {
+                outcome = call.carry_on(command(Some(next))).await?.outcome;
+            }
+            _ => return Ok(first),
+        }
+    }
+    let detail = "the customer has too many orders to erase in one request: retry with a new idempotency key to erase the rest";
+    Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1))
+}
+
+/// Creates a customer of the calling client, or of no client for a shopper.
+///
+/// # Errors
+/// `invalid_value`, `already_exists`, `rate_limited`, and as [`Call::execute`].
+pub async fn create_customer(
+    call: &Call,
+    address: ClientAddress,
+    input: CustomerInput,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, CustomerView), Problem> {
+    let command = input.command(call.principal.client())?;
+    let personal = Some(command.personal.clone());
+    let done = call.execute(command, fingerprint).await.map_err(|refused| {
+        // A guest learns that a customer has this address, so it counts like failed credentials.
+        let is_guess = refused.code() == Code::AlreadyExists && call.principal.client().is_none();
+        let too_many = is_guess.then(|| call.app.rate_limits.charge_failure(address).err()).flatten();
+        too_many.unwrap_or(refused)
+    })?;
+    match &done.outcome {
+        // The state stores outcomes, and must not store personal data with them. The response therefore takes it from the
+        // request.
+        shop::Outcome::User(Outcome::Customer { id, revision }) => {
+            let customer = shop::user::Customer {
+                owner: call.principal.client(),
+                created_at: done.at,
+                updated_at: done.at,
+                erased_at: None,
+                revision: *revision,
+                personal,
+            };
+            let view = CustomerView::of(*id, &customer);
+            Ok((done, view))
+        }
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Returns the customer of the request, who is signed in here or in an app.
+///
+/// # Errors
+/// `internal` on a route that admits other callers.
+pub fn current_customer(call: &Call) -> Result<CustomerId, Problem> {
+    let missing = || Problem::new(Code::Internal, "the route's policy admits callers that are not customers");
+    call.principal.customer().ok_or_else(missing)
+}
+
+/// Returns the customer and the session of the request.
+///
+/// # Errors
+/// `internal` on a route that admits other callers.
+pub fn current_session(call: &Call) -> Result<(CustomerId, SessionId), Problem> {
+    match call.principal {
+        Principal::Customer { id, session } => Ok((id, session)),
+        _ => Err(Problem::new(Code::Internal, "the route's policy admits callers that are not customers")),
+    }
+}
+
+/// Returns the customer's record and personal data.
+///
+/// # Errors
+/// `not_found` after the customer was erased, and as [`Call::read`].
+pub async fn load_customer(call: &Call, id: CustomerId) -> Result<(Customer, Personal), Problem> {
+    let current =
+        call.read(move |view| customer(view, id, None)?.ok_or_else(customer_not_found)).await?.value;
+    let personal =
+        current.personal.as_ref().map(|personal| personal.reveal().clone()).ok_or_else(customer_not_found)?;
+    Ok((current, personal))
+}

@@ -1,0 +1,74 @@
+//! A signed-in customer's orders, and claiming orders that were placed as a guest.
+
+use shop::Code;
+use shop::ids::OrderId;
+use shop::order::queries::{OwnedKey, list_of_owner};
+use shop::order::{ClaimOrder, MAX_CLAIMED, unclaimed};
+use shop::user::customer;
+use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, OrderView, UnclaimedOrderView};
+use shopnode_api_types::{Cursor, Page, Sort};
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
+
+use super::{current_customer, customer_not_found};
+
+/// Returns a page of the customer's own orders.
+///
+/// # Errors
+/// `invalid_parameter` for a cursor of another list, and as [`Call::read`].
+pub async fn own_orders(call: &Call, query: &MyOrdersQuery) -> Result<ReadResult<Page<OrderView>>, Problem> {
+    let id = current_customer(call)?;
+    let newest_first = query.sort.unwrap_or_default() == Sort::NewestFirst;
+    let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = query.limit.unwrap_or_default().get();
+    if after.is_some_and(|(owner, customer, _)| (owner, customer) != (None, Some(id))) {
+        return Err(Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list"));
+    }
+    let seen = call.read(move |view| {
+        let found = list_of_owner(view, None, Some(id), newest_first, after, limit)?;
+        Ok(Page::of(found, |(id, order)| OrderView::of(id, &order)))
+    });
+    seen.await
+}
+
+/// Assigns a guest's order to the customer.
+///
+/// # Errors
+/// `not_found` if the token is wrong and the order has another email address, and as [`Call::submit`].
+pub async fn claim(call: &Call, order: OrderId, token: Option<&str>) -> Result<CommandResult, Problem> {
+    let customer = current_customer(call)?;
+    let has_token = token.is_some_and(|token| call.app.keys.guests.opens_order(order, token));
+    call.execute(ClaimOrder { order, customer, has_token }, call.no_body()).await
+}
+
+/// Returns a page of the orders that were placed as a guest with the customer's email address, newest first.
+///
+/// # Errors
+/// As [`Call::read`].
+pub async fn unclaimed_orders(
+    call: &Call,
+    after: Option<OrderId>,
+    limit: usize,
+) -> Result<ReadResult<Page<UnclaimedOrderView>>, Problem> {
+    let id = current_customer(call)?;
+    let seen = call.read(move |view| {
+        let customer = customer(view, id, None)?.ok_or_else(customer_not_found)?;
+        let email = &customer.personal.as_ref().ok_or_else(customer_not_found)?.reveal().email;
+        Ok(Page::of(unclaimed(view, email, after, limit)?, |(id, order)| UnclaimedOrderView::of(id, &order)))
+    });
+    seen.await
+}
+
+/// Assigns orders that were placed as a guest with the customer's email address to the customer.
+///
+/// # Errors
+/// `not_found` if no such order has the postal code, `rate_limited` after too many tries, and as [`Call::submit`].
+pub async fn claim_by_postal_code(
+    call: &Call,
+    input: ClaimInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let customer = current_customer(call)?;
+    call.app.rate_limits.charge_claim(customer)?;
+    let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
+    call.execute(input.command(customer, &unclaimed)?, fingerprint).await
+}

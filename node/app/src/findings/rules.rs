@@ -1,0 +1,250 @@
+//! The health rules. Each is a function of plain values, so tests can check both sides of its threshold.
+
+mod payments;
+
+use shop::Timestamp;
+use shop::cluster::Standing;
+use shop::settings::Settings;
+use shopnode_base::disk_space::Room;
+use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
+use shopnode_cluster::view::{ClocksView, ClusterView, NodeRole, NodeState, NodeView};
+use shopnode_telemetry::metrics::Backlog;
+
+use super::FindingView;
+use crate::upgrade::Plan;
+
+const MINUTE_MS: u64 = 60_000;
+const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
+/// A certificate that expires sooner than this is reported. Nodes renew theirs 15 days before expiry.
+const CERTIFICATE_LEFT_MS: u64 = 7 * DAY_MS;
+/// Allows for nightly backups with one missed run.
+const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
+/// A message that is overdue by more than this counts as stuck.
+const DUE_MS: u64 = 10 * MINUTE_MS;
+/// More failures than this in a day suggest a problem other than a few invalid addresses.
+pub const MAX_FAILED: usize = 10;
+/// As in the alert `PaymentsWait`.
+const MAX_PAYMENTS_DUE: u64 = 100;
+const MAX_GROUP_LAG: u64 = 10_000;
+
+/// Pending and failed work, read from the state.
+#[derive(Debug, Default)]
+pub struct Work {
+    pub backlog: Backlog,
+    pub mails: Messages,
+    pub texts: Messages,
+    pub backups: Backups,
+    pub settings: Settings,
+}
+
+/// Messages of one kind.
+#[derive(Debug, Default)]
+pub struct Messages {
+    /// When the first message in the queue was or is due.
+    pub due: Option<Timestamp>,
+    /// When the newest failed messages failed: at most one more than [`MAX_FAILED`].
+    pub failed: Vec<Timestamp>,
+}
+
+#[derive(Debug, Default)]
+pub struct Backups {
+    /// When the last backup was completed. Without one, when the shop was founded.
+    pub last: Option<Timestamp>,
+    /// The newest backup that failed since.
+    pub failed: Option<FailedBackup>,
+}
+
+#[derive(Debug)]
+pub struct FailedBackup {
+    pub node: u64,
+    pub at: Option<Timestamp>,
+    pub why: String,
+}
+
+/// Applies all rules.
+pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Timestamp) -> Vec<FindingView> {
+    // A removed node may still be on its way out of the Raft group.
+    let nodes = || cluster.nodes.iter().filter(|node| node.standing != Standing::Removed);
+    let mut findings = Vec::new();
+    findings.extend(nodes().filter_map(unreachable));
+    findings.extend(nodes().filter_map(not_ready));
+    findings.extend(voter_missing(cluster));
+    findings.extend(nodes().filter_map(|node| digest_differs(node, cluster)));
+    findings.extend(clocks_apart(clocks));
+    findings.extend(nodes().filter_map(disk_low));
+    findings.extend(nodes().flat_map(|node| certificates_end(node, now)));
+    findings.extend(backup_failed(&work.backups));
+    findings.extend(backup_old(&work.backups, now));
+    findings.extend(work_waits(&work.backlog));
+    findings.extend(
+        work.backlog.payment_warnings.iter().map(|(number, warning)| payments::at_risk(*number, warning)),
+    );
+    findings.extend(payments::pay_later_open(&work.settings, cluster.active_version));
+    findings.extend(messages(&work.mails, ["mail_waits", "mail_failed"], "notification", now));
+    findings.extend(messages(&work.texts, ["sms_waits", "sms_failed"], "sms", now));
+    findings.extend(upgrade(cluster));
+    findings
+}
+
+pub fn finding(code: &str, node: Option<u64>, cause: String, command: impl Into<String>) -> FindingView {
+    FindingView { code: code.to_owned(), node, subject: None, cause, since: None, command: command.into() }
+}
+
+/// Returns the command that shows what a node's log has about `word`.
+pub fn in_log(word: &str) -> String {
+    format!("journalctl -u shopnode -n 20 -g {word}")
+}
+
+fn unreachable(node: &NodeView) -> Option<FindingView> {
+    let is_silent = matches!(node.state, NodeState::Down | NodeState::Suspect);
+    let kind = if node.role == NodeRole::Voter { "voter" } else { "node" };
+    let cause = format!("{kind} {} is not responding", node.id);
+    is_silent.then(|| finding("node_unreachable", Some(node.id), cause, "systemctl start shopnode"))
+}
+
+fn not_ready(node: &NodeView) -> Option<FindingView> {
+    let command = match node.standing {
+        Standing::Draining => format!("shopctl node undrain {}", node.id),
+        _ => "journalctl -u shopnode -n 20".to_owned(),
+    };
+    let cause = node.unready.join("; ");
+    (!node.unready.is_empty()).then(|| finding("node_not_ready", Some(node.id), cause, command))
+}
+
+/// Two voters need each other, so they are worse than one. Three tolerate the loss of one.
+fn voter_missing(cluster: &ClusterView) -> Option<FindingView> {
+    let voters = cluster.nodes.iter().filter(|node| node.role == NodeRole::Voter).count();
+    let cause = "the cluster has only 2 voters: if either fails, the shop cannot accept orders".to_owned();
+    (voters == 2).then(|| finding("voter_missing", None, cause, "shopctl token create"))
+}
+
+/// Finds a node that at least as many nodes contradict as agree with it.
+fn digest_differs(node: &NodeView, cluster: &ClusterView) -> Option<FindingView> {
+    let own = node.digest.as_ref()?;
+    let digests = cluster.nodes.iter().filter_map(|node| node.digest.as_ref());
+    let (same, other): (Vec<_>, Vec<_>) =
+        digests.filter(|digest| digest.index == own.index).partition(|digest| digest.value == own.value);
+    let cause = format!(
+        "the data of node {} differs from that of {} nodes at index {}",
+        node.id,
+        other.len(),
+        own.index
+    );
+    let command = "systemctl stop shopnode && runuser -u shopnode -- shopnode rejoin --data /var/lib/shopnode && \
+                   systemctl start shopnode";
+    (other.len() >= same.len()).then(|| finding("digests_differ", Some(node.id), cause, command))
+}
+
+/// Compares each clock with the median. With only two clocks, either may be wrong.
+fn clocks_apart(clocks: &ClocksView) -> Vec<FindingView> {
+    let mut ahead: Vec<i64> = clocks.clocks.iter().filter_map(|clock| clock.ahead_ms).collect();
+    ahead.sort_unstable();
+    let Some(middle) = ahead.get(ahead.len() / 2) else { return Vec::new() };
+    let apart = clocks.clocks.iter().filter_map(|clock| {
+        let apart_ms = clock.ahead_ms?.abs_diff(*middle);
+        let cause =
+            format!("the clock of node {} differs from the others by {} s", clock.node, apart_ms / 1_000);
+        let command = "timedatectl set-ntp true && systemctl restart shopnode";
+        (apart_ms > MAX_OFFSET_MS).then(|| finding("clocks_apart", Some(clock.node), cause, command))
+    });
+    apart.collect()
+}
+
+fn disk_low(node: &NodeView) -> Option<FindingView> {
+    let disk = node.disk.filter(|disk| disk.room != Room::Enough)?;
+    let refuses = if disk.refuses { ", and the shop is rejecting orders" } else { "" };
+    let cause =
+        format!("only {} MiB of disk space is free on node {}{refuses}", disk.free_bytes >> 20, node.id);
+    // Compaction itself needs free space.
+    let command = match disk.room {
+        Room::Short => "du -xh / | sort -h | tail -n 20".to_owned(),
+        _ => format!("shopctl node compact {}", node.id),
+    };
+    Some(finding("disk_low", Some(node.id), cause, command))
+}
+
+fn certificates_end(node: &NodeView, now: Timestamp) -> Vec<FindingView> {
+    let certificates = [
+        ("https", "clients", node.certificates.https),
+        ("cluster", "the other nodes", node.certificates.cluster),
+    ];
+    let ending = certificates.into_iter().filter_map(|(subject, readers, expires)| {
+        let expires = expires.filter(|expires| expires.since(now) < CERTIFICATE_LEFT_MS)?;
+        let cause = format!("the certificate of node {} for {readers} expires at {expires}", node.id);
+        let found = finding("certificate_ends", Some(node.id), cause, in_log("certificate"));
+        Some(FindingView { subject: Some(subject.to_owned()), ..found })
+    });
+    ending.collect()
+}
+
+fn backup_failed(backups: &Backups) -> Option<FindingView> {
+    let failed = backups.failed.as_ref()?;
+    let cause = format!("the last backup failed: {}", failed.why);
+    let found = finding("backup_failed", Some(failed.node), cause, "shopctl backup create");
+    Some(FindingView { since: failed.at, ..found })
+}
+
+fn backup_old(backups: &Backups, now: Timestamp) -> Option<FindingView> {
+    let last = backups.last.filter(|last| now.since(*last) > BACKUP_AGE_MS)?;
+    let cause = format!("no backup has completed in {} days", now.since(last) / DAY_MS);
+    let found = finding("backup_old", None, cause, "shopctl backup create");
+    Some(FindingView { since: Some(last), ..found })
+}
+
+fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
+    let (due, refunds) = (backlog.payments_due, backlog.refunds_failed);
+    let payments = (due > MAX_PAYMENTS_DUE).then(|| {
+        finding(
+            "payments_wait",
+            None,
+            format!("{due} orders are waiting for the card processor"),
+            in_log("payment"),
+        )
+    });
+    let refunds = (refunds > 0).then(|| {
+        let cause = format!("refunds have failed for {refunds} orders");
+        finding("refund_failed", None, cause, "shopctl order list --refund-failed")
+    });
+    let to_send = (backlog.refunds_to_send > 0).then(|| {
+        let cause =
+            format!("orders with a refund that staff must send manually: {}", backlog.refunds_to_send);
+        finding("refund_to_send", None, cause, "shopctl order list --refund-to-send")
+    });
+    let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MAX_GROUP_LAG).map(|(group, lag)| {
+        let cause = format!("the consumer group {group} is {lag} events behind");
+        let found = finding("group_behind", None, cause, format!("shopctl group get {group}"));
+        FindingView { subject: Some(group.to_string()), ..found }
+    });
+    payments.into_iter().chain(refunds).chain(to_send).chain(groups).collect()
+}
+
+/// Finds messages that are not sent, and many that have failed. `noun` is that of `shopctl`.
+fn messages(messages: &Messages, [waits, failed]: [&str; 2], noun: &str, now: Timestamp) -> Vec<FindingView> {
+    let waiting = messages.due.filter(|due| now.since(*due) > DUE_MS).map(|due| {
+        let cause = "messages are overdue and have not been sent".to_owned();
+        FindingView { since: Some(due), ..finding(waits, None, cause, in_log(noun)) }
+    });
+    let of_today = || messages.failed.iter().filter(|at| now.since(**at) < DAY_MS);
+    let failing = (of_today().count() > MAX_FAILED).then(|| {
+        let cause = format!("more than {MAX_FAILED} messages have failed in the last 24 hours");
+        let found = finding(failed, None, cause, format!("shopctl {noun} list --status failed"));
+        FindingView { since: of_today().min().copied(), ..found }
+    });
+    waiting.into_iter().chain(failing).collect()
+}
+
+fn upgrade(cluster: &ClusterView) -> Vec<FindingView> {
+    let (plan, active) = (Plan::of(cluster), cluster.active_version);
+    let old = plan.old.iter().map(|id| {
+        let cause = format!("node {id} runs an older release than other nodes");
+        finding("node_older", Some(*id), cause, format!("shopctl upgrade node {id}"))
+    });
+    let raise = plan.target(active).ok().filter(|target| *target > active).map(|target| {
+        let cause = format!("the active version is {active}, but every node supports {target}");
+        finding("active_version_behind", None, cause, "shopctl upgrade finalize")
+    });
+    old.chain(raise).collect()
+}
+
+#[cfg(test)]
+mod tests;

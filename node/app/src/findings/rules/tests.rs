@@ -1,0 +1,207 @@
+use std::collections::BTreeMap;
+
+use shop::cluster::Standing;
+use shop::{Timestamp, VersionRange};
+use shopnode_base::disk_space::{DiskSpace, Room};
+use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
+use shopnode_cluster::peers::CertificateExpiry;
+use shopnode_cluster::view::{ClockView, ClocksView, ClusterView, DigestView, NodeRole, NodeState, NodeView};
+use shopnode_telemetry::metrics::Backlog;
+
+use super::{
+    BACKUP_AGE_MS, Backups, CERTIFICATE_LEFT_MS, DAY_MS, DUE_MS, FailedBackup, MAX_FAILED, MAX_GROUP_LAG,
+    MAX_PAYMENTS_DUE, Messages, Work, apply, backup_failed, backup_old, certificates_end, clocks_apart,
+    digest_differs, disk_low, messages, not_ready, unreachable, upgrade, voter_missing, work_waits,
+};
+use crate::findings::FindingView;
+
+const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);
+
+fn node(id: u64) -> NodeView {
+    NodeView {
+        id,
+        name: String::new(),
+        role: NodeRole::Voter,
+        standing: Standing::Active,
+        state: NodeState::Alive,
+        zone: String::new(),
+        http: String::new(),
+        cluster: String::new(),
+        version: "1".into(),
+        levels: Some(VersionRange { least: 1, most: 2 }),
+        started_at: None,
+        applied_index: 1,
+        lag: 0,
+        load_per_mille: None,
+        unready: Vec::new(),
+        disk: None,
+        certificates: CertificateExpiry::default(),
+        digest: None,
+    }
+}
+
+fn cluster(nodes: Vec<NodeView>) -> ClusterView {
+    ClusterView { name: "s".into(), leader: Some(1), term: 1, commit_index: 1, active_version: 2, nodes }
+}
+
+fn clocks(ahead_ms: &[Option<i64>]) -> ClocksView {
+    let clock = |(place, ahead_ms): (usize, &Option<i64>)| ClockView {
+        node: place as u64 + 1,
+        votes: true,
+        time: None,
+        ahead_ms: *ahead_ms,
+        agreed: None,
+    };
+    ClocksView { shop_time: NOW, leader: Some(1), clocks: ahead_ms.iter().enumerate().map(clock).collect() }
+}
+
+/// Checks the codes and nodes of what was found.
+fn check(found: impl IntoIterator<Item = FindingView>, expect: &[(&str, Option<u64>)]) {
+    let found: Vec<FindingView> = found.into_iter().collect();
+    let seen: Vec<_> = found.iter().map(|finding| (finding.code.as_str(), finding.node)).collect();
+    assert_eq!(seen, expect, "{found:?}");
+    for finding in &found {
+        let page = shopnode_api_types::explain::FINDING_CODES.iter().find(|page| page.code == finding.code);
+        assert!(page.is_some() && !finding.command.is_empty(), "{finding:?}");
+    }
+}
+
+#[test]
+fn a_healthy_cluster_has_no_findings() {
+    let three = || cluster(vec![node(1), node(2), node(3)]);
+    check(apply(&three(), &clocks(&[Some(0), Some(9), Some(-9)]), &Work::default(), NOW), &[]);
+    let mut removed = three();
+    removed.nodes.push(NodeView { standing: Standing::Removed, state: NodeState::Down, ..node(4) });
+    check(apply(&removed, &clocks(&[]), &Work::default(), NOW), &[]);
+    let mut silent = three();
+    silent.nodes[2] = NodeView { state: NodeState::Down, levels: None, ..node(3) };
+    let found = apply(&silent, &clocks(&[Some(0), Some(0), None]), &Work::default(), NOW);
+    check(found, &[("node_unreachable", Some(3))]);
+}
+
+#[test]
+fn a_node_that_does_not_answer_or_serve_is_named() {
+    for (state, is_found) in [
+        (NodeState::Alive, false),
+        (NodeState::Draining, false),
+        (NodeState::Fenced, false),
+        (NodeState::Suspect, true),
+        (NodeState::Down, true),
+    ] {
+        let expect = [("node_unreachable", Some(1))];
+        check(unreachable(&NodeView { state, ..node(1) }), &expect[..usize::from(is_found)]);
+    }
+    check(not_ready(&node(1)), &[]);
+    let draining = NodeView { standing: Standing::Draining, unready: vec!["it drains".into()], ..node(1) };
+    let found = not_ready(&draining).unwrap();
+    assert_eq!((found.cause.as_str(), found.command.as_str()), ("it drains", "shopctl node undrain 1"));
+}
+
+#[test]
+fn two_voters_are_too_few() {
+    check(voter_missing(&cluster(vec![node(1)])), &[]);
+    check(voter_missing(&cluster(vec![node(1), node(2)])), &[("voter_missing", None)]);
+    check(voter_missing(&cluster(vec![node(1), node(2), node(3)])), &[]);
+}
+
+#[test]
+fn digests_are_compared_at_one_index() {
+    let check_digests = |held: &[(u64, &str)], expect: &[u64]| {
+        let digest = |(place, (index, value)): (usize, &(u64, &str))| {
+            let digest = DigestView { index: *index, value: (*value).to_owned(), tables: BTreeMap::new() };
+            NodeView { digest: Some(digest), ..node(place as u64 + 1) }
+        };
+        let cluster = cluster(held.iter().enumerate().map(digest).collect());
+        let found = cluster.nodes.iter().filter_map(|node| digest_differs(node, &cluster));
+        let expect: Vec<_> = expect.iter().map(|node| ("digests_differ", Some(*node))).collect();
+        check(found, &expect);
+    };
+    check_digests(&[(5, "a"), (5, "a"), (5, "a")], &[]);
+    check_digests(&[(5, "a"), (5, "b"), (5, "a")], &[2]);
+    check_digests(&[(5, "a"), (6, "b"), (5, "a")], &[]);
+    check_digests(&[(5, "a"), (5, "b")], &[1, 2]);
+}
+
+#[test]
+fn a_clock_is_compared_with_the_middle_one() {
+    let most = MAX_OFFSET_MS as i64;
+    check(clocks_apart(&clocks(&[])), &[]);
+    check(clocks_apart(&clocks(&[Some(0), Some(0), Some(most)])), &[]);
+    check(clocks_apart(&clocks(&[Some(0), Some(0), Some(most + 1)])), &[("clocks_apart", Some(3))]);
+    check(clocks_apart(&clocks(&[Some(-most - 1), None, Some(0), Some(0)])), &[("clocks_apart", Some(1))]);
+}
+
+#[test]
+fn a_disk_that_fills_up_is_named() {
+    let with =
+        |room| NodeView { disk: Some(DiskSpace { free_bytes: 5 << 20, room, refuses: false }), ..node(2) };
+    check(disk_low(&node(2)), &[]);
+    check(disk_low(&with(Room::Enough)), &[]);
+    for room in [Room::Low, Room::Short] {
+        check(disk_low(&with(room)), &[("disk_low", Some(2))]);
+    }
+}
+
+#[test]
+fn a_certificate_needs_a_week() {
+    let at = |left_ms| Some(NOW.plus_millis(left_ms));
+    let with = |cluster, https| NodeView { certificates: CertificateExpiry { cluster, https }, ..node(2) };
+    let ends = ("certificate_ends", Some(2));
+    check(certificates_end(&with(None, None), NOW), &[]);
+    check(certificates_end(&with(at(CERTIFICATE_LEFT_MS), at(CERTIFICATE_LEFT_MS)), NOW), &[]);
+    check(certificates_end(&with(at(CERTIFICATE_LEFT_MS), at(CERTIFICATE_LEFT_MS - 1)), NOW), &[ends]);
+    check(certificates_end(&with(at(0), at(0)), NOW), &[ends, ends]);
+}
+
+#[test]
+fn a_backup_is_missed_after_two_days() {
+    let last = |age_ms| Backups { last: Some(NOW.minus_millis(age_ms)), failed: None };
+    check(backup_old(&last(BACKUP_AGE_MS), NOW), &[]);
+    check(backup_old(&last(BACKUP_AGE_MS + 1), NOW), &[("backup_old", None)]);
+    check(backup_failed(&last(0)), &[]);
+    let failed = Some(FailedBackup { node: 3, at: Some(NOW), why: "no room".into() });
+    let found = backup_failed(&Backups { failed, ..last(0) });
+    assert_eq!(found.as_ref().and_then(|found| found.since), Some(NOW));
+    check(found, &[("backup_failed", Some(3))]);
+}
+
+#[test]
+fn work_may_wait_up_to_a_bound() {
+    let backlog = |payments_due, refunds_failed, lag| Backlog {
+        payments_due,
+        refunds_failed,
+        group_lag: BTreeMap::from([("erp".to_owned(), lag)]),
+        ..Backlog::default()
+    };
+    check(work_waits(&backlog(MAX_PAYMENTS_DUE, 0, MAX_GROUP_LAG)), &[]);
+    let expect = [("payments_wait", None), ("refund_failed", None), ("group_behind", None)];
+    check(work_waits(&backlog(MAX_PAYMENTS_DUE + 1, 1, MAX_GROUP_LAG + 1)), &expect);
+    check(work_waits(&Backlog { refunds_to_send: 1, ..Backlog::default() }), &[("refund_to_send", None)]);
+}
+
+#[test]
+fn messages_may_be_late_and_a_few_may_fail() {
+    let check_mails = |late_ms, failed: Vec<Timestamp>, expect: &[(&str, Option<u64>)]| {
+        let mails = Messages { due: Some(NOW.minus_millis(late_ms)), failed };
+        check(messages(&mails, ["mail_waits", "mail_failed"], "notification", NOW), expect);
+    };
+    check_mails(DUE_MS, vec![NOW; MAX_FAILED], &[]);
+    check_mails(DUE_MS + 1, Vec::new(), &[("mail_waits", None)]);
+    check_mails(0, vec![NOW; MAX_FAILED + 1], &[("mail_failed", None)]);
+    check_mails(0, vec![NOW.minus_millis(DAY_MS); MAX_FAILED + 1], &[]);
+}
+
+#[test]
+fn an_upgrade_that_is_not_finished_is_found() {
+    let check_levels = |active_version, most: &[u32], expect: &[(&str, Option<u64>)]| {
+        let node = |(place, most): (usize, &u32)| NodeView {
+            levels: Some(VersionRange { least: 1, most: *most }),
+            ..node(place as u64 + 1)
+        };
+        let nodes = most.iter().enumerate().map(node).collect();
+        check(upgrade(&ClusterView { active_version, ..cluster(nodes) }), expect);
+    };
+    check_levels(2, &[2, 2, 2], &[]);
+    check_levels(2, &[3, 2, 3], &[("node_older", Some(2))]);
+    check_levels(2, &[3, 3, 3], &[("active_version_behind", None)]);
+}

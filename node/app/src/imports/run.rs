@@ -1,0 +1,420 @@
+//! Runs an import: for each batch the products, then their stock, then a progress report through the log.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::StreamExt;
+use shop::catalog::{self, Change, Content, Outcome, Sku, Slug, UpsertProducts, VariantContent};
+use shop::ids::ProductId;
+use shop::inventory::SetStock;
+use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
+use shop::rejection::At;
+use shop::{Code, Rejection};
+use shopnode_api_types::import::{Counted, Found, Inventory, Notes, Places, Survey};
+use shopnode_base::terms::Consistency;
+use shopnode_gateway::Problem;
+use shopnode_gateway::state::spool::About;
+use storage::{BlobHash, View};
+
+use super::merge::{self, Matched, Merged};
+use super::read::{Batch, batches};
+use super::summary::Summary;
+use crate::catalog::images::image_not_found;
+use crate::jobs::{JobResult, RunningJob};
+
+/// The number of commands in flight that set stock: one fsync serves many.
+const AT_ONCE: usize = 32;
+/// How long the import waits for the latest state of the shop.
+const LATEST_WITHIN: Duration = Duration::from_secs(10);
+/// How often the import asks the nodes for the images of a batch, and the pause between two tries.
+const ASK_FOR_IMAGES: u32 = 30;
+const ASK_AGAIN: Duration = Duration::from_millis(500);
+
+/// The work of an import job.
+#[derive(Debug, Clone)]
+pub(super) struct Work {
+    pub about: About,
+    /// `None` until the file was surveyed again.
+    pub survey: Option<Arc<Survey>>,
+    pub dry_run: bool,
+    /// The progress before this node stopped.
+    pub before: Progress,
+}
+
+/// Imports the file of the job.
+pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
+    let mut run = Run {
+        job,
+        dry_run: work.dry_run,
+        progress: Progress::default(),
+        unreported: Vec::new(),
+        places: BTreeMap::new(),
+        refused: BTreeSet::new(),
+        gave_up: BTreeSet::new(),
+        claimed: BTreeSet::new(),
+        summary: Summary::default(),
+    };
+    run.all(work).await.unwrap_or_else(|problem| {
+        tracing::error!(code = problem.code().as_str(), "import failed");
+        Err(format!("{}: upload the file again to continue", problem.code()))
+    })
+}
+
+struct Run {
+    job: RunningJob,
+    dry_run: bool,
+    progress: Progress,
+    /// Errors that no report contains yet.
+    unreported: Vec<JobError>,
+    /// The positions of the batch's products in the file.
+    places: BTreeMap<Slug, Places>,
+    /// Products of the batch that the shop rejected. Their SKUs may belong to other products, whose stock this file
+    /// must not set.
+    refused: BTreeSet<Slug>,
+    /// Products that a dry run has found to give up SKUs. Later products of the file may take these.
+    gave_up: BTreeSet<ProductId>,
+    /// Products of the shop that a handle of the file has taken, although it would get another slug today.
+    claimed: BTreeSet<Slug>,
+    summary: Summary,
+}
+
+impl Run {
+    async fn all(&mut self, work: Work) -> Result<JobResult, Problem> {
+        let file = || self.job.app.spool.open(self.job.id).map_err(unreadable);
+        let survey = match work.survey {
+            Some(survey) => survey,
+            None => {
+                let (file, hints) = (file()?, work.about.hints);
+                let looked = tokio::task::spawn_blocking(move || Survey::of(file, hints)).await;
+                Arc::new(looked.map_err(io::Error::other).and_then(|survey| survey).map_err(unreadable)?)
+            }
+        };
+        self.progress.total = survey.items;
+        let mut batches = batches(file()?, Arc::clone(&survey), work.about.currency);
+        let mut done = 0;
+        // A dry run checks the whole file again, and reports what it has already reported only once.
+        let before = if self.dry_run { Progress::default() } else { work.before };
+        let about = work.about;
+        while let Some(batch) = batches.recv().await {
+            let batch = batch.map_err(unreadable)?;
+            done += batch.items;
+            self.summary.refused += batch.refused;
+            if before.done > 0 && done <= before.done {
+                self.summary.note(&batch.notes);
+                self.summary.count(batch.products.iter().flat_map(|found| &found.stock));
+                self.progress = before;
+                continue;
+            }
+            self.batch(batch, &survey, &about).await?;
+            self.progress.done = done;
+            self.report().await?;
+        }
+        self.unreported.extend(survey.errors.iter().cloned());
+        self.progress.failed += survey.errors.len() as u32;
+        if done == 0 && self.progress.failed > 0 {
+            // A file without products counts as one item, so that its errors can be reported.
+            (self.progress.total, self.progress.done) = (1, 1);
+            self.report().await?;
+            let is_unreadable = survey.errors.iter().any(|error| error.column.is_empty());
+            let why = if is_unreadable {
+                "the file cannot be read: nothing was imported"
+            } else {
+                "the file contains no products"
+            };
+            return Ok(Err(survey.read_as().map_or(why.to_owned(), |read_as| format!("{why}; {read_as}"))));
+        }
+        Ok(Ok(self.summary.words(self.dry_run, &survey)))
+    }
+
+    async fn batch(&mut self, batch: Batch, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
+        self.places.clear();
+        self.refused.clear();
+        self.note(batch.notes);
+        // The import keeps all changes that staff have made until now. Only a change between this read and the write is
+        // lost.
+        let deadline = Instant::now() + LATEST_WITHIN;
+        // Without a majority, the import cannot write either.
+        let _ = self.job.app.core.barrier(Consistency::Linearizable, None, deadline).await;
+        if !batch.inventories.is_empty() {
+            return self.inventories(batch.inventories, about).await;
+        }
+        let (mut products, mut stock) = (Vec::with_capacity(batch.products.len()), Vec::new());
+        for Found { content, stock: counted, places, .. } in self.merge(batch.products, survey, about).await?
+        {
+            stock.extend(counted.into_iter().map(|counted| (content.slug.clone(), counted)));
+            self.places.insert(content.slug.clone(), places);
+            products.push(content);
+        }
+        let products = self.with_their_images(products).await?;
+        if self.dry_run {
+            self.preview(products).await?;
+        } else {
+            for chunk in UpsertProducts::chunks(products) {
+                self.products(chunk).await?;
+            }
+        }
+        stock.retain(|(slug, _)| !self.refused.contains(slug));
+        self.summary.refused += self.refused.len() as u32;
+        self.count(stock, about).await.map(drop)
+    }
+
+    /// Sets the stock of a batch of an inventory export.
+    async fn inventories(&mut self, batch: Vec<Inventory>, about: &About) -> Result<(), Problem> {
+        let (mut claimed, listed) = (std::mem::take(&mut self.claimed), batch.len());
+        let look = move |view: &View<'_>| Ok((merge::inventories(view, &batch, &mut claimed)?, claimed));
+        let (Matched { products, notes, unknown_locations }, claimed) =
+            self.job.app.read_local(look).await?.value;
+        self.claimed = claimed;
+        self.note(notes);
+        self.summary.add_unknown_locations(unknown_locations);
+        let (found, mut stock) = (products.len() as u32, Vec::new());
+        self.summary.refused += listed as u32 - found;
+        for (slug, counted, places) in products {
+            stock.extend(counted.into_iter().map(|counted| (slug.clone(), counted)));
+            self.places.insert(slug, places);
+        }
+        let changed = self.count(stock, about).await?;
+        self.progress.updated += changed;
+        self.progress.unchanged += found - changed;
+        Ok(())
+    }
+
+    /// Sets the stock that differs from the shop's. Returns the number of products with such stock.
+    async fn count(&mut self, stock: Vec<(Slug, Counted)>, about: &About) -> Result<u32, Problem> {
+        let keep = about.keep_stock;
+        let look = move |view: &View<'_>| Ok(merge::stock(view, keep, stock)?);
+        let stock = self.job.app.read_local(look).await?.value;
+        self.summary.count(stock.iter().map(|(_, counted)| counted));
+        let products = stock.chunk_by(|one, other| one.0 == other.0).count() as u32;
+        if !self.dry_run {
+            self.stock(stock).await?;
+        }
+        Ok(products)
+    }
+
+    fn note(&mut self, notes: Notes) {
+        let room = self.summary.note(&notes);
+        self.progress.failed += notes.error_count;
+        self.unreported.extend(notes.errors);
+        self.unreported.extend(notes.warnings.into_iter().take(room).map(JobError::into_warning));
+    }
+
+    /// Merges the products with the shop's state, and notes errors and warnings.
+    async fn merge(
+        &mut self,
+        products: Vec<Found>,
+        survey: &Arc<Survey>,
+        about: &About,
+    ) -> Result<Vec<Found>, Problem> {
+        let (survey, currency) = (Arc::clone(survey), about.currency);
+        let mut products = products;
+        if self.job.app.health.active_version() < shop::extended::EXTENDED_SINCE {
+            // Until the upgrade is finalized, a file is imported as the previous release imported it.
+            products
+                .iter_mut()
+                .flat_map(|found| &mut found.content.variants)
+                .for_each(|variant| variant.details = Default::default());
+        }
+        let mut claimed = std::mem::take(&mut self.claimed);
+        let look = move |view: &View<'_>| {
+            Ok((merge::products(view, &survey, currency, products, &mut claimed)?, claimed))
+        };
+        let (merged, claimed) = self.job.app.read_local(look).await?.value;
+        let Merged { products, refused, mut notes, uncounted, gone } = merged;
+        self.claimed = claimed;
+        self.summary.gone += gone;
+        for (found, rejection) in refused {
+            self.places.insert(found.content.slug.clone(), found.places);
+            self.refuse(found.content.slug, &rejection);
+        }
+        // A whole file may lack quantities, so one warning stands for all.
+        if let Some((row, column)) = uncounted.first().filter(|_| self.summary.uncounted == 0) {
+            let detail = "new variants without a quantity, like this one, are out of stock: import the inventory export";
+            notes.warn(*row, column, detail);
+        }
+        self.summary.uncounted += uncounted.len();
+        self.note(notes);
+        Ok(products)
+    }
+
+    /// Counts the products that the import would change, and notes those that the shop would reject.
+    async fn preview(&mut self, products: Vec<Content>) -> Result<(), Problem> {
+        let mut gave_up = std::mem::take(&mut self.gave_up);
+        let seen = self.job.app.read_local(move |view| {
+            let (mut counts, mut taken) = ((0, 0, 0), Vec::new());
+            for content in &products {
+                let found = catalog::product_by_slug(view, &content.slug)?;
+                let id = found.as_ref().map(|(id, _)| *id);
+                let others =
+                    taken_skus(view, content, |holder| Some(holder) == id || gave_up.contains(&holder))?;
+                if !others.is_empty() {
+                    taken.push((content.slug.clone(), others));
+                    continue;
+                }
+                match found {
+                    None => counts.0 += 1,
+                    Some((_, product)) if product.has(content) => counts.2 += 1,
+                    Some((id, product)) => {
+                        counts.1 += 1;
+                        let kept: BTreeSet<&Sku> = content.variants.iter().map(|kept| &kept.sku).collect();
+                        if !product.variants.iter().all(|variant| kept.contains(&variant.sku)) {
+                            gave_up.insert(id);
+                        }
+                    }
+                }
+            }
+            Ok((counts, taken, gave_up))
+        });
+        let ((created, updated, unchanged), taken, gave_up) = seen.await?.value;
+        self.gave_up = gave_up;
+        self.progress.created += created;
+        self.progress.updated += updated;
+        self.progress.unchanged += unchanged;
+        self.progress.failed += taken.len() as u32;
+        for (slug, others) in taken {
+            let places = self.places.get(&slug).cloned().unwrap_or_default();
+            let told =
+                others.into_iter().map(|(variant, detail)| error(&slug, places.of_sku(variant), &detail));
+            self.unreported.extend(told.take(MAX_JOB_ERRORS));
+            self.refused.insert(slug);
+        }
+        Ok(())
+    }
+
+    /// Rejects products that name a missing image of this shop. A majority of the voters stores the images of the
+    /// others.
+    async fn with_their_images(&mut self, products: Vec<Content>) -> Result<Vec<Content>, Problem> {
+        let named: BTreeSet<BlobHash> =
+            products.iter().flat_map(|product| product.own_images().map(|(_, hash)| hash)).collect();
+        if named.is_empty() {
+            return Ok(products);
+        }
+        let named: Vec<BlobHash> = named.into_iter().collect();
+        let mut tries = 1;
+        // Within this time, a node that restarts is back.
+        let missing = loop {
+            match self.job.app.images.confirm(named.clone()).await {
+                Err(_) if tries < ASK_FOR_IMAGES => tokio::time::sleep(ASK_AGAIN).await,
+                answer => break answer?,
+            }
+            tries += 1;
+        };
+        let mut kept = Vec::with_capacity(products.len());
+        for product in products {
+            let lacks = product.own_images().find(|(_, hash)| missing.contains(hash)).map(|(at, _)| at);
+            match lacks {
+                Some(at) => {
+                    let At { pointer, code, detail } = image_not_found(at);
+                    self.refuse(product.slug, &Rejection::at(code, pointer, detail));
+                }
+                None => kept.push(product),
+            }
+        }
+        Ok(kept)
+    }
+
+    /// Writes one chunk. A chunk that the shop rejects is split into halves.
+    async fn products(&mut self, chunk: UpsertProducts) -> Result<(), Problem> {
+        let mut left = vec![chunk];
+        while let Some(chunk) = left.pop() {
+            let refused = match self.job.submit(chunk.clone()).await? {
+                Ok(shop::Outcome::Catalog(Outcome::Upserted { products })) => {
+                    let of = |change| products.iter().filter(|upserted| upserted.change == change).count();
+                    self.progress.created += of(Change::Created) as u32;
+                    self.progress.updated += of(Change::Updated) as u32;
+                    self.progress.unchanged += of(Change::Unchanged) as u32;
+                    continue;
+                }
+                Ok(other) => return Err(shopnode_gateway::unexpected(&other)),
+                Err(rejection) => rejection,
+            };
+            match (chunk.products.first().map(|product| product.slug.clone()), chunk.halves()) {
+                // One rejected product must not keep the chunk's other products out.
+                (_, Some((first, second))) => left.extend([second, first]),
+                (Some(slug), None) => self.refuse(slug, &refused),
+                (None, None) => {}
+            }
+        }
+        Ok(())
+    }
+
+    async fn stock(&mut self, counted: Vec<(Slug, Counted)>) -> Result<(), Problem> {
+        let this = &*self;
+        let results: Vec<_> = futures::stream::iter(counted)
+            .map(|(slug, counted)| async move {
+                let result = this.job.submit(set(&counted)).await;
+                (slug, counted, result)
+            })
+            .buffer_unordered(AT_ONCE)
+            .collect()
+            .await;
+        for (slug, counted, result) in results {
+            if let Err(rejection) = result? {
+                let places = self.places.get(&slug).cloned().unwrap_or_default();
+                self.unreported.push(error(
+                    &counted.sku,
+                    places.of_units(counted.variant),
+                    &rejection.detail,
+                ));
+                self.progress.failed += 1;
+            }
+        }
+        Ok(())
+    }
+
+    fn refuse(&mut self, slug: Slug, rejection: &Rejection) {
+        self.progress.failed += 1;
+        let place = self.places.get(&slug).map_or((0, ""), |places| places.of(rejection));
+        self.unreported.push(error(&slug, place, &rejection.detail));
+        self.refused.insert(slug);
+    }
+
+    /// Reports the progress after a batch. The shop takes a report without new progress for a repeated one, so errors
+    /// wait until some item is done.
+    async fn report(&mut self) -> Result<(), Problem> {
+        if self.progress.done == 0 {
+            return Ok(());
+        }
+        // The shop keeps no more errors than this.
+        self.unreported.truncate(MAX_JOB_ERRORS);
+        self.job.report(self.progress, std::mem::take(&mut self.unreported)).await
+    }
+}
+
+fn unreadable(error: io::Error) -> Problem {
+    tracing::error!(%error, "failed to read an import file");
+    Problem::new(Code::StorageFault, "the file cannot be read")
+}
+
+fn set(counted: &Counted) -> SetStock {
+    SetStock {
+        sku: counted.sku.clone(),
+        location: counted.location,
+        on_hand: counted.on_hand,
+        if_on_hand: None,
+    }
+}
+
+/// Returns the variants whose SKU belongs to another product, with the shop's error text.
+fn taken_skus(
+    view: &View<'_>,
+    content: &Content,
+    may_have: impl Fn(ProductId) -> bool,
+) -> Result<Vec<(usize, String)>, storage::Fault> {
+    let mut taken = Vec::new();
+    for (variant, VariantContent { sku, .. }) in content.variants.iter().enumerate() {
+        if let Some(record) = catalog::sku(view, sku)?
+            && !may_have(record.product)
+        {
+            taken.push((variant, format!("SKU {sku} is a variant of product {}", record.product)));
+        }
+    }
+    Ok(taken)
+}
+
+fn error(what: &impl Display, (row, column): (u32, &str), detail: &str) -> JobError {
+    JobError { row, column: column.to_owned(), detail: format!("{what}: {detail}") }
+}

@@ -1,0 +1,100 @@
+//! The summary of an import, for the `detail` of its job.
+
+use std::collections::BTreeSet;
+
+use shopnode_api_types::import::{Counted, Notes, Survey};
+
+/// The number of warnings that are reported, so that there is room for errors.
+const MAX_WARNINGS: usize = 30;
+/// The length to which a list of names is cut.
+const MAX_CHARS: usize = 2_000;
+/// The number of unknown locations that are named.
+const MAX_LOCATIONS: usize = 20;
+
+/// The counts of an import besides its progress, and their text for people.
+#[derive(Debug, Default)]
+pub struct Summary {
+    /// Products that the import leaves out.
+    pub refused: u32,
+    /// Variants that the shop has and the file has not. The import removes them.
+    pub gone: u32,
+    /// New variants that are sold out, because the file has no quantity for them.
+    pub uncounted: usize,
+    /// The file's locations that the shop lacks.
+    unknown_locations: BTreeSet<String>,
+    /// Variants whose stock differs from the file, and their units in all.
+    counted: u32,
+    units: i64,
+    warnings: u32,
+}
+
+impl Summary {
+    /// Counts warnings. Returns how many of them to report.
+    pub fn note(&mut self, notes: &Notes) -> usize {
+        let room = MAX_WARNINGS.saturating_sub(self.warnings as usize);
+        self.warnings = self.warnings.saturating_add(notes.warning_count);
+        notes.warnings.len().min(room)
+    }
+
+    pub fn add_unknown_locations(&mut self, names: BTreeSet<String>) {
+        let room = MAX_LOCATIONS.saturating_sub(self.unknown_locations.len());
+        self.unknown_locations.extend(names.into_iter().take(room));
+    }
+
+    /// Counts the stock of accepted products.
+    pub fn count<'a>(&mut self, stock: impl Iterator<Item = &'a Counted>) {
+        for counted in stock {
+            self.counted += 1;
+            self.units = self.units.saturating_add(counted.on_hand);
+        }
+    }
+
+    /// Returns the summary as text.
+    pub fn words(&self, dry_run: bool, survey: &Survey) -> Option<String> {
+        let mut words: Vec<String> = survey.read_as().map(str::to_owned).into_iter().collect();
+        let some =
+            |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
+        if self.refused > 0 {
+            words.push(format!("{} skipped", some(self.refused.into(), "product is", "products are")));
+        }
+        if self.gone > 0 {
+            let done = match (dry_run, self.gone) {
+                (true, _) => "would be removed",
+                (false, 1) => "was removed",
+                (false, _) => "were removed",
+            };
+            words.push(format!("{} not in the file {done}", some(self.gone.into(), "variant", "variants")));
+        }
+        if self.counted > 0 {
+            let done = if dry_run { "would be set" } else { "was set" };
+            let variants = some(self.counted.into(), "variant", "variants");
+            words.push(format!("the stock of {variants} {done}, {} units in total", self.units));
+        }
+        if self.uncounted > 0 {
+            words.push(format!(
+                "{} no stock",
+                some(self.uncounted as u64, "new variant has", "new variants have")
+            ));
+        }
+        if !self.unknown_locations.is_empty() {
+            let names = list(self.unknown_locations.iter());
+            words.push(format!("unknown locations count towards the default location: {names}"));
+        }
+        if self.warnings > 0 {
+            words.push(some(self.warnings.into(), "warning", "warnings"));
+        }
+        if !survey.unused().is_empty() {
+            words.push(format!("unused columns: {}", list(survey.unused().iter())));
+        }
+        (!words.is_empty()).then(|| words.join("; "))
+    }
+}
+
+fn list<'a>(names: impl Iterator<Item = &'a String>) -> String {
+    let mut names = names.map(String::as_str).collect::<Vec<_>>().join(", ");
+    if let Some((end, _)) = names.char_indices().nth(MAX_CHARS) {
+        names.truncate(end);
+        names.push('\u{2026}');
+    }
+    names
+}

@@ -1,0 +1,27 @@
+//! The shop's use cases, which the JSON API, the pages and the node itself call.
+//!
+//! A use case takes an authorized [`Call`](shopnode_gateway::Call), or the [`App`](shopnode_gateway::App) if there is no
+//! request. It does what the state machine cannot: it verifies credentials, checks that the caller owns an object, calls
+//! external services and runs jobs. It returns values and cookies, and leaves the response to its caller.
+//!
+//! An operation that is only one command or one query has no function here: the caller uses `Call` directly.
+
+pub mod backlog;
+pub mod backups;
+pub mod carts;
+pub mod catalog;
+pub mod customer;
+pub mod findings;
+pub mod identity_provider;
+pub mod imports;
+pub mod jobs;
+pub mod names;
+pub mod oauth;
+pub mod orders;
+pub mod passkeys;
+pub mod payments;
+pub mod pricing;
+mod request;
+pub mod staff;
+pub mod telemetry;
+pub mod upgrade;

@@ -1,0 +1,245 @@
+//! Looks up objects by a human-readable name instead of an id: an order number, a slug, a SKU or a name.
+//!
+//! Use this only for staff. Order numbers can be guessed, so nothing that shoppers call may accept one.
+
+use std::fmt::Display;
+use std::str::FromStr;
+
+use shop::ids::{
+    ApiKeyId, ClientId, CustomerId, FulfilmentId, LocationId, OrderId, PaymentId, ProductId, RefundId,
+    StaffId,
+};
+use shop::order::{self, Order};
+use shop::payment::{State, is_to_send};
+use shop::user::{self, ApiKeys, Clients, normalize_email};
+use shop::{Code, catalog, cluster, input, inventory, staff};
+use shopnode_api_types::Reference;
+use shopnode_gateway::{App, Call, Problem};
+use storage::{Fault, Read, Span, View};
+
+/// The maximum number of clients or keys that are searched for a name: they have no index.
+const MAX_SCANNED: usize = 10_000;
+/// The maximum number of ids that an error lists.
+const MAX_LISTED: usize = 10;
+
+/// An id whose object also has a name.
+pub trait Nameable: FromStr + Display + Copy + PartialEq + Send + Sync + 'static {
+    const NOUN: &'static str;
+    /// What is accepted besides the id.
+    const NAME: &'static str;
+    /// Whether this node's own state decides, because the route must work without a quorum.
+    const IS_LOCAL: bool = false;
+
+    /// Returns all objects that have this name.
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault>;
+}
+
+/// Where a request has a reference. It decides the error for an unknown name.
+#[derive(Debug, Clone, Copy)]
+pub enum Place {
+    Path,
+    /// A JSON pointer into the body.
+    Field(&'static str),
+    Query(&'static str),
+}
+
+/// Returns the id that a reference means.
+///
+/// # Errors
+/// If no object has the name, or several have it.
+pub async fn resolve<T: Nameable>(call: &Call, reference: Reference<T>, place: Place) -> Result<T, Problem> {
+    match reference {
+        Reference::Name(name) if !T::IS_LOCAL => {
+            Ok(call.read(move |view| only(view, &name, place)).await?.value)
+        }
+        reference => resolve_locally(&call.app, &reference, place),
+    }
+}
+
+/// As [`resolve`], from this node's current state.
+pub fn resolve_locally<T: Nameable>(app: &App, reference: &Reference<T>, place: Place) -> Result<T, Problem> {
+    match reference {
+        Reference::Id(id) => Ok(*id),
+        Reference::Name(name) => Ok(app.read_now(|view| only(view, name, place))?.value),
+    }
+}
+
+fn only<T: Nameable>(view: &View<'_>, name: &str, place: Place) -> Result<T, Problem> {
+    let unknown = format!("no {} has this id or {}", T::NOUN, T::NAME);
+    match (T::named(view, name)?.as_slice(), place) {
+        ([id], _) => Ok(*id),
+        ([], Place::Path) => Err(Problem::new(Code::NotFound, unknown)),
+        ([], Place::Field(pointer)) => Err(Problem::at(Code::InvalidValue, pointer, unknown)),
+        ([], Place::Query(name)) => Err(Problem::new(Code::InvalidParameter, format!("{name}: {unknown}"))),
+        (several, _) => Err(ambiguous(T::NOUN, several)),
+    }
+}
+
+/// Returns the error for a name that several objects share. Guessing could change the wrong one.
+pub fn ambiguous(noun: &str, ids: &[impl Display]) -> Problem {
+    let ids: Vec<String> = ids.iter().take(MAX_LISTED).map(ToString::to_string).collect();
+    Problem::new(
+        Code::InvalidParameter,
+        format!("more than one {noun} matches; use an id: {}", ids.join(", ")),
+    )
+}
+
+fn is_same(stored: &str, input: &str) -> bool {
+    stored.trim().to_lowercase() == input.to_lowercase()
+}
+
+/// Returns the order with a number such as `1043` or `#1043`.
+fn numbered(view: &View<'_>, name: &str) -> Result<Option<(OrderId, Order)>, Fault> {
+    name.trim_start_matches('#').parse().map_or(Ok(None), |number| order::by_number(view, number))
+}
+
+impl Nameable for OrderId {
+    const NOUN: &'static str = "order";
+    const NAME: &'static str = "number";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        Ok(Vec::from_iter(numbered(view, name)?.map(|(id, _)| id)))
+    }
+}
+
+impl Nameable for PaymentId {
+    const NOUN: &'static str = "payment";
+    const NAME: &'static str = "order number";
+
+    /// Failed attempts count only if the order has no other.
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
+        let has_failed = |at: &usize| matches!(order.attempts[*at].state, State::Declined | State::Canceled);
+        let (failed, others): (Vec<usize>, Vec<usize>) = (0..order.attempts.len()).partition(has_failed);
+        let meant = if others.is_empty() { failed } else { others };
+        Ok(meant.into_iter().map(|position| order::payment_id(id, position)).collect())
+    }
+}
+
+impl Nameable for RefundId {
+    const NOUN: &'static str = "refund";
+    const NAME: &'static str = "order number";
+
+    /// Refunds that staff have to send go before the others.
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
+        let any_to_send = order.refunds.iter().any(|refund| is_to_send(&order, refund));
+        let meant =
+            (1..=u8::MAX).zip(&order.refunds).filter(|(_, refund)| is_to_send(&order, refund) == any_to_send);
+        Ok(meant.map(|(ordinal, _)| Self::of(id, ordinal)).collect())
+    }
+}
+
+impl Nameable for FulfilmentId {
+    const NOUN: &'static str = "fulfilment";
+    const NAME: &'static str = "order number";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
+        Ok((1..=u8::MAX).take(order.fulfilments.len()).map(|ordinal| Self::of(id, ordinal)).collect())
+    }
+}
+
+impl Nameable for ProductId {
+    const NOUN: &'static str = "product";
+    const NAME: &'static str = "slug or SKU";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let mut found = Vec::new();
+        if let Ok(slug) = name.parse() {
+            found.extend(catalog::product_id(view, &slug)?);
+        }
+        if let Ok(sku) = name.parse()
+            // The exact slug goes before a SKU that differs in letter case.
+            && let Some(sku) = if found.is_empty() { input::sku(view, &sku)? } else { Some(sku) }
+        {
+            found.extend(catalog::sku(view, &sku)?.map(|record| record.product));
+        }
+        found.dedup();
+        Ok(found)
+    }
+}
+
+impl Nameable for LocationId {
+    const NOUN: &'static str = "location";
+    const NAME: &'static str = "name";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let all = inventory::queries::locations(view)?.locations;
+        Ok(all.iter().filter(|location| is_same(&location.name, name)).map(|location| location.id).collect())
+    }
+}
+
+impl Nameable for CustomerId {
+    const NOUN: &'static str = "customer";
+    const NAME: &'static str = "email address";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let Ok(email) = normalize_email(name) else { return Ok(Vec::new()) };
+        let filter = user::Filter { email: Some(email), ..user::Filter::default() };
+        Ok(user::customers(view, &filter, None, MAX_LISTED)?.items.into_iter().map(|(id, _)| id).collect())
+    }
+}
+
+impl Nameable for StaffId {
+    const NOUN: &'static str = "staff member";
+    const NAME: &'static str = "email address";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        let Ok(email) = normalize_email(name) else { return Ok(Vec::new()) };
+        Ok(Vec::from_iter(staff::by_email(view, &email)?.map(|(id, _)| id)))
+    }
+}
+
+/// Returns the records whose name matches. Revoked ones count only if no other has the name.
+fn by_name<Id, Record>(
+    records: impl Iterator<Item = Result<(Id, Record), Fault>>,
+    name: &str,
+    name_and_is_revoked: impl Fn(&Record) -> (&str, bool),
+) -> Result<Vec<Id>, Fault> {
+    let (mut active, mut revoked) = (Vec::new(), Vec::new());
+    for (count, record) in records.enumerate() {
+        if count == MAX_SCANNED {
+            // A later record might have the name too.
+            return Ok(Vec::new());
+        }
+        let (id, record) = record?;
+        match name_and_is_revoked(&record) {
+            (stored, false) if is_same(stored, name) => active.push(id),
+            (stored, true) if is_same(stored, name) => revoked.push(id),
+            _ => {}
+        }
+    }
+    Ok(if active.is_empty() { revoked } else { active })
+}
+
+impl Nameable for ClientId {
+    const NOUN: &'static str = "client";
+    const NAME: &'static str = "name";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        by_name(view.scan::<Clients>(Span::all()), name, |client| (&client.name, client.revoked_at.is_some()))
+    }
+}
+
+impl Nameable for ApiKeyId {
+    const NOUN: &'static str = "API key";
+    const NAME: &'static str = "name";
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        by_name(view.scan::<ApiKeys>(Span::all()), name, |key| (&key.name, key.revoked_at.is_some()))
+    }
+}
+
+/// The id of a node.
+pub type NodeId = u64;
+
+impl Nameable for NodeId {
+    const NOUN: &'static str = "node";
+    const NAME: &'static str = "name";
+    const IS_LOCAL: bool = true;
+
+    fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
+        by_name(cluster::nodes(view)?.into_iter().map(Ok), name, |node| (&node.name, !node.is_member()))
+    }
+}

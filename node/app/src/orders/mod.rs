@@ -1,0 +1,171 @@
+//! Places, reads, pays, cancels, updates and erases orders, and decides who may access an order.
+
+mod client_library;
+
+use serde_json::Value;
+use shop::actor::Caller;
+use shop::ids::OrderId;
+use shop::order::{self, CancelOrder, EraseOrders, Order, queries};
+use shop::payment::{LimitedCommand, OpenAttempt};
+use shop::private::Private;
+use shop::user::Scope;
+use shop::{Code, Outcome};
+use shopnode_api_types::order::{OrderPatch, OrderView, PlaceOrderInput, Placing};
+use shopnode_api_types::payment::PaymentInput;
+use shopnode_auth::ORDER_TOKEN;
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision, unexpected};
+
+use crate::payments::execute_refund;
+use crate::pricing::tax_services::apply_tax_services;
+
+pub fn order_not_found() -> Problem {
+    Problem::new(
+        Code::NotFound,
+        "order not found, or not accessible with these credentials (guests must send the `order_token` in the Shopnode-Order-Token header)",
+    )
+}
+
+/// Returns the caller of a request about an order. A guest sends the order's token. A client and a customer use their own
+/// orders. Staff with `scope` use all orders.
+async fn caller(call: &Call, id: OrderId, scope: Scope) -> Result<Caller, Problem> {
+    if call.principal.is_staff() {
+        return if call.principal.has(scope) { Ok(Caller::Staff) } else { Err(order_not_found()) };
+    }
+    if let Some(client) = call.principal.client() {
+        return Ok(Caller::Shopper(Some(client)));
+    }
+    let token = call.headers.get(ORDER_TOKEN).and_then(|value| value.to_str().ok());
+    let opened = token.is_some_and(|token| call.app.keys.guests.opens_order(id, token));
+    if opened || is_own(call, id).await? { Ok(Caller::Shopper(None)) } else { Err(order_not_found()) }
+}
+
+/// Returns whether the order belongs to the signed-in customer. An order never moves to another customer, so the result
+/// stays true.
+async fn is_own(call: &Call, id: OrderId) -> Result<bool, Problem> {
+    let Some(customer) = call.principal.customer() else { return Ok(false) };
+    let found = call.read_records(|view| Ok(order::queries::get(view, id)?)).await?.value;
+    Ok(found.is_some_and(|order| order.owner.is_none() && order.customer == Some(customer)))
+}
+
+/// Returns the node's part of a new order: its owner, and the providers that this node accepts.
+pub(crate) fn placing(call: &Call) -> Placing {
+    let is_guest = call.principal.is_guest();
+    let (owner, customer) = (call.principal.client(), call.principal.customer());
+    Placing { owner, is_guest, customer, providers: call.app.providers }
+}
+
+/// Returns the view of an order that was just placed. A guest also gets the order's token.
+pub fn new_order_view(call: &Call, done: &CommandResult) -> Result<OrderView, Problem> {
+    let (id, order) = order_of(done)?;
+    let mut view = OrderView::of(id, order);
+    if call.principal.is_guest() {
+        view.order_token = Some(Private(call.app.keys.guests.for_order(id)));
+    }
+    Ok(view)
+}
+
+/// Returns the order in the outcome of a command.
+pub fn order_of(done: &CommandResult) -> Result<(OrderId, &Order), Problem> {
+    match &done.outcome {
+        Outcome::Order(order::Outcome::Order(id, order)) => Ok((*id, order)),
+        other => Err(unexpected(other)),
+    }
+}
+
+/// Places an order, after calling the tax services that it needs.
+///
+/// # Errors
+/// `invalid_value`, a rejection by the tax provider, and as [`Call::execute`].
+pub async fn place_order(
+    call: &Call,
+    input: PlaceOrderInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let mut command = input.command(placing(call))?;
+    apply_tax_services(call, &mut command).await?;
+    call.execute(command, fingerprint).await
+}
+
+/// An order as its caller sees it.
+pub struct VisibleOrder {
+    pub seen: ReadResult<OrderView>,
+    /// Whether the view may contain a client secret, which the order's revision does not cover.
+    pub awaits_provider_library: bool,
+}
+
+/// Returns an order that the caller may see, with the client secret if its payment waits for the provider's library.
+///
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn find_order(call: &Call, id: OrderId) -> Result<VisibleOrder, Problem> {
+    let caller = caller(call, id, Scope::OrdersRead).await?;
+    let mut seen = call.read_records(|view| visible(view, id, caller)).await?;
+    let awaits_provider_library =
+        matches!(caller, Caller::Shopper(_)) && client_library::is_awaited(&seen.value);
+    if awaits_provider_library {
+        client_library::add_client_secret(call, &mut seen.value).await;
+    }
+    Ok(VisibleOrder { seen, awaits_provider_library })
+}
+
+fn visible(view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<OrderView, Problem> {
+    let order =
+        queries::get(view, id)?.filter(|order| caller.may_touch(order.owner)).ok_or_else(order_not_found)?;
+    Ok(OrderView::of(id, &order))
+}
+
+/// Starts a new payment for the caller's order.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, and as [`Call::execute`].
+pub async fn pay_order(
+    call: &Call,
+    order: OrderId,
+    input: PaymentInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let caller = caller(call, order, Scope::OrdersWrite).await?;
+    let choice = placing(call).choice(input, "")?;
+    call.execute(OpenAttempt { order, caller, choice }, fingerprint).await
+}
+
+/// Cancels the caller's order, and refunds what was paid.
+///
+/// # Errors
+/// `not_found`, and as [`execute_refund`].
+pub async fn cancel_order(
+    call: &Call,
+    order: OrderId,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let caller = caller(call, order, Scope::OrdersWrite).await?;
+    let change = LimitedCommand::Cancel(CancelOrder { order, caller });
+    execute_refund(call, change, fingerprint).await
+}
+
+/// Erases the personal data of an order, for staff.
+///
+/// # Errors
+/// `not_found`, and as [`Call::execute`].
+pub async fn erase_order(call: &Call, id: OrderId) -> Result<CommandResult, Problem> {
+    // The command skips unknown orders, because it also erases many at once.
+    call.read(move |view| queries::get(view, id)?.map(|_| ()).ok_or_else(order_not_found)).await?;
+    call.execute(EraseOrders { orders: vec![id] }, call.no_body()).await
+}
+
+/// Updates an order's details with a merge patch, for staff. The request must have `If-Match`.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, `precondition_failed`, and as [`Call::execute`].
+pub async fn update_order(
+    call: &Call,
+    id: OrderId,
+    input: Value,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let expected = expected_revision(&call.headers)?;
+    let current = call.read_records(|view| queries::get(view, id)?.ok_or_else(order_not_found)).await?;
+    let mut command = OrderPatch::command(id, &current.value, input)?;
+    command.if_revision = expected.revision(command.if_revision);
+    call.execute(command, fingerprint).await
+}

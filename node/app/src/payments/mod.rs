@@ -1,0 +1,86 @@
+//! Captures and refunds. These functions only submit commands: the workers move the money at the provider.
+
+pub mod gift_cards;
+pub mod webhooks;
+
+use shop::Code;
+use shop::ids::{OrderId, PaymentId};
+use shop::order::{Order, queries as orders};
+use shop::payment::{GiveBackWithinLimit, LimitedCommand, queries};
+use shopnode_api_types::payment::{CaptureInput, OrderRefundInput, RefundInput};
+use shopnode_gateway::{Call, CommandResult, Problem, recent_staff};
+
+pub fn payment_not_found() -> Problem {
+    Problem::new(Code::NotFound, "payment not found")
+}
+
+/// Requests the capture of an authorised payment.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, and as [`Call::execute`].
+pub async fn capture_payment(
+    call: &Call,
+    id: PaymentId,
+    input: CaptureInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let order = order_of_payment(call, id).await?;
+    let command = input.command(id, order.currency)?;
+    call.execute(command, fingerprint).await
+}
+
+/// Refunds all or part of a captured payment.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, and as [`execute_refund`].
+pub async fn refund_payment(
+    call: &Call,
+    id: PaymentId,
+    input: RefundInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let order = order_of_payment(call, id).await?;
+    let command = input.command(id, order.currency)?;
+    execute_refund(call, LimitedCommand::Refund(command), fingerprint).await
+}
+
+/// Refunds units, shipping or an amount across all payments of an order.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, and as [`execute_refund`].
+pub async fn refund_order(
+    call: &Call,
+    id: OrderId,
+    input: OrderRefundInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let missing = || Problem::new(Code::NotFound, format!("order {id} not found"));
+    let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(missing)).await?.value;
+    let command = input.command(id, order.currency)?;
+    execute_refund(call, LimitedCommand::RefundOrder(command), fingerprint).await
+}
+
+async fn order_of_payment(call: &Call, id: PaymentId) -> Result<Order, Problem> {
+    Ok(call.read(move |view| queries::get(view, id)?.ok_or_else(payment_not_found)).await?.value)
+}
+
+/// Submits a change that causes a refund. A staff member who has not signed in recently can refund at most the limit,
+/// counting all refunds of the order. Apply checks the limit after it has looked for a stored response, so a repeated
+/// request gets the first one.
+///
+/// # Errors
+/// `recent_sign_in_needed`, and as [`Call::execute`].
+pub async fn execute_refund(
+    call: &Call,
+    change: LimitedCommand,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    match recent_staff(&call.principal, call.app.clock.now()) {
+        Ok(()) => call.execute(change, fingerprint).await,
+        Err(too_old) => {
+            let done = call.execute(GiveBackWithinLimit { change }, fingerprint).await;
+            // This problem has the challenge for the client.
+            done.map_err(|refused| if refused.code() == Code::RecentSignInNeeded { too_old } else { refused })
+        }
+    }
+}

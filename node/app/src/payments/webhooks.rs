@@ -1,0 +1,98 @@
+//! Verifies and records the events that payment providers send.
+
+use std::time::Duration;
+
+use shop::payment::{Observe, ObserveDispute, Provider};
+use shop::{Actor, Code, apply};
+use shopnode_gateway::{Call, Problem};
+use shopnode_integrations::payment::{CallError, ObservedDispute, Retrieve};
+use shopnode_integrations::stripe::webhook::{Notice, SigningSecrets, WebhookError, receive};
+use shopnode_telemetry::{current_trace, format_traceparent};
+use shopnode_workers::payments::translate::{refund, reports};
+
+/// How long a webhook waits for the look-up of a disputed payment.
+const LOOK_UP_WITHIN: Duration = Duration::from_secs(3);
+
+/// Verifies a provider's event, and commits what it reports.
+///
+/// # Errors
+/// `webhook_signature`, `malformed_body`, `body_too_large`, `provider_unavailable`, and as [`Call::submit`].
+pub async fn process_event(
+    call: &Call,
+    provider: Provider,
+    secrets: &SigningSecrets,
+    signature: Option<&str>,
+    body: &[u8],
+) -> Result<(), Problem> {
+    let now_s = i64::try_from(call.app.clock.now_ms() / 1_000).unwrap_or(i64::MAX);
+    let event = receive(signature, body, now_s, secrets).map_err(refused)?;
+    let reported = match event.notice {
+        Notice::Payment(observed) => reports(&observed, call.app.health.active_version()),
+        Notice::Refund(observed) => refund(&observed).into_iter().collect(),
+        Notice::Dispute(observed) => {
+            record_dispute(call, provider, observed).await?;
+            Vec::new()
+        }
+        Notice::Ignored => Vec::new(),
+    };
+    for (source, report) in reported {
+        let command = Observe { fence: None, provider, source, report };
+        // The state machine merges reports monotonically, so an event that arrives twice or was half processed does no
+        // harm.
+        call.carry_on_as(Actor::Provider, command).await?;
+    }
+    Ok(())
+}
+
+/// Records a dispute. After an error, the provider sends the event again.
+async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispute) -> Result<(), Problem> {
+    let ObservedDispute { provider_id, dispute } = observed;
+    let payment_object = provider_id.clone().unwrap_or_default();
+    let mut command = ObserveDispute { provider, payment: None, payment_object, dispute };
+    if let Some(too_low) = apply::level_too_low(&command.clone().into(), call.app.health.active_version()) {
+        let dispute = &command.dispute.object;
+        tracing::error!(
+            dispute,
+            "a payment is disputed, but the dispute cannot be recorded until `shopctl upgrade finalize` is run"
+        );
+        return Err(too_low.into());
+    }
+    if let Some(provider_id) = provider_id {
+        command.payment = attempt_of(call, provider, provider_id).await?.and_then(|id| id.parse().ok());
+    }
+    call.carry_on_as(Actor::Provider, command).await.map(drop)
+}
+
+/// Asks the provider which attempt a payment belongs to: a dispute does not have the payment's metadata.
+async fn attempt_of(call: &Call, provider: Provider, provider_id: String) -> Result<Option<String>, Problem> {
+    let unavailable = |why: &str| {
+        tracing::warn!(why, "failed to look up a disputed payment at the provider");
+        Problem::new(Code::ProviderUnavailable, "the disputed payment could not be looked up")
+    };
+    let adapter = call.app.payments.get(provider.as_str()).ok_or_else(|| unavailable("no API key"))?;
+    let _asked = call.app.providers_asked.try_acquire().map_err(|_| unavailable("too many calls"))?;
+    let request = Retrieve { provider_id, traceparent: current_trace().as_ref().map(format_traceparent) };
+    match tokio::time::timeout(LOOK_UP_WITHIN, adapter.retrieve(&request)).await {
+        Ok(Ok(payment)) => Ok(payment.attempt_id),
+        Ok(Err(CallError::NotDone { code, .. })) if code == "resource_missing" => Ok(None),
+        Ok(Err(error)) => Err(unavailable(error.code())),
+        Err(_) => Err(unavailable("timeout")),
+    }
+}
+
+fn refused(error: WebhookError) -> Problem {
+    if matches!(error, WebhookError::Body(_)) {
+        // The signature was valid, so the provider sent it.
+        tracing::warn!(code = error.code(), %error, "failed to parse an event from the payment provider");
+    } else {
+        // Any client can send such a request, so an operator need not act.
+        tracing::info!(code = error.code(), %error, "webhook rejected");
+    }
+    match error {
+        WebhookError::TooLarge => Problem::new(Code::BodyTooLarge, "the event is too large"),
+        WebhookError::Body(_) => Problem::new(Code::MalformedBody, "the body is not an event"),
+        WebhookError::Header | WebhookError::Timestamp | WebhookError::Signature => {
+            Problem::new(Code::WebhookSignature, Code::WebhookSignature.title())
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! Quotes, calls to tax services, and simulations of pricing rules.
+
+pub mod quotes;
+pub mod simulations;
+pub(crate) mod tax_services;

@@ -1,0 +1,58 @@
+//! Prices an order without placing it.
+
+use shop::order::{PlaceOrder, Wanted};
+use shop::pricing::{Occasion, Priced};
+use shop::{Code, Halt};
+use shopnode_api_types::pricing::{QuoteInput, QuoteView};
+use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_integrations::tax::Purpose;
+use storage::View;
+
+use super::tax_services::{self, NoTax};
+use crate::orders::placing;
+
+/// Prices an order, and calls the tax services as far as the rate limits for quotes allow.
+///
+/// # Errors
+/// `invalid_value`, and as [`Call::read`].
+pub async fn create_quote(call: &Call, mut input: QuoteInput) -> Result<ReadResult<QuoteView>, Problem> {
+    let (currency, asking) = (input.currency, call.clone());
+    let placing = placing(call);
+    // With the address anybody could find out who has bought here. Where the total itself depends on that, a shopper
+    // cannot order without knowing it.
+    if (placing.is_guest || placing.customer.is_some())
+        && !call.app.read_now(|view| Ok(call.app.rules.get(view)?))?.value.depend_on_earlier_orders()
+    {
+        input.email = None;
+    }
+    let mut order = input.order(placing)?;
+    let no_tax = Box::pin(tax_services::call_services(call, &mut order, &Purpose::Quote)).await?;
+    let seen = call.read(move |view| {
+        let mut priced = quote(&asking, view, &order)?;
+        if no_tax.is_some() {
+            priced.obstacles.retain(|obstacle| obstacle.code != Code::TaxUnavailable);
+        }
+        if let Some(NoTax::Refused(rejection)) = no_tax
+            && !priced.obstacles.contains(&rejection)
+        {
+            priced.obstacles.insert(0, rejection);
+        }
+        Ok(QuoteView::of(priced, currency))
+    });
+    seen.await
+}
+
+/// Prices an order from this node's state. SKUs are read as they are when it is placed.
+pub(crate) fn quote(call: &Call, view: &View<'_>, order: &PlaceOrder) -> Result<Priced, Halt> {
+    let mut order = order.clone();
+    if let Wanted::Lines { lines, .. } = &mut order.wanted {
+        for line in lines {
+            if let Some(meant) = shop::input::sku(view, &line.sku)? {
+                line.sku = meant;
+            }
+        }
+    }
+    let (app, actor) = (&call.app, call.principal.actor());
+    let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
+    order.quote(view, &*app.rules.get(view)?, occasion)
+}

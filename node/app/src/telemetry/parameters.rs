@@ -1,0 +1,147 @@
+//! Reads the parameters of searches.
+
+use serde::Deserialize;
+use shop::ids::OrderId;
+use shop::{Code, Timestamp};
+use shopnode_api_types::Reference;
+use shopnode_base::clock::wall_us;
+use shopnode_gateway::{App, Problem};
+use shopnode_telemetry::store::{Condition, Kind, Query, Wanted};
+use utoipa::IntoParams;
+
+use crate::names::{Nameable, NodeId};
+
+const MAX_RECORDS: usize = 1_000;
+
+/// The parameters shared by log and trace searches.
+#[derive(Debug, Clone, Default, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct SearchQuery {
+    /// The start of the range: RFC 3339, a date, or a duration before now, such as `90s`, `15m`, `2h` or `7d`.
+    pub since: Option<String>,
+    /// The end of the range (exclusive), in the same formats.
+    pub until: Option<String>,
+    /// Only data recorded by this node, specified by id or name.
+    #[param(value_type = Option<String>)]
+    pub node: Option<Reference<NodeId>>,
+    /// A request id, as in the `Shopnode-Request-Id` header.
+    pub request_id: Option<String>,
+    pub trace_id: Option<String>,
+    /// The id or the number of an order.
+    pub order: Option<String>,
+    /// A SKU that was ordered.
+    pub sku: Option<String>,
+    /// Text to search for in any field. Case-insensitive for ASCII letters.
+    pub text: Option<String>,
+    /// The maximum number of results. Default: 100.
+    #[param(minimum = 1, maximum = 1000)]
+    pub limit: Option<usize>,
+    pub oldest_first: Option<bool>,
+    /// The `next_cursor` of the previous page, or the `time_us` after which to continue.
+    pub cursor: Option<u64>,
+}
+
+impl SearchQuery {
+    /// Returns the query without the conditions of [`SearchQuery::subjects`].
+    pub fn read(&self, kind: Kind) -> Result<Query, Problem> {
+        let limit = self.limit.unwrap_or(100);
+        if !(1..=MAX_RECORDS).contains(&limit) {
+            return Err(invalid("limit", &limit.to_string(), "a number from 1 to 1000"));
+        }
+        let mut query = Query::newest(kind, limit);
+        query.since_us = moment("since", &self.since)?.unwrap_or(query.since_us);
+        query.until_us = moment("until", &self.until)?.unwrap_or(query.until_us);
+        if self.oldest_first == Some(true) {
+            query.wanted = Wanted::Oldest(limit);
+            query.since_us = query.since_us.max(self.cursor.map_or(0, |last_us| last_us.saturating_add(1)));
+        } else {
+            query.until_us = query.until_us.min(self.cursor.unwrap_or(u64::MAX));
+        }
+        for (field, id) in [("request_id", &self.request_id), ("trace_id", &self.trace_id)] {
+            query.conditions.extend(given(id).map(|id| Condition::equals(field, id.to_ascii_lowercase())));
+        }
+        query.conditions.extend(given(&self.text).map(Condition::mentions));
+        Ok(query)
+    }
+
+    /// Returns the conditions for the order and the SKU.
+    pub async fn subjects(&self, app: &App) -> Result<Vec<Condition>, Problem> {
+        let mut conditions = Vec::from_iter(given(&self.sku).map(|sku| Condition::equals("sku", sku)));
+        if let Some(text) = given(&self.order) {
+            let unknown = || invalid("order", text, "the id or the number of an order");
+            conditions.push(Condition::equals("order", order_id(app, text).await?.ok_or_else(unknown)?));
+        }
+        Ok(conditions)
+    }
+}
+
+/// Returns the order that an id or a number such as `#1043` means.
+pub async fn order_id(app: &App, text: &str) -> Result<Option<OrderId>, Problem> {
+    let Ok(Reference::<OrderId>::Name(name)) = text.parse() else { return Ok(text.parse().ok()) };
+    Ok(app.read_local(move |view| Ok(OrderId::named(view, &name)?)).await?.value.pop())
+}
+
+fn given(text: &Option<String>) -> Option<&str> {
+    text.as_deref().map(str::trim).filter(|text| !text.is_empty())
+}
+
+pub fn invalid(name: &str, value: &str, wanted: &str) -> Problem {
+    Problem::new(Code::InvalidParameter, format!("{name}: {value:?} is not {wanted}"))
+}
+
+/// Reads a time, or how long ago it was.
+pub(crate) fn moment(name: &str, text: &Option<String>) -> Result<Option<u64>, Problem> {
+    let Some(text) = given(text) else { return Ok(None) };
+    let time_us = time_us(text).or_else(|| Some(wall_us().saturating_sub(duration_us(text)?)));
+    time_us.map(Some).ok_or_else(|| invalid(name, text, "a time like 2026-12-01T10:00:00Z, 15m or 7d"))
+}
+
+/// Reads RFC 3339 to the microsecond, or a date as its midnight in UTC.
+pub fn time_us(text: &str) -> Option<u64> {
+    if let Ok(time) = text.parse::<jiff::Timestamp>() {
+        return Some(time.as_microsecond().try_into().unwrap_or(0));
+    }
+    let time = text.parse::<Timestamp>().or_else(|_| format!("{text}T00:00:00Z").parse());
+    time.ok().map(|time| time.millis() * 1_000)
+}
+
+pub(crate) fn timestamp(time_us: u64) -> Timestamp {
+    Timestamp::from_millis(time_us / 1_000)
+}
+
+/// Reads a duration as Go and Prometheus write it: `250ms`, `1.5s`, `1h30m`, `7d`.
+pub fn duration_us(text: &str) -> Option<u64> {
+    let (mut rest, mut sum) = (text, None);
+    while !rest.is_empty() {
+        let (number, tail) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+        let (unit, tail) = tail.split_at(tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len()));
+        let unit_us = match unit.trim() {
+            "us" | "µs" => 1.0,
+            "ms" => 1e3,
+            "s" => 1e6,
+            "m" | "min" => 60e6,
+            "h" => 3_600e6,
+            "d" => 86_400e6,
+            "w" => 604_800e6,
+            _ => return None,
+        };
+        *sum.get_or_insert(0.0) += number.parse::<f64>().ok()? * unit_us;
+        rest = tail;
+    }
+    sum.map(|sum: f64| sum as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::duration_us;
+
+    #[test]
+    fn a_duration_has_a_unit_for_each_number() {
+        for (text, millis) in [("250ms", 250), ("1.5s", 1_500), ("1h30m", 5_400_000), ("15 min", 900_000)] {
+            assert_eq!(duration_us(text), Some(millis * 1_000), "{text}");
+        }
+        for text in ["", "15", "m", "-1s", "1h30", "1..2s", "5ä"] {
+            assert_eq!(duration_us(text), None, "{text}");
+        }
+    }
+}

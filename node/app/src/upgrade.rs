@@ -1,0 +1,306 @@
+//! An upgrade of the cluster: its progress, and finalizing it.
+
+use serde::{Deserialize, Serialize};
+use shop::cluster::{self, RaiseActiveVersion, Standing};
+use shop::{Code, Timestamp, VersionRange};
+use shopnode_base::terms::Consistency;
+use shopnode_cluster::view::{ClusterView, NodeState, NodeView};
+use shopnode_gateway::{Call, Problem};
+use utoipa::ToSchema;
+
+/// The progress of the cluster's upgrade, as this node sees it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UpgradeView {
+    /// The version of the rules that all nodes apply. Releases that do not support it fail to start.
+    pub active_version: u32,
+    /// When and by which release the active version was last raised; null if never.
+    pub raised: Option<RaiseView>,
+    /// The highest version that any node supports.
+    pub newest_version: u32,
+    /// The next step of the upgrade.
+    pub step: UpgradeStep,
+    /// A description of the next step, with the ids of the nodes involved.
+    pub advice: String,
+    pub nodes: Vec<UpgradeNode>,
+}
+
+impl UpgradeView {
+    fn new(cluster: ClusterView, raised: Option<RaiseView>) -> UpgradeView {
+        let plan = Plan::of(&cluster);
+        let node = |node: NodeView| UpgradeNode {
+            leads: cluster.leader == Some(node.id),
+            id: node.id,
+            name: node.name,
+            version: node.version,
+            levels: node.levels,
+            started_at: node.started_at,
+            standing: node.standing,
+            state: node.state,
+            applied_index: node.applied_index,
+            lag: node.lag,
+        };
+        UpgradeView {
+            active_version: cluster.active_version,
+            raised,
+            newest_version: plan.newest,
+            step: plan.step(cluster.active_version),
+            advice: plan.advice(cluster.active_version),
+            nodes: cluster.nodes.into_iter().map(node).collect(),
+        }
+    }
+}
+
+/// The most recent increase of the active version.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RaiseView {
+    /// The release that raised the active version. That release and later ones support it.
+    pub program: String,
+    pub at: Timestamp,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum UpgradeStep {
+    /// Nothing to do: no node supports a newer version.
+    None,
+    /// Some nodes run an older release than others, or are unreachable.
+    UpgradeNodes,
+    /// Every node supports a newer version. Finalize the upgrade, or roll any node back to the previous release.
+    Finalize,
+}
+
+/// The upgrade status of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UpgradeNode {
+    pub id: u64,
+    pub name: String,
+    /// The release that the node runs, as last reported.
+    pub version: String,
+    /// The active versions that the node supports; null if it is unreachable.
+    pub levels: Option<VersionRange>,
+    /// When the node's process started, by its own clock; null if the node does not report it.
+    pub started_at: Option<Timestamp>,
+    pub standing: Standing,
+    pub state: NodeState,
+    pub leads: bool,
+    pub applied_index: u64,
+    /// The number of committed entries that the node has not applied, as far as the responding node knows.
+    pub lag: u64,
+}
+
+/// The active versions that the cluster can reach.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Plan {
+    /// The highest version that any node supports.
+    newest: u32,
+    /// The highest version that all reachable nodes support.
+    common: u32,
+    /// Nodes that do not support the newest version.
+    pub(crate) old: Vec<u64>,
+    /// Unreachable nodes. The versions that they support are unknown.
+    silent: Vec<u64>,
+}
+
+impl Plan {
+    pub(crate) fn of(cluster: &ClusterView) -> Plan {
+        // A removed node no longer learns of changes, but may still be on its way out of the Raft group.
+        let belong = || cluster.nodes.iter().filter(|node| node.standing != Standing::Removed);
+        let most = |node: &NodeView| node.levels.map(|levels| levels.most);
+        let newest = belong().filter_map(most).max().unwrap_or(cluster.active_version);
+        let old = belong().filter(|node| most(node).is_some_and(|most| most < newest));
+        Plan {
+            newest,
+            common: belong().filter_map(most).min().unwrap_or(cluster.active_version),
+            old: old.map(|node| node.id).collect(),
+            silent: belong().filter(|node| node.levels.is_none()).map(|node| node.id).collect(),
+        }
+    }
+
+    fn step(&self, active: u32) -> UpgradeStep {
+        match () {
+            () if self.newest <= active => UpgradeStep::None,
+            () if self.target(active).is_ok() => UpgradeStep::Finalize,
+            () => UpgradeStep::UpgradeNodes,
+        }
+    }
+
+    /// Returns the highest version to which the active version can be raised now.
+    pub(crate) fn target(&self, active: u32) -> Result<u32, Problem> {
+        if self.newest > active && (self.common <= active || !self.silent.is_empty()) {
+            return Err(Problem::new(Code::UpgradeIncomplete, self.missing(active)));
+        }
+        Ok(self.common.max(active))
+    }
+
+    fn missing(&self, active: u32) -> String {
+        let mut missing = Vec::new();
+        if self.common <= active {
+            missing.push(format!("{} older than version {}", are(&self.old), active + 1));
+        }
+        if !self.silent.is_empty() {
+            missing.push(format!("{} unreachable", are(&self.silent)));
+        }
+        format!("the active version remains {active}: {}", missing.join(", "))
+    }
+
+    fn advice(&self, active: u32) -> String {
+        match self.step(active) {
+            UpgradeStep::None if self.silent.is_empty() => {
+                "nothing to do: no node supports a newer version".into()
+            }
+            UpgradeStep::None => format!("bring unreachable nodes back online: {}", names(&self.silent)),
+            UpgradeStep::Finalize if self.old.is_empty() => format!(
+                "every node supports version {}: `shopctl upgrade finalize` completes the upgrade; until then any node can be rolled \
+                 back to the previous release",
+                self.newest
+            ),
+            UpgradeStep::Finalize => format!(
+                "`shopctl upgrade finalize` raises the active version to {}; version {} requires a newer release on {}",
+                self.common,
+                self.newest,
+                names(&self.old)
+            ),
+            UpgradeStep::UpgradeNodes => {
+                let upgrade = self.old.first().map(|id| format!("`shopctl upgrade node {id}` is next"));
+                let silent =
+                    format!("bring unreachable nodes back online or remove them: {}", names(&self.silent));
+                let silent = (!self.silent.is_empty()).then_some(silent);
+                upgrade.into_iter().chain(silent).collect::<Vec<_>>().join("; ")
+            }
+        }
+    }
+}
+
+/// `node 2 is`, `nodes 2, 3 are`.
+fn are(nodes: &[u64]) -> String {
+    format!("{} {}", names(nodes), if nodes.len() == 1 { "is" } else { "are" })
+}
+
+fn names(nodes: &[u64]) -> String {
+    let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
+    format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, ids.join(", "))
+}
+
+/// Raises the active version to the newest that every node supports.
+///
+/// # Errors
+/// `upgrade_incomplete`, and as [`Call::submit`].
+pub async fn finalize_upgrade(call: &Call) -> Result<UpgradeView, Problem> {
+    // This node knows the active version only after it has caught up.
+    call.app.core.barrier(Consistency::Linearizable, None, call.deadline).await?;
+    let cluster = call.app.cluster.view().await;
+    let active = cluster.active_version;
+    let target = Plan::of(&cluster).target(active)?;
+    let mut index = None;
+    for to in active + 1..=target {
+        let program = env!("CARGO_PKG_VERSION").to_owned();
+        let done = call.carry_on(RaiseActiveVersion { to, program }).await?;
+        tracing::info!(active_version = to, "the cluster's active version was raised");
+        index = Some(done.index);
+    }
+    // The response shows the new version, also when another node leads.
+    call.app.core.barrier(Consistency::Local, index, call.deadline).await?;
+    upgrade_status(call).await
+}
+
+/// Returns the progress of the upgrade, as this node sees it.
+pub async fn upgrade_status(call: &Call) -> Result<UpgradeView, Problem> {
+    let cluster = call.app.cluster.view().await;
+    let active = cluster.active_version;
+    let raise = call.app.read_local(move |view| Ok(cluster::raise(view, active)?)).await?.value;
+    Ok(UpgradeView::new(cluster, raise.map(|raise| RaiseView { program: raise.program, at: raise.at })))
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::VersionRange;
+    use shop::cluster::Standing;
+    use shopnode_cluster::peers::CertificateExpiry;
+    use shopnode_cluster::view::NodeRole;
+
+    use super::{ClusterView, NodeState, NodeView, Plan, UpgradeStep};
+
+    fn cluster(active_version: u32, most: &[Option<u32>]) -> ClusterView {
+        let node = |(place, most): (usize, &Option<u32>)| NodeView {
+            id: place as u64 + 1,
+            name: String::new(),
+            role: NodeRole::Voter,
+            standing: Standing::Active,
+            state: NodeState::Alive,
+            zone: String::new(),
+            http: String::new(),
+            cluster: String::new(),
+            version: "1".into(),
+            levels: most.map(|most| VersionRange { least: 1, most }),
+            started_at: None,
+            applied_index: 1,
+            lag: 0,
+            load_per_mille: None,
+            unready: Vec::new(),
+            disk: None,
+            certificates: CertificateExpiry::default(),
+            digest: None,
+        };
+        let nodes = most.iter().enumerate().map(node).collect();
+        ClusterView { name: "s".into(), leader: Some(1), term: 1, commit_index: 1, active_version, nodes }
+    }
+
+    fn check(
+        active: u32,
+        most: &[Option<u32>],
+        expect: UpgradeStep,
+        target: Result<u32, &str>,
+        advice: &str,
+    ) {
+        let plan = Plan::of(&cluster(active, most));
+        assert_eq!(plan.step(active), expect, "{active} {most:?}");
+        let found = plan.target(active);
+        match target {
+            Ok(target) => assert_eq!(found.unwrap(), target, "{active} {most:?}"),
+            Err(why) => assert!(format!("{:?}", found.unwrap_err()).contains(why), "{active} {most:?}"),
+        }
+        assert!(plan.advice(active).contains(advice), "{}", plan.advice(active));
+    }
+
+    #[test]
+    fn the_version_goes_as_far_as_every_node_does() {
+        use UpgradeStep::{Finalize, None as Nothing, UpgradeNodes};
+        let (one, two, three) = (Some(1), Some(2), Some(3));
+        check(1, &[one, one, one], Nothing, Ok(1), "nothing");
+        check(2, &[two, two, two], Nothing, Ok(2), "nothing");
+        check(
+            1,
+            &[two, one, one],
+            UpgradeNodes,
+            Err("nodes 2, 3 are older than version 2"),
+            "upgrade node 2",
+        );
+        check(1, &[two, two, one], UpgradeNodes, Err("node 3 is older than version 2"), "upgrade node 3");
+        check(1, &[two, two, two], Finalize, Ok(2), "every node supports version 2");
+        check(1, &[three, three, three], Finalize, Ok(3), "every node supports version 3");
+        check(1, &[three, two, three], Finalize, Ok(2), "requires a newer release on node 2");
+        check(
+            1,
+            &[two, two, None],
+            UpgradeNodes,
+            Err("node 3 is unreachable"),
+            "back online or remove them: node 3",
+        );
+        check(
+            1,
+            &[two, one, None],
+            UpgradeNodes,
+            Err("older than version 2, node 3 is unreachable"),
+            "node 3",
+        );
+        check(2, &[two, two, None], Nothing, Ok(2), "unreachable nodes back online: node 3");
+    }
+
+    #[test]
+    fn a_removed_node_holds_nothing_up() {
+        let mut cluster = cluster(1, &[Some(2), Some(2), None]);
+        assert!(Plan::of(&cluster).target(1).is_err());
+        cluster.nodes[2].standing = Standing::Removed;
+        assert_eq!(Plan::of(&cluster).target(1).unwrap(), 2);
+    }
+}
