@@ -4,7 +4,7 @@
 use std::fs::{File, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
@@ -245,16 +245,8 @@ impl Cluster {
     /// # Errors
     /// When it has not ended within a minute.
     pub async fn ends(&self, member: &Member, mut process: Child) -> Result<(Option<i32>, String)> {
-        let started = Instant::now();
-        while started.elapsed() < READY_WITHIN {
-            if let Some(ended) = process.try_wait()? {
-                return Ok((ended.code(), member.log()));
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        process.kill()?;
-        process.wait()?;
-        anyhow::bail!("the node did not end by itself:\n{}", member.log())
+        let status = wait::exit(&mut process, READY_WITHIN).await.with_context(|| member.log())?;
+        Ok((status.code(), member.log()))
     }
 
     /// Makes a join token, as `shopctl token create` does.
@@ -403,19 +395,8 @@ impl Cluster {
     pub async fn stop(&mut self, place: usize) -> Result<()> {
         let mut process = self.members[place].process.take().context("it does not run")?;
         signal(process.id() as i32, libc::SIGTERM)?;
-        let ended = tokio::time::timeout(Duration::from_secs(30), async {
-            loop {
-                match process.try_wait() {
-                    Ok(None) => tokio::time::sleep(Duration::from_millis(10)).await,
-                    ended => return ended,
-                }
-            }
-        });
-        let Ok(ended) = ended.await else {
-            process.kill()?;
-            anyhow::bail!("a node does not end:\n{}", self.logs());
-        };
-        let status = ended?.context("it ended")?;
+        let status =
+            wait::exit(&mut process, Duration::from_secs(30)).await.map_err(|error| self.explain(&error))?;
         ensure!(status.success(), "a stopped node ended with {status}:\n{}", self.logs());
         Ok(())
     }
@@ -426,18 +407,12 @@ impl Cluster {
     /// When it still runs after a minute.
     pub async fn ended(&mut self, place: usize) -> Result<ExitStatus> {
         let mut process = self.members[place].process.take().context("it does not run")?;
-        let began = Instant::now();
-        loop {
-            if let Some(status) = process.try_wait()? {
-                return Ok(status);
-            }
-            if began.elapsed() > READY_WITHIN {
-                process.kill()?;
-                process.wait()?;
-                anyhow::bail!("a node does not end by itself:\n{}", self.logs());
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        wait::exit(&mut process, READY_WITHIN).await.map_err(|error| self.explain(&error))
+    }
+
+    /// Returns whether a node's process has exited. [`Cluster::ended`] then returns its status.
+    pub fn has_exited(&mut self, place: usize) -> bool {
+        self.members[place].process.as_mut().is_none_or(|process| matches!(process.try_wait(), Ok(Some(_))))
     }
 
     /// Runs `shopnode` with these arguments on a machine.
@@ -516,16 +491,8 @@ impl Cluster {
     /// # Errors
     /// When it runs on for a minute, or was ended by a signal.
     pub async fn ends_by_itself(&mut self, place: usize) -> Result<i32> {
-        let mut process = self.members[place].process.take().context("it does not run")?;
-        for _ in 0..6_000 {
-            if let Some(status) = process.try_wait()? {
-                return status.code().with_context(|| format!("it was ended: {status}"));
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        process.kill()?;
-        process.wait()?;
-        anyhow::bail!("a node that ought to end runs on:\n{}", self.logs())
+        let status = self.ended(place).await?;
+        status.code().with_context(|| format!("a signal ended the node: {status}"))
     }
 
     /// Pauses a node's process: it neither answers nor ends.

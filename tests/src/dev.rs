@@ -2,6 +2,7 @@
 //! and removes the directory.
 
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -120,14 +121,12 @@ impl Dev {
             },
             dir,
         };
-        let deadline = Instant::now() + Duration::from_secs(60);
         let path = data.join("dev.json");
-        while !path.exists() {
-            if dev.parent.try_wait()?.is_some() || Instant::now() > deadline {
-                anyhow::bail!("shopnode dev did not become ready:\n{}", dev.output());
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        let _ = wait::until("dev.json", Duration::from_secs(60), || {
+            ready((path.exists() || !matches!(dev.parent.try_wait(), Ok(None))).then_some(()))
+        })
+        .await;
+        anyhow::ensure!(path.exists(), "shopnode dev did not become ready:\n{}", dev.output());
         dev.file = serde_json::from_slice(&std::fs::read(&path)?).context("dev.json")?;
         Ok(dev)
     }

@@ -1,6 +1,7 @@
 //! A node that is set up as an admin does it, by `shopnode init` and `shopnode run`, and configured by
 //! environment variables.
 
+use std::future::ready;
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -89,16 +90,15 @@ impl Peer {
     /// Waits until the program answers on its port.
     pub async fn on_port(child: Child, port: u16) -> Result<Self> {
         let mut peer = Self { child };
-        for _ in 0..3_000 {
-            if TcpStream::connect(("127.0.0.1", port)).is_ok() {
-                return Ok(peer);
-            }
-            if let Some(status) = peer.child.try_wait()? {
-                anyhow::bail!("the counterpart ended by itself: {status}");
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
+        let what = format!("the counterpart on port {port}");
+        let exited = wait::until(&what, Duration::from_secs(60), || {
+            let is_up = TcpStream::connect(("127.0.0.1", port)).is_ok();
+            ready(if is_up { Some(None) } else { peer.child.try_wait().ok().flatten().map(Some) })
+        });
+        match exited.await? {
+            Some(status) => anyhow::bail!("the counterpart exited: {status}"),
+            None => Ok(peer),
         }
-        anyhow::bail!("the counterpart does not answer on port {port}")
     }
 }
 

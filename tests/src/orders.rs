@@ -42,16 +42,19 @@ pub async fn stock(admin: &Api, sku: &str) -> Result<Value> {
 /// Waits until the order has these values of `status` and `payment_status`.
 pub async fn settled(admin: &Api, id: &str, status: &str, payment_status: &str) -> Result<Value> {
     let path = format!("/admin/v1/orders/{id}");
-    let mut last = Value::Null;
-    let started = std::time::Instant::now();
-    while started.elapsed() < Duration::from_secs(30) {
-        last = admin.get(&path).await?.json();
-        if last["status"] == status && last["payment_status"] == payment_status {
-            return Ok(last);
-        }
-        tokio::time::sleep(Duration::from_millis(25)).await;
+    let what = format!("order {id} to be {status} and {payment_status}");
+    // A request without a response ends the wait with its error.
+    let found = wait::until(&what, Duration::from_secs(30), || async {
+        let order = admin.get(&path).await.map(|answer| answer.json());
+        let is_other = order
+            .as_ref()
+            .is_ok_and(|order| order["status"] != status || order["payment_status"] != payment_status);
+        (!is_other).then_some(order)
+    });
+    match found.await {
+        Ok(order) => order,
+        Err(error) => Err(error.context(format!("{:#}", admin.get(&path).await?.json()))),
     }
-    anyhow::bail!("waited in vain for order {id} to be {status} and {payment_status}; it is {last:#}")
 }
 
 /// Returns every movement of money in the sandbox processor, in order. It shows double charges.
