@@ -1,4 +1,7 @@
-//! Clients that place one order after the other, at all nodes in turn, and record the answers.
+//! Clients that place one order after the other, at all nodes in turn, and record the responses.
+//!
+//! They order at full speed only during a [`Rush`]. Otherwise they place one order at a time and pause as long as it
+//! took. Clients that never slow down use all the CPU time there is, and a restarted node then never catches up.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,10 +9,17 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use crate::api::{self, Api};
-use crate::orders;
+use crate::{orders, wait};
+
+/// The limits of the pause after an order outside a rush.
+const SHORTEST_REST: Duration = Duration::from_millis(20);
+const LONGEST_REST: Duration = Duration::from_millis(250);
+/// No condition needs this many orders. It bounds [`Buyers::until`].
+const MAX_ORDERS: usize = 200_000;
 
 /// The behaviour of a client.
 #[derive(Debug, Clone)]
@@ -65,8 +75,20 @@ impl Memory {
 pub struct Buyers {
     nodes: Arc<Mutex<Vec<Api>>>,
     stop: Arc<AtomicBool>,
+    /// The number of [`Rush`] values that exist.
+    rushes: watch::Sender<usize>,
     memory: Arc<Mutex<Memory>>,
     tasks: Vec<JoinHandle<()>>,
+}
+
+/// All clients order at full speed until this is dropped.
+#[must_use]
+pub struct Rush(watch::Sender<usize>);
+
+impl Drop for Rush {
+    fn drop(&mut self) {
+        self.0.send_modify(|count| *count -= 1);
+    }
 }
 
 impl Buyers {
@@ -74,20 +96,40 @@ impl Buyers {
     pub fn start(nodes: Vec<Api>, count: usize, shopping: Shopping) -> Buyers {
         let (stop, memory) = (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(Memory::default())));
         let nodes = Arc::new(Mutex::new(nodes));
+        let (rushes, one_at_a_time) = (watch::Sender::new(0), Arc::new(tokio::sync::Mutex::new(())));
         let client = |number: usize| {
             let (nodes, shopping) = (nodes.clone(), shopping.clone());
             let (stop, memory) = (stop.clone(), memory.clone());
+            let (mut rushes, one_at_a_time) = (rushes.subscribe(), one_at_a_time.clone());
             tokio::spawn(async move {
                 let mut turn = number;
-                while !stop.load(Ordering::Relaxed) {
+                loop {
+                    let alone = tokio::select! {
+                        biased;
+                        _ = async { rushes.wait_for(|count| *count > 0).await.is_ok() } => None,
+                        alone = one_at_a_time.lock() => Some(alone),
+                    };
+                    if stop.load(Ordering::Relaxed) {
+                        return;
+                    }
                     turn += 1;
+                    let began = Instant::now();
                     buy(&nodes, turn, &shopping, &memory).await;
+                    if let Some(_alone) = alone {
+                        tokio::time::sleep(began.elapsed().clamp(SHORTEST_REST, LONGEST_REST)).await;
+                    }
                     tokio::time::sleep(shopping.think).await;
                 }
             })
         };
         let tasks = (0..count).map(client).collect();
-        Buyers { nodes, stop, memory, tasks }
+        Buyers { nodes, stop, rushes, memory, tasks }
+    }
+
+    /// Puts the nodes under full load. Tests cause their faults meanwhile, so that many orders are in flight.
+    pub fn rush(&self) -> Rush {
+        self.rushes.send_modify(|count| *count += 1);
+        Rush(self.rushes.clone())
     }
 
     /// Adds a node at which the clients place orders from now on.
@@ -105,16 +147,30 @@ impl Buyers {
         lock(&self.memory).acknowledged.values().cloned().collect()
     }
 
-    /// Waits until so many more orders are acknowledged.
+    /// Orders at full speed until so many more orders are acknowledged.
     ///
     /// # Errors
-    /// When it takes longer than a minute.
+    /// When no order is acknowledged for a minute.
     pub async fn more(&self, orders: usize) -> Result<()> {
         let wanted = self.acknowledged() + orders;
-        crate::wait::until(&format!("{orders} more orders"), Duration::from_secs(60), || async {
+        self.until(&format!("{orders} more orders"), || async {
             (self.acknowledged() >= wanted).then_some(())
         })
         .await
+    }
+
+    /// Orders at full speed until `probe` returns a value.
+    ///
+    /// # Errors
+    /// When no order is acknowledged for a minute.
+    pub async fn until<T, F: Future<Output = Option<T>>>(
+        &self,
+        what: &str,
+        probe: impl FnMut() -> F,
+    ) -> Result<T> {
+        let _rush = self.rush();
+        wait::while_progressing(what, Duration::from_secs(60), || self.acknowledged().min(MAX_ORDERS), probe)
+            .await
     }
 
     /// Lets every client finish its order, and returns what they recorded.
@@ -123,6 +179,7 @@ impl Buyers {
     /// When a client panicked.
     pub async fn stop(self) -> Result<Memory> {
         self.stop.store(true, Ordering::Relaxed);
+        let _wake_all = self.rush();
         for task in self.tasks {
             task.await.context("a client")?;
         }

@@ -77,10 +77,12 @@ async fn caught_up(cluster: &Cluster, place: usize) -> Result<()> {
 }
 
 /// Replaces the program on one machine, as an admin does it by hand.
-async fn swap(cluster: &mut Cluster, place: usize, program: Program) -> Result<()> {
+async fn swap(cluster: &mut Cluster, buyers: &Buyers, place: usize, program: Program) -> Result<()> {
+    let rush = buyers.rush();
     stand(cluster, place, "drain").await?;
     drained(cluster, place).await?;
     cluster.stop(place).await?;
+    drop(rush);
     cluster.install(place, program)?;
     cluster.start_again(place)?;
     caught_up(cluster, place).await?;
@@ -89,13 +91,15 @@ async fn swap(cluster: &mut Cluster, place: usize, program: Program) -> Result<(
 }
 
 /// Replaces the program on one machine with `shopctl upgrade node`. The test does what the command asks for.
-async fn upgrade(cluster: &mut Cluster, place: usize, at: usize) -> Result<()> {
+async fn upgrade(cluster: &mut Cluster, buyers: &Buyers, place: usize, at: usize) -> Result<()> {
     // `shopctl` uses the other nodes when the first one does not answer.
     let id = cluster.members[place].id.to_string();
     let (server, key) = (cluster.members[at].url(), cluster.admin_key().to_owned());
+    let rush = buyers.rush();
     let told = tokio::spawn(async move { ctl_at(&[server], &key, &["upgrade", "node", &id]).await });
     drained(cluster, place).await?;
     cluster.stop(place).await?;
+    drop(rush);
     cluster.install(place, Program::Current)?;
     cluster.start_again(place)?;
     let told = told.await??.ended(0)?;
@@ -107,7 +111,7 @@ async fn upgrade(cluster: &mut Cluster, place: usize, at: usize) -> Result<()> {
 
 /// Installs the current program on all machines with one `shopctl upgrade all`. The command that it runs
 /// after each drain waits for this test, as it would for a package manager.
-async fn upgrade_all(cluster: &mut Cluster) -> Result<()> {
+async fn upgrade_all(cluster: &mut Cluster, buyers: &Buyers) -> Result<()> {
     let dir = tempfile::tempdir()?;
     let asks = format!(
         "cd '{}' && touch drained-$SHOPNODE_NODE && until [ -e installed-$SHOPNODE_NODE ]; do sleep 0.1; done",
@@ -135,7 +139,10 @@ async fn upgrade_all(cluster: &mut Cluster) -> Result<()> {
             .as_array()
             .is_some_and(|nodes| nodes.iter().all(|node| node["id"] == id || node["state"] == "alive"));
         ensure!(others_serve, "node {id} was drained while another one was away");
+        let rush = buyers.rush();
+        buyers.more(16).await?;
         cluster.stop(place).await?;
+        drop(rush);
         cluster.install(place, Program::Current)?;
         cluster.start_again(place)?;
         std::fs::write(dir.path().join(format!("installed-{id}")), "")?;
@@ -193,7 +200,7 @@ fn it_is_upgraded_put_back_upgraded_again_and_finished_while_it_sells() -> Resul
 
         // Upgrade. The first node is upgraded by hand. Meanwhile both programs lead, follow and forward
         // requests to each other.
-        swap(&mut cluster, 0, Program::Current).await?;
+        swap(&mut cluster, &buyers, 0, Program::Current).await?;
         buyers.more(100).await?;
         let mixed = status(&cluster, 0).await?;
         ensure!(mixed["step"] == "upgrade_nodes" && mixed["active_version"] == earlier, "{mixed:#}");
@@ -202,23 +209,23 @@ fn it_is_upgraded_put_back_upgraded_again_and_finished_while_it_sells() -> Resul
         let why = format!("nodes 2, 3 are older than version {current}");
         ensure!(refused.stderr.contains(&why), "{refused:#?}");
         send_new_field(&cluster, 409).await?;
-        upgrade(&mut cluster, 1, 0).await?;
+        upgrade(&mut cluster, &buyers, 1, 0).await?;
         buyers.more(100).await?;
         cluster.converged().await?;
 
         // Go back, which is possible until the upgrade is finalized, also in the middle of it.
-        swap(&mut cluster, 0, Program::Earlier).await?;
+        swap(&mut cluster, &buyers, 0, Program::Earlier).await?;
         buyers.more(100).await?;
         cluster.converged().await?;
-        upgrade(&mut cluster, 0, 1).await?;
-        upgrade(&mut cluster, 2, 0).await?;
+        upgrade(&mut cluster, &buyers, 0, 1).await?;
+        upgrade(&mut cluster, &buyers, 2, 0).await?;
         let all = status(&cluster, 2).await?;
         ensure!(all["step"] == "finalize" && all["active_version"] == earlier, "{all:#}");
         for place in 0..3 {
-            swap(&mut cluster, place, Program::Earlier).await?;
+            swap(&mut cluster, &buyers, place, Program::Earlier).await?;
             buyers.more(50).await?;
         }
-        upgrade_all(&mut cluster).await?;
+        upgrade_all(&mut cluster, &buyers).await?;
         buyers.more(50).await?;
 
         cluster.admin(1).post("/admin/v1/cluster/upgrade/finalize", &json!({})).await?.expect(200)?;

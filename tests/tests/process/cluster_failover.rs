@@ -39,6 +39,7 @@ fn the_leader_is_killed_again_and_again() -> Result<()> {
         let buyers = Buyers::start(nodes, CLIENTS, Shopping::patient(&SKUS));
         let mut spans = Vec::new();
         for kill in 0..kills {
+            let rush = buyers.rush();
             buyers.more(CLIENTS).await?;
             // Each kill comes at another moment of the log's life.
             tokio::time::sleep(Duration::from_millis(300 + 170 * (kill as u64 % 5))).await;
@@ -48,6 +49,7 @@ fn the_leader_is_killed_again_and_again() -> Result<()> {
             // The two remaining nodes go on by themselves.
             buyers.more(CLIENTS).await?;
             spans.push((killed_at, Instant::now()));
+            drop(rush);
             cluster.start_again(leader)?;
             cluster.ready(leader).await?;
         }
@@ -84,8 +86,10 @@ fn all_three_are_killed_at_once() -> Result<()> {
         let nodes = (0..3).map(|place| cluster.admin(place)).collect();
         let buyers = Buyers::start(nodes, 16, Shopping::patient(&SKUS));
         for _ in 0..2 {
+            let rush = buyers.rush();
             buyers.more(200).await?;
             (0..3).try_for_each(|place| cluster.kill(place))?;
+            drop(rush);
             (0..3).try_for_each(|place| cluster.start_again(place))?;
             for place in 0..3 {
                 cluster.ready(place).await?;

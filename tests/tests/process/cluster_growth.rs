@@ -50,6 +50,7 @@ fn it_grows_and_shrinks_while_it_sells() -> Result<()> {
             cluster.voters(size).await?;
         }
         two_more_only_read(&mut cluster, &buyers).await?;
+        let rush = buyers.rush();
         // The first node to be removed leads until it hands the lead over.
         wait::until("the lead to be handed over", Duration::from_secs(30), || async {
             let to = cluster.members[4].id.to_string();
@@ -63,6 +64,7 @@ fn it_grows_and_shrinks_while_it_sells() -> Result<()> {
             cluster.kill(place)?;
             buyers.more(20).await?;
         }
+        drop(rush);
         cluster.voters(3).await?;
 
         // One node loses its disk. Its machine can only join as a new node, and the old node is removed.
@@ -160,9 +162,11 @@ fn a_rolling_restart_is_not_noticed_by_clients_that_retry_once() -> Result<()> {
         let nodes = (0..3).map(|place| cluster.admin(place)).collect();
         let buyers = Buyers::start(nodes, 16, once);
         for place in 0..3 {
+            let rush = buyers.rush();
             buyers.more(50).await?;
             cluster.stop(place).await?;
             buyers.more(50).await?;
+            drop(rush);
             cluster.start_again(place)?;
             cluster.ready(place).await?;
         }

@@ -168,6 +168,7 @@ fn cut_off(cut: Cut) -> Result<()> {
         let others: Vec<_> = cluster.running().into_iter().filter(|place| *place != leader).collect();
         let nodes = (0..3).map(|place| cluster.admin(place)).collect();
         let buyers = Buyers::start(nodes, 8, Shopping::patient(&SKUS));
+        let rush = buyers.rush();
         buyers.more(50).await?;
 
         match cut {
@@ -193,6 +194,7 @@ fn cut_off(cut: Cut) -> Result<()> {
         let longest = told.iter().map(|told| told.waited).max().unwrap_or_default();
         println!("{cut:?}: orders refused with {counts:?}, the last answer after {longest:.0?}");
 
+        drop(rush);
         cluster.heal()?;
         wait::until("the node to serve again", WITHIN, || async {
             api::answer(stock(&alone, "linearizable")).await.ok().filter(|answer| answer.status == 200)

@@ -1,6 +1,8 @@
 //! A full disk ends the node on it and loses nothing. With some free space the node continues from its last
 //! acknowledged entry. No message tells the operator to restore a backup.
 
+use std::future::ready;
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -37,13 +39,13 @@ fn a_node_whose_disk_is_full_goes_on_once_there_is_room() -> Result<()> {
         for left in LEFT_BYTES {
             buyers.more(100).await?;
             disk.fill(left)?;
-            let status = cluster.ended(0).await?;
+            let status = exit_under_load(&mut cluster, 0, &buyers).await?;
             ensure!(status.code() == Some(1), "with {left} bytes left it ended with {status}");
             says_what_to_do(&cluster)?;
             // A start without enough space ends with the same message, or the node serves until it needs
             // more.
             cluster.start_again(0)?;
-            cluster.ended(0).await?;
+            exit_under_load(&mut cluster, 0, &buyers).await?;
             says_what_to_do(&cluster)?;
 
             disk.free()?;
@@ -55,6 +57,13 @@ fn a_node_whose_disk_is_full_goes_on_once_there_is_room() -> Result<()> {
         println!("orders: {}, tried again for: {:?}", memory.acknowledged.len(), memory.hiccups);
         nothing_lost(&admin, &memory, &SKUS, i64::from(STOCKED)).await
     })
+}
+
+/// Places orders until a node exits, and returns its status.
+async fn exit_under_load(cluster: &mut Cluster, place: usize, buyers: &Buyers) -> Result<ExitStatus> {
+    let exited = buyers.until("the node to exit", || ready(cluster.has_exited(place).then_some(()))).await;
+    exited.map_err(|error| cluster.explain(&error))?;
+    cluster.ended(place).await
 }
 
 /// Checks the last line of the log, which `systemctl status` shows to an operator.
@@ -90,7 +99,7 @@ fn a_full_disk_on_one_machine_stops_nobody_else() -> Result<()> {
         let shopping = Shopping { think: Duration::from_millis(5), ..Shopping::patient(&SKUS) };
         let buyers = Buyers::start(nodes, 4, shopping);
         disk.fill(0)?;
-        let status = cluster.ended(full).await?;
+        let status = exit_under_load(&mut cluster, full, &buyers).await?;
         ensure!(status.code() == Some(1), "it ended with {status}");
         buyers.more(200).await?;
         disk.free()?;

@@ -13,8 +13,6 @@ use shopnode_tests::{Buyers, Cluster, Shopping, orders, turn, wait};
 const SKU: &str = "TEA-1";
 const STOCKED: u32 = 1_000_000;
 const DISK_BYTES: u64 = 256 << 20;
-/// How long orders may take to fill the disks.
-const FULL_WITHIN: Duration = Duration::from_secs(180);
 /// The reserve: an eighth of a small disk.
 const RESERVE_BYTES: u64 = DISK_BYTES / 8;
 /// The space that orders fill before the shop rejects them.
@@ -61,7 +59,7 @@ fn a_shop_refuses_orders_before_its_disks_are_full() -> Result<()> {
         disks[short].give_back(TAKEN_BYTES)?;
 
         for node in &nodes {
-            let refuses = wait::until("orders to be refused", FULL_WITHIN, || async {
+            let refuses = buyers.until("orders to be refused", || async {
                 let ready = node.get("/readyz").await.ok()?;
                 ready.json()["refuses"].as_str().map(str::to_owned)
             });
