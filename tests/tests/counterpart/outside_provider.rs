@@ -1,42 +1,30 @@
 //! Customers and staff sign in with accounts at an outside provider: `oidc-provider`, in Chromium.
 
 use std::os::unix::fs::PermissionsExt;
-use std::process::{Child, Command};
+use std::process::Command;
 
 use anyhow::{Context, Result};
 use shopnode_tests::browser::Site;
-use shopnode_tests::node::counterpart;
+use shopnode_tests::node::{Peer, counterpart};
 use shopnode_tests::ports;
 
 const SECRET: &str = "a-secret-of_the.shop";
 
-/// A running provider. It ends with the test.
-struct Provider(Child);
-
-impl Drop for Provider {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Provider {
-    fn start(port: u16, shop: &str) -> Result<Self> {
-        let modules = std::env::var("SHOPNODE_TEST_NODE_MODULES")
-            .context("run `./tests/run counterpart`: it installs the counterparts")?;
-        // Node.js finds packages only above the program.
-        let home = std::path::Path::new(&modules).parent().context("a folder with node_modules")?;
-        let program = home.join("outside_provider.mjs");
-        std::fs::copy(counterpart("outside_provider.mjs"), &program)?;
-        let back =
-            ["/login/provider/back", "/console/login/provider/back"].map(|path| format!("{shop}{path}"));
-        let child = Command::new("node")
-            .arg(program)
-            .args([port.to_string().as_str(), "shop", SECRET])
-            .args(back)
-            .spawn();
-        Ok(Self(child.context("node does not start")?))
-    }
+/// Starts the provider. It exits with the test.
+async fn provider(port: u16, shop: &str) -> Result<Peer> {
+    let modules = std::env::var("SHOPNODE_TEST_NODE_MODULES")
+        .context("run `./tests/run counterpart`: it installs the counterparts")?;
+    // Node.js finds packages only above the program.
+    let home = std::path::Path::new(&modules).parent().context("a folder with node_modules")?;
+    let program = home.join("outside_provider.mjs");
+    std::fs::copy(counterpart("outside_provider.mjs"), &program)?;
+    let back = ["/login/provider/back", "/console/login/provider/back"].map(|path| format!("{shop}{path}"));
+    let child = Command::new("node")
+        .arg(program)
+        .args([port.to_string().as_str(), "shop", SECRET])
+        .args(back)
+        .spawn();
+    Peer::on_port(child.context("node does not start")?, port).await
 }
 
 #[tokio::test]
@@ -58,8 +46,7 @@ async fn people_sign_in_with_an_account_elsewhere() -> Result<()> {
         ("SHOPNODE_STAFF_SIGN_IN__CLIENT_SECRET_FILE", secret.as_str()),
     ])
     .await?;
-    // The provider answers by the time the browser has opened the shop.
-    let _provider = Provider::start(port, &site.url)?;
+    let _provider = provider(port, &site.url).await?;
     let invitation = site.invite("support").await?;
     site.visit("outside_check.py", &[&invitation]).await
 }

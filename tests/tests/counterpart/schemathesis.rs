@@ -14,6 +14,21 @@ async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
     let admin = dev.admin();
     orders::sell(&admin, "TEA-1", 1_000).await?;
 
+    // A slow machine needs more than one minute for this many requests.
+    let (mut requests, mut seed) = (0, 7);
+    while requests < 1_000 {
+        requests += run_for_a_minute(&dev, seed)?;
+        seed += 1;
+    }
+
+    let alive = dev.guest().get("/readyz").await?;
+    assert_eq!(alive.status, 200, "{}", dev.output());
+    assert!(!dev.output().contains("panicked"), "{}", dev.output());
+    Ok(())
+}
+
+/// Returns the number of requests.
+fn run_for_a_minute(dev: &Dev, seed: u32) -> Result<u64> {
     let report = Command::new(python()?)
         .args(["-m", "schemathesis.cli", "--config-file"])
         .arg(counterpart("schemathesis.toml"))
@@ -23,7 +38,17 @@ async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
             "--checks",
             "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance",
         ])
-        .args(["--max-time", "60", "--seed", "7", "--workers", "2", "--request-timeout", "10", "--no-color"])
+        .args([
+            "--max-time",
+            "60",
+            "--seed",
+            &seed.to_string(),
+            "--workers",
+            "2",
+            "--request-timeout",
+            "10",
+            "--no-color",
+        ])
         .args(["--suppress-health-check", "all", "--warnings", "off"])
         .current_dir(dev.dir.path())
         .output()?;
@@ -31,12 +56,8 @@ async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
         String::from_utf8_lossy(&report.stdout).into_owned() + &String::from_utf8_lossy(&report.stderr);
     assert!(report.status.success(), "{told}");
     // A run without requests would succeed too.
-    assert!(generated(&told) >= 1_000, "{told}");
-
-    let alive = dev.guest().get("/readyz").await?;
-    assert_eq!(alive.status, 200, "{}", dev.output());
-    assert!(!dev.output().contains("panicked"), "{}", dev.output());
-    Ok(())
+    assert!(generated(&told) >= 100, "{told}");
+    Ok(generated(&told))
 }
 
 /// Returns the number in the report's line `N generated, M passed`.

@@ -33,9 +33,11 @@ async fn steal(dev: &Dev, app: &App, nodes: &[Api], session: &str) -> Result<()>
     ensure!((stolen.status, &stolen.json()["error"]) == (400, &"invalid_grant".into()), "{stolen:?}");
     let since = Instant::now();
     for (place, node) in nodes.iter().enumerate() {
+        // What counts is when a request was sent: a busy machine may take long to respond.
+        let mut is_in_time = since.elapsed() < Duration::from_secs(1);
         while me(node, newest).await? != 401 {
-            let is_in_time = since.elapsed() < Duration::from_secs(1);
             ensure!(is_in_time, "node {place} takes the token a second after the theft");
+            is_in_time = since.elapsed() < Duration::from_secs(1);
         }
     }
     let refused = app.refresh(&nodes[2], text(newest, "refresh_token")?).await?;

@@ -1,11 +1,13 @@
 //! Clients read their own writes at any node. A client writes at one node and reads at another with
 //! `Shopnode-Min-Index`, and the answer is never stale.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
 use reqwest::Method;
 use serde_json::json;
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Api, Cluster, api, orders, turn};
+use shopnode_tests::{Api, Cluster, api, orders, turn, wait};
 
 const TASKS: usize = 10;
 const ROUNDS: i64 = 1_000;
@@ -38,7 +40,12 @@ async fn write_and_read(nodes: Vec<Api>, number: usize) -> Result<()> {
             .request(Method::GET, &format!("/admin/v1/stock?sku={sku}"))
             .header("Consistency", "local")
             .header("Shopnode-Min-Index", index);
-        let read = api::answer(read).await?.expect(200)?;
+        // A node on a busy machine may be late, and says so. It never returns a stale value.
+        let read = wait::until("the node to reach the index", Duration::from_secs(30), || async {
+            let answer = api::answer(read.try_clone()?).await;
+            (!answer.as_ref().is_ok_and(|answer| answer.code() == "index_not_reached")).then_some(answer)
+        });
+        let read = read.await??.expect(200)?;
         ensure!(read["data"][0]["on_hand"] == round, "wrote {round}, read {read}");
     }
     Ok(())

@@ -11,7 +11,7 @@ use reqwest::Method;
 use serde_json::json;
 use shopnode_tests::history::{Action, Operation, is_linearizable};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Api, Cluster, api, orders, turn};
+use shopnode_tests::{Api, Cluster, api, orders, turn, wait};
 
 const SKUS: [&str; 3] = ["REG-1", "REG-2", "REG-3"];
 const CLIENTS: usize = 6;
@@ -94,6 +94,14 @@ async fn read(node: &Api, register: usize, consistency: &str) -> Option<(Action,
     Some((Action::Read { saw: answer.json()["data"][0]["on_hand"].as_i64()? }, true))
 }
 
+fn reads(history: &[Operation]) -> usize {
+    history.iter().filter(|done| matches!(done.action, Action::Read { .. })).count()
+}
+
+fn is_enough(history: &[Operation]) -> bool {
+    reads(history) > 50 && history.len() > reads(history) + 50
+}
+
 #[test]
 fn stock_is_a_linearizable_register() -> Result<()> {
     turn::busy()?;
@@ -146,6 +154,11 @@ fn stock_is_a_linearizable_register() -> Result<()> {
             cluster.heal()?;
         }
         breath().await;
+        // A slow machine needs longer for the operations that make the test meaningful.
+        wait::until("enough operations", Duration::from_secs(60), || async {
+            histories.lock().ok()?.iter().all(|history| is_enough(history)).then_some(())
+        })
+        .await?;
         stop.store(true, Ordering::Relaxed);
         for client in clients {
             client.await.context("a client")?;
@@ -153,14 +166,14 @@ fn stock_is_a_linearizable_register() -> Result<()> {
         let histories =
             std::mem::take(&mut *histories.lock().unwrap_or_else(|poisoned| poisoned.into_inner()));
         for (register, history) in histories.iter().enumerate() {
-            let reads = history.iter().filter(|done| matches!(done.action, Action::Read { .. })).count();
+            let reads = reads(history);
             let unknown = history.iter().filter(|done| done.returned.is_none()).count();
             println!(
                 "{}: {} operations, {reads} reads, {unknown} of unknown outcome",
                 SKUS[register],
                 history.len()
             );
-            ensure!(reads > 50 && history.len() > reads + 50, "too little happened: the test is vacuous");
+            ensure!(is_enough(history), "too little happened: the test is vacuous");
             ensure!(
                 is_linearizable(0, history),
                 "{}: no linear order explains what was seen",

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Cluster, orders};
+use shopnode_tests::{Cluster, orders, wait};
 
 const CANARY: &str = "canary-7f3a@example.com";
 
@@ -18,14 +18,18 @@ fn nodes_speak_quic_and_nothing_else() -> Result<()> {
         // Records everything between the machines except HTTP, which is for clients. First a node joins, then
         // there are orders.
         let mut shark = Command::new("tshark")
-            .args(["-q", "-i", "br0", "-f", "ip and not tcp port 8080", "-a", "duration:60", "-w"])
+            .args(["-q", "-i", "br0", "-f", "ip and not tcp port 8080", "-a", "duration:600", "-w"])
             .arg(&file)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .context("tshark does not start")?;
-        tokio::time::sleep(Duration::from_secs(2)).await;
+        // The file gets its header once the interface is open.
+        wait::until("tshark to capture", Duration::from_secs(60), || async {
+            std::fs::metadata(&file).ok().filter(|file| file.len() > 0)
+        })
+        .await?;
         for _ in 0..2 {
             cluster.join().await?;
         }

@@ -88,6 +88,7 @@ async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
             while !is_over.load(Ordering::Relaxed) {
                 get(&products, &[&old, &new]).await?.error_for_status()?;
                 answered += 1;
+                tokio::time::sleep(Duration::from_millis(10)).await;
             }
             anyhow::Ok(answered)
         }
