@@ -28,6 +28,9 @@ AUTHENTICATOR = {
     "isUserVerified": True,
     "automaticPresenceSimulation": True,
 }
+# The speed of a page is not under test, and the machine may be busy.
+TIMEOUT_MS = 60_000
+expect.set_options(timeout=TIMEOUT_MS)
 
 
 def launch(playwright: Playwright) -> Browser:
@@ -71,7 +74,7 @@ class Visitor:
     def __init__(self, browser: Browser, language: str, width: int, with_scripts: bool, user_agent: str | None = None) -> None:
         size = {"width": width, "height": 720}
         self.context = browser.new_context(viewport=size, locale=language, java_script_enabled=with_scripts, user_agent=user_agent)
-        self.context.set_default_timeout(15_000)
+        self.context.set_default_timeout(TIMEOUT_MS)
         self.with_scripts = with_scripts
         self.errors: list[str] = []
         self.page = self.tab()

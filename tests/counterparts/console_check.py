@@ -13,7 +13,6 @@ from playwright.sync_api import Browser, expect, sync_playwright
 INVITATION, DESCRIBED = ARGUMENTS
 KEY = json.loads(Path(DESCRIBED).read_text())["admin_token"]
 HOSTILE = "\"'></dd><img/src=x/onerror=alert(1)>{{7*7}}"
-expect.set_options(timeout=60_000)
 
 
 def post(path: str, body: dict) -> dict:
