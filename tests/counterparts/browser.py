@@ -133,7 +133,7 @@ def join_staff_with_passkey(member: Visitor, invitation: str) -> None:
     tools.send("WebAuthn.addVirtualAuthenticator", {"options": AUTHENTICATOR})
     page.add_init_script("PublicKeyCredential.isConditionalMediationAvailable = async () => false")
     page.goto(invitation)
-    page.get_by_role("button", name="Go on").click()
+    page.get_by_role("button", name="Continue").click()
     page.get_by_role("button", name="Join with a passkey").click()
     expect(page.locator("main li")).to_have_count(10)
     member.look()

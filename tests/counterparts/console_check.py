@@ -38,7 +38,7 @@ def see_changes_live(owner: Visitor) -> dict:
     page.goto(f"{SHOP}/console/jobs")
     expect(page.get_by_role("button", name="Send again")).to_have_count(1)
     page.goto(f"{SHOP}/console/charts")
-    expect(page.get_by_role("img", name="Orders a minute").locator("path.line1")).to_have_count(1)
+    expect(page.get_by_role("img", name="Orders per minute").locator("path.line1")).to_have_count(1)
     return order
 
 
@@ -47,7 +47,7 @@ def follow_an_order(member: Visitor, order: dict) -> None:
     page = member.page
     member.open("/console/orders")
     for text in ("Bounce@example.com", f"#{order['number']}"):
-        page.get_by_label("Number, id or mail address").fill(text)
+        page.get_by_label("Number, ID or email address").fill(text)
         member.press("Search", "/console/orders")
         expect(page.locator("main li a")).to_have_text([f"Order {order['number']}"])
     for link, heading in ((f"Order {order['number']}", f"Order {order['number']}"), ("Trace", "Trace"), ("Log lines", "Logs")):
@@ -109,7 +109,7 @@ def main() -> None:
         owner.open("/console")
         expect(owner.page.get_by_text("systemctl start shopnode")).to_be_visible()
         owner.open("/console/logs?level=warn")
-        expect(owner.page.get_by_text("A part may be missing").first).to_contain_text("does not answer")
+        expect(owner.page.get_by_text("Results may be incomplete").first).to_contain_text("does not respond")
         browser.close()
 
 

@@ -25,7 +25,7 @@ def sign_in_there(page: Page, name: str) -> None:
 
 def join_staff(page: Page) -> None:
     page.goto(INVITATION)
-    page.get_by_role("button", name="Go on").click()
+    page.get_by_role("button", name="Continue").click()
     page.get_by_role("link", name="Join with Example").click()
     sign_in_there(page, "grace")
     expect(page.locator("main li")).to_have_count(10)
@@ -43,8 +43,8 @@ def main() -> None:
         first = browser.new_context(locale="en-GB").new_page()
         visit_provider(first)
         expect(first.get_by_role("status")).to_contain_text("Example")
-        expect(first.get_by_label("Mail address")).to_have_value("ada@example.com")
-        first.get_by_role("button", name="Mail me a code").click()
+        expect(first.get_by_label("Email address")).to_have_value("ada@example.com")
+        first.get_by_role("button", name="Email me a code").click()
         first.get_by_label("Code", exact=True).fill(mailed(ADA, [])[0])
         first.get_by_role("button", name="Sign in", exact=True).click()
         first.wait_for_url(f"{SHOP}/account/orders")
@@ -64,7 +64,7 @@ def main() -> None:
         member.wait_for_url(f"{SHOP}/console/account/sessions")
         stranger = browser.new_context(locale="en-GB").new_page()
         sign_in_staff(stranger, "ada")
-        expect(stranger.get_by_role("alert")).to_contain_text("Nobody of the staff has this account")
+        expect(stranger.get_by_role("alert")).to_contain_text("This account is not linked to a staff member")
         browser.close()
 
 

@@ -12,8 +12,8 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 def sign_up(page: Page) -> None:
     page.goto(f"{SHOP}/login")
-    page.get_by_label("Mail address").fill(ADA)
-    page.get_by_role("button", name="Mail me a code").click()
+    page.get_by_label("Email address").fill(ADA)
+    page.get_by_role("button", name="Email me a code").click()
     page.get_by_label("Code", exact=True).fill(mailed(ADA, [])[0])
     page.get_by_role("button", name="Sign in", exact=True).click()
     page.wait_for_url(f"{SHOP}/account")

@@ -103,7 +103,7 @@ async fn upgrade(cluster: &mut Cluster, buyers: &Buyers, place: usize, at: usize
     cluster.install(place, Program::Current)?;
     cluster.start_again(place)?;
     let told = told.await??.ended(0)?;
-    for sentence in ["out of service: install the new program", "is back in service"] {
+    for sentence in ["out of service: install the new release", "is back in service"] {
         ensure!(told.stderr.contains(sentence), "{told:#?}");
     }
     cluster.ready(place).await

@@ -127,7 +127,7 @@ def _compacted(shop: Shop) -> dict[str, float]:
     done = subprocess.run([load.TARGET / "shopnode", "compact", "--data", copy], capture_output=True, text=True,
                           check=True, timeout=3_600)
     shutil.rmtree(copy)
-    told = re.search(r"(\d+) records of (\d+) bytes: files had \d+ bytes and have (\d+)", done.stderr)
+    told = re.search(r"(\d+) records \((\d+) bytes\): file size went from \d+ to (\d+)", done.stderr)
     if not told:
         raise RuntimeError(f"shopnode compact does not say what became of the files: {done.stderr.strip()}")
     records, data, files = map(int, told.groups())

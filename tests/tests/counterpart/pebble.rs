@@ -137,7 +137,7 @@ fn holder(cluster: &Cluster) -> Option<usize> {
         let log = cluster.members[place].log();
         let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
         let taken =
-            lines.filter(|line| line["queue"] == "certificate" && line["message"] == "holds the lease");
+            lines.filter(|line| line["queue"] == "certificate" && line["message"] == "acquired the lease");
         taken.filter_map(|line| line["epoch"].as_u64()).max()
     };
     let holders = cluster.running().into_iter().filter_map(|place| Some((epoch(place)?, place)));
@@ -187,7 +187,8 @@ async fn die_meanwhile(cluster: &mut Cluster, authority: &Authority) -> Result<(
 
 /// Waits until a node has asked the authority to issue a certificate.
 async fn issuing(cluster: &Cluster) -> Result<usize> {
-    let asks = |place: usize| cluster.members[place].log().contains("the authority issues the certificate");
+    let asks =
+        |place: usize| cluster.members[place].log().contains("waiting for the CA to issue the certificate");
     wait::until("a certificate to be issued", PATIENCE, || async {
         cluster.running().into_iter().find(|place| asks(*place))
     })
@@ -240,7 +241,7 @@ async fn orders_in_vain(cluster: &Cluster) -> Result<usize> {
     wait::until("an order that fails", PATIENCE, || async {
         let place = holder(cluster)?;
         let log = cluster.members[place].log();
-        (log.contains("has issued no certificate") && log.contains("firewall")).then_some(place)
+        (log.contains("did not issue a certificate") && log.contains("firewall")).then_some(place)
     })
     .await
 }
@@ -264,7 +265,5 @@ async fn new_certificate(
 /// Returns whether a node has got a certificate by this kind of challenge.
 fn has_issued(log: &str, challenge: &str) -> bool {
     let mut lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    lines.any(|line| {
-        line["challenge"] == challenge && line["message"] == "the authority has issued a certificate"
-    })
+    lines.any(|line| line["challenge"] == challenge && line["message"] == "the CA issued a certificate")
 }

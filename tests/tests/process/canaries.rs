@@ -293,9 +293,9 @@ async fn no_sink_holds_a_canary(log_format: &str) -> Result<()> {
     for talk in [
         "/store/v1/orders",
         "the outcome at the payment provider is unknown",
-        "the payment provider refused",
-        "a mail is tried again later",
-        "a text message was not sent",
+        "the payment provider rejected the call",
+        "an email will be retried later",
+        "an SMS was not sent",
     ] {
         assert!(output.contains(talk), "the log does not tell of {talk}:\n{output}");
     }

@@ -32,7 +32,7 @@ fn an_authority_is_replaced_and_it_is_still_one_shop() -> Result<()> {
         // A stopped node would not learn of a new authority.
         cluster.stop(2).await?;
         let refused = cluster.shopctl(0, &["authority", "rotate"])?.ended(1)?;
-        ensure!(refused.stderr.contains("would not know the new authority: 3"), "{refused:?}");
+        ensure!(refused.stderr.contains("would not learn about the new CA: 3"), "{refused:?}");
         cluster.start_again(2)?;
         cluster.ready(2).await?;
         let made = cluster.shopctl(0, &["authority", "rotate", "-o", "json"])?.json()?;
@@ -44,7 +44,7 @@ fn an_authority_is_replaced_and_it_is_still_one_shop() -> Result<()> {
             Ok(one["nodes"].as_array().cloned().unwrap_or_default())
         };
         let refused = cluster.shopctl(0, &["authority", "retire", &old])?.ended(1)?;
-        ensure!(refused.stderr.contains("nodes with a certificate of it: 1, 2, 3"), "{refused:?}");
+        ensure!(refused.stderr.contains("nodes that still use this CA: 1, 2, 3"), "{refused:?}");
         wait::until("all to renew", WITHIN, || async {
             (holding(&cluster, &new).ok()?.len() == 3).then_some(())
         })
@@ -54,7 +54,7 @@ fn an_authority_is_replaced_and_it_is_still_one_shop() -> Result<()> {
         // A stopped node may still have a certificate of the old authority.
         cluster.stop(2).await?;
         let refused = cluster.shopctl(0, &["authority", "retire", &old])?.ended(1)?;
-        ensure!(refused.stderr.contains("do not say whose certificate they have: 3"), "{refused:?}");
+        ensure!(refused.stderr.contains("did not report which CA they use: 3"), "{refused:?}");
         cluster.start_again(2)?;
         cluster.ready(2).await?;
         ensure!(holding(&cluster, &old)?.is_empty(), "{:?}", authorities(&cluster)?);

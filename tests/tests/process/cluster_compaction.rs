@@ -50,8 +50,8 @@ fn compactions(log: &str) -> Result<Vec<(String, String, u64, u64)>> {
         let Ok(entry) = serde_json::from_str::<Value>(line) else { continue };
         let time = entry["timestamp"].as_str().or(entry["time"].as_str()).unwrap_or_default().to_owned();
         match entry["message"].as_str().or(entry["msg"].as_str()) {
-            Some("the state gets new files") => began = Some(time),
-            Some("the state has new files") => {
+            Some("compaction started") => began = Some(time),
+            Some("compaction finished") => {
                 let size = |name: &str| entry[name].as_u64().with_context(|| format!("{name}: {entry}"));
                 let began = began.take().context("it ended and never began")?;
                 done.push((began, time, size("bytes_before")?, size("bytes_after")?));
@@ -142,7 +142,7 @@ fn a_node_killed_in_the_middle_of_a_compaction_comes_back_whole() -> Result<()> 
         };
         wait::until("the records to be in blocks", WITHIN, in_blocks).await?;
         let asked = cluster.shopctl(leader, &["node", "compact", &id])?.ended(0)?;
-        ensure!(asked.stderr.contains("will compact"), "{asked:?}");
+        ensure!(asked.stderr.contains("is scheduled for compaction"), "{asked:?}");
         let began = Instant::now();
         while generations(&data).len() < 2 {
             ensure!(began.elapsed() < WITHIN, "it does not begin:\n{}", cluster.logs());

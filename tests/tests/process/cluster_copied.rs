@@ -21,8 +21,8 @@ fn the_copy_of_a_disk_does_not_run_beside_the_original() -> Result<()> {
         for copy in &copies {
             let (code, log) = cluster.ends(copy, cluster.begin(copy)?).await?;
             ensure!(code == Some(1) && log.contains("[node_runs_elsewhere]"), "{code:?}: {log}");
-            ensure!(log.contains(&format!("runs on another machine already, at {original}")), "{log}");
-            ensure!(log.contains("shopnode join") && log.contains("stop the other one first"), "{log}");
+            ensure!(log.contains(&format!("is already running on another machine, at {original}")), "{log}");
+            ensure!(log.contains("shopnode join") && log.contains("stop the other process first"), "{log}");
         }
         orders::sell(&cluster.admin(1), "TEA-1", 1).await?;
         cluster.converged().await

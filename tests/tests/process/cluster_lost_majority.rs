@@ -39,7 +39,7 @@ async fn only_one_is_left(cluster: &mut Cluster, left: usize) -> Result<()> {
     let api = cluster.admin(left);
     let said = wait::until("the last one to say no", WITHIN, || async {
         let answer = api.get("/readyz").await.ok()?;
-        answer.text.contains("of the voters (nodes 1, 2, 3) 2 have to run").then_some(answer)
+        answer.text.contains("of the voters (nodes 1, 2, 3), 2 must be running").then_some(answer)
     })
     .await?;
     ensure!(said.status == 503, "{said:?}");
@@ -153,7 +153,7 @@ fn the_node_that_is_left_becomes_a_shop_of_its_own() -> Result<()> {
         cluster.kill(left)?;
         let data = cluster.members[left].data.to_string_lossy().into_owned();
         let asked = cluster.shopnode(left, &["recover", "--data", &data])?.ended(1)?;
-        ensure!(asked.stderr.contains("repeat it with --yes"), "{asked:?}");
+        ensure!(asked.stderr.contains("run the command again with --yes"), "{asked:?}");
         cluster.shopnode(left, &["recover", "--data", &data, "--yes"])?.ended(0)?;
         cluster.members[left].id = 1;
         cluster.start_again(left)?;

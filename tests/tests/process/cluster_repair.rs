@@ -55,12 +55,13 @@ fn a_node_with_another_state_is_outvoted_and_takes_a_copy() -> Result<()> {
             let look = move || async move { cluster.members[astray].log().contains(what).then_some(()) };
             async move { wait::until(what, WITHIN, look).await.map_err(|error| cluster.explain(&error)) }
         };
-        says("this node's state is wrong: it serves no more").await?;
+        says("this node's state is inconsistent: the node stops serving").await?;
         let log = cluster.members[astray].log();
-        let told = log.lines().find(|line| line.contains("this node's state is wrong")).unwrap_or_default();
+        let told =
+            log.lines().find(|line| line.contains("this node's state is inconsistent")).unwrap_or_default();
         // The log names the only damaged table.
         ensure!(told.contains("SETTINGS (25)"), "it does not say which table: {told}");
-        says("this node takes a copy of the leader's state before it serves").await?;
+        says("fetching a copy of the leader's state before serving").await?;
         says("tables SETTINGS (25)").await?;
         wait::until("the copy to be there", WITHIN, || async {
             let found = store_name(&cluster, astray).await?;
@@ -72,7 +73,7 @@ fn a_node_with_another_state_is_outvoted_and_takes_a_copy() -> Result<()> {
         ensure!(!cluster.members[astray].data.join("rejoin.toml").exists(), "it would take another copy");
         for place in (0..3).filter(|place| *place != astray) {
             let log = cluster.members[place].log();
-            ensure!(!log.contains("it serves no more"), "node at {place} was fenced too");
+            ensure!(!log.contains("the node stops serving"), "node at {place} was fenced too");
         }
         sold_out_well(&cluster, buyers, astray).await
     })
@@ -105,7 +106,7 @@ fn a_node_with_damaged_files_does_not_serve_until_it_has_rejoined() -> Result<()
 
             let rejoined =
                 cluster.shopnode(damaged, &["rejoin", "--data", &data.to_string_lossy()])?.ended(0)?;
-            ensure!(rejoined.stderr.contains("takes a copy from the others"), "{rejoined:?}");
+            ensure!(rejoined.stderr.contains("will fetch a copy from the other nodes"), "{rejoined:?}");
             cluster.start_again(damaged)?;
             cluster.ready(damaged).await?;
             let again = cluster.members[damaged].log().matches("\"message\":\"serving\"").count();
@@ -137,8 +138,9 @@ fn a_node_that_was_put_back_from_an_older_copy_of_its_disk_gets_what_it_lacks() 
         cluster.start_again(node)?;
         cluster.ready(node).await?;
         sold_out_well(&cluster, buyers, node).await?;
-        let is_told =
-            |place: &usize| cluster.members[*place].log().contains("lacks changes that it had acknowledged");
+        let is_told = |place: &usize| {
+            cluster.members[*place].log().contains("is missing entries that it had acknowledged")
+        };
         ensure!((0..3).any(|place| is_told(&place)), "nobody says so");
         Ok(())
     })

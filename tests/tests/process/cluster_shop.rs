@@ -243,7 +243,7 @@ async fn leases_rest(dev: &Dev) -> Result<()> {
 fn leases(dev: &Dev, queue: &str) -> usize {
     let queue = format!("\"queue\":\"{queue}");
     let log = dev.log();
-    log.lines().filter(|line| line.contains("holds the lease") && line.contains(&queue)).count()
+    log.lines().filter(|line| line.contains("acquired the lease") && line.contains(&queue)).count()
 }
 
 /// Kills the node that works on a queue, and waits until another one holds the lease. Prints the time.

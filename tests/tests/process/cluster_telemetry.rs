@@ -125,13 +125,13 @@ async fn one_order_is_one_trace_also_when_a_node_is_gone_for_good() -> Result<()
     let names_the_gap = |dev: &Dev, why: &str| {
         let shown = run(dev, mailing, &["trace", &number])?.ended(0)?;
         let parts =
-            ["POST /store/v1/orders 201", "· missing: what led to", "· · apply payment.", "· · mail_send"];
+            ["POST /store/v1/orders 201", "· missing: parent of", "· · apply payment.", "· · mail_send"];
         ensure!(parts.iter().all(|part| shown.stdout.contains(part)), "{shown:#?}");
         ensure!(shown.stderr.contains(&format!("node {gone} {why}")), "{shown:#?}");
         Ok(())
     };
     dev.kill(charging).await?;
-    names_the_gap(&dev, "does not answer")?;
+    names_the_gap(&dev, "does not respond")?;
     until(&admin, "/store/v1/orders?limit=1", |_| true).await?;
     run(&dev, mailing, &["member", "remove", &gone.to_string()])?.done()?;
     ensure!(is_connected(
@@ -158,7 +158,7 @@ async fn a_finding_is_mailed_once_and_its_end_too_whichever_node_sends() -> Resu
     tokio::time::sleep(Duration::from_secs(10)).await;
     dev.run(mailing).await?;
     let mails =
-        until(&dev.mail(), "/mail", |mails| subjects(mails).iter().any(|it| it.contains("over"))).await?;
+        until(&dev.mail(), "/mail", |mails| subjects(mails).iter().any(|it| it.contains("resolved"))).await?;
     ensure!(subjects(&mails).len() == 2, "{mails:#}");
     // The node has kept what it wrote before it was killed.
     let starts = format!("/admin/v1/logs?node={}&text=serving", mailing + 1);

@@ -70,7 +70,7 @@ async fn exit_under_load(cluster: &mut Cluster, place: usize, buyers: &Buyers) -
 fn says_what_to_do(cluster: &Cluster) -> Result<()> {
     let log = cluster.members[0].log();
     let last = log.lines().last().context("it says nothing")?;
-    for part in ["disk_full", "free some space and start it again"] {
+    for part in ["disk_full", "free some space and restart the node"] {
         ensure!(last.contains(part), "{part:?} is not in: {last}\n{}", cluster.logs());
     }
     for wrong in ["restore", "rejoin", "backup"] {

@@ -139,7 +139,7 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
     let admin = dev.admin();
     // `dev.json` is written a moment before the welcome is printed.
     let told = wait::until("the welcome", Duration::from_secs(10), || async {
-        Some(dev.told()).filter(|told| told.contains("Ctrl-C ends it.\n"))
+        Some(dev.told()).filter(|told| told.contains("Press Ctrl-C to stop.\n"))
     })
     .await?;
 
@@ -152,7 +152,7 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
     let customers = all(&admin, "/admin/v1/customers").await?;
     assert!(customers.len() >= 5 && customers.iter().all(|one| one["email"].is_string()), "{customers:#?}");
 
-    let command = between(&told, "An order, paid by card:\n\n", "\n\n")?;
+    let command = between(&told, "Place an order, paid by card:\n\n", "\n\n")?;
     let placed = paste(command)?;
     let sku = placed["lines"][0]["sku"].as_str().context("a SKU")?;
     let mut variants = products.iter().filter_map(|product| product["variants"].as_array()).flatten();

@@ -175,8 +175,7 @@ async fn money_that_did_not_go_back_is_told_with_the_way_out() -> Result<()> {
         operator.json(&failed).ok()?["data"][0]["id"].as_str().map(str::to_owned)
     })
     .await?;
-    let sentence =
-        format!("its refund of 9.90 EUR has failed: `shopctl payment refund {payment}` sends it again");
+    let sentence = format!("a refund of 9.90 EUR failed: `shopctl payment refund {payment}` retries it");
     for verb in ["get", "cancel"] {
         let told = operator.run(&["order", verb, &order])?.ended(0)?;
         assert!(told.stderr.contains(&sentence), "{verb}: {told:#?}");
@@ -201,12 +200,15 @@ async fn an_order_whose_money_went_back_is_not_shipped_unawares() -> Result<()> 
     let part = operator.run(&["payment", "refund", &payment, "--amount", "0.90EUR"])?.ended(0)?;
     assert!(!part.stderr.contains("order cancel"), "{part:#?}");
     let rest = operator.run(&["payment", "refund", &payment])?.ended(0)?;
-    assert!(rest.stderr.contains(&format!("`shopctl order cancel {order}` frees it")), "{rest:#?}");
+    assert!(rest.stderr.contains(&format!("`shopctl order cancel {order}` releases it")), "{rest:#?}");
 
     let home = operator.dev.home();
     let typed = |answer| at_a_terminal(&[("SHOPNODE_DEV_JSON", &home)], &["order", "ship", &order], answer);
     let no = typed("\n")?.ended(1)?;
-    assert!(no.stdout.contains("has been refunded") && no.stdout.contains("nothing was changed"), "{no:#?}");
+    assert!(
+        no.stdout.contains("has been fully refunded") && no.stdout.contains("nothing was changed"),
+        "{no:#?}"
+    );
     assert_eq!(operator.json(&["order", "get", &order])?["fulfilment_status"], "unfulfilled");
     typed("y\n")?.ended(0)?;
     assert_eq!(operator.json(&["order", "get", &order])?["fulfilment_status"], "fulfilled");
@@ -217,7 +219,11 @@ async fn an_order_whose_money_went_back_is_not_shipped_unawares() -> Result<()> 
         orders::settled(&admin, &order, "open", "paid").await?;
         operator.run(&["payment", "refund", &payment])?.done()?;
         let shipped = operator.run(&[&["order", "ship", &order], more].concat())?.ended(0)?;
-        let found = shipped.stderr.matches("warning: all that was paid").count();
+        let found = shipped
+            .stderr
+            .lines()
+            .filter(|line| line.starts_with("warning: order ") && line.contains("has been fully refunded"))
+            .count();
         assert_eq!(found, warnings, "{shipped:#?}");
     }
     Ok(())

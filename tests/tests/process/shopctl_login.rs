@@ -17,7 +17,7 @@ const WITHIN: Duration = Duration::from_secs(60);
 
 /// Does what a line of `shopctl login` asks of a browser with this cookie, if it asks anything.
 async fn follow(dev: &Dev, line: &str, cookie: &str) -> Result<()> {
-    if let Some((_, code)) = line.split_once("type the code ") {
+    if let Some((_, code)) = line.split_once("enter the code ") {
         let request = dev.guest().request(Method::POST, "/device").header("Sec-Fetch-Site", "same-origin");
         let request = request.header("Cookie", cookie).form(&[("user_code", code), ("answer", "allow")]);
         let answer = api::answer(request).await?;

@@ -101,7 +101,7 @@ async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
     // What cannot be used changes nothing.
     fs::write(files.path().join("cert.pem"), "nothing\n")?;
     let told = wait::until("the log to say why", TAKEN_WITHIN, async || {
-        node.output().contains("cert.pem has no certificate").then_some(())
+        node.output().contains("cert.pem contains no PEM certificate").then_some(())
     });
     told.await.with_context(|| node.output())?;
     let metrics = get(&format!("{public}/metrics"), &[&new]).await?.text().await?;
