@@ -122,7 +122,12 @@ impl Dev {
             dir,
         };
         let path = data.join("dev.json");
-        let _ = wait::until("dev.json", Duration::from_secs(60), || {
+        // The nodes start one after the other, and each logs that it serves.
+        let log = dev.dir.path().join(LOG);
+        let serving = || {
+            std::fs::read_to_string(&log).map_or(0, |log| log.matches("serving").count().min(nodes.into()))
+        };
+        let _ = wait::while_progressing("dev.json", Duration::from_secs(60), serving, || {
             ready((path.exists() || !matches!(dev.parent.try_wait(), Ok(None))).then_some(()))
         })
         .await;

@@ -9,7 +9,7 @@ use futures::future::try_join_all;
 use shopnode_tests::apps::{App, sign_in};
 use shopnode_tests::front::Front;
 use shopnode_tests::node::{counterpart, python};
-use shopnode_tests::{Dev, ports, wait};
+use shopnode_tests::{Dev, ports, turn, wait};
 
 /// Returns the clients. Each is a program that signs the customer in and prints a refresh token, or nothing if it needs none.
 fn clients() -> Result<Vec<Command>> {
@@ -47,6 +47,7 @@ async fn run(arguments: &[String], kept: &[String]) -> Result<Vec<String>> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn real_clients_sign_a_customer_in_and_go_on_when_a_node_dies() -> Result<()> {
+    turn::busy()?;
     let port = ports::free_port()?;
     let issuer = format!("http://127.0.0.1:{port}");
     let environment =
