@@ -49,7 +49,12 @@ impl Api {
     }
 
     pub fn new(base: &str, token: Option<&str>) -> Result<Self> {
-        let http = reqwest::Client::builder().timeout(Duration::from_secs(20)).no_proxy().build()?;
+        // It speaks plain HTTP, and loading the system's certificates takes long.
+        let http = reqwest::Client::builder()
+            .tls_certs_only([])
+            .timeout(Duration::from_secs(20))
+            .no_proxy()
+            .build()?;
         Ok(Self { http, base: base.trim_end_matches('/').to_owned(), token: token.map(str::to_owned) })
     }
 

@@ -23,6 +23,7 @@ pub async fn while_progressing<T, F: Future<Output = Option<T>>>(
 ) -> anyhow::Result<T> {
     let (mut reached, mut since) = (progress(), Instant::now());
     loop {
+        let probed = Instant::now();
         if let Some(value) = probe().await {
             return Ok(value);
         }
@@ -32,7 +33,9 @@ pub async fn while_progressing<T, F: Future<Output = Option<T>>>(
         } else if since.elapsed() > limit {
             anyhow::bail!("timed out after {limit:?} waiting for: {what}");
         }
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        // An expensive probe must not take the CPU time from what it waits for.
+        let pause = (3 * probed.elapsed()).clamp(Duration::from_millis(20), Duration::from_millis(250));
+        tokio::time::sleep(pause).await;
     }
 }
 

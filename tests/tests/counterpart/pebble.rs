@@ -135,7 +135,10 @@ async fn served_by_all(cluster: &Cluster, root: &Certificate) -> Option<Vec<u8>>
 fn holder(cluster: &Cluster) -> Option<usize> {
     let epoch = |place: usize| {
         let log = cluster.members[place].log();
-        let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        let lines = log
+            .lines()
+            .filter(|line| line.contains("lease"))
+            .filter_map(|line| serde_json::from_str::<Value>(line).ok());
         let taken =
             lines.filter(|line| line["queue"] == "certificate" && line["message"] == "acquired the lease");
         taken.filter_map(|line| line["epoch"].as_u64()).max()
@@ -255,6 +258,7 @@ async fn new_certificate(
     old: &[u8],
 ) -> Result<Vec<u8>> {
     wait::until(&format!("a certificate by {challenge}"), PATIENCE, || async {
+        tokio::time::sleep(Duration::from_secs(1)).await;
         let served = served_by_all(cluster, root).await.filter(|served| served != old)?;
         let has_issued = |place: usize| has_issued(&cluster.members[place].log(), challenge);
         cluster.running().into_iter().any(has_issued).then_some(served)

@@ -40,7 +40,7 @@ impl Canaries {
 }
 
 fn holds(bytes: &[u8], canary: &[u8]) -> bool {
-    bytes.windows(canary.len()).any(|window| window == canary)
+    memchr::memmem::find(bytes, canary).is_some()
 }
 
 /// Finds all files below a directory.

@@ -64,6 +64,7 @@ fn a_bad_token_lets_nobody_in_and_says_why() -> Result<()> {
         refused(&cluster, ran, "token_used")?;
 
         wait::until("the token to expire", Duration::from_secs(90), || async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
             let listed = cluster.shopctl(0, &["token", "list", "-o", "json"]).ok()?.json().ok()?;
             let tokens = listed["data"].as_array().or(listed.as_array())?.clone();
             tokens.iter().any(|token| token["id"] == made["id"] && token["state"] == "expired").then_some(())
