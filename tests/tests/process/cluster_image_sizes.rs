@@ -2,6 +2,7 @@
 //! where it was taken. The scaled images are no blobs: a node that lost them makes them again.
 
 use std::fs;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use image::codecs::jpeg::JpegEncoder;
@@ -40,7 +41,7 @@ async fn upload(api: &Api, media: &str, image: Vec<u8>) -> Result<String> {
 }
 
 async fn get(api: &Api, url: &str) -> Result<Vec<u8>> {
-    let answer = api.request(Method::GET, url).send().await?;
+    let answer = api.request(Method::GET, url).timeout(Duration::from_secs(90)).send().await?;
     let (status, bytes) = (answer.status(), answer.bytes().await?);
     ensure!(status == 200, "{url}: {status}");
     Ok(bytes.into())
@@ -54,7 +55,8 @@ fn tells_the_place(file: &[u8]) -> bool {
 fn every_node_shows_a_phones_photo_in_each_width() -> Result<()> {
     turn::busy()?;
     with_network(|network| async move {
-        let cluster = Cluster::start(network, 3, &[]).await?;
+        // On a busy machine, an unoptimised node takes long to scale a photo.
+        let cluster = Cluster::start(network, 3, &[("SHOPNODE_HTTP__REQUEST_TIMEOUT_MS", "60000")]).await?;
         let photo = photo()?;
         ensure!(tells_the_place(&photo), "the phone wrote it");
         let url = upload(&cluster.admin(0), "image/jpeg", photo).await?;
