@@ -42,5 +42,5 @@ fn audit() {
         value("Change of a new record", &Change { before: Kept::Absent, ..change.clone() }),
         value("Retention", &Retention { days: 400, cut_up_to: 70_000 }),
     ];
-    check("audit", Command::NAMES, golden);
+    check("audit", golden);
 }

@@ -146,5 +146,5 @@ fn broker() {
             },
         ),
     ];
-    check("broker", Command::NAMES, golden);
+    check("broker", golden);
 }

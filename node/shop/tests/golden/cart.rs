@@ -50,5 +50,5 @@ fn cart() {
         value("Cart placed", &cart(placed)),
         value("ItemPrices", &ItemPrices { prices: vec![(ITEM, 999)] }),
     ];
-    check("cart", Command::NAMES, golden);
+    check("cart", golden);
 }

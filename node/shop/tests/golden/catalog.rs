@@ -117,5 +117,5 @@ fn catalog() {
         value("Category", &category()),
         value("SkuRecord", &record),
     ];
-    check("catalog", Command::NAMES, golden);
+    check("catalog", golden);
 }

@@ -64,5 +64,5 @@ fn certificate() {
         value("CertificateRequest", &request),
         value("OrderTries", &OrderTries { begun: 300, last_at: AT, next_at: LATER }),
     ];
-    check("certificate", Command::NAMES, golden);
+    check("certificate", golden);
 }

@@ -99,5 +99,5 @@ fn cluster() {
         value("ClusterSettings", &ClusterSettings { autopilot, updated_at: AT }),
         value("Raise", &Raise { program: "0.2.0".into(), at: AT }),
     ];
-    check("cluster", Command::NAMES, golden);
+    check("cluster", golden);
 }

@@ -1,5 +1,5 @@
-//! Checks that everything on disk has golden bytes: every command, event and outcome, and every table's
-//! value.
+//! Checks that everything on disk has golden bytes: every event and outcome, and every table's value. `golden_log`
+//! checks the commands.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -48,11 +48,6 @@ fn check<T: DeserializeOwned>(word: &str) {
         }
     }
     assert!(found > slices.len(), "{word}: the slices' variants are not found");
-}
-
-#[test]
-fn every_command_has_golden_bytes() {
-    check::<shop::Command>("command");
 }
 
 #[test]

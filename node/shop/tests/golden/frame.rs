@@ -116,14 +116,14 @@ fn frame() {
         ),
         value("Batch with tracestate", &with_tracestate),
     ];
-    check("frame", &[], golden);
+    check("frame", golden);
 }
 
 /// Codes are stored by position: their order is a format.
 #[test]
 fn codes() {
     let golden = Code::ALL.iter().map(|code| part(&format!("code {code}"), code)).collect();
-    check("codes", &[], golden);
+    check("codes", golden);
 }
 
 /// Scopes are stored by bit.
@@ -133,5 +133,5 @@ fn scopes() {
     let mut golden: Vec<Golden> =
         Scope::ALL.iter().map(|scope| part(&format!("scope {scope}"), &Scopes::of(&[*scope]))).collect();
     golden.push(part("scope *", &Scopes::EVERY));
-    check("scopes", &[], golden);
+    check("scopes", golden);
 }

@@ -89,5 +89,5 @@ fn grant() {
         value("GrantId", &ID),
         value("MisuseNotice", &MisuseNotice { person: CUSTOMER, client: CLIENT, expires_at: AT }),
     ];
-    check("grant", Command::NAMES, golden);
+    check("grant", golden);
 }

@@ -73,5 +73,5 @@ fn inventory() {
         value("LocationBook", &LocationBook { locations: vec![location] }),
         value("StockRow", &row),
     ];
-    check("inventory", Command::NAMES, golden);
+    check("inventory", golden);
 }

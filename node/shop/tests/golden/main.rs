@@ -1,5 +1,6 @@
 //! Pins the bytes of everything on disk: commands, events, outcomes, stored values. Each slice has a text
-//! file beside this one. A line has a name and the bytes in hexadecimal.
+//! file beside this one. A line has a name and the bytes in hexadecimal. A command needs no line here if a script of
+//! `golden_log` pins its bytes.
 //!
 //! `SHOP_GOLDEN=append cargo test -p shop --test golden` adds the lines of new names. It never changes a
 //! line. Run the tests again afterwards, because tests that read all files may have run before the new lines
@@ -70,17 +71,13 @@ fn value<T: Value + PartialEq>(name: &str, value: &T) -> Golden {
     Golden { name: format!("value {name}"), bytes, is_read_back }
 }
 
-/// Compares a slice's bytes with its file, and checks that each of its commands has a line.
-fn check(slice: &str, commands: &[&str], found: Vec<Golden>) {
+/// Compares a slice's bytes with its file.
+fn check(slice: &str, found: Vec<Golden>) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{slice}.txt"));
     let text = fs::read_to_string(&path).unwrap_or_default();
     let mut kept: BTreeMap<&str, &str> = text.lines().filter_map(|line| line.rsplit_once(' ')).collect();
     let append = std::env::var("SHOP_GOLDEN").is_ok_and(|mode| mode == "append");
     let mut added = String::new();
-    for name in commands {
-        let wanted = format!("command {name}");
-        assert!(found.iter().any(|golden| golden.name == wanted), "{slice}: add golden bytes of `{wanted}`");
-    }
     for Golden { name, bytes, is_read_back } in found {
         assert!(is_read_back, "{slice}: `{name}` is not read back as what was written");
         let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();

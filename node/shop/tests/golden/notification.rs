@@ -64,5 +64,5 @@ fn notification() {
         value("MailedFindings", &findings),
         command(SetMailedFindings { fence: fence(), findings }),
     ];
-    check("notification", Command::NAMES, golden);
+    check("notification", golden);
 }

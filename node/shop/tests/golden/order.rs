@@ -179,5 +179,5 @@ fn orders() {
         part("keys of statuses", &Status::ALL.map(Status::key)),
         part("payment id", &PaymentId::of(ORDER, 3)),
     ];
-    check("order", Command::NAMES, golden);
+    check("order", golden);
 }

@@ -57,5 +57,5 @@ fn passkey() {
         value("PasskeyId", &PASSKEY),
         value("UsedAssertion", &UsedAssertion { session: sixteen(9) }),
     ];
-    check("passkey", Command::NAMES, golden);
+    check("passkey", golden);
 }

@@ -214,7 +214,7 @@ fn payments() {
     ));
     golden.extend(states());
     golden.extend(since_9());
-    check("payment", Command::NAMES, golden);
+    check("payment", golden);
 }
 
 /// Returns the formats that came with active version 9.

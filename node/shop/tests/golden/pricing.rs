@@ -126,5 +126,5 @@ fn pricing() {
     found.extend(positions::<VatResult>("VatResult"));
     found.push(part("OutsideTax with a fee", &with_fee));
     found.extend(tax_transactions());
-    check("pricing", Command::NAMES, found);
+    check("pricing", found);
 }

@@ -52,5 +52,5 @@ fn sms() {
         value("Message sent", &message(State::Sent { at: AT })),
         value("Message failed", &message(State::Failed { at: AT, reason: reason() })),
     ];
-    check("sms", Command::NAMES, golden);
+    check("sms", golden);
 }

@@ -169,5 +169,5 @@ fn staff() {
         command(LinkAccount { member: ID, account: [7; 32], issuer: issuer() }),
         command(UnlinkAccount { member: ID, account: [7; 32] }),
     ];
-    check("staff", Command::NAMES, golden);
+    check("staff", golden);
 }

@@ -165,5 +165,5 @@ fn user() {
         command(SignInWithAccount { account: [1; 32], user_agent: Private("Browser".into()) }),
         value("OutsideAccount", &OutsideAccount { issuer: "https://id.example".into(), linked_at: AT }),
     ];
-    check("user", Command::NAMES, golden);
+    check("user", golden);
 }
