@@ -2,4 +2,4 @@
 
 mod app;
 
-pub use app::{AppSettings, GrantedAppView};
+pub use app::*;

@@ -4,8 +4,5 @@ pub mod gift_card;
 mod input;
 mod view;
 
-pub use input::{CaptureInput, OrderRefundInput, PaymentInput, Providers, RefundInput};
-pub use view::{
-    AttemptView, DisputeView, NextActionView, PurposeView, RefundView, RefundedLineView, UnmatchedView,
-    WarningView,
-};
+pub use input::*;
+pub use view::*;

@@ -8,11 +8,9 @@ pub mod sheet;
 mod simulation;
 mod tables;
 
-pub use list::RulesQuery;
-pub use prices::{PricesInput, VariantPrices};
-pub(crate) use prices::{check_amounts, check_price_rules};
-pub use promotion::{PromotionView, put_promotion};
-pub(crate) use quote::read_checkout;
-pub use quote::{CartQuery, Obstacle, PlaceInput, QuoteInput, QuoteView};
-pub use simulation::{SimulationInput, SimulationView};
-pub use tables::{set_shipping, set_tax};
+pub use list::*;
+pub use prices::*;
+pub use promotion::*;
+pub use quote::*;
+pub use simulation::*;
+pub use tables::*;

@@ -6,11 +6,8 @@ mod password;
 mod role;
 mod session;
 
-pub use credentials::{
-    AcceptInput, AcceptWithPasskeyInput, CodeInput, InvitationInput, InvitationView, JoinedView,
-    PasswordInput, RecoveryCodesView, TotpView, TypedCode, read_code,
-};
-pub use member::{RoleInput, StaffInput, StaffInvited, StaffQuery, StaffSettings, StaffView};
-pub use password::{MAX_PASSWORD_CHARS, MIN_PASSWORD_CHARS, check_password};
-pub use role::{RoleScopes, RoleView};
-pub use session::{ProofInput, StaffSessionView, StaffSignInInput, StaffSignedInView};
+pub use credentials::*;
+pub use member::*;
+pub use password::*;
+pub use role::*;
+pub use session::*;
