@@ -1,12 +1,14 @@
 """docs/benchmarks.md. Each row has a section, and a run replaces the sections of the rows that it has measured.
 
-A section is the docstring of the row's function, the row's figures, and the run that they come from. Sections without a row are written by
-hand; they keep their text and stand last.
+A section has the docstring of the row's function and the row's figures. The table in the section "sources" records the run that they come
+from. Sections without a row are written by hand; they keep their text and come last.
 """
 
 import inspect
 import re
+import tomllib
 from collections.abc import Iterable, Mapping
+from pathlib import Path
 
 from . import table
 from .bench import Row
@@ -15,15 +17,18 @@ from .figures import Result
 BEGINNING = """\
 # Benchmarks
 
-This page has all figures of shopnode. `tests/bench/run --page` measures them and writes this page; [tests/bench](../tests/bench/README.md) says how
-to add a row. Compare only figures of one table: a machine's speed moves by 15 to 40 percent from hour to hour. Only ratios mean something on another machine.
+This page contains all performance figures for shopnode. They come from different releases: [sources](#sources) lists the release, commit, hardware
+and command for each. `tests/bench/run --page` runs the benchmarks and updates this page. To add one, see [tests/bench](../tests/bench/README.md).
 
-- Servers, clients and peers share the machine's processors. So throughput is bounded by the processor time of all of them together.
-- A round loads each subject of a row for some seconds, in turn. A figure is the median of the rounds; brackets have the range.
-- Each client has one connection and one request under way. Latency runs from the first byte sent to the last byte read.
-- *Compared* is how many times better a subject does than the peer it stands beside.
-- *Bytes written* counts dirtied pages, so a synced append of 300 bytes counts 4,096. *Memory* is resident; shared pages count once.
-- Every answer has the expected status. Another status ends the run.
+Compare figures only within one table, because a machine's speed varies by 15 to 40 percent from hour to hour. Only ratios carry over to other
+machines.
+
+- Servers, clients and baseline systems share the machine's CPUs, so throughput is limited by their combined CPU time.
+- In each round, every subject is put under load in turn for a few seconds. A figure is the median of the rounds, with the range in brackets.
+- Each client has one connection and one request in flight. Latency is measured from the first byte sent to the last byte received.
+- *Compared* is the factor by which a subject outperforms its baseline.
+- *Bytes written* counts dirtied pages, so a synced append of 300 bytes counts as 4,096. *Memory* is resident; shared pages count once.
+- Every response must have the expected status. Any other status aborts the run.
 """
 
 
@@ -36,13 +41,23 @@ def written(page: str, result: Result, rows: Mapping[str, Row]) -> str:
         figures = [figure for figure in result["figures"] if figure["row"] == heading]
         if figures:
             cells = [table.HEADINGS, *table.rows(figures, result["ratios"])]
-            sections[heading] = section(row, cells, table.origin(result), notes(heading, row, result))
+            sections[heading] = section(row, cells, notes(heading, row, result))
+            sections["sources"] = _with_source(sections.get("sources", ""), heading, result)
     order = [*(heading for heading in headings if heading in sections), *(name for name in sections if name not in headings)]
     return BEGINNING + "".join(f"\n## {heading}\n\n{sections[heading].strip()}\n" for heading in order)
 
 
-def section(row: Row, cells: list[list[str]], origin: str, noted: list[str]) -> str:
-    return "\n\n".join([inspect.getdoc(row.run) or "", table.aligned(_told(cells)), "\n".join([origin, *noted])])
+def section(row: Row, cells: list[list[str]], noted: list[str]) -> str:
+    return "\n\n".join([inspect.getdoc(row.run) or "", table.aligned(_told(cells)), "\n".join(noted)])
+
+
+def _with_source(sources: str, heading: str, result: Result) -> str:
+    """Returns the section "sources" with this run as the source of one row."""
+    release = tomllib.loads((Path(__file__).resolve().parents[3] / "Cargo.toml").read_text())["workspace"]["package"]["version"]
+    start = f"| [{heading}](#{heading.replace(' ', '-')}) |"
+    new = f"{start} {release} | `{result['commit']}` | {table.conditions(result)} | `{result['command']}` |"
+    lines = [new if line.startswith(start) else line for line in sources.strip().splitlines()]
+    return "\n".join(lines if new in lines else [*lines, new])
 
 
 def notes(heading: str, row: Row, result: Result) -> list[str]:

@@ -70,13 +70,18 @@ def _told(result: Result) -> str:
 
 def origin(result: Result) -> str:
     """Returns the machine, the commit and the command of a run."""
+    return f"{conditions(result)}; commit {result['commit']}:\n`{result['command']}`"
+
+
+def conditions(result: Result) -> str:
+    """Returns the machine, its background load, and the number and length of the rounds."""
     machine = result["machine"]
-    return (f"{machine['processors']}, {machine['memory_gib']} GiB, {machine['system']}, {machine['fdatasync_per_second']:,} appends of "
-            f"4 KiB with fdatasync a second. Others used {machine['busy_cores_before']} cores before the run{_meanwhile(result)}. "
-            f"{result['rounds']} rounds of {result['seconds']:g} s, commit {result['commit']}:\n`{result['command']}`")
+    return (f"{machine['processors']}, {machine['memory_gib']} GiB, {machine['system']}; {machine['fdatasync_per_second']:,} synced 4 KiB "
+            f"appends/s; background load {machine['busy_cores_before']} cores before the run{_meanwhile(result)}; "
+            f"{result['rounds']} x {result['seconds']:g} s")
 
 
 def _meanwhile(result: Result) -> str:
     seen = (figure.get("others_cores") for figure in result["figures"])
     others = [cores for cores in seen if cores is not None]
-    return f" and up to {max(others):.2f} meanwhile" if others else ""
+    return f", up to {max(others):.2f} during it" if others else ""

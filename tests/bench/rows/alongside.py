@@ -41,12 +41,13 @@ MORE_MB = 256
 
 
 def run(bench: Bench) -> list[Figure]:
-    """The latency of orders while a node joins, compacts or makes a backup, at 1,000,000 orders.
+    """Order latency while a node joins, compacts or creates a backup, with 1,000,000 orders.
 
-    Orders arrive at a tenth of the rate that the shop can take, at even distances, whatever the answers take. Latency counts from when an order was
-    due, so a stall is felt by all orders that come meanwhile. *Sent late* are those that left more than 5 ms after they were due. Each step stands
-    beside the same load without it (*before*). The row fails when p99 exceeds 50 ms and twice the usual, when an order is refused, or when a node
-    takes more than 256 MB above what it had before (a node that compacts: above twice that, for its two engines).
+    Orders arrive at fixed intervals, at a tenth of the shop's capacity, regardless of response times. Latency is measured from the scheduled
+    send time, so a stall affects every order that is due during it. *Sent late* counts orders sent more than 5 ms behind schedule. Each
+    operation is compared with the same load without it (*before*). The benchmark fails if p99 exceeds both 50 ms and twice the baseline, an
+    order is rejected, or a node uses more than 256 MB above its previous memory (above twice its previous memory for a compacting node, which
+    runs two engines).
     """
     # Compaction by size would begin by itself, at any moment.
     environment = {"SHOPNODE_STORAGE__COMPACT_RATIO": "0"}

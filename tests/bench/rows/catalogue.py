@@ -17,10 +17,10 @@ ROW = "catalogue reads"
 
 
 def run(bench: Bench) -> list[Figure]:
-    """`GET /store/v1/products/{slug}` with a service client's token, beside nginx.
+    """`GET /store/v1/products/{slug}` with a service client's token, compared with nginx.
 
-    A node limits and authenticates each request, and answers from its cache. The first request for a product reads the state and writes JSON. nginx,
-    with two workers and no log, serves the bytes of one such product from an open file.
+    The node rate-limits and authenticates each request, and responds from its cache. The first request for a product reads the state and
+    serializes JSON. nginx runs two workers without logging, and serves the bytes of one such product from an open file.
     """
     with bench.open(Shop, "shop-1", 1, bench.skus) as one, bench.open(Shop, "shop-3", 3, bench.skus) as three, \
             bench.open(Shop, "shop-no-cache", 1, bench.skus, {"SHOPNODE_CACHE__MEMORY_MB": "0"}) as uncached, \

@@ -13,11 +13,11 @@ ETCD = "etcd, 3 nodes"
 
 
 def run(bench: Bench) -> list[Figure]:
-    """Commands of 256 bytes through the log alone, beside etcd: three nodes each.
+    """256-byte commands through the replicated log alone, compared with etcd. Both run three nodes.
 
-    One client program sends the same puts (`etcdserverpb.KV/Put`) to the leader of each, over at most 16 connections. Ours is `tests/bench/commits`: shopnode's
-    log, engine, consensus and QUIC with mutual TLS, under a machine that keeps each command. etcd speaks plain HTTP/2 to its peers. Both answer once
-    the put is on the disks of a majority and applied.
+    The same client sends the same puts (`etcdserverpb.KV/Put`) to each leader, over at most 16 connections. For shopnode, `tests/bench/commits`
+    runs the log, storage engine, consensus and QUIC with mutual TLS, with a state machine that stores each command. etcd uses plain HTTP/2
+    between peers. Both respond once the put is durable on a majority and applied.
     """
     with bench.open(Commits, "commits-3") as ours, bench.open(Etcd, "etcd-3") as theirs:
         cases = []

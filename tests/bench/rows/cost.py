@@ -32,9 +32,10 @@ def parse(out: str) -> tuple[dict[str, float], dict[str, int]]:
 
 
 def run(bench: Bench) -> list[Figure]:
-    """The same 12,800 orders on one thread, without a log: applied by the domain alone, applied to a store on sled, and as raw writes to sled.
+    """The same 12,800 orders on one thread without a log: applied by the domain logic alone, applied to a store on sled, and as raw sled writes.
 
-    The row fails when an order writes more than 8 keys, when the store takes more than twice the time of raw sled, or the domain more than half.
+    The benchmark fails if an order writes more than 8 keys, the store takes more than twice as long as raw sled, or the domain logic more than
+    half as long.
     """
     micros, written = told(directory=bench.directory)
     figures = [figure(RAW, micros["raw"], None, {**written}), figure(STORE, micros["store"], RAW),

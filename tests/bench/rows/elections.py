@@ -16,9 +16,9 @@ MOST_LINES = 20
 
 
 def run(bench: Bench) -> list[Figure]:
-    """Elections while 64 clients order at three nodes and nobody is killed: each is one too many, and fails the row.
+    """Elections while 64 clients place orders on three nodes and no node is killed. Any election fails the benchmark.
 
-    Leads that a leader hands over, as before it compacts its files, do not count.
+    Voluntary leadership transfers, such as before compaction, do not count.
     """
     figures: list[Figure] = []
     for profile in ("lan", "fast"):

@@ -21,11 +21,11 @@ BEFORE, AFTER = 1.5, 5.0
 
 
 def run(bench: Bench) -> list[Figure]:
-    """The longest time without a success for any client after `kill -9` of the leader, beside etcd.
+    """The longest period in which no client succeeds after `kill -9` of the leader, compared with etcd.
 
-    16 clients use all servers. A client goes to the next server 10 ms after a failure, or after 300 ms without an answer. Each cluster has its own
-    default timing (etcd: heartbeat 100 ms, election 1,000 ms); ours also runs with `raft.profile = "fast"`. The next leader is killed only after the
-    last one has caught up.
+    16 clients use all servers. A client switches to the next server 10 ms after a failure, or after 300 ms without a response. Each cluster
+    uses its default timing (etcd: 100 ms heartbeat, 1,000 ms election timeout), and shopnode also runs with `raft.profile = "fast"`. The next
+    leader is killed only after the previous one has caught up.
     """
     fast = {"SHOPNODE_RAFT__PROFILE": "fast"}
     with bench.open(Shop, "shop-lan", 3, 100) as shop, bench.open(Shop, "shop-fast", 3, 100, fast) as quick, \

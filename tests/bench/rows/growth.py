@@ -32,11 +32,12 @@ SETTLED_WITHIN_S = 1_800
 
 
 def run(bench: Bench) -> list[Figure]:
-    """One node at 10,000, 100,000 and 1,000,000 orders, compared with the smallest.
+    """One node with 10,000, 100,000 and 1,000,000 orders, compared with the smallest size.
 
-    Each size is measured once the node has finished compacting. *Start* runs until `/readyz` says yes, *join* until a second node is ready. *Compacted*
-    is the size of the files after `shopnode compact`. The row fails when a shop of any size loses more than a fifth of the throughput, when p99 grows to
-    more than 1.5 times, when compacted files exceed 4 times their data, or when a million orders take more than 1.5 times the memory of raw sled.
+    Each size is measured after compaction has finished. *Start* is the time until `/readyz` succeeds, and *join* the time until a second node
+    is ready. *Compacted* is the file size after `shopnode compact`. The benchmark fails if throughput drops by more than a fifth at any size,
+    p99 grows to more than 1.5 times, compacted files exceed 4 times their data, or a million orders use more than 1.5 times the memory of raw
+    sled.
     """
     figures: list[Figure] = []
     with bench.open(Shop, "shop-growing", 1, bench.skus) as shop:

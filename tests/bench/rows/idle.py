@@ -15,9 +15,9 @@ MOST_READY_S, MOST_IDLE_MB = 1.0, 100.0
 
 
 def run(bench: Bench) -> list[Figure]:
-    """A fresh node: from `shopnode init` in an empty directory until `/readyz` says yes, and its peak memory while no client calls.
+    """A new node: the time from `shopnode init` in an empty directory until `/readyz` succeeds, and its peak memory without clients.
 
-    The row fails above 1 s or 100 MB.
+    The benchmark fails above 1 s or 100 MB.
     """
     ready, start, idle = zip(*(_fresh(bench) for _ in range(bench.rounds)))
     told = figure(ready, start, idle)

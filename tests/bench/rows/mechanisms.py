@@ -19,10 +19,11 @@ QUIET = {"SHOPNODE_TELEMETRY__LOG_FILTER": "off", "SHOPNODE_TELEMETRY__SAMPLE_RA
 
 
 def run(bench: Bench) -> list[Figure]:
-    """The same load with and without a mechanism; the ratio is to the first line of its kind.
+    """The same load with and without a mechanism. Each ratio is relative to the first line of the same kind.
 
-    Three mechanisms cannot be left out: fsync (an answer promises it), authentication (a guest has another limit), and the broker's events (they are
-    the order's ledger). TLS cannot be separated from QUIC; plain TCP is another transport behind the same trait.
+    Three mechanisms cannot be disabled: fsync (a response guarantees it), authentication (guests have a different rate limit), and broker
+    events (they are the order's ledger). TLS cannot be separated from QUIC, so plain TCP is a separate transport that implements the same
+    trait.
     """
     with bench.open(Commits, "log") as log, bench.open(Commits, "log-undigested", 3, ["--undigested"]) as undigested, \
             bench.open(Commits, "log-over", 3, OVERWRITING) as over, \

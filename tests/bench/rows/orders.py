@@ -16,16 +16,18 @@ ALONE_POOL, REPLICATED_POOL = 2, 4
 
 
 def orders(bench: Bench) -> list[Figure]:
-    """Orders of three lines, over 10,000 SKUs that are equally likely, beside PostgreSQL.
+    """Three-line orders spread uniformly over 10,000 SKUs, compared with PostgreSQL.
 
-    Each order is a `POST /store/v1/orders` with an access token and a new idempotency key, spread over all nodes. The nodes run as shipped: fsync
-    before the answer, digests and tracing on. PostgreSQL runs one function in one round trip (`tests/bench/subjects/orders.sql`), called by pgbench with prepared
-    statements; that is its cheapest way. *Single statements* is how most applications do it: the same steps in twelve round trips.
+    Each order is a `POST /store/v1/orders` with an access token and a new idempotency key. Requests are spread across all nodes. The nodes use
+    the default configuration: fsync before the response, with digests and tracing enabled. PostgreSQL runs one function in one round trip
+    (`tests/bench/subjects/orders.sql`), called by pgbench with prepared statements, which is its most efficient setup. *Single statements* runs
+    the same steps in twelve round trips, as most applications do.
 
-    These orders are placed, not charged or confirmed: their provider is `manual`, as for a bank transfer, and the nodes have no mail server. So
-    no figure on this page includes a call to a card processor or an email.
+    The orders are placed, but not charged or confirmed: they use the `manual` provider, as for a bank transfer, and the nodes have no mail
+    server. No figure on this page includes a card processor call or an email.
 
-    The differences favour PostgreSQL. Its clients have no HTTP, JSON, token or permissions to check, and its rows no address, e-mail or timeline.
+    The remaining differences favour PostgreSQL. It handles no HTTP, JSON, tokens or permissions, and its rows have no address, email or
+    timeline.
     """
     with bench.open(Shop, "shop-1", 1, bench.skus) as one, bench.open(Shop, "shop-3", 3, bench.skus) as three, \
             bench.open(Postgres, "postgres-1", 0, bench.skus) as alone, \
@@ -46,9 +48,10 @@ def orders(bench: Bench) -> list[Figure]:
 
 
 def flash(bench: Bench) -> list[Figure]:
-    """Orders of one line, all for the same SKU.
+    """Single-line orders, all for the same SKU.
 
-    PostgreSQL holds the row's lock until the flush, and the standbys, are done. It does best behind pgbouncer with few connections, so it stands there.
+    PostgreSQL holds the row lock until the flush and replication complete. It performs best behind pgbouncer with few connections, so that is
+    the baseline.
     """
     with bench.open(Shop, "shop-1", 1, 10) as one, bench.open(Shop, "shop-3", 3, 10) as three, \
             bench.open(Postgres, "postgres-1", 0, 10) as alone, \

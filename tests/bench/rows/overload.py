@@ -15,12 +15,12 @@ ENVIRONMENT = {"SHOPNODE_RATE_LIMIT__ENABLED": "false", "SHOPNODE_CACHE__MEMORY_
 
 
 def run(bench: Bench) -> list[Figure]:
-    """Orders at one node at its limit, and with twice as many clients.
+    """Orders on one node at its concurrency limit, and with twice as many clients.
 
-    Buyers place orders and guests read products, both without a pause. The cache and the rate limits are off, so each read is work. A node takes
-    guests while at most 768 requests are under way: that is the first line. A client that gets `503 overloaded` waits as `Retry-After` says.
-    The row fails when twice the clients leave less than 0.9 of the orders, or make their p99 more than three times as long, or when the usual
-    refusal takes more than half as long as the usual order.
+    Buyers place orders and guests read products, both without pausing. The cache and rate limits are disabled, so every read does real work. A
+    node admits guests while at most 768 requests are in flight, which is the load in the first line. A client that gets `503 overloaded`
+    honours `Retry-After`. The benchmark fails if doubling the clients reduces order throughput below 0.9 times or more than triples its p99, or
+    if the median rejection takes more than half as long as the median order.
     """
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))

@@ -14,11 +14,11 @@ MOST_TIMES, MOST_MICROS = 1.15, 1000
 
 
 def orders(bench: Bench) -> list[Figure]:
-    """Orders of three lines at a node with an automatic promotion, the default tax table and a flat rate. Beside it stand a node without rules,
-    and the last release without rules.
+    """Three-line orders on a node with an automatic promotion, the default tax table and flat-rate shipping, compared with a node without pricing
+    rules and with the previous release without rules.
 
-    Each round has fresh nodes. The row fails when a priced order takes more than 1.15 times the processor time that either of the others needs
-    for an order: the median of all pairs.
+    Each round uses new nodes. The benchmark fails if a priced order takes more than 1.15 times the CPU time of either baseline, as the median
+    of all pairs.
     """
     shops: dict[str, Shop] = {}
 
@@ -51,9 +51,9 @@ def _processor_time(sample: Sample) -> float:
 
 
 def large_cart(bench: Bench) -> list[Figure]:
-    """The pricing function alone, for a cart of 100 lines that meets the conditions of 50 promotions, with shipping and tax.
+    """The pricing function alone, for a 100-line cart that qualifies for 50 promotions, with shipping and tax.
 
-    None, two thirds or all of the promotions combine. Each figure is the median of 501 calls, and the row fails from 1 ms on.
+    None, two thirds or all of the promotions can be combined. Each figure is the median of 501 calls, and the benchmark fails at 1 ms or more.
     """
     out = subprocess.run([load.TARGET / "examples" / "price"], capture_output=True, text=True, check=True, timeout=600).stdout
     micros = {name: float(value) for name, value in map(str.split, out.splitlines())}

@@ -13,9 +13,9 @@ ENVIRONMENT = {"SHOPNODE_HTTP__PUBLIC_URL": "https://shop.example", "SHOPNODE_RA
 
 
 def run(bench: Bench) -> list[Figure]:
-    """The same orders of three lines at one node, sent with the access token of a client, with the session of a member of staff, and by a guest.
+    """The same three-line orders on one node, sent with a client's access token, with a staff session, and as a guest.
 
-    Rate limits are off, because a guest has a low one.
+    Rate limits are disabled, because the limit for guests is low.
     """
     with bench.open(Shop, "shop-senders", 1, bench.skus, ENVIRONMENT) as shop:
         session = shop.join_staff()

@@ -19,10 +19,10 @@ ENVIRONMENT = {"SHOPNODE_HTTP__PUBLIC_URL": "https://shop.example", "SHOPNODE_HT
 
 
 def run(bench: Bench) -> list[Figure]:
-    """The latency of orders, with and without 200 wrong sign-ins of staff a second.
+    """Order latency with and without 200 failed staff sign-ins per second.
 
-    Orders arrive at a tenth of the rate that the shop can take. Each sign-in has another mail address and comes from another address, so that no rate
-    limit refuses it. `--seconds 60` makes each round a minute. The row fails when p99 is more than twice the usual one.
+    Orders arrive at a tenth of the shop's capacity. Each sign-in uses a different email address and IP address, so no rate limit rejects it.
+    `--seconds 60` makes each round last a minute. The benchmark fails if p99 is more than twice the baseline.
     """
     with bench.open(Shop, "shop-sign-ins", 1, bench.skus, ENVIRONMENT) as shop:
         rate = SHARE * load.run("orders", bench.seconds, to=shop.addresses(), token=shop.token(), skus=shop.skus, clients=CLIENTS)["per_second"]

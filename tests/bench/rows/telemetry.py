@@ -20,10 +20,10 @@ MOST_MB, LEAST_KEPT = 64, 0.97
 
 
 def keeping(bench: Bench) -> list[Figure]:
-    """Orders of three lines at a node that keeps all its logs, traces and samples, beside one that keeps none.
+    """Three-line orders on a node that stores all logs, traces and metric samples, compared with a node that stores none.
 
-    Each round has two fresh nodes, because one start of a node differs from the next by more than the cost that is sought. The row fails
-    when the median of all pairs is below 0.97.
+    Each round uses two new nodes, because the variation between node starts is larger than the overhead being measured. The benchmark fails if
+    the median ratio of all pairs is below 0.97.
     """
     shops: dict[str, Shop] = {}
 
@@ -44,10 +44,10 @@ def keeping(bench: Bench) -> list[Figure]:
 
 
 def search(bench: Bench) -> list[Figure]:
-    """Searches through 1 GB of log lines at one node (`--quick`: 100 MB), for something that only one of its first lines has.
+    """Searches through 1 GB of log lines on one node (100 MB with `--quick`) for a value that occurs only in one of the first lines.
 
-    The lines are those of real requests, and their files are in the page cache. The row fails above 1 s for a request id, above 5 s for a word, or
-    when the node's peak memory is more than 64 MB above what it had before.
+    The lines come from real requests, and their files are in the page cache. The benchmark fails above 1 s for a request ID or 5 s for a word,
+    or if the node's peak memory grows by more than 64 MB.
     """
     with bench.open(Shop, "shop-search", 1, 1, VERBOSE) as shop:
         def get(path: str) -> tuple[str, bytes]:
