@@ -18,8 +18,7 @@ pub struct At {
 pub struct Rejection {
     pub code: Code,
     /// What failed, on which object, for a person. Never a secret. It may hold personal data only before
-    /// anything is proposed, and only for the sender of that data. The detail of a rejected command is
-    /// stored.
+    /// anything is proposed, and only for the sender of that data.
     pub detail: String,
     pub errors: Vec<At>,
 }
