@@ -153,18 +153,18 @@ impl Call {
         fingerprint: [u8; 32],
     ) -> impl Future<Output = Result<Reply, Problem>> {
         // A command is large. In an `async fn`, each caller's future would hold a copy of it.
-        let envelope = Box::new(self.envelope(self.dedupe(fingerprint), command.into()));
-        async move {
-            let _running = self.app.in_flight.begin(&envelope.dedupe)?;
-            let reply = self.propose(&envelope).await?;
-            record_wanted(&envelope.command, &reply);
-            let lacks_sku =
-                |refused: &Rejection| matches!(refused.code, Code::SkuNotSellable | Code::NotFound);
-            if reply.result.as_ref().is_err_and(lacks_sku) && names_skus(&envelope.command) {
-                return Box::pin(self.submit_corrected(envelope, reply)).await;
-            }
-            Ok(reply)
+        self.submit_envelope(Box::new(self.envelope(self.dedupe(fingerprint), command.into())))
+    }
+
+    async fn submit_envelope(&self, envelope: Box<Envelope>) -> Result<Reply, Problem> {
+        let _running = self.app.in_flight.begin(&envelope.dedupe)?;
+        let reply = self.propose(&envelope).await?;
+        record_wanted(&envelope.command, &reply);
+        let lacks_sku = |refused: &Rejection| matches!(refused.code, Code::SkuNotSellable | Code::NotFound);
+        if reply.result.as_ref().is_err_and(lacks_sku) && names_skus(&envelope.command) {
+            return Box::pin(self.submit_corrected(envelope, reply)).await;
         }
+        Ok(reply)
     }
 
     /// The correction comes after the rejection, so that requests with exact SKUs do not wait for it, and a new SKU is never

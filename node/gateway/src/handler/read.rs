@@ -2,6 +2,7 @@
 //! applier, so queries are short and bounded. The number of queries at once stays below the size of the blocking
 //! pool.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use shop::Code;
@@ -13,6 +14,8 @@ use super::problem::Problem;
 use crate::handler::response::ReadResult;
 use crate::state::app::App;
 
+type AnyResult = Box<dyn Any + Send>;
+
 impl App {
     /// Runs one bounded query on the current state of this node.
     ///
@@ -23,20 +26,25 @@ impl App {
         T: Send + 'static,
         Q: FnOnce(&View<'_>) -> Result<T, Problem> + Send + 'static,
     {
+        let core = Arc::clone(&self.core);
+        let seen = self.run_blocking(Box::new(move || Box::new(run_query(&*core, query)))).await?;
+        seen.downcast()
+            .map_or_else(|_| Err(Problem::new(Code::Internal, "a query has another type")), |seen| *seen)
+    }
+
+    /// Has no type parameters, because the compiler would generate tokio's task code again for each query.
+    async fn run_blocking(&self, work: Box<dyn FnOnce() -> AnyResult + Send>) -> Result<AnyResult, Problem> {
         let stopping = || Problem::new(Code::NotReady, "the node is stopping").retry_after(1);
         let turn = Arc::clone(&self.reads).acquire_owned().await.map_err(|_| stopping())?;
-        let core = Arc::clone(&self.core);
         let span = tracing::Span::current();
         let task = tokio::task::spawn_blocking(move || {
             let _turn = turn;
-            let _entered = span.entered();
-            run_query(&*core, query)
+            span.in_scope(work)
         });
-        match task.await {
-            Ok(seen) => seen,
-            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-            Err(_) => Err(stopping()),
-        }
+        task.await.map_err(|error| match error.try_into_panic() {
+            Ok(panic) => std::panic::resume_unwind(panic),
+            Err(_) => stopping(),
+        })
     }
 
     /// Reads a few records by their keys from the current state of this node, on the calling thread.
