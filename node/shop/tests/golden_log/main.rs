@@ -249,13 +249,18 @@ fn every_command_has_golden_bytes() {
     let mut pinned = BTreeSet::new();
     for (name, play) in LOGS {
         let recorded = read(&fs::read_to_string(path(name)).expect("the log is there")).0;
-        for (played, _) in play().iter().zip(&recorded).filter(|(played, recorded)| played.payload == recorded.payload) {
+        for (played, _) in
+            play().iter().zip(&recorded).filter(|(played, recorded)| played.payload == recorded.payload)
+        {
             pinned.insert(Envelope::decode(&played.payload).expect("an envelope").command.name());
         }
     }
     for name in shop::Command::NAMES.concat() {
         let (slice, _) = name.split_once('.').expect("a slice");
         let examples = fs::read_to_string(path(slice)).unwrap_or_default();
-        assert!(pinned.contains(name) || examples.contains(&format!("command {name} ")), "{name}: add it to a script");
+        assert!(
+            pinned.contains(name) || examples.contains(&format!("command {name} ")),
+            "{name}: add it to a script"
+        );
     }
 }
