@@ -9,12 +9,11 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::MethodRouter;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri};
-use serde_json::Value;
 use shop::Code;
 use shopnode_auth::Principal;
 use shopnode_base::terms::Consistency;
-use utoipa::openapi::RefOr;
 use utoipa::openapi::path::{Operation, ParameterIn, PathItem};
+use utoipa::openapi::{RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::hygiene::ClientAddress;
@@ -51,15 +50,14 @@ struct Contract {
 pub struct Routes {
     router: OpenApiRouter<App>,
     app: App,
-    schemas: BTreeMap<String, Value>,
-    /// Names that two types share in the document. The later type would hide the earlier one.
-    clashes: BTreeSet<String>,
+    /// The schemas of all operations, with repetitions.
+    schemas: Vec<(String, RefOr<Schema>)>,
 }
 
 impl Routes {
     pub fn new(app: &App, document: utoipa::openapi::OpenApi) -> Self {
         let router = OpenApiRouter::with_openapi(document);
-        Self { router, app: app.clone(), schemas: BTreeMap::new(), clashes: BTreeSet::new() }
+        Self { router, app: app.clone(), schemas: Vec::new() }
     }
 
     /// Adds one operation.
@@ -74,14 +72,9 @@ impl Routes {
                 document::complete(operation, method, &policy);
             }
         }
-        for (name, schema) in &schemas {
-            let text = serde_json::to_value(schema).unwrap_or_default();
-            if self.schemas.insert(name.clone(), text.clone()).is_some_and(|known| known != text) {
-                self.clashes.insert(name.clone());
-            }
-        }
+        self.schemas.extend(schemas);
         let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
-        self.router = self.router.routes((schemas, paths, router));
+        self.router = self.router.routes((Vec::new(), paths, router));
         self
     }
 
@@ -110,13 +103,20 @@ impl Routes {
         self
     }
 
-    /// Returns the names that two types share in the document.
-    pub fn clashes(&self) -> &BTreeSet<String> {
-        &self.clashes
+    /// Returns the names that two types share in the document. The later type would hide the earlier one.
+    pub fn clashes(&self) -> BTreeSet<&str> {
+        let last: BTreeMap<_, _> = self.schemas.iter().map(|(name, schema)| (name, schema)).collect();
+        self.schemas
+            .iter()
+            .filter(|(name, schema)| last[name] != schema)
+            .map(|(name, _)| name.as_str())
+            .collect()
     }
 
     pub fn split(self) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
-        self.router.split_for_parts()
+        let (router, mut document) = self.router.split_for_parts();
+        document.components.get_or_insert_default().schemas.extend(self.schemas);
+        (router, document)
     }
 }
 
