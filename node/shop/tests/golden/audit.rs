@@ -1,8 +1,6 @@
 use std::net::IpAddr;
 
-use shop::audit::{
-    Change, Command, Entry, Kept, Operation, Retention, SetRetention, TellOperation, TrimTrail,
-};
+use shop::audit::{Change, Entry, Kept, Operation, Retention, SetRetention, TellOperation, TrimTrail};
 use shop::ids::{RequestId, StaffId};
 use shop::lease::Fence;
 use shop::{Actor, Timestamp};

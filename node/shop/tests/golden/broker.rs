@@ -1,6 +1,6 @@
 use shop::broker::{
-    Command, CommitOffsets, CreateTopic, Event, Group, JoinGroup, LeaveGroup, Offset, Outcome, Position,
-    PublishEvent, ResetOffset, Topic, TrimEvents,
+    CommitOffsets, CreateTopic, Event, Group, JoinGroup, LeaveGroup, Offset, Outcome, Position, PublishEvent,
+    ResetOffset, Topic, TrimEvents,
 };
 use shop::guard::{Guard, GuardAction, GuardHeader, GuardRule, SetGuardRules, SetWaitingRoom, WaitingRoom};
 use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};

@@ -1,7 +1,7 @@
 use shop::actor::Caller;
 use shop::cart::{
-    AddItem, Cart, ChangeItem, Command, CreateCart, Item, ItemPrices, Outcome, RemoveItem, ReplaceItems,
-    State, TrimCarts,
+    AddItem, Cart, ChangeItem, CreateCart, Item, ItemPrices, Outcome, RemoveItem, ReplaceItems, State,
+    TrimCarts,
 };
 use shop::ids::{CartId, CartItemId, ClientId, OrderId};
 use shop::lease::Fence;

@@ -1,7 +1,7 @@
 use shop::catalog::{
-    Backorder, Category, Change, Command, Content, CreateCategory, CreateProduct, DeleteProduct, Event,
-    Outcome, Product, Sku, SkuRecord, Slug, Status, UpdateCategory, UpdateProduct, UpsertProducts, Upserted,
-    Variant, VariantContent,
+    Backorder, Category, Change, Content, CreateCategory, CreateProduct, DeleteProduct, Event, Outcome,
+    Product, Sku, SkuRecord, Slug, Status, UpdateCategory, UpdateProduct, UpsertProducts, Upserted, Variant,
+    VariantContent,
 };
 use shop::ids::{ProductId, VariantId};
 use shop::{Currency, Money, Timestamp};

@@ -1,7 +1,7 @@
 use shop::Timestamp;
 use shop::certificate::{
-    Account, BeginOrder, Certificate, CertificateRequest, Challenge, Challenges, Command, KeepRequest,
-    OpenChallenges, OrderTries, SaveAccount, SaveCertificate,
+    Account, BeginOrder, Certificate, CertificateRequest, Challenge, Challenges, KeepRequest, OpenChallenges,
+    OrderTries, SaveAccount, SaveCertificate,
 };
 use shop::lease::Fence;
 

@@ -1,8 +1,8 @@
 use shop::Timestamp;
 use shop::cluster::{
-    AddAuthority, Authority, Autopilot, ClusterSettings, Command, CreateJoinToken, Event, JoinToken,
-    NodeInfo, NodeRecord, Outcome, Raise, RaiseActiveVersion, RedeemJoinToken, Redeemed, RegisterNode,
-    RetireAuthority, RevokeJoinToken, SetAutopilot, SetNodeStanding, Standing, UpdateNode,
+    AddAuthority, Authority, Autopilot, ClusterSettings, CreateJoinToken, Event, JoinToken, NodeInfo,
+    NodeRecord, Outcome, Raise, RaiseActiveVersion, RedeemJoinToken, Redeemed, RegisterNode, RetireAuthority,
+    RevokeJoinToken, SetAutopilot, SetNodeStanding, Standing, UpdateNode,
 };
 use shop::ids::JoinTokenId;
 

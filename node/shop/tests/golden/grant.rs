@@ -1,8 +1,8 @@
 use shop::Timestamp;
 use shop::ids::{ClientId, CustomerId, GrantId, StaffId};
 use shop::oauth::{
-    AddIdTokenKey, AnswerDevice, App, Audience, Command, Consent, CreateApp, DeviceAnswer, DeviceRequest,
-    EndGrant, Event, ForgetApp, Grant, IdTokenKey, MisuseNotice, OpenGrant, Outcome, Person, RedeemDevice,
+    AddIdTokenKey, AnswerDevice, App, Audience, Consent, CreateApp, DeviceAnswer, DeviceRequest, EndGrant,
+    Event, ForgetApp, Grant, IdTokenKey, MisuseNotice, OpenGrant, Outcome, Person, RedeemDevice,
     RequestDevice, RetireIdTokenKey, RotateGrant, SetApp,
 };
 use shop::user::{CreateClient, Scope, Scopes};

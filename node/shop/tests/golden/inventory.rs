@@ -2,8 +2,8 @@ use shop::Timestamp;
 use shop::catalog::Sku;
 use shop::ids::{LocationId, OrderId};
 use shop::inventory::{
-    AdjustStock, Alert, Command, CreateLocation, Event, Levels, Location, LocationBook, LocationCreated,
-    Movement, Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TransferStock,
+    AdjustStock, Alert, CreateLocation, Event, Levels, Location, LocationBook, LocationCreated, Movement,
+    Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TransferStock,
 };
 
 use crate::{check, command, event, part, sixteen, value};

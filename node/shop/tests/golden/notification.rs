@@ -1,7 +1,7 @@
 use shop::Timestamp;
 use shop::email::{
-    Command, Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings,
-    Notification, Report, RetryNotification, SetMailedFindings, State, TrimNotifications,
+    Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings, Notification, Report,
+    RetryNotification, SetMailedFindings, State, TrimNotifications,
 };
 use shop::ids::OrderId;
 use shop::lease::Fence;

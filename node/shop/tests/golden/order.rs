@@ -5,10 +5,10 @@ use shop::ids::{
 use shop::inventory::Allocation;
 use shop::lease::Fence;
 use shop::order::{
-    CancelOrder, CancelUnits, ClaimByPostalCode, ClaimOrder, Command, DeliverFulfilment, Delivered,
-    EraseOrders, Event, ExpireOrder, FulfilOrder, Fulfilment, Hold, IndexGuestOrders, Line, LineRequest,
-    Order, OrderChanged, Outcome, Personal, PlaceOrder, Placed, Shipped, Status, Totals, Tracking,
-    UnitsCanceled, Wanted,
+    CancelOrder, CancelUnits, ClaimByPostalCode, ClaimOrder, DeliverFulfilment, Delivered, EraseOrders,
+    Event, ExpireOrder, FulfilOrder, Fulfilment, Hold, IndexGuestOrders, Line, LineRequest, Order,
+    OrderChanged, Outcome, Personal, PlaceOrder, Placed, Shipped, Status, Totals, Tracking, UnitsCanceled,
+    Wanted,
 };
 use shop::payment::{CaptureMode, Choice, Provider};
 use shop::user::Address;

@@ -1,7 +1,7 @@
 use shop::ids::{CustomerId, PasskeyId, StaffId};
 use shop::passkey::{
-    AddPasskey, Assertion, Command, Event, Outcome, Owner, Passkey, RemovePasskey, RenamePasskey,
-    SignInWithPasskey, UsedAssertion,
+    AddPasskey, Assertion, Event, Outcome, Owner, Passkey, RemovePasskey, RenamePasskey, SignInWithPasskey,
+    UsedAssertion,
 };
 use shop::{Private, Timestamp};
 

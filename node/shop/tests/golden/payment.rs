@@ -5,13 +5,13 @@ use shop::order::{Hold, Status};
 use shop::payment::gift_card::{GiftCard, GiftCode};
 use shop::payment::gift_card_limit::Issued;
 use shop::payment::{
-    Answer, Attempt, Call, CaptureMode, Choice, Command, DisableGiftCard, Dispute, DisputeChanged,
-    DisputeStatus, Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent,
-    IssueGiftCard, LimitedCommand, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe,
-    ObserveDispute, OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Purpose, Refund,
-    RefundCause, RefundItems, RefundOrder, RefundReport, RefundState, RefundStatus, RefundedLine,
-    RenewGiftCard, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture,
-    RequestRefund, RequestVoid, ResolveUnmatched, Sent, Source, State, Unmatched,
+    Answer, Attempt, Call, CaptureMode, Choice, DisableGiftCard, Dispute, DisputeChanged, DisputeStatus,
+    Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent, IssueGiftCard,
+    LimitedCommand, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe, ObserveDispute,
+    OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Purpose, Refund, RefundCause,
+    RefundItems, RefundOrder, RefundReport, RefundState, RefundStatus, RefundedLine, RenewGiftCard, Report,
+    ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid,
+    ResolveUnmatched, Sent, Source, State, Unmatched,
 };
 use shop::{Currency, Money, Private, Timestamp};
 

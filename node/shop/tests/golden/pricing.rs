@@ -13,8 +13,8 @@ use shop::pricing::tax::problems::{TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::{Share, TaxCall, TaxCallError, TaxRecord, TaxRequest};
 use shop::pricing::tax::{ExternalTax, ShippingTax, TaxProvider, TaxReason, TaxTable, VatResult};
 use shop::pricing::{
-    Area, Breakdown, Checkout, Command, DeletePromotion, PutPromotion, ReportTaxCall, ReportTaxProblem,
-    RulesStamp, SetPrices, SetShipping, SetTax,
+    Area, Breakdown, Checkout, DeletePromotion, PutPromotion, ReportTaxCall, ReportTaxProblem, RulesStamp,
+    SetPrices, SetShipping, SetTax,
 };
 use shop::user::{Address, CustomerTerms};
 use shop::{Currency, Money, Timestamp};

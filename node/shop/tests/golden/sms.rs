@@ -2,8 +2,8 @@ use shop::Timestamp;
 use shop::ids::OrderId;
 use shop::lease::Fence;
 use shop::sms::{
-    BeginMessages, Command, Ended, EnqueueMessages, Event, Finding, Item, Kind, Message, Outcome,
-    ReportMessages, RetryMessage, State, TrimMessages,
+    BeginMessages, Ended, EnqueueMessages, Event, Finding, Item, Kind, Message, Outcome, ReportMessages,
+    RetryMessage, State, TrimMessages,
 };
 
 use crate::{check, command, event, part, sixteen, value};

@@ -1,7 +1,7 @@
 use shop::ids::{PasskeyId, StaffId, StaffSessionId};
 use shop::passkey::{AddPasskey, Assertion, Owner};
 use shop::staff::{
-    AcceptInvitation, AcceptWithoutPassword, AssignRole, ChangeCredentials, Command, Credentials, DeleteRole,
+    AcceptInvitation, AcceptWithoutPassword, AssignRole, ChangeCredentials, Credentials, DeleteRole,
     EndSessions, Event, FirstWay, Invitation, InviteMember, LinkAccount, Member, NewCredential, Outcome,
     Personal, Proof, PutRole, RemoveMember, ResetMember, Role, SecondFactor, Session, SetRefundLimit,
     SetStanding, Settings, SignIn, SignInWithoutPassword, UnlinkAccount, WhichSessions,

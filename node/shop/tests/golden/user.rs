@@ -1,7 +1,7 @@
 use shop::ids::{AccountMailId, ApiKeyId, ClientId, CustomerId, OrderId, SessionId};
 use shop::lease::Fence;
 use shop::user::{
-    AccountMail, AddSigningKey, Address, ApiKey, ChangeEmail, Client, Command, CreateApiKey, CreateClient,
+    AccountMail, AddSigningKey, Address, ApiKey, ChangeEmail, Client, CreateApiKey, CreateClient,
     CreateCustomer, Customer, EmailChange, EndSessions, EraseCustomer, Event, LinkAccount, Outcome,
     OutsideAccount, Personal, RemoveSigningKey, ReportAccountMails, RequestSignInCode, RetireSigningKey,
     RevokeApiKey, RevokeClient, Scope, Scopes, Session, SignIn, SignInCode, SignInWithAccount, SigningKey,
