@@ -1,4 +1,4 @@
-"""The examples for HAProxy and keepalived, word for word, with the real programs and three stand-ins for nodes.
+"""The examples for HAProxy and keepalived, word for word, with the real programs and three fakes for nodes.
 
 Runs in a network of its own (`unshare --net`), where the addresses of the examples are this machine's.
 """
@@ -136,7 +136,7 @@ def main():
         wait("a node that is not ready gets no more requests", lambda: NODES[0] not in who())
         for thread in waiting:
             thread.join()
-        assert slow == [200] * 6, f"requests under way are finished: {slow}"
+        assert slow == [200] * 6, f"requests in flight are finished: {slow}"
         nodes[0].ready = True
         wait("ready again, it gets requests again", lambda: who() == set(NODES))
         nodes[1].stop()

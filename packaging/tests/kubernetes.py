@@ -1,6 +1,6 @@
 """The example for Kubernetes without Kubernetes: what its parts promise each other, and how its pods become nodes.
 
-The enrolment is the very script of the manifest, with /data and /tokens in a scratch directory and a stand-in for `shopnode`
+The enrolment is the very script of the manifest, with /data and /tokens in a scratch directory and a fake for `shopnode`
 that notes how it was called.
 """
 
@@ -15,7 +15,7 @@ import time
 import yaml
 
 # Longer than `http.drain_timeout_ms` may be.
-MOST_DRAIN_S = 60
+MAX_DRAIN_S = 60
 
 STAND_IN = """#!/bin/sh
 echo "$*" >>"$HOME/calls"
@@ -49,7 +49,7 @@ def check(manifest):
     [node] = spec["containers"]
     program, pause = node["lifecycle"]["preStop"]["exec"]["command"]
     assert program == "sleep"
-    assert spec["terminationGracePeriodSeconds"] >= MOST_DRAIN_S + int(pause)
+    assert spec["terminationGracePeriodSeconds"] >= MAX_DRAIN_S + int(pause)
     # A node without a quorum is not ready, and is no reason to kill it.
     paths = {kind: node[f"{kind}Probe"]["httpGet"]["path"] for kind in ("startup", "liveness", "readiness")}
     assert paths == {"startup": "/livez", "liveness": "/livez", "readiness": "/readyz"}, paths

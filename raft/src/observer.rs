@@ -8,7 +8,7 @@ pub trait Observer: Send + Sync + 'static {
     fn applied(&self, _entries: u64, _took: Duration) {}
 
     /// An append of `entries` and `bytes` is on stable storage. `took` counts from the call of the log, so it
-    /// includes the wait for an fsync that was already under way.
+    /// includes the wait for an fsync that was already in progress.
     fn durable(&self, _entries: u64, _bytes: u64, _took: Duration) {}
 
     /// The state up to `index` is on stable storage.

@@ -1,4 +1,4 @@
-//! Recovers a group from one node, when the majority is lost for good.
+//! Recovers a group from one node, when the majority is lost permanently.
 //!
 //! The node's log may have entries that the node does not know to be committed. No other node can tell, so
 //! all of them count. An acknowledged entry that has reached this node is therefore not lost.

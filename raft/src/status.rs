@@ -45,7 +45,7 @@ pub struct Status {
     /// How long ago a majority last answered, in milliseconds. Known on a leader with peers only, and not before
     /// the first answers.
     pub quorum_heard_ms_ago: Option<u64>,
-    /// Whether a change of voters is under way. Until it ends, both the old and the new majority must agree.
+    /// Whether a change of voters is in progress. Until it ends, both the old and the new majority must agree.
     pub joint: bool,
     /// Whether the log has a cluster.
     pub initialized: bool,

@@ -8,7 +8,7 @@ const [port, id, secret, ...back] = process.argv.slice(2);
 const provider = new Provider(`http://127.0.0.1:${port}`, {
   clients: [{ client_id: id, client_secret: secret, redirect_uris: back }],
   claims: { email: ['email'] },
-  // The mail address is in the ID token, as with most providers.
+  // The email address is in the ID token, as with most providers.
   conformIdTokenClaims: false,
   findAccount: (_, name) => ({ accountId: name, claims: () => ({ sub: name, email: `${name}@example.com` }) }),
 });

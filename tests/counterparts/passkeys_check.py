@@ -60,7 +60,7 @@ def main() -> None:
         ada.look()
         kill_the_leader()
 
-        # Browsers without suggestions beside the mail address have a button.
+        # Browsers without suggestions beside the email address have a button.
         page.add_init_script("PublicKeyCredential.isConditionalMediationAvailable = async () => false")
         sign_out(page)
         page.wait_for_url(f"{SHOP}/login")

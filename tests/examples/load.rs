@@ -79,7 +79,7 @@ async fn run(admin: &Api, clients: usize, length: Duration) -> Result<(f64, Vec<
     Ok((all.len() as f64 / length.as_secs_f64(), all))
 }
 
-/// Returns the processor time that the process has used.
+/// Returns the CPU time that the process has used.
 fn cpu_seconds(pid: i32) -> Result<f64> {
     const TICKS_PER_SECOND: f64 = 100.0;
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"))?;

@@ -54,9 +54,9 @@ impl Cache {
 
 fn table(view: &View) -> Table {
     let mut details = vec![("node", Cell::number(view.node))];
-    details.extend(view.shop.details(["answers", "memory", "hits", "misses"]));
+    details.extend(view.shop.details(["responses", "memory", "hits", "misses"]));
     details.push(("waited for another", Cell::number(view.collapsed)));
-    let names = ["storefront's answers", "storefront's memory", "storefront's hits", "storefront's misses"];
+    let names = ["storefront's responses", "storefront's memory", "storefront's hits", "storefront's misses"];
     details.extend(view.storefront.iter().flat_map(|storefront| storefront.details(names)));
     Table::details(details)
 }

@@ -72,7 +72,7 @@ fn tables(clocks: &Clocks) -> Vec<Table> {
         table.row(vec![
             Cell::number(clock.node),
             Cell::text(role),
-            Cell::text(clock.time.as_deref().unwrap_or("does not answer")),
+            Cell::text(clock.time.as_deref().unwrap_or("does not respond")),
             Cell::text(clock.ahead_ms.map_or_else(|| "-".to_owned(), span)),
             agreed,
         ]);
@@ -107,7 +107,7 @@ mod tests {
         }))
         .unwrap();
         let text: String = tables(&clocks).iter().map(|table| table.render(None, false)).collect();
-        for part in ["2026-01-01", "voter, leader", "730 days", "does not answer"] {
+        for part in ["2026-01-01", "voter, leader", "730 days", "does not respond"] {
             assert!(text.contains(part), "{part} in {text}");
         }
         let alone = text.lines().find(|line| line.contains("730 days")).unwrap();

@@ -136,7 +136,7 @@ impl Dialer {
 /// The state of a link.
 #[derive(Debug, Clone)]
 enum State {
-    /// The first dial is under way.
+    /// The first dial is in progress.
     Connecting,
     Up(Connection),
     Down(NetError),

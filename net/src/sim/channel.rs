@@ -13,7 +13,7 @@ use crate::{
     transport::{BoxFuture, Channel, FrameReceiver, FrameSender, NodeId},
 };
 
-/// The most frames under way in one direction. Further frames wait, as for the window of a stream.
+/// The most frames in flight in one direction. Further frames wait, as for the window of a stream.
 const WINDOW_FRAMES: usize = 16;
 
 /// One end of a channel: a node and its incarnation.

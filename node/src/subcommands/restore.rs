@@ -36,7 +36,7 @@ use crate::subcommands::arguments::RestoreArguments;
 use crate::subcommands::init;
 
 /// The result of jobs that were running when the backup was made.
-const JOB_ENDED: &str = "the shop was restored from a backup made while this was under way: begin it again";
+const JOB_ENDED: &str = "the shop was restored from a backup made while this job was running: start it again";
 /// The number of pages of jobs that are read at most.
 const MAX_PIECES: usize = 1_000;
 /// The limit for the node to elect itself, which takes a second.

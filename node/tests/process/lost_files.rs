@@ -1,4 +1,4 @@
-//! Files of a node's directory are gone or damaged. What the node still has mends some of it by itself; for the rest it says what to do,
+//! Files of a node's directory are gone or damaged. What the node still has fixes some of it by itself; for the rest it says what to do,
 //! and doing that brings it back with all that it had.
 
 use std::fs::Permissions;

@@ -22,7 +22,7 @@ fn half_a_request(node: &Running) -> TcpStream {
     client.write_all(HALF_A_REQUEST).unwrap();
     // The one that asks is the other.
     let both = |metrics: String| metrics.contains("shopnode_http_requests_in_flight 2\n");
-    until("the request to be under way", || both(get(node.http, "/metrics").1).then_some(()));
+    until("the request to be in progress", || both(get(node.http, "/metrics").1).then_some(()));
     client
 }
 

@@ -174,7 +174,7 @@ impl Host {
 }
 
 impl Inner {
-    /// Waits until no other change is under way. A change of voters takes two entries, and openraft fails it if
+    /// Waits until no other change is in progress. A change of voters takes two entries, and openraft fails it if
     /// another change comes between them. The checks of a change also hold only until the next one.
     async fn wait_for_turn(&self, deadline: Instant) -> Result<MutexGuard<'_, ()>, MembershipError> {
         let turn = timeout_at(deadline, self.changing.lock()).await;

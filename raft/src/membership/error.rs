@@ -42,7 +42,7 @@ pub enum MembershipError {
     /// Leadership did not move to the node that was named.
     #[error("node {to} did not become the leader: {why}")]
     NotTransferred { to: NodeId, why: String },
-    /// The change is not possible now, for example because another change is under way.
+    /// The change is not possible now, for example because another change is in progress.
     #[error("the membership cannot be changed now: {0}")]
     Refused(String),
 }

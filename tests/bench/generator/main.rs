@@ -1,5 +1,5 @@
 //! Generates the load of the benchmarks and prints the figures as one JSON object. Either each client has one
-//! request under way, or requests start at a fixed rate. It runs on one thread (on two where one would be the
+//! request in flight, or requests start at a fixed rate. It runs on one thread (on two where one would be the
 //! limit) and prepares its requests. So it takes little from the machine that it shares with the servers.
 
 mod closed_loop;

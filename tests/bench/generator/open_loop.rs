@@ -20,7 +20,7 @@ const LATE: Duration = Duration::from_millis(5);
 /// An idle connection is not used again after this time. Servers close idle connections; shopnode does so
 /// after 75 s.
 const FRESH: Duration = Duration::from_secs(30);
-const MOST_A_SECOND: f64 = 100_000.0;
+const MAX_A_SECOND: f64 = 100_000.0;
 
 /// The idle connections of one server, each with the time at which it became idle. The latest is last.
 type Idle<C> = Vec<(C, Instant)>;
@@ -28,7 +28,7 @@ type Idle<C> = Vec<(C, Instant)>;
 /// Starts `rate` operations a second for `length`, or until SIGTERM, on at most `connections` connections.
 /// Operations that are due by then are still sent and awaited. The first error ends the measurement.
 pub async fn measure<W: Work>(work: &W, rate: f64, connections: usize, length: Duration) -> Result<Value> {
-    ensure!(rate > 0.0 && rate <= MOST_A_SECOND && connections > 0, "a rate up to {MOST_A_SECOND}");
+    ensure!(rate > 0.0 && rate <= MAX_A_SECOND && connections > 0, "a rate up to {MAX_A_SECOND}");
     let mut terminated = signal(SignalKind::terminate())?;
     let mut idle: Vec<Idle<W::Client>> = (0..work.servers()).map(|_| Idle::new()).collect();
     let (mut times, mut late, mut arrival) = (Times::default(), 0_u64, 0_u64);

@@ -43,7 +43,7 @@ class Case:
             told["bytes_per_operation"][role] = written / operations
             told["memory_mb"][role] = processes.memory_mb(pids)
         told["cpu_s_per_1000"]["client"] = client / operations * 1e3
-        # The processor time of all other processes, which distorts a figure: kernel threads, the row's other
+        # The CPU time of all other processes, which distorts a figure: kernel threads, the row's other
         # subjects, other users.
         told["others_cores"] = max(0.0, busy - client) / wall
         self.samples.append(told)

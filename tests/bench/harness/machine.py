@@ -52,7 +52,7 @@ def answers(port: int) -> bool:
 
 
 def busy_seconds() -> float:
-    """Returns the processor time that all processes have used so far, in seconds."""
+    """Returns the CPU time that all processes have used so far, in seconds."""
     with open("/proc/stat") as file:
         values = list(map(int, file.readline().split()[1:9]))
     return (sum(values) - values[3] - values[4]) / os.sysconf("SC_CLK_TCK")

@@ -32,7 +32,7 @@ LEG_SECONDS = 600
 AHEAD_SECONDS = 0.5
 #: The longest time that the row waits for a step.
 WITHIN_SECONDS = 3_600
-#: A node that lags by fewer entries has caught up: under load some are always under way.
+#: A node that lags by fewer entries has caught up: under load some are always in flight.
 LAG = 100
 #: The memory that a node may take above what it had before, however large the state is. It covers 16 MiB of
 #: pre-images, the first key of each 64 KiB after them, 16 MiB that are written at once, growing caches, and
@@ -133,7 +133,7 @@ def _figure(subject: str, shop: Shop, rate: float, step: Step, rounds: int = 1) 
         case.sample(0)
     figure = case.figure()
     if len(shop.nodes) > nodes:
-        # The new node's processor time is not counted as the shop's, so it would look like that of other
+        # The new node's CPU time is not counted as the shop's, so it would look like that of other
         # processes.
         figure["others_cores"] = None
     figure["further"] = {"took s": figure["took_s"], "orders": figure["operations"], "max ms": figure["max_ms"],

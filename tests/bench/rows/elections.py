@@ -12,7 +12,7 @@ from subjects.shop import Shop
 CLIENTS = 64
 #: Log lines about a change of leadership.
 TOLD = re.compile(r"the lead|leadership|as leader|stepped aside|step aside|another leader|is leader|elect", re.IGNORECASE)
-MOST_LINES = 20
+MAX_LINES = 20
 
 
 def run(bench: Bench) -> list[Figure]:
@@ -59,4 +59,4 @@ def _logged(shop: Shop) -> Iterator[str]:
     for node in shop.nodes.values():
         with open(node["process"].log, errors="replace") as log:
             lines = [line.strip() for line in log if TOLD.search(line)]
-        yield from (f"elections: node {node['http']}: {line[:300]}" for line in lines[-MOST_LINES:])
+        yield from (f"elections: node {node['http']}: {line[:300]}" for line in lines[-MAX_LINES:])

@@ -16,16 +16,16 @@ CLIENTS = 64
 #: The orders that are placed with one access token, which is valid for 15 minutes.
 BATCH = 50_000
 #: The least share of the smallest shop's throughput, and the most growth of its p99.
-LEAST_THROUGHPUT, MOST_P99 = 0.8, 1.5
+MIN_THROUGHPUT, MAX_P99 = 0.8, 1.5
 #: The most size of compacted files, as a multiple of the bytes of all keys and values.
-MOST_DISK = 4.0
+MAX_DISK = 4.0
 #: The resident memory of raw sled at the 5 million keys of a million orders, from the section "engine" of
 #: docs/benchmarks.md.
 RAW_MB = 521
 #: The most memory of a node under load as a multiple of that, and the number of orders from which on it
 #: applies. Sled was measured at that size only. In small shops most of the memory would be caches that never
 #: fill up.
-MOST_MEMORY, MEMORY_FROM = 1.5, 1_000_000
+MAX_MEMORY, MEMORY_FROM = 1.5, 1_000_000
 OF_RAW = "memory, of raw sled's"
 #: The longest time to wait for the end of compactions.
 SETTLED_WITHIN_S = 1_800
@@ -68,10 +68,10 @@ def excess(smallest: Figure, figure: Figure) -> Iterator[str]:
     further = figure["further"] or {}
     times, taken = known(further["compacted, of its data"]), known(further.get(OF_RAW, 0.0))
     for what, failed, told in [
-        ("throughput", kept < LEAST_THROUGHPUT, f"is {kept:.2f} of that of {smallest['subject']}, not {LEAST_THROUGHPUT}"),
-        ("p99", p99 > MOST_P99, f"is {p99:.2f} times that of {smallest['subject']}, more than {MOST_P99}"),
-        ("compacted files", times > MOST_DISK, f"are {times:.2f} times the data, more than {MOST_DISK:g}"),
-        ("memory", taken > MOST_MEMORY, f"is {taken:.2f} times that of raw sled, more than {MOST_MEMORY}"),
+        ("throughput", kept < MIN_THROUGHPUT, f"is {kept:.2f} of that of {smallest['subject']}, not {MIN_THROUGHPUT}"),
+        ("p99", p99 > MAX_P99, f"is {p99:.2f} times that of {smallest['subject']}, more than {MAX_P99}"),
+        ("compacted files", times > MAX_DISK, f"are {times:.2f} times the data, more than {MAX_DISK:g}"),
+        ("memory", taken > MAX_MEMORY, f"is {taken:.2f} times that of raw sled, more than {MAX_MEMORY}"),
     ]:
         if failed:
             yield f"FAILED: growth: {figure['subject']}: {what} {told}"

@@ -11,7 +11,7 @@ from subjects.shop import Shop
 
 SUBJECT = "shopnode, 1 node, fresh"
 #: Absolute bounds, because no peer does as much, so that there is no ratio.
-MOST_READY_S, MOST_IDLE_MB = 1.0, 100.0
+MAX_READY_S, MAX_IDLE_MB = 1.0, 100.0
 
 
 def run(bench: Bench) -> list[Figure]:
@@ -48,7 +48,7 @@ def figure(ready: Sequence[float], start: Sequence[float], idle: Sequence[float]
 
 def excess(figure: Figure) -> Iterator[str]:
     ready, idle = figure["ready_s"], known((figure["further"] or {})["idle MB"])
-    if ready > MOST_READY_S:
-        yield f"FAILED: idle: {ready:.2f} s from an empty directory until ready, more than {MOST_READY_S:g} s"
-    if idle > MOST_IDLE_MB:
-        yield f"FAILED: idle: {idle:.1f} MB while nobody calls, more than {MOST_IDLE_MB:g} MB"
+    if ready > MAX_READY_S:
+        yield f"FAILED: idle: {ready:.2f} s from an empty directory until ready, more than {MAX_READY_S:g} s"
+    if idle > MAX_IDLE_MB:
+        yield f"FAILED: idle: {idle:.1f} MB while nobody calls, more than {MAX_IDLE_MB:g} MB"

@@ -10,7 +10,7 @@ from rows import cost
 from subjects.shop import Shop
 
 RELEASED, PLAIN, PRICED = "the last release", "base prices alone", "a promotion, tax and shipping"
-MOST_TIMES, MOST_MICROS = 1.15, 1000
+MAX_TIMES, MAX_MICROS = 1.15, 1000
 
 
 def orders(bench: Bench) -> list[Figure]:
@@ -35,8 +35,8 @@ def orders(bench: Bench) -> list[Figure]:
             _set_rules(shops[PRICED])
             figures = interleaved([released, plain, priced], 3, bench.seconds)
     times, times_plain = (priced.paired(other, _processor_time) for other in (released, plain))
-    bench.notes.append(f"{'FAILED: ' if max(times, times_plain) > MOST_TIMES else ''}priced: {times:.2f} times the processor time of the "
-                       f"last release, {times_plain:.2f} times that of base prices alone, at most {MOST_TIMES}")
+    bench.notes.append(f"{'FAILED: ' if max(times, times_plain) > MAX_TIMES else ''}priced: {times:.2f} times the CPU time of the "
+                       f"last release, {times_plain:.2f} times that of base prices alone, at most {MAX_TIMES}")
     return figures
 
 
@@ -58,5 +58,5 @@ def large_cart(bench: Bench) -> list[Figure]:
     out = subprocess.run([load.TARGET / "examples" / "price"], capture_output=True, text=True, check=True, timeout=600).stdout
     micros = {name: float(value) for name, value in map(str.split, out.splitlines())}
     slowest = max(micros.values())
-    bench.notes.append(f"{'FAILED: ' if slowest >= MOST_MICROS else ''}large cart: at most {slowest:.0f} µs, promised are less than {MOST_MICROS}")
+    bench.notes.append(f"{'FAILED: ' if slowest >= MAX_MICROS else ''}large cart: at most {slowest:.0f} µs, promised are less than {MAX_MICROS}")
     return [cost.figure(f"{name} combine", value, None, row="large cart") for name, value in micros.items()]

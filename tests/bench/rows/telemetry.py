@@ -16,7 +16,7 @@ KEPT, NOT_KEPT = "every trace kept, as shipped", "telemetry.keep_mb = 0"
 VERBOSE = {"SHOPNODE_TELEMETRY__LOG_FILTER": "info,shopnode::gateway=debug", "SHOPNODE_TELEMETRY__KEEP_MB": "4096",
            "SHOPNODE_TELEMETRY__KEEP_RATIO": "0", "SHOPNODE_CACHE__MEMORY_MB": "0", "SHOPNODE_RATE_LIMIT__ENABLED": "false"}
 PRODUCT = "/store/v1/products/bench-0"
-MOST_MB, LEAST_KEPT = 64, 0.97
+MAX_MB, MIN_KEPT = 64, 0.97
 
 
 def keeping(bench: Bench) -> list[Figure]:
@@ -39,7 +39,7 @@ def keeping(bench: Bench) -> list[Figure]:
                 bench.open(Shop, "not-kept", 1, bench.skus, {"SHOPNODE_TELEMETRY__KEEP_MB": "0"}) as shops[NOT_KEPT]:
             figures = interleaved(cases, 4, bench.seconds)
     times = cases[1].paired(cases[0], lambda sample: sample["per_second"])
-    bench.notes.append(f"{'FAILED: ' if times < LEAST_KEPT else ''}keeping: {times:.3f} times the orders in {len(cases[0].samples)} pairs, at least {LEAST_KEPT}")
+    bench.notes.append(f"{'FAILED: ' if times < MIN_KEPT else ''}keeping: {times:.3f} times the orders in {len(cases[0].samples)} pairs, at least {MIN_KEPT}")
     return figures
 
 
@@ -77,7 +77,7 @@ def search(bench: Bench) -> list[Figure]:
                 if len(found["data"]) != 1 or found["missing"]:
                     raise RuntimeError(f"{query} finds {found}")
             more_mb = processes.peak_mb(node) - before_mb
-            if max(times) > most_s or more_mb > MOST_MB:
+            if max(times) > most_s or more_mb > MAX_MB:
                 bench.notes.append(f"FAILED: log search / {subject}: {max(times):.2f} s, {more_mb:.0f} MB more")
             return {"row": "log search", "subject": subject, "clients": 1, "measure": "took_s", "took_s": statistics.median(times),
                     "rounds": len(times), "range": [min(times), max(times)], "beside": None, "more_is_better": False,

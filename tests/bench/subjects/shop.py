@@ -135,7 +135,7 @@ class Shop:
         processes.stop(self.nodes[number]["process"])
 
     def remove(self, number: int) -> None:
-        """Removes a node for good, and ends it."""
+        """Removes a node permanently, and ends it."""
         def removed() -> bool:
             try:
                 self.call("DELETE", f"/admin/v1/cluster/nodes/{self.id_of(number)}")

@@ -123,7 +123,7 @@ async fn an_operator_sees_and_empties_the_stored_pages() -> Result<()> {
         }
         ensure!(server.heads().matches("get /kept").count() == round, "{}", server.heads());
         let shown = cache("show")?.split_whitespace().collect::<Vec<_>>().join(" ");
-        let expect = ["storefront's answers 1 ".to_owned(), format!("storefront's hits {}", round * 2)];
+        let expect = ["storefront's responses 1 ".to_owned(), format!("storefront's hits {}", round * 2)];
         ensure!(expect.iter().all(|part| shown.replace(':', "").contains(part)), "{shown}");
         cache("empty")?;
     }

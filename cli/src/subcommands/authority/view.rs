@@ -29,7 +29,7 @@ pub fn all(authorities: &AuthoritiesView) -> Vec<Table> {
     let mut tables = vec![list(&authorities.data)];
     if !authorities.silent.is_empty() {
         let silent: Vec<String> = authorities.silent.iter().map(u64::to_string).collect();
-        tables.push(Table::details([("nodes that do not say", Cell::text(silent.join(", ")))]));
+        tables.push(Table::details([("nodes that did not report", Cell::text(silent.join(", ")))]));
     }
     tables
 }

@@ -27,7 +27,7 @@ const LAST_QUERY: Duration = Duration::from_millis(500);
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
 pub struct MissingNode {
     pub node: u64,
-    #[schema(example = "node 2 does not answer")]
+    #[schema(example = "node 2 does not respond")]
     pub reason: String,
 }
 

@@ -33,7 +33,7 @@ pub struct Telemetry {
     /// The share of traces that the node keeps, besides those that fail or are slow.
     pub keep_ratio: f64,
     pub slow_ms: u64,
-    /// The mail addresses that learn of findings.
+    /// The email addresses that learn of findings.
     pub notify: Vec<String>,
     /// How long a finding must last, or be over, until they do.
     pub notify_after_s: u64,

@@ -18,7 +18,7 @@ pub enum Purpose {
     CartToken,
     /// Secrets that the node creates for clients: see `auth::DerivedSecret`.
     MintedSecret,
-    /// Tags that replace mail addresses in the records of sign-in codes.
+    /// Tags that replace email addresses in the records of sign-in codes.
     SignInAddress,
     /// Tags that replace sign-in codes in the state.
     SignInCode,

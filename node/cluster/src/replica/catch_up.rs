@@ -50,7 +50,7 @@ mod tests {
         assert_eq!(catch_up.missing(900, 100), 800);
         assert_eq!(catch_up.missing(900, 899), 1);
         assert_eq!(catch_up.missing(900, 900), 0);
-        assert_eq!(catch_up.missing(5_000, 900), 0, "what comes later is under way");
+        assert_eq!(catch_up.missing(5_000, 900), 0, "what comes later is in progress");
     }
 
     #[test]

@@ -92,7 +92,7 @@ impl Proposer {
 
     #[cfg(test)]
     pub(crate) fn take_all_slots(&self) -> tokio::sync::SemaphorePermit<'_> {
-        self.slots.try_acquire_many(IN_FLIGHT as u32).expect("nothing is under way")
+        self.slots.try_acquire_many(IN_FLIGHT as u32).expect("nothing is in progress")
     }
 
     async fn propose(&self, envelope: &Envelope, deadline: Instant) -> Result<Reply, Unavailable> {

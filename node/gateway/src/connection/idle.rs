@@ -193,7 +193,7 @@ mod tests {
         time.begin(start + seconds(5));
         time.begin(start + seconds(8));
         time.end(start + seconds(20));
-        assert!(time.next_check(start + seconds(37)).is_some(), "one is still under way");
+        assert!(time.next_check(start + seconds(37)).is_some(), "one is still in flight");
         time.end(start + seconds(37));
         check(&time, start + seconds(37) + LIMITS.idle);
     }

@@ -15,16 +15,16 @@ pub use smtp::{Mailer, MailerConfig, OAuthConfig, Reply, Security};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MailError {
     /// The server refuses the address or the message, and would refuse this mail again.
-    #[error("the mail server refuses the mail for good: {code} (reply {reply})", reply = Reply::shown(reply))]
+    #[error("the mail server permanently rejected the email: {code} (reply {reply})", reply = Reply::shown(reply))]
     Permanent { code: &'static str, reply: Option<Reply> },
     /// The server defers this mail, and may accept it later. It may accept other mails now.
-    #[error("the mail server defers the mail: {code} (reply {reply})", reply = Reply::shown(reply))]
+    #[error("the mail server deferred the email: {code} (reply {reply})", reply = Reply::shown(reply))]
     Temporary { code: &'static str, reply: Option<Reply> },
     /// The server is unreachable, or accepts no mail from this shop. That says nothing about this mail.
-    #[error("the mail server accepts no mail: {code} (reply {reply})", reply = Reply::shown(reply))]
+    #[error("the mail server is not accepting email: {code} (reply {reply})", reply = Reply::shown(reply))]
     Unavailable { code: &'static str, reply: Option<Reply> },
     /// The server received the whole mail and did not confirm it. Sent again, the mail may arrive twice.
-    #[error("the mail server did not confirm the mail: {code}")]
+    #[error("the mail server did not confirm the email: {code}")]
     Unanswered { code: &'static str },
 }
 

@@ -32,7 +32,7 @@ pub const MAX_BODY_CHARS: usize = 1_600;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SmsError {
     /// The provider refuses this text permanently. The code is the provider's, or `http_` and the status.
-    #[error("the provider refuses the text message for good: {code}")]
+    #[error("the provider permanently rejected the text message: {code}")]
     Refused { code: String },
     /// The provider did not accept the text, for a reason other than the text. Its code concerns the account,
     /// the sender, or a region that the account may not send to.

@@ -7,7 +7,7 @@
 //
 // These elements are hidden until the script knows that the browser has passkeys.
 
-/** How long a challenge waits beside the mail address, until a new one takes its place: less than the shop's 10 minutes. */
+/** How long a challenge waits beside the email address, until a new one takes its place: less than the shop's 10 minutes. */
 const RENEWED_AFTER_MS = 9 * 60 * 1000;
 
 /** A refusal of the shop, with its code. */
@@ -161,11 +161,11 @@ function offer(place, act) {
   place.hidden = false;
 }
 
-/** Ends the suggestions beside the mail address. */
+/** Ends the suggestions beside the email address. */
 let suggestions = new AbortController();
 
 /**
- * Lists passkeys among the suggestions for the mail address.
+ * Lists passkeys among the suggestions for the email address.
  * @param {HTMLElement} place
  * @param {string} path
  */

@@ -1,4 +1,4 @@
-//! VIES and the tax provider, as stand-ins that answer in the documented forms.
+//! VIES and the tax provider, as fakes that answer in the documented forms.
 
 use axum::Router;
 use axum::routing::{get, post};

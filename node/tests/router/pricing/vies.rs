@@ -1,4 +1,4 @@
-//! How often and how VIES is asked, against a stand-in that refuses as VIES does.
+//! How often and how VIES is asked, against a fake that refuses as VIES does.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;

@@ -102,7 +102,7 @@ mod tests {
         assert_eq!(
             harness.refused(redeem(third, 2)).code.as_str(),
             "already_exists",
-            "a key is one node's for good"
+            "a key is one node's permanently"
         );
         assert_eq!(id_of(harness.ok(redeem(third, 3))), 3);
     }
