@@ -1,6 +1,12 @@
 //! A shop in memory for unit tests: commands in, outcomes out. The test moves the log time.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::new_without_default,
+    reason = "test support"
+)]
 
 use std::net::IpAddr;
 use std::sync::Arc;

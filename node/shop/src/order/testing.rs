@@ -1,6 +1,12 @@
 //! A shop for the tests of orders and payments.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::new_without_default,
+    reason = "test support"
+)]
 
 use storage::{Read, Scope};
 
