@@ -1,8 +1,8 @@
 //! Credentials: OAuth 2 access tokens, API keys, client secrets, guests' tokens, passkeys, and the sessions of customers and
 //! staff.
 //!
-//! This folder owns the creation and verification of credentials. It never keeps a secret in the clear outside
-//! of memory, and never puts one into a command or a log. `gateway/steps/authenticate.rs` authenticates a request with them.
+//! This crate owns the creation and verification of credentials. It never keeps a secret in the clear outside
+//! of memory, and never puts one into a command or a log. `node/gateway/src/steps/authenticate.rs` authenticates a request with them.
 //!
 //! It also never trusts a token without its client from the replicated state. `credential_cache` remembers that
 //! client until a commit changes it, so a revocation takes effect with its own commit.

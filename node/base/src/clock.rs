@@ -1,6 +1,6 @@
 //! The only wall clock, and the source of random bytes for values that must be unguessable.
 //!
-//! Trace and span ids need not be unguessable: `telemetry/recorder.rs` takes them from the `rand` crate.
+//! Trace and span ids need not be unguessable: `node/telemetry/src/recorder.rs` takes them from the `rand` crate.
 //!
 //! All other code takes its time from log entries, or measures with the monotonic clock. The clock that stamps log
 //! entries is the wall time at start plus monotonic time. A step of the wall clock therefore never steps the log.

@@ -1,6 +1,6 @@
 //! The rules of the shop: a deterministic state machine.
 //!
-//! It owns the commands with their checks and effects, events, queries, and the types of the HTTP API.
+//! It owns the commands with their checks and effects, events and queries.
 //! It never reads a clock, draws a random number, touches a file, a socket, a thread or an async runtime,
 //! iterates a hash map, or computes with floats. Time and seed arrive with each command.
 //!

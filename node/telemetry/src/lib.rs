@@ -1,6 +1,6 @@
 //! Logs, traces and metrics: how they are recorded, stored on this node, and exported.
 //!
-//! Standard output is for data, so this module never writes to it. Secrets and personal data do not reach it, because
+//! Standard output is for data, so this crate never writes to it. Secrets and personal data do not reach it, because
 //! they travel in [`Redacted`], which has no text form.
 
 mod export;

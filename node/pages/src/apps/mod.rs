@@ -25,7 +25,7 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 /// Sends the browser to an app. After a form of the shop it needs a page for that, because browsers do not follow a form to another
-/// site (`form-action` in `answer.rs`).
+/// site (`form-action` in `response.rs`).
 fn leave(call: &Call, app: &str, uri: &str) -> Result<Response, Problem> {
     #[derive(Serialize)]
     struct Leave<'a> {

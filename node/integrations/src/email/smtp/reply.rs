@@ -25,7 +25,7 @@
 //! | a name before the `@` that needs SMTPUTF8, and a server without it | RFC 6531, 3.2 | gives this mail up |
 //!
 //! "Holds all mail back" means: the worker tries one mail at a time, and logs when that begins and ends
-//! (`workers/breaker.rs`).
+//! (`node/workers/src/breaker.rs`).
 
 use std::error::Error as _;
 use std::fmt;
