@@ -72,6 +72,17 @@ impl SmallDisk {
         Ok(())
     }
 
+    /// As [`SmallDisk::take`], until at most about `left` bytes are free.
+    ///
+    /// # Errors
+    /// When the free space cannot be read.
+    pub fn take_all_but(&self, left: u64) -> Result<()> {
+        let df = Command::new("df").args(["--block-size=1", "--output=avail"]).arg(&self.ballast).output()?;
+        let free: u64 =
+            String::from_utf8(df.stdout)?.lines().nth(1).context("no output of df")?.trim().parse()?;
+        self.take(free.saturating_sub(left))
+    }
+
     /// Makes that file smaller by `bytes`.
     ///
     /// # Errors

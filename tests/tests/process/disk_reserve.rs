@@ -8,7 +8,7 @@ use serde_json::json;
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::disk::{SmallDisk, leave_the_machines_mounts};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Buyers, Cluster, Shopping, orders, turn, wait};
+use shopnode_tests::{Api, Buyers, Cluster, Shopping, orders, turn, wait};
 
 const SKU: &str = "TEA-1";
 const STOCKED: u32 = 1_000_000;
@@ -58,15 +58,22 @@ fn a_shop_refuses_orders_before_its_disks_are_full() -> Result<()> {
         }
         disks[short].give_back(TAKEN_BYTES)?;
 
-        for node in &nodes {
-            let refuses = buyers.until("orders to be refused", || async {
-                let ready = node.get("/readyz").await.ok()?;
-                ready.json()["refuses"].as_str().map(str::to_owned)
-            });
-            let refuses = refuses.await.map_err(|error| cluster.explain(&error))?;
-            ensure!(refuses.starts_with("disk_full: "), "{refuses}");
-        }
+        all_reject(&buyers, &nodes).await.map_err(|error| cluster.explain(&error))?;
         println!("refused after {} orders", buyers.acknowledged());
+        // The disks are now just below the reserve, where the shop rightly accepts orders again if a node frees some
+        // space or another node leads. The checks below need a state that lasts.
+        for disk in &disks {
+            disk.take_all_but(RESERVE_BYTES / 2)?;
+        }
+        for node in &nodes {
+            let is_measured = wait::until("the node to measure its disk", HAND_OVER_WITHIN, || async {
+                let metrics = node.get("/metrics").await.ok()?.text;
+                let free = metrics.lines().find_map(|line| line.strip_prefix("shopnode_disk_free_bytes "))?;
+                (free.parse::<u64>().ok()? < RESERVE_BYTES * 3 / 4).then_some(())
+            });
+            is_measured.await.map_err(|error| cluster.explain(&error))?;
+        }
+        all_reject(&buyers, &nodes).await.map_err(|error| cluster.explain(&error))?;
         let canceled = buyers.acknowledged_orders().pop().context("an order")?;
         for node in &nodes {
             let order = orders::order(SKU, 1, "manual", "");
@@ -94,4 +101,17 @@ fn a_shop_refuses_orders_before_its_disks_are_full() -> Result<()> {
         }
         Ok(())
     })
+}
+
+/// Waits until each node reports that the shop rejects orders because of its disks.
+async fn all_reject(buyers: &Buyers, nodes: &[Api]) -> Result<()> {
+    for node in nodes {
+        let refuses = buyers.until("orders to be refused", || async {
+            let ready = node.get("/readyz").await.ok()?;
+            ready.json()["refuses"].as_str().map(str::to_owned)
+        });
+        let refuses = refuses.await?;
+        ensure!(refuses.starts_with("disk_full: "), "{refuses}");
+    }
+    Ok(())
 }
