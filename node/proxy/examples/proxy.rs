@@ -1,4 +1,4 @@
-//! Puts the cache in front of one server: `cargo run -p edge --example proxy -- 127.0.0.1:8080 http://127.0.0.1:3000`.
+//! Puts the cache in front of one server: `cargo run -p shopnode-proxy --example proxy -- 127.0.0.1:8080 http://127.0.0.1:3000`.
 
 use std::convert::Infallible;
 
