@@ -27,6 +27,7 @@ mod store;
 mod table;
 mod txn;
 mod view;
+mod watch;
 mod write_behind;
 mod writer_cache;
 
@@ -53,3 +54,4 @@ pub use store::{MAX_OPEN_EXPORTS, Store};
 pub use table::{Span, Table};
 pub use txn::{Change, Txn};
 pub use view::View;
+pub use watch::{Watch, WatchPosition};

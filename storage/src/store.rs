@@ -10,6 +10,7 @@ use crate::key::{FIRST_REPLICATED_PREFIX, LAST_REPLICATED_PREFIX, Scope, is_repl
 use crate::snapshot::{Export, ExportLimits, Incoming, Received, SharedExport};
 use crate::txn::{Txn, Written};
 use crate::view::View;
+use crate::watch::{Journal, Watch};
 use crate::writer_cache::WriterCache;
 
 /// The key of the digests: prefix `0x00`, scope 0, record 1.
@@ -23,6 +24,7 @@ pub const MAX_OPEN_EXPORTS: usize = 8;
 pub struct Store {
     pub(crate) current: RwLock<Current>,
     exports: Mutex<Vec<Weak<SharedExport>>>,
+    watches: Mutex<Vec<Weak<Journal>>>,
     /// The cache of the last transaction, for the next one.
     writer_cache: Mutex<WriterCache>,
     pub(crate) generations: Box<dyn Generations>,
@@ -58,7 +60,8 @@ impl Store {
             None => Digests::default(),
         };
         let current = RwLock::new(Current { engine, digests, commits: 0 });
-        Ok(Store { current, exports: Mutex::default(), writer_cache: Mutex::default(), generations })
+        let (exports, watches, writer_cache) = Default::default();
+        Ok(Store { current, exports, watches, writer_cache, generations })
     }
 
     /// Begins a transaction over the current state. Only the one writer may call it.
@@ -85,6 +88,7 @@ impl Store {
             return Err(Fault::SecondWriter { began, found: current.commits });
         }
         self.publish(&written);
+        self.tell_watches(|journal| journal.note(&written));
         current.engine.commit(batch)?;
         current.digests = digests;
         current.commits += 1;
@@ -184,6 +188,7 @@ impl Store {
         let before = std::mem::replace(&mut current.engine, generation.engine.clone());
         current.digests = digests;
         current.commits += 1;
+        self.tell_watches(Journal::note_gap);
         // Closing the old engine takes time; readers need not wait for it.
         drop(current);
         before.retire();
@@ -218,6 +223,15 @@ impl Store {
             }
             None => false,
         });
+    }
+
+    pub(crate) fn add_watch(&self, watch: &Watch) {
+        self.watches.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&watch.0));
+    }
+
+    fn tell_watches(&self, tell: impl Fn(&Journal)) {
+        let mut watches = self.watches.lock().unwrap_or_else(PoisonError::into_inner);
+        watches.retain(|watch| watch.upgrade().inspect(|journal| tell(journal)).is_some());
     }
 
     pub(crate) fn engine(&self) -> Arc<dyn Engine> {

@@ -9,6 +9,7 @@ use crate::key::Scope;
 use crate::read::ReadBytes;
 use crate::snapshot::{Export, ExportLimits};
 use crate::store::{Current, Store};
+use crate::watch::Watch;
 
 /// The store at one commit. Commits and installs wait until every view is dropped. Keep a view for one
 /// bounded query, and never across a wait. Never open a second view on the same thread while holding the
@@ -29,6 +30,13 @@ impl View<'_> {
     /// Returns the digests at this moment.
     pub fn digests(&self) -> &Digests {
         &self.current.digests
+    }
+
+    /// Starts to collect the keys that change after this moment, in the tables with these prefixes.
+    pub fn watch(&self, prefixes: &[u8], max_bytes: usize) -> Watch {
+        let watch = Watch::new(prefixes, max_bytes);
+        self.store.add_watch(&watch);
+        watch
     }
 
     /// Opens an export of this moment, within the store's own limits.
