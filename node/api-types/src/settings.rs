@@ -1,3 +1,4 @@
+use jiff::tz::{TimeZone, TimeZoneDatabase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use shop::catalog::Slug;
@@ -49,6 +50,16 @@ pub struct SettingsInput {
     #[schema(max_length = 2000)]
     #[serde(default)]
     pub payment_instructions: Option<String>,
+    /// The shop's time zone, by its IANA name. It defines the days of reports, and the times without an offset in scheduled
+    /// prices and promotions. Null means UTC. Requires active version 9.
+    #[schema(max_length = 64, example = "Europe/Berlin")]
+    #[serde(default)]
+    pub time_zone: Option<String>,
+    /// Synonyms for the catalogue search. `sofa, couch` makes each term find the other. `mac => macbook` makes the first term
+    /// also find the second. Requires active version 9.
+    #[schema(max_items = 1000)]
+    #[serde(default)]
+    pub search_synonyms: Vec<String>,
 }
 
 impl SettingsInput {
@@ -66,6 +77,8 @@ impl SettingsInput {
             cart_days: settings.cart_days,
             event_days: settings.event_days,
             payment_instructions: settings.payment_instructions.clone(),
+            time_zone: settings.time_zone.clone(),
+            search_synonyms: settings.search_synonyms.clone(),
         }
     }
 
@@ -95,6 +108,13 @@ impl SettingsInput {
                 "`manual_payment_groups` requires `manual_payments_for` to be `customers`",
             );
         }
+        let zone = self
+            .time_zone
+            .as_deref()
+            .map(|name| zones().get(name.trim()).ok().filter(|zone| !zone.is_unknown()));
+        if zone == Some(None) {
+            checks.fail("/time_zone", "the time zone must be an IANA name, such as `Europe/Berlin`");
+        }
         checks.finish()?;
         let settings = Settings {
             store_name: self.store_name,
@@ -109,10 +129,22 @@ impl SettingsInput {
             cart_days: self.cart_days,
             event_days: self.event_days,
             payment_instructions: (!instructions.is_empty()).then(|| instructions.to_owned()),
+            time_zone: zone.flatten().and_then(|zone| zone.iana_name().map(str::to_owned)),
+            search_synonyms: self.search_synonyms,
             ..Settings::default()
         };
         Ok(UpdateSettings { if_revision, settings })
     }
+}
+
+/// The machines' own time zone files may differ, so every node uses those in the binary.
+fn zones() -> TimeZoneDatabase {
+    TimeZoneDatabase::bundled()
+}
+
+/// Returns the time zone that the setting `time_zone` names.
+pub fn time_zone(name: Option<&str>) -> TimeZone {
+    name.and_then(|name| zones().get(name).ok()).unwrap_or(TimeZone::UTC)
 }
 
 /// Returns the command for a merge patch (RFC 7396) of the settings as they were read.
@@ -141,6 +173,10 @@ pub struct SettingsView {
     pub event_days: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_instructions: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub search_synonyms: Vec<String>,
     pub updated_at: Timestamp,
     pub revision: u64,
 }
@@ -160,6 +196,8 @@ impl From<&Settings> for SettingsView {
             cart_days: settings.cart_days,
             event_days: settings.event_days,
             payment_instructions: settings.payment_instructions.clone(),
+            time_zone: settings.time_zone.clone(),
+            search_synonyms: settings.search_synonyms.clone(),
             updated_at: settings.updated_at,
             revision: settings.revision,
         }

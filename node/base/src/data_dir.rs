@@ -18,6 +18,8 @@ const LOG_MARK: &str = "LOG";
 const IDENTITY_FILE: &str = "identity.toml";
 /// Files that an interrupted `join` may have left in the directory.
 const JOIN_LEAVES: [&str; 3] = [JOINING_FILE, IDENTITY_FILE, "peers.toml"];
+/// The directory of the read model. The node rebuilds it when it is missing.
+pub const READ_MODEL: &str = "sql";
 /// The directories that `init` creates.
 const PARTS: [&str; 4] = ["wal", "state", "blobs", "secrets"];
 /// What file systems themselves put on a fresh disk: ext4, NetApp, Btrfs with Snapper, and ZFS.

@@ -365,7 +365,15 @@ impl<S: Site> Harness<S> {
         let outside_provider = shopnode_integrations::configured::open_id(&config).unwrap();
         let staff_provider = shopnode_integrations::configured::staff_open_id(&config).unwrap();
         let tax = shopnode_integrations::configured::tax(&config).unwrap();
+        let applied = core.clone();
+        let replica = shopnode_sql::Replica {
+            store: core.store.clone(),
+            index_of: Arc::new(move |_| Ok(applied.applied_now())),
+            has_room: Arc::new(|| true),
+        };
+        let read_model = shopnode_sql::ReadModel::start(directory.path().join("sql"), replica).unwrap();
         let app = App::new(Resources {
+            read_model: Arc::new(read_model),
             tax,
             core: core.clone(),
             health: core.clone(),

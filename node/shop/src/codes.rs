@@ -135,6 +135,10 @@ codes! {
     AmountNotChargeable, "amount_not_chargeable", 422, "This amount cannot be charged to a card", "The detail gives the minimum and maximum amounts. Change the order, or use another payment method.";
     GiftCardLimitExceeded, "gift_card_limit_exceeded", 403, "The gift card exceeds your limit", "Ask a staff member whose role has `staff:write`, such as a manager. They can also raise `refund_limit_minor` in the staff settings.";
     ProviderUnavailable, "provider_unavailable", 503, "The payment provider did not respond: the request was not accepted", "Retry later. The node's log has the cause.";
+    // The read model.
+    ReadModelUnavailable, "read_model_unavailable", 503, "Search, reports and SQL are unavailable on this node", "Retry later, or use another node. The detail shows the progress of the rebuild. Orders are not affected.";
+    QueryInvalid, "query_invalid", 422, "The SQL query is invalid or not allowed", "Correct the query at the position in the detail. It must be one SELECT statement in SQLite's dialect. `shopctl sql .schema` lists the tables.";
+    QueryLimitExceeded, "query_limit_exceeded", 422, "The query exceeded a limit on time, rows or memory", "Add a filter or a LIMIT clause. For large analyses, download a copy with `shopctl export sqlite`.";
 }
 
 impl Code {

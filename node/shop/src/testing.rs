@@ -33,7 +33,7 @@ pub const BEGIN_MILLIS: u64 = 1_767_225_600_000;
 
 /// One shop and the log it applies.
 pub struct Harness {
-    pub store: Store,
+    pub store: Arc<Store>,
     pub shop: Shop,
     pub actor: Actor,
     /// The address that commands come from.
@@ -52,7 +52,7 @@ impl Harness {
     pub fn new() -> Self {
         let store = Store::open(Arc::new(MemoryEngine::new())).expect("an empty store");
         Self {
-            store,
+            store: Arc::new(store),
             shop: Shop::default(),
             actor: Actor::System,
             address: None,

@@ -20,13 +20,14 @@ use shopnode_backup::passphrase::Passphrase;
 use shopnode_backup::store::Source;
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::{BucketUrl, Config, SecretFile};
-use shopnode_base::data_dir::{DataDir, write_private};
+use shopnode_base::data_dir::{DataDir, READ_MODEL, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
 use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
 use shopnode_base::version;
 use shopnode_cluster::replica::Replica;
+use shopnode_cluster::replica::fresh_copy;
 use shopnode_cluster::replica::proposer::Proposer;
 use shopnode_telemetry::Metrics;
 use storage::{BlobStore, Received, Store};
@@ -126,6 +127,8 @@ pub async fn begin(
     directory: &DataDir,
     backed_up_by: Option<u64>,
 ) -> Result<()> {
+    // The new cluster reuses log indexes, so the read model could not tell what it lacks.
+    fresh_copy::remove(&root.join(READ_MODEL), |path| std::fs::remove_dir_all(path))?;
     let (identity, transport) = (Identity::FIRST, Arc::new(Isolated));
     let (clock, metrics) = (SystemClock::start(), Metrics::new()?);
     let replica = Replica::open(config, &identity, directory, transport, clock, &metrics).await?;

@@ -47,6 +47,8 @@ const THREADS_LIMIT: Duration = Duration::from_secs(1);
 /// How long closing the log and the state may take. The next start replays anything unwritten from the log. A node that
 /// cannot stop would be worse.
 const CLOSE_LIMIT: Duration = Duration::from_secs(20);
+/// How long the read model may catch up at the end. If it needs longer, the next start rebuilds it.
+const READ_MODEL_LIMIT: Duration = Duration::from_secs(5);
 
 /// How long the node may take to leave gossip.
 const LEAVE_LIMIT: Duration = Duration::from_millis(500);
@@ -154,6 +156,9 @@ async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result
         tracing::error!("timed out closing the state: the next start replays the log");
         // Dropping the state waits for its files. The end of the process does not.
         std::mem::forget(node);
+    } else {
+        let read_model = node.read_model.clone();
+        tokio::task::spawn_blocking(move || read_model.stop(READ_MODEL_LIMIT)).await?;
     }
     tracing::info!("ended");
     ended
@@ -194,6 +199,7 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
         health: node.clone(),
         images: node.clone(),
         cluster: node.clone(),
+        read_model: node.read_model.clone(),
         node: node.identity.node,
         clock: node.clock,
         metrics: node.metrics.clone(),

@@ -70,6 +70,8 @@ pub fn pending(root: &Path) -> Result<Option<Refetch>> {
 /// # Errors
 /// The request cannot be removed.
 pub fn done(root: &Path) -> Result<(), DataDirError> {
+    // It was derived from the damaged state.
+    remove(&root.join(shopnode_base::data_dir::READ_MODEL), |path| std::fs::remove_dir_all(path))?;
     remove(&root.join(REQUEST), |path| std::fs::remove_file(path))?;
     remove(&root.join(DAMAGED), |path| std::fs::remove_dir_all(path))
 }

@@ -294,7 +294,7 @@ impl Call {
         }
     }
 
-    fn read_deadline(&self) -> Instant {
+    pub(super) fn read_deadline(&self) -> Instant {
         self.deadline.min(Instant::now() + READ_TIMEOUT)
     }
 

@@ -11,5 +11,7 @@ pub(crate) mod problem;
 pub(crate) mod query;
 pub(crate) mod range;
 pub(crate) mod read;
+mod read_model;
 pub(crate) mod reader;
 pub(crate) mod response;
+pub(crate) mod stream;

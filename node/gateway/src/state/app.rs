@@ -69,6 +69,7 @@ pub struct Resources {
     pub health: Arc<dyn Health>,
     pub images: Arc<dyn Images>,
     pub cluster: Arc<dyn Cluster>,
+    pub read_model: Arc<shopnode_sql::ReadModel>,
     /// This node's id.
     pub node: u64,
     pub clock: SystemClock,

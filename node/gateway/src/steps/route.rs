@@ -168,7 +168,7 @@ async fn admit(
     response
 }
 
-/// Lets another node answer if this one is busy, or calls the handler.
+/// Lets another node answer if this one is busy or is rebuilding its read model, or calls the handler.
 async fn build(contract: &Contract, call: Call, mut request: Request, next: Next) -> Response {
     let balancer = &contract.app.balancer;
     if contract.policy.stateful
@@ -178,8 +178,17 @@ async fn build(contract: &Contract, call: Call, mut request: Request, next: Next
     {
         return response;
     }
+    // Only the handler knows whether the request needs the read model, and the handler consumes the request.
+    let second_choice = (contract.policy.stateful && !contract.app.read_model.is_ready())
+        .then(|| balancer.pass_on_to_any(&call, &request))
+        .flatten();
     request.extensions_mut().insert(call);
-    next.run(request).await
+    let response = next.run(request).await;
+    let code = response.extensions().get::<Problem>().map(Problem::code);
+    match second_choice.filter(|_| code == Some(Code::ReadModelUnavailable)) {
+        Some(read) => Box::pin(balancer.ask(read)).await.unwrap_or(response),
+        None => response,
+    }
 }
 
 fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {

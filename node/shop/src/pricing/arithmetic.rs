@@ -43,14 +43,14 @@ fn divide(amount: i64, part: i64, whole: i64) -> (i64, i64) {
 }
 
 /// Returns `amount × part / whole`, rounded half up.
-pub(crate) fn half_up(amount: i64, part: i64, whole: i64) -> i64 {
+pub fn half_up(amount: i64, part: i64, whole: i64) -> i64 {
     let (quotient, remainder) = divide(amount, part, whole);
     quotient + i64::from(remainder > 0 && remainder >= whole - remainder)
 }
 
 /// Divides an amount by weights, so that the shares add up to it. Each share is rounded down. What remains goes to the
 /// largest remainders, and among equal ones to the earlier. Weights that are all 0 get nothing.
-pub(crate) fn spread(amount: i64, weights: &[i64]) -> Vec<i64> {
+pub fn spread(amount: i64, weights: &[i64]) -> Vec<i64> {
     let whole: i64 = weights.iter().sum();
     let mut shares = Vec::with_capacity(weights.len());
     let mut remainders = Vec::with_capacity(weights.len());

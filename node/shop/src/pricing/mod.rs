@@ -27,7 +27,7 @@ mod tests;
 mod unit_price;
 
 pub use area::Area;
-pub use arithmetic::Percent;
+pub use arithmetic::{Percent, half_up, spread};
 pub use breakdown::{Breakdown, DiscountShare, PricedLine, TaxShare};
 pub use commands::*;
 pub use price::{Basket, Checkout, Item, Priced, price};

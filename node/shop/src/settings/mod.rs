@@ -52,6 +52,12 @@ pub struct Settings {
     /// After how many days an order with the provider `manual` is canceled, if it is neither paid nor shipped.
     #[serde(with = "Since::<9>")]
     pub manual_payment_days: Option<u32>,
+    /// The IANA name of the time zone of the shop's days; `None`: UTC. Only the node reads it, never a command.
+    #[serde(with = "Since::<9>")]
+    pub time_zone: Option<String>,
+    /// Rules for the catalogue search, such as `sofa, couch` or `mac => macbook`.
+    #[serde(with = "Since::<9>")]
+    pub search_synonyms: Vec<String>,
 }
 
 storage::versioned!(Settings, 1);
@@ -73,6 +79,8 @@ impl Default for Settings {
             manual_payments_for: None,
             manual_payment_groups: Vec::new(),
             manual_payment_days: None,
+            time_zone: None,
+            search_synonyms: Vec::new(),
         }
     }
 }

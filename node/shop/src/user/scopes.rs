@@ -50,6 +50,7 @@ scopes! {
     Account, "account";
     AuditRead, "audit:read";
     LogsRead, "logs:read";
+    SqlRead, "sql:read";
 }
 
 impl fmt::Display for Scope {

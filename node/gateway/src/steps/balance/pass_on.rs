@@ -16,7 +16,7 @@ use shopnode_telemetry::metrics::Spilled;
 use shopnode_telemetry::{current_trace, format_traceparent};
 use tokio::time::Instant;
 
-use super::{Balance, PassedOn};
+use super::{Balance, PassedOn, choose};
 use crate::handler::call::Call;
 use crate::handler::problem::OwnErrorBody;
 use crate::steps::hygiene::ClientAddress;
@@ -33,6 +33,13 @@ pub struct PassedRead {
     deadline: Instant,
 }
 
+impl PassedRead {
+    fn new(node: NodeId, call: &Call, request: &Request, deadline: Instant) -> Option<PassedRead> {
+        let question = question(call, request, deadline.saturating_duration_since(Instant::now()))?;
+        Some(PassedRead { node, question, deadline })
+    }
+}
+
 impl Balance {
     /// Returns the read that another node is to answer, or `None` if this node answers it. The read is already
     /// authorized.
@@ -44,10 +51,15 @@ impl Balance {
             self.metrics.balance.spilled(Spilled::Kept);
             return None;
         };
-        let now = Instant::now();
-        let deadline = (now + Duration::from_millis(self.settings.timeout_ms)).min(call.deadline.into());
-        let question = question(call, request, deadline.saturating_duration_since(now))?;
-        Some(PassedRead { node, question, deadline })
+        let limit = Instant::now() + Duration::from_millis(self.settings.timeout_ms);
+        PassedRead::new(node, call, request, limit.min(call.deadline.into()))
+    }
+
+    /// As [`Balance::pass_on`], for a read that this node may be unable to answer, however busy the others are.
+    pub fn pass_on_to_any(&self, call: &Call, request: &Request) -> Option<PassedRead> {
+        let candidates = can_pass_on(call, request).then(|| self.candidates(Instant::now()))?;
+        let node = choose(&candidates, |below| self.draw(below))?.node;
+        PassedRead::new(node, call, request, call.deadline.into())
     }
 
     /// Sends the read, and returns the other node's response.

@@ -1,0 +1,61 @@
+//! Reads the read model, as fresh as the caller asked.
+
+use shop::Code;
+use shopnode_base::terms::Consistency;
+use shopnode_sql::schema::Rights;
+use shopnode_sql::{Connection, Error, Lane, Snapshot};
+
+use super::call::Call;
+use super::problem::Problem;
+use super::response::ReadResult;
+
+impl Call {
+    /// Returns which tables and columns the caller may read.
+    pub fn rights(&self) -> Rights {
+        Rights { scopes: self.principal.scopes(), is_staff: self.principal.is_staff() }
+    }
+
+    /// Opens a snapshot of the read model. Unless the consistency is local, it has every change that was acknowledged before.
+    ///
+    /// # Errors
+    /// As [`Call::read`]. `read_model_unavailable` during a rebuild.
+    pub async fn snapshot(&self, lane: Lane) -> Result<Snapshot, Problem> {
+        let (core, model) = (&self.app.core, &self.app.read_model);
+        core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
+        let is_local = self.consistency == Consistency::Local;
+        model
+            .reach(if is_local { self.min_index.unwrap_or(0) } else { core.applied() }, self.read_deadline())
+            .await?;
+        Ok(model.snapshot(lane, self.read_deadline()).await?)
+    }
+
+    /// Runs a query on a [snapshot](Call::snapshot), on a blocking thread.
+    ///
+    /// # Errors
+    /// As [`Call::snapshot`], and the errors of `query`.
+    pub async fn query<T, Q>(&self, lane: Lane, query: Q) -> Result<ReadResult<T>, Problem>
+    where
+        T: Send + 'static,
+        Q: FnOnce(&mut Connection) -> Result<T, Error> + Send + 'static,
+    {
+        let snapshot = self.snapshot(lane).await?;
+        let index = snapshot.index();
+        Ok(ReadResult { value: snapshot.run(self.deadline, query).await?, index })
+    }
+}
+
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Rejected(rejection) if rejection.code.status() == 503 => {
+                Problem::from(rejection).retry_after(1)
+            }
+            Error::Rejected(rejection) => rejection.into(),
+            Error::State(fault) => fault.into(),
+            Error::Sqlite(_) | Error::Io(_) => {
+                tracing::error!(%error, "a query of the read model failed");
+                Problem::new(Code::Internal, "a query of the read model failed")
+            }
+        }
+    }
+}

@@ -1,0 +1,270 @@
+//! The thread that keeps the database in step with the state.
+//!
+//! A watch on the store collects the keys that commits change. The follower takes them in batches, reads their records as
+//! they are now, and replaces their rows. Rows are absolute, so a key may be written any number of times.
+
+mod pace;
+mod position;
+mod rebuild;
+#[cfg(test)]
+mod tests;
+mod writer;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use rusqlite::ErrorCode;
+use storage::{Raw, ReadBytes, View, Watch};
+
+use self::pace::Pace;
+use self::position::{Position, Start};
+use self::writer::Writer;
+use crate::model::Shared;
+use crate::record::{self, VIEW_BYTES};
+use crate::{Error, Phase};
+
+/// The memory for keys that wait. It holds the keys of about a million orders.
+const WATCH_BYTES: usize = 64 << 20;
+/// The most keys that are read in one view, because commits wait for it.
+const VIEW_KEYS: usize = 64;
+/// The size of one transaction.
+const BATCH_KEYS: u64 = 2_048;
+const BATCH_BYTES: usize = 4 << 20;
+/// The time between two batches while no request waits.
+const POLL: Duration = Duration::from_millis(100);
+/// The follower frees its cache after this time without changes.
+const IDLE: Duration = Duration::from_secs(5);
+/// The pauses after failures double from the first to the last.
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+const LAST_PAUSE: Duration = Duration::from_secs(30);
+/// How often a batch is retried while a user's query has taken SQLite's memory.
+const MEMORY_RETRIES: u32 = 300;
+
+pub(crate) struct Follower {
+    shared: Arc<Shared>,
+    watch: Watch,
+    /// The state at the moment when the watch began.
+    first: Position,
+    /// Moments that the rows do not reflect yet, oldest first.
+    marks: VecDeque<Mark>,
+    pace: Pace,
+}
+
+/// The rows reflect `index` once the first `noted` keys of the watch are written.
+#[derive(Debug, Clone, Copy)]
+struct Mark {
+    noted: u64,
+    index: u64,
+    at: Instant,
+}
+
+/// Why the follower leaves its database.
+enum Exit {
+    Stopped,
+    Rebuild(String),
+    Failed(Error),
+}
+
+impl<E: Into<Error>> From<E> for Exit {
+    fn from(error: E) -> Self {
+        Exit::Failed(error.into())
+    }
+}
+
+/// Records by their whole keys. `None` is a deleted record.
+type Batch = BTreeMap<Vec<u8>, Option<Raw>>;
+
+impl Follower {
+    pub fn new(shared: Arc<Shared>) -> Result<Follower, Error> {
+        let (watch, first) = {
+            let view = shared.replica.store.view();
+            let index = (shared.replica.index_of)(&view)?;
+            (view.watch(&record::prefixes(), WATCH_BYTES), Position::exactly(index, &view))
+        };
+        Ok(Follower { shared, watch, first, marks: VecDeque::new(), pace: Pace::new() })
+    }
+
+    pub fn run(mut self) {
+        let mut pause = FIRST_PAUSE;
+        let mut opened = self.open();
+        loop {
+            let began = Instant::now();
+            let Err(exit) = opened.and_then(|writer| self.follow(writer));
+            let reason = match exit {
+                Exit::Stopped => return,
+                Exit::Rebuild(reason) => reason,
+                Exit::Failed(error) => {
+                    tracing::error!(%error, "cannot write the read model: search, reports and SQL are unavailable");
+                    // Its files may be what fills the disk.
+                    let _ = self.discard(Phase::Failed(error.to_string()));
+                    pause = if began.elapsed() > LAST_PAUSE * 20 {
+                        FIRST_PAUSE
+                    } else {
+                        LAST_PAUSE.min(pause * 2)
+                    };
+                    let until = Instant::now() + pause;
+                    while Instant::now() < until && self.shared.wishes().stop_by.is_none() {
+                        self.shared.sleep(POLL);
+                    }
+                    "it could not be written".to_owned()
+                }
+            };
+            opened = self.rebuild(&reason);
+        }
+    }
+
+    /// Opens the database of the last run, if it fits the state.
+    fn open(&mut self) -> Result<Writer, Exit> {
+        if !self.shared.file().exists() {
+            return Err(Exit::Rebuild("it does not exist".into()));
+        }
+        let opened = Writer::open(&self.shared.file()).and_then(|writer| Ok((writer.position()?, writer)));
+        let (stored, writer) = opened.map_err(|error| Exit::Rebuild(error.to_string()))?;
+        let stored = stored.ok_or_else(|| Exit::Rebuild("another release has built it".into()))?;
+        match stored.start_at(&self.first) {
+            Start::Now => self.publish(self.first.index),
+            Start::Never(reason) => return Err(Exit::Rebuild(reason.into())),
+            Start::After(newest) => {
+                // The rows show committed changes, so requests may read them while the log is replayed.
+                self.publish(stored.index);
+                while self.mark(&self.shared.clone().replica.store.view())? < newest {
+                    self.check_wishes(true)?;
+                    self.shared.sleep(POLL);
+                }
+            }
+        }
+        Ok(writer)
+    }
+
+    fn follow(&mut self, mut writer: Writer) -> Result<std::convert::Infallible, Exit> {
+        let mut changed_at = Some(Instant::now());
+        loop {
+            let (began, taken) = (Instant::now(), self.watch.position().taken);
+            // Read before the batch, so that the batch has everything that was committed before the stop.
+            let is_last = self.shared.wishes().stop_by.is_some();
+            let (batch, position) = self.read_batch()?;
+            if !batch.is_empty() {
+                self.write(&mut writer, &batch, &position)?;
+                changed_at = Some(began);
+            } else if changed_at.take_if(|at| at.elapsed() > IDLE).is_some() {
+                writer.free_memory()?;
+            }
+            writer.purge()?;
+            self.publish(position.index);
+            self.check_wishes(is_last && position.is_exact())?;
+            self.rest(began.elapsed(), self.watch.position().taken - taken)?;
+            if position.is_exact() && !self.is_awaited() {
+                self.shared.sleep(POLL);
+            }
+        }
+    }
+
+    /// Reads the records of the oldest changed keys, and returns what the rows will reflect with them.
+    fn read_batch(&mut self) -> Result<(Batch, Position), Exit> {
+        let (store, mut batch) = (self.shared.replica.store.clone(), Batch::new());
+        let (until, mut bytes) = (self.watch.position().taken + BATCH_KEYS, 0);
+        loop {
+            let view = store.view();
+            let newest = self.mark(&view)?;
+            let view_until = bytes + VIEW_BYTES;
+            for _ in 0..VIEW_KEYS {
+                let Some(key) = self.watch.take() else { break };
+                let value = view.get_bytes(&key)?;
+                bytes += value.as_ref().map_or(0, |value| value.len());
+                batch.insert(key, value);
+                if bytes > view_until {
+                    break;
+                }
+            }
+            let now = self.watch.position();
+            if now.taken == now.noted || now.taken >= until || bytes > BATCH_BYTES {
+                return Ok((batch, self.position(newest, &view)));
+            }
+        }
+    }
+
+    /// Notes the moment of a view, and returns its index.
+    fn mark(&mut self, view: &View<'_>) -> Result<u64, Exit> {
+        let (index, now) = ((self.shared.replica.index_of)(view)?, self.watch.position());
+        if now.has_gap {
+            return Err(Exit::Rebuild("the state was replaced, or changed too quickly".into()));
+        }
+        match self.marks.back_mut() {
+            Some(last) if last.noted == now.noted => last.index = index,
+            _ => self.marks.push_back(Mark { noted: now.noted, index, at: Instant::now() }),
+        }
+        Ok(index)
+    }
+
+    /// Returns what the rows reflect once all keys that were taken are written. `newest` is the index of the view.
+    fn position(&mut self, newest: u64, view: &View<'_>) -> Position {
+        let (taken, mut index) = (self.watch.position().taken, self.shared.status.borrow().index);
+        while let Some(mark) = self.marks.pop_front_if(|mark| mark.noted <= taken) {
+            index = mark.index;
+        }
+        if self.marks.is_empty() {
+            Position::exactly(index, view)
+        } else {
+            Position { index, newest, digest: None }
+        }
+    }
+
+    fn write(&self, writer: &mut Writer, batch: &Batch, position: &Position) -> Result<(), Exit> {
+        let mut retries = 0;
+        loop {
+            let records = batch.iter().map(|(key, value)| (key.as_slice(), value.as_ref()));
+            match writer.update(records, position) {
+                Err(error)
+                    if error.sqlite_code() == Some(ErrorCode::OutOfMemory) && retries < MEMORY_RETRIES =>
+                {
+                    retries += 1;
+                    self.check_wishes(false)?;
+                    std::thread::sleep(POLL);
+                }
+                Err(error) if error.is_damage() => return Err(Exit::Rebuild(error.to_string())),
+                written => return Ok(written?),
+            }
+        }
+    }
+
+    fn publish(&self, index: u64) {
+        self.shared.status.send_modify(|status| {
+            (status.phase, status.index) = (Phase::Ready, index);
+            status.behind_since = self.marks.front().map(|mark| mark.at);
+        });
+    }
+
+    /// Leaves the database if another thread wants that. `may_stop` means that a stop need not wait for its deadline.
+    fn check_wishes(&self, may_stop: bool) -> Result<(), Exit> {
+        let mut wishes = self.shared.wishes();
+        if wishes.stop_by.is_some_and(|deadline| may_stop || deadline <= Instant::now()) {
+            return Err(Exit::Stopped);
+        }
+        wishes.rebuild.take().map_or(Ok(()), |reason| Err(Exit::Rebuild(reason)))
+    }
+
+    /// Returns whether a request or a stop waits for changes that the state has.
+    fn is_awaited(&self) -> bool {
+        let wishes = self.shared.wishes().clone();
+        wishes.stop_by.is_some() || wishes.index > self.shared.status.borrow().index && !self.marks.is_empty()
+    }
+
+    /// Leaves the CPU to a rush of orders, after work on `keys` keys that `took` so long.
+    fn rest(&mut self, took: Duration, keys: u64) -> Result<(), Exit> {
+        let (began, store) = (Instant::now(), self.shared.replica.store.clone());
+        loop {
+            let (now, lag) = (self.watch.position(), self.marks.front().map(|mark| mark.at.elapsed()));
+            let left =
+                self.pace.pause(now, lag.unwrap_or_default(), took, keys).saturating_sub(began.elapsed());
+            if left.is_zero() {
+                return Ok(());
+            }
+            self.mark(&store.view())?;
+            if self.is_awaited() {
+                return Ok(());
+            }
+            self.shared.sleep(left.min(POLL));
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Decides how long the follower pauses, so that a rush of orders keeps the CPU.
+
+use std::time::{Duration, Instant};
+
+use storage::WatchPosition;
+
+/// The part of the machine's CPU time that the follower takes in a rush.
+const SHARE: f64 = 0.025;
+/// The follower does not pause when it is further behind. A rush that lasts longer must pay for it.
+const MAX_LAG: Duration = Duration::from_secs(60);
+/// The time over which the rate of changes is measured.
+const WINDOW: Duration = Duration::from_millis(250);
+
+pub(super) struct Pace {
+    /// The part of its own time that the follower works in a rush.
+    duty: f64,
+    /// The changed keys per second in the last window.
+    rate: f64,
+    /// The start of the current window, and the keys that were noted before it.
+    window: (Instant, u64),
+}
+
+impl Pace {
+    pub fn new() -> Pace {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from).max(2);
+        Pace { duty: (SHARE * cores as f64).min(1.0), rate: 0.0, window: (Instant::now(), 0) }
+    }
+
+    /// Returns the pause after work on `keys` keys that `took` so long.
+    pub fn pause(&mut self, now: WatchPosition, lag: Duration, took: Duration, keys: u64) -> Duration {
+        let (since, noted) = self.window;
+        if since.elapsed() >= WINDOW {
+            self.rate = (now.noted - noted) as f64 / since.elapsed().as_secs_f64();
+            self.window = (Instant::now(), now.noted);
+        }
+        // A rush is a rate of changes that the follower could not keep up with within its share.
+        let is_rush = keys > 0 && self.rate * took.as_secs_f64() / keys as f64 > self.duty;
+        if is_rush && lag < MAX_LAG && !now.is_half_full {
+            took.mul_f64(1.0 / self.duty - 1.0)
+        } else {
+            Duration::ZERO
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::{Duration, Instant};
+
+    use storage::WatchPosition;
+
+    use super::{MAX_LAG, Pace};
+
+    #[test]
+    fn the_follower_pauses_only_in_a_rush_that_it_can_make_up_for() {
+        let pause = |rate, lag, is_half_full| {
+            // A window that starts in the future does not end.
+            let mut pace = Pace { duty: 0.25, rate, window: (Instant::now() + MAX_LAG, 0) };
+            let position = WatchPosition { is_half_full, ..WatchPosition::default() };
+            pace.pause(position, lag, Duration::from_secs(1), 10_000).as_secs()
+        };
+        assert_eq!(pause(2_000.0, Duration::ZERO, false), 0);
+        assert_eq!(pause(3_000.0, Duration::ZERO, false), 3);
+        assert_eq!(pause(3_000.0, MAX_LAG, false), 0);
+        assert_eq!(pause(3_000.0, Duration::ZERO, true), 0);
+    }
+}

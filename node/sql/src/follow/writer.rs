@@ -1,0 +1,231 @@
+//! The one connection that writes.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use rusqlite::types::Value;
+use rusqlite::{Connection, OptionalExtension, params, params_from_iter};
+use storage::Raw;
+
+use super::position::Position;
+use crate::Error;
+use crate::record::{Record, Statements, are_same};
+use crate::schema::{self, Row, Table};
+use crate::tables::{EXTRA, REVISION};
+
+/// For every connection that writes. `secure_delete` overwrites deleted content. The cache is 16 MiB.
+const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384;";
+/// Lets readers work beside the writer. The journal is copied into the file, and cut back, at about 16 MiB.
+const FOLLOWING: &str =
+    "PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 4096; PRAGMA journal_size_limit = 16777216;";
+/// How long a purge waits for readers, and the time until the next attempt.
+const PURGE_WAIT: Duration = Duration::from_millis(250);
+const PURGE_AGAIN: Duration = Duration::from_secs(2);
+
+pub(super) struct Writer {
+    db: Connection,
+    statements: BTreeMap<&'static str, Statements>,
+    /// When to empty the journal, if it may hold erased data.
+    purge_at: Option<Instant>,
+}
+
+/// New rows for full-text tables, by table and `rowid`. FTS5 writes a segment whenever a `rowid` is lower than the last, so
+/// they are written together and in order.
+type FullText = BTreeMap<(&'static str, i64), (Vec<Row>, Age)>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Age {
+    New,
+    Stored,
+}
+
+impl Writer {
+    pub fn open(file: &Path) -> Result<Writer, Error> {
+        let writer = Writer::connect(file)?;
+        writer.db.execute_batch(FOLLOWING)?;
+        Ok(writer)
+    }
+
+    /// Creates a database without indexes and without a journal, for [`Writer::load`].
+    pub fn create(file: &Path) -> Result<Writer, Error> {
+        let writer = Writer::connect(file)?;
+        let tables: String = schema::tables().map(Table::create).collect();
+        writer.db.execute_batch(&format!(
+            "PRAGMA journal_mode = OFF; BEGIN; {tables}
+             CREATE TABLE position (layout TEXT, log_index INTEGER, newest INTEGER, digest TEXT) STRICT;"
+        ))?;
+        Ok(writer)
+    }
+
+    fn connect(file: &Path) -> Result<Writer, Error> {
+        let db = Connection::open(file)?;
+        db.execute_batch(SETTINGS)?;
+        db.busy_timeout(PURGE_WAIT)?;
+        db.set_prepared_statement_cache_capacity(256);
+        let statements = schema::tables().map(|table| (table.name, Statements::of(table))).collect();
+        // The last run may have ended between an erasure and its purge.
+        Ok(Writer { db, statements, purge_at: Some(Instant::now()) })
+    }
+
+    /// Returns the stored position, unless the database has another layout.
+    pub fn position(&self) -> Result<Option<Position>, Error> {
+        let read = |row: &rusqlite::Row<'_>| {
+            Ok(Position { index: row.get(0)?, newest: row.get(1)?, digest: row.get(2)? })
+        };
+        let select = "SELECT log_index, newest, digest FROM position WHERE layout = ?";
+        Ok(self.db.query_one(select, [layout()], read).optional()?)
+    }
+
+    /// Adds records to a new database.
+    pub fn load(&mut self, records: &[(Raw, Raw)]) -> Result<(), Error> {
+        self.write(records.iter().map(|(key, value)| (&**key, Some(value))), Age::New)
+    }
+
+    /// Writes what was loaded to the disk. Doing that often keeps the log's own writes from waiting behind it.
+    pub fn flush(&self) -> Result<(), Error> {
+        Ok(self.db.execute_batch("COMMIT; BEGIN")?)
+    }
+
+    pub fn create_indexes(&self, table: &Table) -> Result<(), Error> {
+        Ok(self.db.execute_batch(&table.create_indexes())?)
+    }
+
+    /// Completes and closes a new database.
+    pub fn finish(self, position: &Position) -> Result<(), Error> {
+        self.db.execute_batch(&EXTRA.concat())?;
+        let values = params![layout(), position.index, position.newest, position.digest];
+        self.db.execute("INSERT INTO position VALUES (?, ?, ?, ?)", values)?;
+        Ok(self.db.execute_batch("COMMIT")?)
+    }
+
+    /// Replaces the rows of records, and the position, in one transaction.
+    pub fn update<'a>(
+        &mut self,
+        records: impl Iterator<Item = (&'a [u8], Option<&'a Raw>)>,
+        position: &Position,
+    ) -> Result<(), Error> {
+        self.db.execute_batch("BEGIN IMMEDIATE")?;
+        let written = self.write(records, Age::Stored).and_then(|()| {
+            let update = "UPDATE position SET log_index = ?, newest = ?, digest = ?";
+            self.db.prepare_cached(update)?.execute(params![
+                position.index,
+                position.newest,
+                position.digest
+            ])?;
+            Ok(self.db.execute_batch("COMMIT")?)
+        });
+        if !self.db.is_autocommit() {
+            self.db.execute_batch("ROLLBACK")?;
+        }
+        written
+    }
+
+    /// Empties the journal after an erasure, because it holds earlier versions of pages.
+    pub fn purge(&mut self) -> Result<(), Error> {
+        if self.purge_at.is_some_and(|at| at <= Instant::now()) {
+            let is_blocked: bool =
+                self.db.query_one("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0))?;
+            self.purge_at = is_blocked.then(|| Instant::now() + PURGE_AGAIN);
+        }
+        Ok(())
+    }
+
+    pub fn free_memory(&self) -> Result<(), Error> {
+        Ok(self.db.execute_batch("PRAGMA shrink_memory")?)
+    }
+
+    fn write<'a>(
+        &mut self,
+        records: impl Iterator<Item = (&'a [u8], Option<&'a Raw>)>,
+        age: Age,
+    ) -> Result<(), Error> {
+        let mut full_text = FullText::new();
+        for (key, value) in records {
+            if let Some(record) = Record::of(key, value)? {
+                self.write_record(record, age, &mut full_text)?;
+            }
+        }
+        for ((table, rowid), (rows, age)) in full_text {
+            let (statements, owner) = (&self.statements[table], [Value::Integer(rowid)]);
+            let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
+            replace(&self.db, statements, &owner, &stored, &rows)?;
+        }
+        Ok(())
+    }
+
+    fn write_record(
+        &mut self,
+        mut record: Record,
+        mut age: Age,
+        full_text: &mut FullText,
+    ) -> Result<(), Error> {
+        let (db, tables) = (&self.db, record.source.tables);
+        let mut rowid = None;
+        for (position, table) in tables.iter().enumerate() {
+            let (statements, rows) = (&self.statements[table.name], record.take(table));
+            if table.is_full_text() {
+                // SQLite reuses the `rowid` of a deleted row, also within a batch.
+                if let Some(rowid) = rowid {
+                    full_text.entry((table.name, rowid)).or_insert((Vec::new(), age)).0 = rows;
+                }
+                continue;
+            }
+            let stored = if age == Age::New { Vec::new() } else { statements.stored(db, &record.owner)? };
+            if position == 0 && stored.is_empty() {
+                age = Age::New;
+            } else if position == 0 && tables.iter().any(|table| table.is_full_text()) {
+                rowid = statements.rowid(db, &record.owner)?;
+            }
+            replace(db, statements, &record.owner, &stored, &rows)?;
+            if position == 0 && age == Age::New && !rows.is_empty() {
+                rowid = Some(db.last_insert_rowid());
+            }
+            if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {
+                self.purge_at.get_or_insert_with(Instant::now);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Replaces the `stored` rows of one record in one table.
+fn replace(
+    db: &Connection,
+    statements: &Statements,
+    owner: &[Value],
+    stored: &[Row],
+    rows: &[Row],
+) -> rusqlite::Result<()> {
+    let table = statements.table;
+    if are_same(stored, rows) {
+        return Ok(());
+    }
+    if let ([before], [after]) = (stored, rows) {
+        // An update keeps the `rowid`, and leaves the indexes of other columns alone.
+        let changed = || table.columns.iter().zip(after).zip(before).filter(|((_, new), old)| new != old);
+        let set: Vec<_> = changed().map(|((column, _), _)| format!("{} = ?", column.name)).collect();
+        let update = format!("UPDATE {} SET {} {}", table.name, set.join(", "), statements.of_owner);
+        db.prepare_cached(&update)?
+            .execute(params_from_iter(changed().map(|((_, new), _)| new).chain(owner)))?;
+        return Ok(());
+    }
+    if !stored.is_empty() {
+        db.prepare_cached(&statements.delete)?.execute(params_from_iter(owner))?;
+    }
+    let (mut insert, rowid) =
+        (db.prepare_cached(&statements.insert)?, if table.is_full_text() { owner } else { &[] });
+    rows.iter().try_for_each(|row| insert.execute(params_from_iter(rowid.iter().chain(row))).map(drop))
+}
+
+fn has_personal_data(table: &Table, rows: &[Row]) -> bool {
+    let mut cells = rows.iter().flat_map(|row| table.columns.iter().zip(row));
+    cells.any(|(column, value)| *value != Value::Null && column.is_personal())
+}
+
+/// Names the tables and the code that fills them. A node rebuilds a database of any other layout.
+fn layout() -> String {
+    let tables: String = schema::tables().map(|table| table.create() + &table.create_indexes()).collect();
+    let hash = xxhash_rust::xxh3::xxh3_64((tables + &EXTRA.concat()).as_bytes());
+    format!("{} {REVISION} {hash:016x}", env!("CARGO_PKG_VERSION"))
+}

@@ -1,0 +1,20 @@
+//! The read model: an SQLite database that each node derives from its replica, for lists, search, reports and SQL.
+//!
+//! The replicated state stays the only truth. No command reads this database, and a node rebuilds it at any time.
+
+pub mod check;
+mod error;
+mod follow;
+mod model;
+mod record;
+pub mod schema;
+mod snapshot;
+mod tables;
+#[cfg(test)]
+mod testing;
+pub mod words;
+
+pub use error::Error;
+pub use model::{Phase, ReadModel, Replica, Status};
+pub use rusqlite::Connection;
+pub use snapshot::{Lane, Snapshot};

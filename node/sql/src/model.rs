@@ -1,0 +1,206 @@
+//! The read model as the rest of the node sees it: starting, stopping, and how fresh it is.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use shop::Code;
+use storage::{Fault, Store, View};
+use tokio::sync::watch;
+
+use crate::Error;
+use crate::follow::Follower;
+use crate::snapshot::Readers;
+
+/// A request waits for a rebuild that has at most so many records left.
+const SHORT_REBUILD: u64 = 10_000;
+
+/// What the read model is derived from.
+#[derive(Clone)]
+pub struct Replica {
+    pub store: Arc<Store>,
+    /// Returns the log index that a view reflects.
+    pub index_of: Arc<IndexOf>,
+    /// Returns whether the disk has room for a rebuild.
+    pub has_room: Arc<dyn Fn() -> bool + Send + Sync>,
+}
+
+type IndexOf = dyn Fn(&View<'_>) -> Result<u64, Fault> + Send + Sync;
+
+/// The condition of the read model.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Status {
+    pub phase: Phase,
+    /// The rows reflect every change up to this log index.
+    pub index: u64,
+    /// When the oldest change that the rows lack was noticed.
+    pub behind_since: Option<Instant>,
+    /// The number of rebuilds that this process has started.
+    pub rebuilds: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Phase {
+    Ready,
+    /// The numbers count records.
+    Rebuilding {
+        done: u64,
+        total: u64,
+    },
+    /// The database cannot be written, for this reason. The node keeps trying.
+    Failed(String),
+}
+
+impl Status {
+    pub fn lag(&self) -> Duration {
+        self.behind_since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    pub(crate) fn check_ready(&self) -> Result<(), Error> {
+        let detail = match &self.phase {
+            Phase::Ready => return Ok(()),
+            Phase::Rebuilding { done, total } => {
+                let percent = (done * 100).checked_div(*total).unwrap_or(0).min(99);
+                format!("this node is rebuilding its read model: {percent}% done ({done} of {total} records)")
+            }
+            Phase::Failed(_) => "this node cannot write its read model: its log has the cause".to_owned(),
+        };
+        Err(Error::rejected(Code::ReadModelUnavailable, detail))
+    }
+}
+
+/// A node's read model. A thread keeps it up to date until it is stopped or dropped.
+pub struct ReadModel {
+    pub(crate) shared: Arc<Shared>,
+    thread: Mutex<Option<JoinHandle<()>>>,
+}
+
+pub(crate) struct Shared {
+    pub directory: PathBuf,
+    pub replica: Replica,
+    pub status: watch::Sender<Status>,
+    pub readers: Readers,
+    wishes: Mutex<Wishes>,
+    wished: Condvar,
+}
+
+/// What other threads want from the follower.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Wishes {
+    /// The highest index that a request has waited for.
+    pub index: u64,
+    /// The reason for a rebuild.
+    pub rebuild: Option<String>,
+    /// When the follower must have ended.
+    pub stop_by: Option<Instant>,
+    is_new: bool,
+}
+
+impl ReadModel {
+    /// Starts to follow the state. Call it before the log is replayed: changes that come earlier force a rebuild.
+    ///
+    /// # Errors
+    /// When the state cannot be read, or no thread can be started.
+    pub fn start(directory: PathBuf, replica: Replica) -> Result<ReadModel, Error> {
+        let phase = Phase::Rebuilding { done: 0, total: 0 };
+        let shared = Arc::new(Shared {
+            directory,
+            replica,
+            status: watch::Sender::new(Status { phase, index: 0, behind_since: None, rebuilds: 0 }),
+            readers: Readers::default(),
+            wishes: Mutex::default(),
+            wished: Condvar::new(),
+        });
+        let follower = Follower::new(shared.clone())?;
+        let thread = std::thread::Builder::new().name("read-model".into()).spawn(|| follower.run())?;
+        Ok(ReadModel { shared, thread: Mutex::new(Some(thread)) })
+    }
+
+    pub fn status(&self) -> Status {
+        self.shared.status.borrow().clone()
+    }
+
+    pub fn is_ready(&self) -> bool {
+        self.shared.status.borrow().phase == Phase::Ready
+    }
+
+    /// Waits until the rows reflect `index`, which this node has applied. Meanwhile they are written at full speed, also in a
+    /// rush of orders.
+    ///
+    /// # Errors
+    /// `read_model_unavailable` during a long rebuild, or `index_not_reached` at the deadline.
+    pub async fn reach(&self, index: u64, deadline: Instant) -> Result<(), Error> {
+        let has_answer = |status: &Status| match status.phase {
+            Phase::Ready => status.index >= index,
+            Phase::Rebuilding { done, total } => total.saturating_sub(done) > SHORT_REBUILD,
+            Phase::Failed(_) => true,
+        };
+        let mut changes = self.shared.status.subscribe();
+        if !has_answer(&changes.borrow()) {
+            self.shared.wish(|wishes| wishes.index = wishes.index.max(index));
+            let _ = tokio::time::timeout_at(deadline.into(), changes.wait_for(has_answer)).await;
+        }
+        let status = self.status();
+        status.check_ready()?;
+        if status.index < index {
+            let detail = format!(
+                "this node's read model is {} s behind and is catching up: retry, or send `Consistency: local` \
+                 to accept older data",
+                status.lag().as_secs().max(1)
+            );
+            return Err(Error::rejected(Code::IndexNotReached, detail));
+        }
+        Ok(())
+    }
+
+    /// Discards the database and builds it again.
+    pub fn rebuild(&self, reason: &str) {
+        self.shared.wish(|wishes| wishes.rebuild = Some(reason.to_owned()));
+    }
+
+    /// Writes the outstanding changes for at most `limit`, and ends the thread. If changes are left, the next start rebuilds.
+    pub fn stop(&self, limit: Duration) {
+        self.shared.wish(|wishes| wishes.stop_by = Some(Instant::now() + limit));
+        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
+        if thread.is_some_and(|thread| thread.join().is_err()) {
+            tracing::error!("the thread of the read model has panicked");
+        }
+    }
+}
+
+impl Drop for ReadModel {
+    fn drop(&mut self) {
+        self.stop(Duration::ZERO);
+    }
+}
+
+impl fmt::Debug for ReadModel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.status().fmt(f)
+    }
+}
+
+impl Shared {
+    pub fn file(&self) -> PathBuf {
+        self.directory.join("shop.db")
+    }
+
+    pub fn wish(&self, change: impl FnOnce(&mut Wishes)) {
+        let mut wishes = self.wishes();
+        change(&mut wishes);
+        wishes.is_new = true;
+        self.wished.notify_one();
+    }
+
+    pub fn wishes(&self) -> MutexGuard<'_, Wishes> {
+        self.wishes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sleeps for `time`, or until there is a new wish.
+    pub fn sleep(&self, time: Duration) {
+        let woken = self.wished.wait_timeout_while(self.wishes(), time, |wishes| !wishes.is_new);
+        woken.unwrap_or_else(PoisonError::into_inner).0.is_new = false;
+    }
+}

@@ -1,0 +1,150 @@
+//! The way from a record of the state to its rows.
+
+use rusqlite::types::Value;
+use rusqlite::{Connection, params_from_iter};
+use shopnode_base::terms::STORE;
+use storage::{Digests, Direction, Fault, Key, KeyRange, Raw, ReadBytes, Value as _, View};
+
+use crate::schema::{Row, Rows, Table};
+use crate::tables::SOURCES;
+
+/// The most records and bytes that are read in one view, because commits wait for it.
+const SCAN_RECORDS: usize = 256;
+pub(crate) const VIEW_BYTES: usize = 256 << 10;
+
+/// A table of the state whose records have rows. The rows depend on the record alone.
+pub(crate) trait Projected: storage::Table {
+    /// A record that has no row in the first table has no rows at all.
+    const TABLES: &'static [&'static Table];
+
+    /// Returns the values of the [`owner`](Table::owner) columns.
+    fn owner(key: &Self::Key) -> Vec<Value>;
+
+    fn rows(key: &Self::Key, record: &Self::Value, rows: &mut Rows);
+}
+
+/// A [`Projected`] table without its types.
+pub(crate) struct Source {
+    pub prefix: u8,
+    pub tables: &'static [&'static Table],
+    project: Project,
+}
+
+type Project = fn(&[u8], Option<&Raw>, &mut Rows) -> Result<Vec<Value>, Fault>;
+
+impl Source {
+    pub const fn of<T: Projected>() -> Source {
+        let project: Project = |mut key, value, rows| {
+            let key = T::Key::decode(&mut key)?;
+            if let Some(value) = value {
+                T::rows(&key, &T::Value::decode(value)?, rows);
+            }
+            Ok(T::owner(&key))
+        };
+        Source { prefix: T::PREFIX, tables: T::TABLES, project }
+    }
+
+    /// Returns the prefix and scope with which all its whole keys start.
+    fn head(&self) -> Vec<u8> {
+        [&[self.prefix][..], &STORE.0.to_be_bytes()].concat()
+    }
+
+    /// Reads the next few records after the whole key `after`. The result is empty at the end of the table.
+    pub fn scan(&self, view: &View<'_>, after: Option<&[u8]>) -> Result<Vec<(Raw, Raw)>, Fault> {
+        let start = after.map_or_else(|| self.head(), |key| [key, &[0]].concat());
+        let end = [&[self.prefix][..], &(STORE.0 + 1).to_be_bytes()].concat();
+        let (mut records, mut bytes) = (Vec::new(), 0);
+        for record in view.scan_bytes(KeyRange { start, end: Some(end) }, Direction::Forward) {
+            let (key, value) = record?;
+            bytes += value.len();
+            records.push((key, value));
+            if records.len() == SCAN_RECORDS || bytes > VIEW_BYTES {
+                break;
+            }
+        }
+        Ok(records)
+    }
+}
+
+pub(crate) fn prefixes() -> Vec<u8> {
+    SOURCES.iter().map(|source| source.prefix).collect()
+}
+
+/// Returns the digests of the records that have rows.
+pub(crate) fn digests(view: &View<'_>) -> Digests {
+    view.digests().only(|prefix| SOURCES.iter().any(|source| source.prefix == prefix))
+}
+
+/// The rows that one record should have. A deleted record has none.
+pub(crate) struct Record {
+    pub source: &'static Source,
+    pub owner: Vec<Value>,
+    rows: Rows,
+}
+
+impl Record {
+    /// Returns `None` for a whole key that belongs to no source.
+    pub fn of(key: &[u8], value: Option<&Raw>) -> Result<Option<Record>, Fault> {
+        let Some(source) = SOURCES.iter().find(|source| key.first() == Some(&source.prefix)) else {
+            return Ok(None);
+        };
+        let Some(key) = key.strip_prefix(source.head().as_slice()) else { return Ok(None) };
+        let mut rows = Rows::default();
+        let owner = (source.project)(key, value, &mut rows)?;
+        Ok(Some(Record { source, owner, rows }))
+    }
+
+    /// Removes and returns the rows of one table.
+    pub fn take(&mut self, table: &Table) -> Vec<Row> {
+        self.rows.0.extract_if(.., |(other, _)| std::ptr::eq(*other, table)).map(|(_, row)| row).collect()
+    }
+}
+
+/// The statements that read and write the rows of one record in one table.
+pub(crate) struct Statements {
+    pub table: &'static Table,
+    /// The `WHERE` clause for the rows of one record.
+    pub of_owner: String,
+    select: String,
+    pub insert: String,
+    pub delete: String,
+}
+
+impl Statements {
+    pub fn of(table: &'static Table) -> Statements {
+        let (name, columns) = (table.name, table.column_names());
+        let owner = if table.is_full_text() { &["rowid"] } else { table.owner };
+        let conditions = owner.iter().map(|column| format!("{column} = ?")).collect::<Vec<_>>();
+        let of_owner =
+            if owner.is_empty() { String::new() } else { format!("WHERE {}", conditions.join(" AND ")) };
+        let values = vec!["?"; table.columns.len()].join(", ");
+        Statements {
+            table,
+            select: format!("SELECT {columns} FROM {name} {of_owner}"),
+            insert: match table.is_full_text() {
+                true => format!("INSERT INTO {name} (rowid, {columns}) VALUES (?, {values})"),
+                false => format!("INSERT INTO {name} VALUES ({values})"),
+            },
+            delete: format!("DELETE FROM {name} {of_owner}"),
+            of_owner,
+        }
+    }
+
+    /// Returns the rows that are stored for a record.
+    pub fn stored(&self, db: &Connection, owner: &[Value]) -> rusqlite::Result<Vec<Row>> {
+        let values = |row: &rusqlite::Row<'_>| (0..self.table.columns.len()).map(|at| row.get(at)).collect();
+        db.prepare_cached(&self.select)?.query_map(params_from_iter(owner), values)?.collect()
+    }
+
+    /// Returns the `rowid` of a record's row.
+    pub fn rowid(&self, db: &Connection, owner: &[Value]) -> rusqlite::Result<Option<i64>> {
+        let mut select =
+            db.prepare_cached(&format!("SELECT rowid FROM {} {}", self.table.name, self.of_owner))?;
+        select.query_map(params_from_iter(owner), |row| row.get(0))?.next().transpose()
+    }
+}
+
+/// Returns whether two lists have the same rows, in any order.
+pub(crate) fn are_same(one: &[Row], other: &[Row]) -> bool {
+    one == other || one.len() == other.len() && one.iter().all(|row| other.contains(row))
+}

@@ -1,0 +1,49 @@
+//! Customers.
+
+use rusqlite::types::Value;
+use shop::ids::CustomerId;
+use shop::user::{Address, Customer, Customers, Personal, Scope};
+
+use crate::record::Projected;
+use crate::schema::{Cell, Kind, Rows, Table, json, table};
+
+impl Projected for Customers {
+    const TABLES: &'static [&'static Table] = &[&CUSTOMERS];
+
+    fn owner(id: &CustomerId) -> Vec<Value> {
+        vec![id.cell()]
+    }
+
+    fn rows(id: &CustomerId, customer: &Customer, rows: &mut Rows) {
+        let personal = customer.personal.as_ref().map(|personal| personal.reveal());
+        add_customer(rows, *id, customer, personal, personal.and_then(|personal| personal.addresses.first()));
+    }
+}
+
+table! {
+    /// Customers, with their default address. An erased customer keeps a row without personal data.
+    CUSTOMERS { name: "customers", kind: Kind::Staff(Scope::CustomersRead), owner: &["id"], key: &["id"] }
+    fn add_customer(id: CustomerId, customer: &Customer, personal: Option<&Personal>, address: Option<&Address>) {
+        id TEXT = id,
+        /// The API client that created the customer
+        client_id TEXT = customer.owner,
+        created_at TEXT = customer.created_at,
+        updated_at TEXT = customer.updated_at,
+        erased_at TEXT = customer.erased_at,
+        email TEXT [CustomersRead] = personal.map(|personal| &personal.email),
+        name TEXT [CustomersRead] = personal.and_then(|personal| personal.name.as_ref()),
+        phone TEXT [CustomersRead] = personal.and_then(|personal| personal.phone.as_ref()),
+        company TEXT [CustomersRead] = personal.and_then(|personal| personal.details.company.as_ref()),
+        vat_id TEXT [CustomersRead] = personal.and_then(|personal| personal.details.vat_id.as_ref()),
+        language TEXT [CustomersRead] = personal.and_then(|personal| personal.details.language.as_ref()),
+        customer_group TEXT [CustomersRead] = personal.and_then(|personal| personal.terms.group.as_ref()),
+        /// The tags that staff have set, as a JSON array
+        tags TEXT [CustomersRead] = personal.and_then(|personal| json(&personal.internal.tags)),
+        line1 TEXT [CustomersRead] = address.map(|address| &address.line1),
+        line2 TEXT [CustomersRead] = address.and_then(|address| address.line2.as_ref()),
+        postal_code TEXT [CustomersRead] = address.and_then(|address| address.postal_code.as_ref()),
+        city TEXT [CustomersRead] = address.map(|address| &address.city),
+        region TEXT [CustomersRead] = address.and_then(|address| address.region.as_ref()),
+        country TEXT [CustomersRead] = address.map(|address| &address.country),
+    }
+}

@@ -1,0 +1,35 @@
+//! The tables, and how the records of the state fill them.
+//!
+//! Public tables are a contract like the API: columns are only added, at the end. Their comments are the documentation.
+
+mod catalog;
+mod customers;
+mod orders;
+mod payments;
+mod stock;
+
+use shop::broker::Events;
+use shop::catalog::{Categories, Products};
+use shop::inventory::{Locations, Stock};
+use shop::order::Orders;
+use shop::payment::gift_card::GiftCards;
+use shop::user::Customers;
+
+use crate::record::Source;
+
+/// Raise it when a record gets other rows although the tables stay the same. Nodes then rebuild.
+pub(crate) const REVISION: u32 = 1;
+
+pub(crate) static SOURCES: &[Source] = &[
+    Source::of::<Orders>(),
+    Source::of::<GiftCards>(),
+    Source::of::<Customers>(),
+    Source::of::<Products>(),
+    Source::of::<Categories>(),
+    Source::of::<Locations>(),
+    Source::of::<Stock>(),
+    Source::of::<Events>(),
+];
+
+/// Statements that complete a new database once its tables are filled and indexed.
+pub(crate) const EXTRA: &[&str] = &[];
