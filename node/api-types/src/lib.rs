@@ -17,6 +17,7 @@ pub mod email;
 mod etag;
 mod event_data;
 pub mod explain;
+pub mod export;
 pub mod guard;
 pub mod import;
 pub mod inventory;
