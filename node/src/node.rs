@@ -5,6 +5,7 @@ mod core;
 pub mod duplicate_node;
 pub mod external_services;
 pub mod open_files;
+mod read_model;
 pub mod record_reconciler;
 pub mod sampler;
 pub mod service_manager;
@@ -220,6 +221,7 @@ impl Node {
                     .map(|validity| Timestamp::from_millis(validity.until_ms)),
                 https: self.metrics.tls.certificate_expiry_ms().map(Timestamp::from_millis),
             },
+            read_model: Some(self.read_model_condition()),
         }
     }
 

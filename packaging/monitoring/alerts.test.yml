@@ -58,6 +58,13 @@ tests:
       - {series: 'shopnode_consumer_group_lag_events{job="ill", group="billing"}', values: 10001x120}
       - {series: 'shopnode_consumer_group_lag_events{job="well", group="billing"}', values: 10000x120}
 
+      - {series: 'shopnode_read_model_lag_seconds{job="shopnode", instance="ill"}', values: 301x120}
+      - {series: 'shopnode_read_model_lag_seconds{job="shopnode", instance="well"}', values: 300x120}
+      - {series: 'shopnode_read_model_lag_seconds{job="shopnode", instance="failed"}', values: 301x120}
+      - {series: 'shopnode_read_model_ready{job="shopnode", instance="ill"}', values: 1x120}
+      - {series: 'shopnode_read_model_ready{job="shopnode", instance="well"}', values: 1x120}
+      - {series: 'shopnode_read_model_ready{job="shopnode", instance="failed"}', values: 0x120}
+
       - {series: 'shopnode_disk_low{job="shopnode", instance="ill"}', values: 1x120}
       - {series: 'shopnode_disk_low{job="shopnode", instance="well"}', values: 0x120}
       - {series: 'shopnode_disk_refuses_data{job="ill"}', values: 1x120}
@@ -97,6 +104,8 @@ tests:
           - {labels: '{alertname="MailHeldBack", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="MessagesWait", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="ConsumerLags", job="ill"}', value: 1}
+          - {labels: '{alertname="ReadModelBehind", job="shopnode", instance="ill"}', value: 1}
+          - {labels: '{alertname="ReadModelUnavailable", job="shopnode", instance="failed"}', value: 1}
           - {labels: '{alertname="DiskLow", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="DiskFull", job="ill"}', value: 1}
           - {labels: '{alertname="DiskSlow", job="shopnode", instance="ill"}', value: 1}

@@ -125,6 +125,22 @@ groups:
         annotations:
           summary: A consumer group is far behind
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#consumerlags
+  - name: "shopnode: read model"
+    rules:
+      - alert: ReadModelBehind
+        expr: shopnode_read_model_lag_seconds > 300 and shopnode_read_model_ready == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Search, reports and SQL on a node are more than five minutes behind
+          runbook: /usr/share/doc/shopnode/docs/monitoring.md#readmodelbehind
+      - alert: ReadModelUnavailable
+        expr: shopnode_read_model_ready == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A node cannot write its read model, or takes long to rebuild it
+          runbook: /usr/share/doc/shopnode/docs/monitoring.md#readmodelunavailable
   - name: "shopnode: disks"
     rules:
       - alert: DiskLow

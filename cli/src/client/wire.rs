@@ -181,7 +181,7 @@ pub fn pairs(query: &impl Serialize) -> Result<Vec<(String, String)>, Failure> {
 
 /// Returns the URL of a path below a server's base. Each segment is one name, so its text cannot lead to
 /// another path.
-fn join(server: &Url, path: &[&str]) -> Result<Url, Failure> {
+pub fn join(server: &Url, path: &[&str]) -> Result<Url, Failure> {
     if let Some(segment) = path.iter().find(|segment| matches!(**segment, "" | "." | "..")) {
         return Err(Failure::Usage(format!("`{segment}` is not a name or an id")));
     }
@@ -195,12 +195,12 @@ fn join(server: &Url, path: &[&str]) -> Result<Url, Failure> {
     Ok(url)
 }
 
-fn origin(server: &Url) -> String {
+pub fn origin(server: &Url) -> String {
     server.origin().ascii_serialization()
 }
 
 /// Returns the innermost reason, from the operating system, TLS or HTTP.
-fn cause(error: &reqwest::Error) -> String {
+pub fn cause(error: &reqwest::Error) -> String {
     if error.is_timeout() {
         return "timed out".into();
     }

@@ -23,6 +23,7 @@ mod payment;
 mod pricing;
 mod product;
 mod profile;
+mod read_model;
 mod role;
 mod signing_key;
 mod sms;

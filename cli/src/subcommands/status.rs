@@ -36,7 +36,14 @@ struct Node {
     version: Option<String>,
     applied_index: Option<u64>,
     disk: Option<Disk>,
+    read_model: Option<ReadModel>,
     digest: Option<Digest>,
+}
+
+#[derive(Debug, Deserialize)]
+struct ReadModel {
+    state: String,
+    percent_built: u8,
 }
 
 /// The fuller one of the node's disks.
@@ -59,7 +66,7 @@ impl Status {
         let answer = context.client.get(&["admin", "v1", "cluster"], &()).await?;
         context.output.answer(&answer.body, |cluster: &Cluster| vec![summary(cluster), nodes(cluster)])?;
         let cluster: Cluster = output::read(&answer.body)?;
-        for warning in low_disks(&cluster) {
+        for warning in low_disks(&cluster).into_iter().chain(cluster.nodes.iter().filter_map(read_model)) {
             context.output.say(&warning);
         }
         match troubles(&cluster) {
@@ -122,6 +129,16 @@ fn low_disks(cluster: &Cluster) -> Vec<String> {
     let low = disks.filter(|(_, disk)| disk.room != "enough");
     low.map(|(id, disk)| format!("node {id} is low on disk space: {} MiB free", disk.free_bytes >> 20))
         .collect()
+}
+
+/// Returns a sentence if the node's read model is unavailable. The node sells anyway, so this is no trouble.
+fn read_model(node: &Node) -> Option<String> {
+    let ReadModel { state, percent_built } = node.read_model.as_ref()?;
+    match state.as_str() {
+        "rebuilding" => Some(format!("node {} is rebuilding its read model: {percent_built}% done", node.id)),
+        "failed" => Some(format!("node {} cannot write its read model: see `shopctl doctor`", node.id)),
+        _ => None,
+    }
 }
 
 /// Returns the problems that an operator has to look at.

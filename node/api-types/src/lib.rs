@@ -32,6 +32,7 @@ pub mod payment;
 mod phone;
 pub mod pricing;
 mod problem;
+pub mod read_model;
 mod reference;
 pub mod settings;
 pub mod sms;

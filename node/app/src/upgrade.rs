@@ -239,6 +239,7 @@ mod tests {
             unready: Vec::new(),
             disk: None,
             certificates: CertificateExpiry::default(),
+            read_model: None,
             digest: None,
         };
         let nodes = most.iter().enumerate().map(node).collect();

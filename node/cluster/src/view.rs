@@ -8,7 +8,7 @@ use shop::{Timestamp, VersionRange};
 use shopnode_base::disk_space::DiskSpace;
 use utoipa::ToSchema;
 
-use crate::peers::CertificateExpiry;
+use crate::peers::{CertificateExpiry, ReadModelCondition};
 
 /// The cluster, as this node sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -54,6 +54,8 @@ pub struct NodeView {
     pub disk: Option<DiskSpace>,
     /// When its certificates expire.
     pub certificates: CertificateExpiry,
+    /// The condition of its read model; null when the node does not report it.
+    pub read_model: Option<ReadModelCondition>,
     /// The digest of its state, with the index.
     pub digest: Option<DigestView>,
 }

@@ -12,6 +12,7 @@ mod http;
 mod images;
 mod net;
 mod raft;
+mod read_model;
 mod shop;
 mod storage;
 mod telemetry;
@@ -34,6 +35,7 @@ pub use http::HttpMetrics;
 pub use images::{ImageMetrics, ScaledOutcome};
 pub use net::NetMetrics;
 pub use raft::{RaftMetrics, RaftSample};
+pub use read_model::{ReadModelMetrics, ReadModelSample};
 pub use shop::ShopMetrics;
 pub use storage::{CompactionEnd, StorageMetrics};
 pub use telemetry::TelemetryMetrics;
@@ -58,6 +60,7 @@ pub struct Families {
     pub clock: ClockMetrics,
     pub shop: ShopMetrics,
     pub storage: StorageMetrics,
+    pub read_model: ReadModelMetrics,
     pub telemetry: TelemetryMetrics,
     pub tls: TlsMetrics,
     pub images: ImageMetrics,
@@ -93,6 +96,7 @@ impl Metrics {
             clock: ClockMetrics::new(&register)?,
             shop: ShopMetrics::new(&register)?,
             storage: StorageMetrics::new(&register)?,
+            read_model: ReadModelMetrics::new(&register)?,
             telemetry: TelemetryMetrics::new(&register)?,
             tls: TlsMetrics::new(&register)?,
             images: ImageMetrics::new(&register)?,

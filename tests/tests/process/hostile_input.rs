@@ -715,9 +715,10 @@ const WANT_A_KEY: [&str; 21] = [
 ];
 
 /// Operations that need no key.
-const WANT_NONE: [&str; 67] = [
+const WANT_NONE: [&str; 69] = [
     "add_cart_item",
     "add_my_address",
+    "check_read_model",
     "claim_order",
     "claim_orders",
     "commit_offsets",
@@ -749,6 +750,7 @@ const WANT_NONE: [&str; 67] = [
     "promote_node",
     "prove_staff_session",
     "publish_event",
+    "rebuild_read_model",
     "renew_staff_recovery_codes",
     "request_new_email_code",
     "request_sign_in_code",

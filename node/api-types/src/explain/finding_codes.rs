@@ -159,4 +159,14 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Any guest can reserve stock without paying, for an unlimited time",
         "Choose who may pay later with `shopctl payment pay-later --for`, or set a deadline with `--days`. `--for everyone` keeps the current behavior and clears this finding.",
     ),
+    page(
+        "read_model_behind",
+        "A node's read model is more than five minutes behind, or its rebuild takes that long",
+        "Search, filtered lists, reports and SQL on this node are outdated or return 503. Orders are not affected. The node catches up by itself once it has spare CPU time and disk throughput: `shopctl top` shows its load. If this recurs, use a faster machine. Do not restart the node, because it would have to rebuild from the start.",
+    ),
+    page(
+        "read_model_failed",
+        "A node cannot write its read model",
+        "This node cannot serve search, filtered lists, reports or SQL itself. Orders are not affected. Its log has the cause, which is usually a full disk or wrong permissions on the data directory. Fix the cause: the node retries at least every 30 seconds, and needs no restart.",
+    ),
 ];

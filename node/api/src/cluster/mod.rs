@@ -7,6 +7,7 @@ mod clocks;
 mod findings;
 mod leader;
 mod nodes;
+mod read_model;
 mod upgrade;
 mod view;
 
@@ -22,6 +23,7 @@ pub fn routes(routes: Routes) -> Routes {
     let routes = authorities::routes(routes);
     let routes = cache::routes(routes);
     let routes = findings::routes(routes);
+    let routes = read_model::routes(routes);
     upgrade::routes(routes)
 }
 

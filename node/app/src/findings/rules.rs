@@ -7,6 +7,7 @@ use shop::cluster::Standing;
 use shop::settings::Settings;
 use shopnode_base::disk_space::Room;
 use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
+use shopnode_cluster::peers::{ReadModelCondition, ReadModelState};
 use shopnode_cluster::view::{ClocksView, ClusterView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
@@ -26,6 +27,8 @@ pub const MAX_FAILED: usize = 10;
 /// As in the alert `PaymentsWait`.
 const MAX_PAYMENTS_DUE: u64 = 100;
 const MAX_GROUP_LAG: u64 = 10_000;
+/// As in the alert `ReadModelBehind`. A rush of orders keeps a read model up to a minute behind, and a rebuild longer.
+const MAX_READ_MODEL_LAG_MS: u64 = 5 * MINUTE_MS;
 
 /// Pending and failed work, read from the state.
 #[derive(Debug, Default)]
@@ -73,6 +76,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     findings.extend(clocks_apart(clocks));
     findings.extend(nodes().filter_map(disk_low));
     findings.extend(nodes().flat_map(|node| certificates_end(node, now)));
+    findings.extend(nodes().filter_map(|node| read_model(node, now)));
     findings.extend(backup_failed(&work.backups));
     findings.extend(backup_old(&work.backups, now));
     findings.extend(work_waits(&work.backlog));
@@ -175,6 +179,28 @@ fn certificates_end(node: &NodeView, now: Timestamp) -> Vec<FindingView> {
         Some(FindingView { subject: Some(subject.to_owned()), ..found })
     });
     ending.collect()
+}
+
+/// A rebuild needs nobody's attention unless it takes long.
+fn read_model(node: &NodeView, now: Timestamp) -> Option<FindingView> {
+    let ReadModelCondition { state, lag_ms, percent_built } = node.read_model?;
+    let (id, minutes) = (node.id, lag_ms / MINUTE_MS);
+    let (code, cause) = match state {
+        ReadModelState::Failed => ("read_model_failed", format!("node {id} cannot write its read model")),
+        _ if lag_ms <= MAX_READ_MODEL_LAG_MS => return None,
+        ReadModelState::Ready => {
+            ("read_model_behind", format!("the read model of node {id} is {minutes} minutes behind"))
+        }
+        ReadModelState::Rebuilding => (
+            "read_model_behind",
+            format!(
+                "node {id} has been rebuilding its read model for {minutes} minutes: {percent_built}% done"
+            ),
+        ),
+    };
+    let command =
+        if state == ReadModelState::Failed { in_log("'read model'") } else { "shopctl top".to_owned() };
+    Some(FindingView { since: Some(now.minus_millis(lag_ms)), ..finding(code, Some(id), cause, command) })
 }
 
 fn backup_failed(backups: &Backups) -> Option<FindingView> {

@@ -93,6 +93,7 @@ impl Membership {
             unready: report.map(|report| report.condition.unready.clone()).unwrap_or_default(),
             disk: report.and_then(|report| report.condition.disk),
             certificates: report.map(|report| report.condition.certificates).unwrap_or_default(),
+            read_model: report.and_then(|report| report.condition.read_model),
             digest: None,
         }
     }
@@ -158,6 +159,7 @@ mod tests {
             services: ExternalServices::default(),
             disk: None,
             certificates: CertificateExpiry::default(),
+            read_model: None,
         };
         Report {
             condition,

@@ -42,8 +42,8 @@ pub use search::SearchResult;
 use service::NodeService;
 use status::{Cache, StatusRequest};
 pub use status::{
-    CertificateExpiry, Condition, DigestAt, ExternalService, ExternalServices, Release, Report, Unanswered,
-    namesake,
+    CertificateExpiry, Condition, DigestAt, ExternalService, ExternalServices, ReadModelCondition,
+    ReadModelState, Release, Report, Unanswered, namesake,
 };
 pub use watch::LiveMembers;
 use watch::Watching;

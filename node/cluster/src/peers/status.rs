@@ -1,12 +1,13 @@
 //! Asks a node for its status.
 //!
 //! ```text
-//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 4: answers of versions 2 to 5 are understood)
+//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 5: answers of versions 2 to 6 are understood)
 //! answer    version u8 = 2 | the report, as the state's values are written (bincode, positional)
 //!                          | of the program: least level, most level, when it was started
 //!           version u8 = 3 | as version 2 | whether it charges cards, sends mails, sends text messages, orders certificates
 //!           version u8 = 4 | as version 3 | its disks, once it has measured them
 //!           version u8 = 5 | as version 4 | when its certificates expire
+//!           version u8 = 6 | as version 5 | the condition of its read model
 //! ```
 //!
 //! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
@@ -32,11 +33,13 @@ const WITH_PROGRAM: u8 = 2;
 const WITH_SERVICES: u8 = 3;
 const WITH_DISK: u8 = 4;
 const WITH_CERTIFICATES: u8 = 5;
+const WITH_READ_MODEL: u8 = 6;
 const DIGESTS_FLAG: u8 = 1;
 const PROGRAM_FLAG: u8 = 2;
 const SERVICES_FLAG: u8 = 4;
 const DISK_FLAG: u8 = 8;
 const CERTIFICATES_FLAG: u8 = 16;
+const READ_MODEL_FLAG: u8 = 32;
 /// How long a node may take to report its status.
 const DEADLINE: Duration = Duration::from_millis(500);
 /// How long a report is reused for later requests.
@@ -68,6 +71,29 @@ pub struct Condition {
     /// Reported since version 5.
     #[serde(skip)]
     pub certificates: CertificateExpiry,
+    /// Reported since version 6. `None` if the node does not report it.
+    #[serde(skip)]
+    pub read_model: Option<ReadModelCondition>,
+}
+
+/// The database from which a node serves search, reports and SQL. Peers send it by position.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ReadModelCondition {
+    pub state: ReadModelState,
+    /// The age of the oldest change that it lacks, in milliseconds.
+    pub lag_ms: u64,
+    /// The progress of a rebuild; 100 when the read model is ready.
+    pub percent_built: u8,
+}
+
+// Peers send it by position, so another variant needs another version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ReadModelState {
+    Ready,
+    Rebuilding,
+    /// The node cannot write the database, and keeps trying.
+    Failed,
 }
 
 /// When a node's certificates expire; null for one that it lacks or does not report. Peers send it by position.
@@ -133,6 +159,7 @@ impl Condition {
             services: ExternalServices::default(),
             disk: None,
             certificates: CertificateExpiry::default(),
+            read_model: None,
         }
     }
 }
@@ -210,16 +237,17 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
+        let Condition { services, disk, certificates, read_model, .. } = &self.condition;
         let report = match asked.newest {
             ..=WITH_PROGRAM => storage::encode(&(self, self.program)),
-            WITH_SERVICES => storage::encode(&(self, self.program, self.condition.services)),
-            WITH_DISK => storage::encode(&(self, self.program, self.condition.services, self.condition.disk)),
-            WITH_CERTIFICATES.. => {
-                let Condition { services, disk, certificates, .. } = &self.condition;
-                storage::encode(&(self, self.program, services, disk, certificates))
+            WITH_SERVICES => storage::encode(&(self, self.program, services)),
+            WITH_DISK => storage::encode(&(self, self.program, services, disk)),
+            WITH_CERTIFICATES => storage::encode(&(self, self.program, services, disk, certificates)),
+            WITH_READ_MODEL.. => {
+                storage::encode(&(self, self.program, services, disk, certificates, read_model))
             }
         };
-        let mut bytes = vec![asked.newest.min(WITH_CERTIFICATES)];
+        let mut bytes = vec![asked.newest.min(WITH_READ_MODEL)];
         bytes.extend(report.map_err(|fault| fault.to_string())?);
         Ok(bytes.into())
     }
@@ -249,6 +277,23 @@ impl Report {
                     condition: Condition { services, disk, certificates, ..report.condition },
                     ..report
                 })
+                .map_err(|fault| fault.to_string()),
+            Some((&WITH_READ_MODEL, report)) => storage::decode(report)
+                .map(
+                    |(report, program, services, disk, certificates, read_model): (Report, _, _, _, _, _)| {
+                        Report {
+                            program,
+                            condition: Condition {
+                                services,
+                                disk,
+                                certificates,
+                                read_model,
+                                ..report.condition
+                            },
+                            ..report
+                        }
+                    },
+                )
                 .map_err(|fault| fault.to_string()),
             _ => Err("unknown version of a status report".to_owned()),
         }
@@ -285,7 +330,7 @@ pub(super) struct StatusRequest {
 impl StatusRequest {
     /// Returns a request of this program.
     pub(super) fn new(with_digests: bool) -> StatusRequest {
-        StatusRequest { with_digests, newest: WITH_CERTIFICATES }
+        StatusRequest { with_digests, newest: WITH_READ_MODEL }
     }
 
     fn encode(self) -> Bytes {
@@ -294,16 +339,18 @@ impl StatusRequest {
             | PROGRAM_FLAG
             | flag(self.newest >= WITH_SERVICES, SERVICES_FLAG)
             | flag(self.newest >= WITH_DISK, DISK_FLAG)
-            | flag(self.newest >= WITH_CERTIFICATES, CERTIFICATES_FLAG);
+            | flag(self.newest >= WITH_CERTIFICATES, CERTIFICATES_FLAG)
+            | flag(self.newest >= WITH_READ_MODEL, READ_MODEL_FLAG);
         Bytes::copy_from_slice(&[VERSION, flags])
     }
 
     pub(super) fn decode(body: &[u8]) -> Result<StatusRequest, String> {
         match body {
             [VERSION, flags] => {
-                let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG) {
+                let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG | READ_MODEL_FLAG) {
                     0 => WITH_PROGRAM,
                     SERVICES_FLAG => WITH_SERVICES,
+                    known if known & READ_MODEL_FLAG != 0 => WITH_READ_MODEL,
                     known if known & CERTIFICATES_FLAG == 0 => WITH_DISK,
                     _ => WITH_CERTIFICATES,
                 };
@@ -390,19 +437,23 @@ mod tests {
     use shop::{Timestamp, VersionRange};
     use shopnode_base::disk_space::{DiskSpace, Room};
 
-    use super::{CertificateExpiry, Condition, DigestAt, ExternalServices, Release, Report, StatusRequest};
+    use super::{
+        CertificateExpiry, Condition, DigestAt, ExternalServices, ReadModelCondition, ReadModelState,
+        Release, Report, StatusRequest,
+    };
 
     #[test]
     fn the_bytes_are_pinned() {
         let old = |with_digests| StatusRequest { with_digests, newest: 2 };
         assert_eq!(old(true).encode().as_ref(), [1, 3]);
-        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 31]);
+        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 63]);
         assert_eq!(StatusRequest::decode(&[1, 2]), Ok(old(false)));
         assert_eq!(StatusRequest::decode(&[1, 6]), Ok(StatusRequest { with_digests: false, newest: 3 }));
         assert_eq!(StatusRequest::decode(&[1, 14]), Ok(StatusRequest { with_digests: false, newest: 4 }));
-        assert_eq!(StatusRequest::decode(&[1, 30]), Ok(StatusRequest::new(false)));
+        assert_eq!(StatusRequest::decode(&[1, 30]), Ok(StatusRequest { with_digests: false, newest: 5 }));
+        assert_eq!(StatusRequest::decode(&[1, 62]), Ok(StatusRequest::new(false)));
         assert_eq!(
-            StatusRequest::decode(&[1, 0xe0]),
+            StatusRequest::decode(&[1, 0xc0]),
             Ok(old(false)),
             "flags of newer programs are overlooked"
         );
@@ -419,6 +470,7 @@ mod tests {
                 services: ExternalServices::default(),
                 disk: None,
                 certificates: CertificateExpiry::default(),
+                read_model: None,
             },
             term: 4,
             leader: Some(5),
@@ -433,7 +485,7 @@ mod tests {
             [2, 1, b'1', 1, b'h', 1, 0, 1, 1, b'u', 3, 4, 1, 5, 6, 7, 1, 8, 1, 9, 10, 1, 0x20, 11, 2, 3, 12];
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-        assert!(Report::decode(&[6]).is_err() && Report::decode(&bytes[..9]).is_err());
+        assert!(Report::decode(&[7]).is_err() && Report::decode(&bytes[..9]).is_err());
 
         let mut report = report;
         report.condition.services =
@@ -449,8 +501,16 @@ mod tests {
 
         let https = Some(Timestamp::from_millis(14));
         report.condition.certificates = CertificateExpiry { cluster: None, https };
-        let bytes = report.encode(StatusRequest::new(true)).unwrap();
+        let bytes = report.encode(StatusRequest { with_digests: true, newest: 5 }).unwrap();
         assert_eq!(bytes.as_ref(), [&[5][..], &expect[1..], &[1, 0, 1, 1, 1, 13, 2, 1, 0, 1, 14]].concat());
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        report.condition.read_model =
+            Some(ReadModelCondition { state: ReadModelState::Failed, lag_ms: 15, percent_built: 16 });
+        assert_eq!(report.encode(StatusRequest { with_digests: true, newest: 5 }), Ok(bytes.clone()));
+        let expect = [&[6][..], &bytes[1..], &[1, 2, 15, 16]].concat();
+        let bytes = report.encode(StatusRequest::new(true)).unwrap();
+        assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));
     }
 }

@@ -44,6 +44,12 @@ pub fn document(app: &App) -> OpenApi {
              `Shopnode-Lag` reports how stale such a response can be: the milliseconds since the node last \
              heard from the leader. A busy node may forward a GET to another node. `Shopnode-Node` then \
              identifies that node, and the response is at least as fresh as the busy node's would be.\n\n\
+             Search, the further filters of lists, reports, exports and SQL are served from the node's read \
+             model, which follows its state. `Shopnode-Index` is then the index that the read model reflects. \
+             These requests honor `Consistency` and `Shopnode-Min-Index` too, and return 503 \
+             `index_not_reached` if the read model does not catch up within two seconds. While a node \
+             rebuilds its read model, it forwards such a GET to another node, or returns 503 \
+             `read_model_unavailable` with its progress.\n\n\
              Any node accepts any request. A request that returns 503 `no_quorum`, `not_ready` or \
              `clock_ahead`, or 507 `disk_full`, was not executed. After `outcome_unknown`, retry with the \
              same `Idempotency-Key`: the request is executed only once.",
@@ -63,7 +69,7 @@ pub fn document(app: &App) -> OpenApi {
     // Every GET from the state accepts this field. The document lists it once and not at each route.
     let min_index = header(
         "Shopnode-Min-Index",
-        "Waits until this node has applied the given log index.",
+        "Waits until the response can reflect the given log index.",
         false,
         |text| text.pattern(Some("^[0-9]{1,19}$")),
     );
@@ -147,7 +153,15 @@ fn problems() -> BTreeMap<&'static str, Shared> {
         ("429", ("Too many requests", &[RETRY][..])),
         ("431", ("The header fields are too large", &[][..])),
         ("500", ("Internal server error", &[][..])),
-        ("503", ("This node is temporarily unable to serve the request", &[RETRY][..])),
+        (
+            "503",
+            (
+                "This node is temporarily unable to serve the request, for example because it lacks a quorum \
+                 (`no_quorum`), is behind (`index_not_reached`) or is rebuilding its read model \
+                 (`read_model_unavailable`)",
+                &[RETRY][..],
+            ),
+        ),
         ("504", ("The deadline was exceeded", &[][..])),
     ])
 }

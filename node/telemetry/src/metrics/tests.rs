@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use net::PeerStats;
 
-use super::{CommandOutcome, Metrics, RaftSample, ScaledOutcome, Spilled};
+use super::{CommandOutcome, Metrics, RaftSample, ReadModelSample, ScaledOutcome, Spilled};
 use crate::metrics::Backlog;
 
 fn peer(peer: u64, sent_bytes: u64) -> PeerStats {
@@ -74,6 +74,16 @@ fn filled() -> Metrics {
     metrics.shop.hold_back("sms", true);
     metrics.shop.forget_held_back("sms");
     metrics.storage.sizes(1000, 2000);
+    for rebuilds in [1, 3, 2] {
+        let lag = Duration::from_millis(1_500);
+        metrics.read_model.sample(ReadModelSample {
+            is_ready: false,
+            lag,
+            progress: 0.25,
+            rebuilds,
+            size_bytes: 600,
+        });
+    }
     metrics.tls.certificate_expires(1_800_000_000_500);
     metrics.tls.certificate_refused(true);
     metrics.tls.certificate_ordered(false);
@@ -141,6 +151,11 @@ fn every_family_has_help_and_type() {
         r#"shopnode_payment_attempts{state="sending"} 6"#,
         "shopnode_state_size_bytes 1000",
         "shopnode_wal_size_bytes 2000",
+        "shopnode_read_model_ready 0",
+        "shopnode_read_model_lag_seconds 1.5",
+        "shopnode_read_model_rebuild_progress_ratio 0.25",
+        "shopnode_read_model_rebuilds_total 3",
+        "shopnode_read_model_size_bytes 600",
         "shopnode_tls_certificate_expiry_timestamp_seconds 1800000000",
         "shopnode_tls_certificate_refused 1",
         r#"shopnode_tls_certificate_orders_total{outcome="failed"} 1"#,

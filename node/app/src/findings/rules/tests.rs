@@ -4,14 +4,15 @@ use shop::cluster::Standing;
 use shop::{Timestamp, VersionRange};
 use shopnode_base::disk_space::{DiskSpace, Room};
 use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
-use shopnode_cluster::peers::CertificateExpiry;
+use shopnode_cluster::peers::{CertificateExpiry, ReadModelCondition, ReadModelState};
 use shopnode_cluster::view::{ClockView, ClocksView, ClusterView, DigestView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
 use super::{
     BACKUP_AGE_MS, Backups, CERTIFICATE_LEFT_MS, DAY_MS, DUE_MS, FailedBackup, MAX_FAILED, MAX_GROUP_LAG,
-    MAX_PAYMENTS_DUE, Messages, Work, apply, backup_failed, backup_old, certificates_end, clocks_apart,
-    digest_differs, disk_low, messages, not_ready, unreachable, upgrade, voter_missing, work_waits,
+    MAX_PAYMENTS_DUE, MAX_READ_MODEL_LAG_MS, Messages, Work, apply, backup_failed, backup_old,
+    certificates_end, clocks_apart, digest_differs, disk_low, messages, not_ready, read_model, unreachable,
+    upgrade, voter_missing, work_waits,
 };
 use crate::findings::FindingView;
 
@@ -36,6 +37,7 @@ fn node(id: u64) -> NodeView {
         unready: Vec::new(),
         disk: None,
         certificates: CertificateExpiry::default(),
+        read_model: None,
         digest: None,
     }
 }
@@ -151,6 +153,21 @@ fn a_certificate_needs_a_week() {
     check(certificates_end(&with(at(CERTIFICATE_LEFT_MS), at(CERTIFICATE_LEFT_MS)), NOW), &[]);
     check(certificates_end(&with(at(CERTIFICATE_LEFT_MS), at(CERTIFICATE_LEFT_MS - 1)), NOW), &[ends]);
     check(certificates_end(&with(at(0), at(0)), NOW), &[ends, ends]);
+}
+
+#[test]
+fn a_read_model_may_lag_or_rebuild_for_five_minutes() {
+    let found = |state, lag_ms| {
+        let condition = ReadModelCondition { state, lag_ms, percent_built: 40 };
+        read_model(&NodeView { read_model: Some(condition), ..node(2) }, NOW)
+    };
+    for state in [ReadModelState::Ready, ReadModelState::Rebuilding] {
+        check(found(state, MAX_READ_MODEL_LAG_MS), &[]);
+        check(found(state, MAX_READ_MODEL_LAG_MS + 1), &[("read_model_behind", Some(2))]);
+    }
+    check(found(ReadModelState::Failed, 0), &[("read_model_failed", Some(2))]);
+    let slow = found(ReadModelState::Rebuilding, DAY_MS).unwrap();
+    assert!(slow.cause.contains("40%") && slow.since == Some(NOW.minus_millis(DAY_MS)), "{slow:?}");
 }
 
 #[test]
