@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderName, HeaderValue, IF_MATCH};
 use reqwest::{ClientBuilder, Method, Url};
 use serde::Serialize;
+use shopnode_api_types::pricing::ShopZone;
 
 use crate::failure::Failure;
 use crate::interrupt::{Interrupt, Meaning};
@@ -35,6 +36,7 @@ pub struct Client {
     login: Option<Login>,
     /// The server that responded last. The client tries the others when it is unreachable.
     current: std::cell::Cell<usize>,
+    zone: std::cell::RefCell<ShopZone>,
     deadline: Duration,
     key: Option<String>,
     output: Output,
@@ -83,6 +85,7 @@ impl Client {
             servers: target.servers,
             login: target.login,
             current: std::cell::Cell::new(0),
+            zone: std::cell::RefCell::default(),
             deadline,
             key,
             output,
@@ -104,7 +107,7 @@ impl Client {
         let mut last = Failure::Unreachable("timed out waiting for a response".into());
         for attempt in 0..READ_ATTEMPTS {
             let retry_after = match self.attempt(&request, end).await? {
-                Seen::Answer(answer) => return Ok(answer),
+                Seen::Answer(answer) => return self.note_zone(&answer).map(|()| answer),
                 Seen::NotSent(reason) => return Err(Failure::Unreachable(reason)),
                 Seen::Refused(refusal) if refusal.status == 429 => {
                     let wait = refusal.retry_after.or(Some(1));
@@ -122,6 +125,20 @@ impl Client {
             }
         }
         Err(last)
+    }
+
+    /// Returns the shop's time zone. The shop names it with its pricing rules, so read those first.
+    pub fn zone(&self) -> ShopZone {
+        self.zone.borrow().clone()
+    }
+
+    fn note_zone(&self, answer: &Answer) -> Result<(), Failure> {
+        let Some(name) = &answer.time_zone else { return Ok(()) };
+        let unknown = || {
+            Failure::Unreadable(format!("this shopctl does not know the shop's time zone {name}: upgrade it"))
+        };
+        self.zone.replace(ShopZone::named(name).ok_or_else(unknown)?);
+        Ok(())
     }
 
     /// Like [`Client::get`], for polling. While servers are unreachable or not ready, it retries until the

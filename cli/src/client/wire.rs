@@ -7,6 +7,7 @@ use reqwest::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, He
 use reqwest::{Method, Url};
 use serde::Serialize;
 use serde_json::Value;
+use shopnode_api_types::pricing::TIME_ZONE;
 
 use crate::failure::Failure;
 use crate::problem::Refusal;
@@ -22,6 +23,8 @@ pub struct Answer {
     pub body: String,
     /// Whether this is the stored response to an earlier request with the same key.
     pub replayed: bool,
+    /// The name of the shop's time zone, which comes with pricing rules.
+    pub time_zone: Option<String>,
 }
 
 /// The body of a change.
@@ -133,6 +136,7 @@ pub async fn send(
         |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok()).map(str::to_owned);
     let request_id = header("shopnode-request-id");
     let replayed = header("idempotent-replayed").is_some_and(|value| value == "true");
+    let time_zone = header(TIME_ZONE);
     let retry_after = header(RETRY_AFTER.as_str()).and_then(|value| value.trim().parse().ok());
     let body = match read(&mut response).await {
         Ok(body) => body,
@@ -143,7 +147,7 @@ pub async fn send(
     if status.is_success() {
         let body = String::from_utf8(body)
             .map_err(|_| Failure::Unreadable("the response is not valid UTF-8".into()))?;
-        return Ok(Seen::Answer(Answer { body, replayed }));
+        return Ok(Seen::Answer(Answer { body, replayed, time_zone }));
     }
     let body = String::from_utf8_lossy(&body).into_owned();
     Ok(Seen::Refused(Refusal::read(shown, status.as_u16(), body, request_id, retry_after)))

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{FakeShop, Ran, User};
+use crate::support::{Canned, FakeShop, Ran, User};
 
 /// Imports a file into a shop that gives these responses. Returns the bodies of its `PUT` requests.
 fn import(command: &str, responses: &[Value], file: impl AsRef<[u8]>) -> (Ran, Vec<Value>) {
@@ -123,6 +123,33 @@ fn dates_are_read_as_spreadsheets_save_them() {
     assert_eq!(sent[0]["from"], "2099-02-01T00:00:00.000Z", "the other date shows the order: {ran:?}");
     let (ran, sent) = import("promotion", &[vip()], file("2/1/2099", "3/1/2099"));
     assert!(sent.is_empty() && ran.stderr.contains("2099-01-02 or 2099-02-01"), "{ran:?}");
+}
+
+#[test]
+fn times_are_read_and_shown_in_the_shops_zone() {
+    let run = |zone: &str, command: &str, input: &str| {
+        let mut promotions = vip();
+        promotions["data"][0]["promotion"]["until"] = json!("2099-07-31T15:00:00Z");
+        let headers = vec![("shopnode-time-zone", zone.to_owned())];
+        let shop =
+            FakeShop::start(vec![Canned::Answer { status: 200, headers, body: promotions.to_string() }]);
+        let line = format!("--server {} promotion {command}", shop.url());
+        (
+            User::new().run_with_input(&line.split(' ').collect::<Vec<_>>(), input),
+            shop.received().pop().unwrap().body,
+        )
+    };
+    let file = "name,from\nvip,01.07.2099\n";
+    let (ran, sent) = run("Asia/Tokyo", "import -", file);
+    assert!(sent.contains("2099-06-30T15:00:00.000Z") && ran.stderr.contains("Asia/Tokyo"), "{sent} {ran:?}");
+    let (ran, sent) = run("Asia/Tokyo", "simulate - --at 2099-07-02T09:30", file);
+    assert!(sent.contains("2099-07-02T00:30:00.000Z"), "{sent} {ran:?}");
+    for command in ["list", "export"] {
+        let (ran, _) = run("Asia/Tokyo", command, "");
+        assert!(ran.stdout.contains("2099-08-01T00:00:00+09:00"), "{ran:?}");
+    }
+    let (ran, sent) = run("Europe/Atlantis", "import -", file);
+    assert!(ran.code == 1 && sent.is_empty() && ran.stderr.contains("Europe/Atlantis"), "{ran:?}");
 }
 
 #[test]

@@ -21,6 +21,16 @@ pub fn from_value<T: DeserializeOwned>(value: Value) -> Result<T, Rejection> {
     read.map_err(|error| place(Code::InvalidValue, &error, &track.path()))
 }
 
+/// Converts a request's body to the type that a route reads.
+///
+/// # Errors
+/// As [`misread`].
+pub fn from_body<T: DeserializeOwned>(body: &Value) -> Result<T, Rejection> {
+    let mut track = Track::new();
+    let read = T::deserialize(Deserializer::new(ObjectsOnly(body), &mut track));
+    read.map_err(|error| misread(&error, &track.path()))
+}
+
 /// Makes the rejection of a body that could not be read. `malformed_body` means that it is not JSON, or does
 /// not have the route's shape (types, missing and unknown members). `invalid_value` means that a value has
 /// the right type but is not allowed, like an unknown currency or a number out of range. The rejection points

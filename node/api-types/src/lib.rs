@@ -40,7 +40,7 @@ pub mod spreadsheet;
 pub mod staff;
 pub mod user;
 
-pub use body::{from_value, misread, without_content};
+pub use body::{from_body, from_value, misread, without_content};
 pub use checks::{Checks, item, member};
 pub use cloud_event::CloudEvent;
 pub use etag::{IfMatch, entity_tags, etag, if_match};

@@ -60,7 +60,8 @@ impl Sheet {
         if read.map_err(|error| refuse(&error.to_string()))? as u64 > MAX_BYTES {
             return Err(refuse("the file is larger than 64 MiB: split it"));
         }
-        let hints = Hints { encoding: self.encoding, date_order: self.date_order };
+        let hints =
+            Hints { encoding: self.encoding, date_order: self.date_order, zone: context.client.zone() };
         let sheet = sheet::read(&bytes, hints, stored)
             .map_err(|errors| refuse(&format!("nothing was changed\n{}", errors.join("\n"))))?;
         sheet.notes.iter().for_each(|note| context.output.say(note));
@@ -77,6 +78,7 @@ pub fn some(names: &[String]) -> String {
 }
 
 pub fn export<T: Row>(context: &Context, rows: &[T]) -> Result<(), Failure> {
-    let text = sheet::write(rows).map_err(|error| Failure::Failed(error.to_string()))?;
+    let text =
+        sheet::write(rows, &context.client.zone()).map_err(|error| Failure::Failed(error.to_string()))?;
     context.output.line(text.trim_end_matches('\n'))
 }

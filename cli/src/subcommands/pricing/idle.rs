@@ -20,7 +20,8 @@ const MAX_LINES: usize = 50;
 
 pub async fn promotions(context: &Context, rows: &[(u32, Promotion)]) -> Result<(), Failure> {
     warn_of_impossible(context, rows.iter().flat_map(|(_, rule)| &rule.areas));
-    let mut found: Vec<_> = rows.iter().filter_map(|(row, rule)| Some((*row, ended(rule.until)?))).collect();
+    let mut found: Vec<_> =
+        rows.iter().filter_map(|(row, rule)| Some((*row, ended(context, rule.until)?))).collect();
     let selections = rows.iter().flat_map(|(row, rule)| [(*row, &rule.products), (*row, &rule.get_products)]);
     let selections: Vec<_> = selections.filter(|(_, goods)| !goods.is_empty()).collect();
     if !selections.is_empty()
@@ -49,7 +50,7 @@ pub async fn prices(context: &Context, rows: &[(u32, PriceRow)]) -> Result<(), F
     let areas: BTreeSet<_> = rows.iter().flat_map(|(_, price)| &price.rule.areas).collect();
     warn_of_impossible(context, areas.into_iter());
     let mut found: Vec<_> =
-        rows.iter().filter_map(|(row, price)| Some((*row, ended(price.rule.until)?))).collect();
+        rows.iter().filter_map(|(row, price)| Some((*row, ended(context, price.rule.until)?))).collect();
     if let Some(products) = products(context).await? {
         let variants = products.iter().flat_map(|product| &product.variants);
         let base: BTreeMap<_, _> = variants.map(|variant| (&variant.sku, &variant.prices)).collect();
@@ -99,9 +100,11 @@ fn unknown<T: Ord + Display>(what: &str, named: &BTreeSet<T>, known: &BTreeSet<&
 }
 
 #[expect(clippy::disallowed_methods, reason = "only a warning depends on the user's clock")]
-fn ended(until: Option<Timestamp>) -> Option<String> {
+fn ended(context: &Context, until: Option<Timestamp>) -> Option<String> {
     let now = Timestamp::from_millis(SystemTime::now().duration_since(UNIX_EPOCH).ok()?.as_millis() as u64);
-    until.filter(|until| *until <= now).map(|until| format!("the rule expired at {until}"))
+    until
+        .filter(|until| *until <= now)
+        .map(|until| format!("the rule expired at {}", context.client.zone().show(until)))
 }
 
 fn warn(context: &Context, found: Vec<(u32, String)>) {

@@ -10,6 +10,7 @@ mod tax;
 mod view;
 
 use serde::de::DeserializeOwned;
+use shop::Timestamp;
 use shopnode_api_types::pricing::RulesQuery;
 use shopnode_api_types::{Limit, Page};
 
@@ -24,6 +25,12 @@ use crate::output;
 
 /// The maximum number of requests for one export or simulation.
 const MAX_PAGES: usize = 100_000;
+
+/// Reads the value of a flag in the shop's time zone, which is not known yet when the command line is parsed.
+fn time(context: &Context, flag: &str, text: Option<String>) -> Result<Option<Timestamp>, Failure> {
+    let read = text.map(|text| context.client.zone().read(&text)).transpose();
+    read.map_err(|cause| Failure::Usage(format!("invalid value for {flag}: {cause}")))
+}
 
 /// Reads a list that a verb can do without; `None` if the user may not read it.
 async fn all_if_allowed<T: DeserializeOwned>(

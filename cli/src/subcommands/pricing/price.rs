@@ -69,7 +69,7 @@ impl Price {
                     &PRICES,
                     paging,
                     |limit, cursor| RulesQuery { limit, cursor },
-                    |found| view::rules(&rows(found)),
+                    |found| view::rules(context, &rows(found)),
                 )
                 .await
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use shop::pricing::promotion::Promotion as Rule;
 use shopnode_api_types::pricing::sheet::{Row, cells};
-use shopnode_api_types::pricing::{PromotionView, RulesQuery, SimulationInput};
+use shopnode_api_types::pricing::{PromotionView, RulesQuery, ShopZone, SimulationInput};
 
 use super::file::{Sheet, export};
 use super::idle;
@@ -43,16 +43,28 @@ impl Promotion {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List(paging) => {
-                paging::list(context, &PROMOTIONS, paging, |limit, cursor| RulesQuery { limit, cursor }, list)
-                    .await
+                paging::list(
+                    context,
+                    &PROMOTIONS,
+                    paging,
+                    |limit, cursor| RulesQuery { limit, cursor },
+                    |views| list(views, &context.client.zone()),
+                )
+                .await
             }
             Self::Show { name } => {
-                context.output.answer(&context.client.get(&of(&name), &()).await?.body, one)
+                context.output.answer(&context.client.get(&of(&name), &()).await?.body, |view| {
+                    one(view, &context.client.zone())
+                })
             }
             Self::Import(sheet) => import(context, &sheet).await,
             Self::Export => export(context, &rules(super::all(context, &PROMOTIONS).await?)),
             Self::Simulate(simulate) => {
-                let stored = rules(super::all_if_allowed(context, &PROMOTIONS).await?.unwrap_or_default());
+                let stored = super::all_if_allowed(context, &PROMOTIONS).await?;
+                if stored.is_none() {
+                    context.output.say("warning: dates are read as UTC, because the shop's time zone comes with its promotions");
+                }
+                let stored = rules(stored.unwrap_or_default());
                 let promotions = simulate.draft.rows(context, &stored)?;
                 simulate.run(context, SimulationInput { promotions, ..SimulationInput::default() }).await
             }
@@ -117,7 +129,7 @@ async fn pause(context: &Context, name: &str, paused: bool) -> Result<(), Failur
     context.ended(&answer, &format!("the promotion {name} is {}", if paused { "paused" } else { "on" }))
 }
 
-fn list(views: &[PromotionView]) -> Table {
+fn list(views: &[PromotionView], zone: &ShopZone) -> Table {
     let mut table = Table::new(&["NAME", "CODE", "KIND", "PAUSED", "USED", "HELD", "LIMIT", "UNTIL"]);
     for PromotionView { promotion, uses } in views {
         table.row(vec![
@@ -128,14 +140,14 @@ fn list(views: &[PromotionView]) -> Table {
             Cell::number(uses.used),
             Cell::number(uses.held),
             Cell::maybe(promotion.max_uses),
-            Cell::maybe(promotion.until),
+            Cell::maybe(promotion.until.map(|until| zone.show(until))),
         ]);
     }
     table
 }
 
-fn one(view: &PromotionView) -> Vec<Table> {
-    let given = Rule::COLUMNS.iter().zip(cells(&view.promotion)).filter(|(_, text)| !text.is_empty());
+fn one(view: &PromotionView, zone: &ShopZone) -> Vec<Table> {
+    let given = Rule::COLUMNS.iter().zip(cells(&view.promotion, zone)).filter(|(_, text)| !text.is_empty());
     let uses = [("used", Cell::of(view.uses.used)), ("held", Cell::of(view.uses.held))];
     vec![Table::details(given.map(|(column, text)| (column.0, Cell::text(text))).chain(uses))]
 }

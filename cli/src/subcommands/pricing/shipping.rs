@@ -44,7 +44,7 @@ impl Shipping {
         let current = context.client.get(&SHIPPING, &()).await?;
         let mut table: ShippingTable = output::read(&current.body)?;
         match self {
-            Self::Show => return context.output.answer(&current.body, show),
+            Self::Show => return context.output.answer(&current.body, |table| show(context, table)),
             Self::Export => return export(context, &table.methods),
             Self::Simulate(simulate) => {
                 table.methods = simulate.draft.rows(context, &table.methods)?;
@@ -76,9 +76,9 @@ impl Shipping {
     }
 }
 
-fn show(table: &ShippingTable) -> Vec<Table> {
+fn show(context: &Context, table: &ShippingTable) -> Vec<Table> {
     let settings = [("thresholds after discounts", Cell::of(table.thresholds_after_discounts))];
     let carriers =
         table.carriers.iter().map(|(name, link)| ("carrier", Cell::text(format!("{name} {link}"))));
-    vec![Table::details(settings.into_iter().chain(carriers)), view::rules(&table.methods)]
+    vec![Table::details(settings.into_iter().chain(carriers)), view::rules(context, &table.methods)]
 }

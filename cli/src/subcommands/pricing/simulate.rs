@@ -1,11 +1,11 @@
 //! Tries a draft on past orders.
 
+use shop::Money;
 use shop::pricing::simulation::Simulated;
-use shop::{Money, Timestamp};
-use shopnode_api_types::pricing::{SimulationInput, SimulationView, sheet};
+use shopnode_api_types::pricing::{SimulationInput, SimulationView};
 
-use super::MAX_PAGES;
 use super::file::Sheet;
+use super::{MAX_PAGES, time};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -18,19 +18,24 @@ pub struct Simulate {
     #[command(flatten)]
     pub draft: Sheet,
     /// Only orders placed at or after this date or time
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
-    from: Option<Timestamp>,
+    #[arg(long, value_name = "TIME")]
+    from: Option<String>,
     /// Only orders placed before this date or time
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
-    until: Option<Timestamp>,
+    #[arg(long, value_name = "TIME")]
+    until: Option<String>,
     /// Use the rates and promotions in effect at this time (default: now)
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
-    at: Option<Timestamp>,
+    #[arg(long, value_name = "TIME")]
+    at: Option<String>,
 }
 
 impl Simulate {
     pub async fn run(self, context: &Context, drafts: SimulationInput) -> Result<(), Failure> {
-        let mut input = SimulationInput { from: self.from, until: self.until, at: self.at, ..drafts };
+        let mut input = SimulationInput {
+            from: time(context, "--from", self.from)?,
+            until: time(context, "--until", self.until)?,
+            at: time(context, "--at", self.at)?,
+            ..drafts
+        };
         let mut sum = Simulated::default();
         for _ in 0..MAX_PAGES {
             let answer =

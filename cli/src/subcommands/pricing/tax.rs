@@ -2,15 +2,15 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use shop::Currency;
 use shop::pricing::Area;
 use shop::pricing::tax::{Correction, Registration, TaxProvider, TaxRate, TaxTable};
-use shop::{Currency, Timestamp};
-use shopnode_api_types::pricing::{SimulationInput, sheet};
+use shopnode_api_types::pricing::SimulationInput;
 use shopnode_api_types::{from_value, merge_patch};
 
 use super::file::{Sheet, export};
 use super::simulate::Simulate;
-use super::view;
+use super::{time, view};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -57,8 +57,8 @@ pub enum Tax {
         #[arg(long)]
         number: Option<String>,
         /// Date or time when the registration takes effect
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
-        from: Option<Timestamp>,
+        #[arg(long, value_name = "TIME")]
+        from: Option<String>,
     },
     /// Remove a registration
     Unregister { area: Area },
@@ -124,7 +124,7 @@ impl Tax {
             (_, None) => {
                 return Err(Failure::Failed("the shop charges no tax: run `shopctl tax set` first".into()));
             }
-            (Self::Show, Some(_)) => return context.output.answer(&body, show),
+            (Self::Show, Some(_)) => return context.output.answer(&body, |table| show(context, table)),
             (Self::Correct { dry_run }, Some(mut table)) => {
                 let corrections = table.corrections();
                 if corrections.is_empty() {
@@ -141,7 +141,7 @@ impl Tax {
             }
             (Self::Register { area, number, from }, Some(mut table)) => {
                 table.registrations.retain(|known| known.area != area);
-                table.registrations.push(Registration { area, number, from });
+                table.registrations.push(Registration { area, number, from: time(context, "--from", from)? });
                 table
             }
             (Self::Unregister { area }, Some(mut table)) => {
@@ -190,7 +190,7 @@ fn describe(correction: &Correction) -> String {
     format!("{verb} {}: {} {} % ({category})", rate.area, rate.name, rate.percent)
 }
 
-fn show(table: &TaxTable) -> Vec<Table> {
+fn show(context: &Context, table: &TaxTable) -> Vec<Table> {
     let settings = [
         ("home", Cell::of(&table.home)),
         ("VAT id", Cell::maybe(table.vat_id.as_ref())),
@@ -203,5 +203,8 @@ fn show(table: &TaxTable) -> Vec<Table> {
     ];
     let net = table.net_currencies.iter().map(|currency| ("net prices in", Cell::of(currency)));
     let registered = table.registrations.iter().map(|at| ("registered in", Cell::of(&at.area)));
-    vec![Table::details(settings.into_iter().chain(net).chain(registered)), view::rules(&table.rates)]
+    vec![
+        Table::details(settings.into_iter().chain(net).chain(registered)),
+        view::rules(context, &table.rates),
+    ]
 }

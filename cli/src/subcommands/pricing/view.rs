@@ -8,8 +8,9 @@ use crate::context::Context;
 use crate::table::{Cell, Table};
 
 /// Shows rules with the columns of their file, without the empty ones.
-pub fn rules<T: Row>(rows: &[T]) -> Table {
-    let rows: Vec<Vec<String>> = rows.iter().map(cells).collect();
+pub fn rules<T: Row>(context: &Context, rows: &[T]) -> Table {
+    let zone = context.client.zone();
+    let rows: Vec<Vec<String>> = rows.iter().map(|row| cells(row, &zone)).collect();
     let used: Vec<usize> =
         (0..T::COLUMNS.len()).filter(|at| *at == 0 || rows.iter().any(|row| !row[*at].is_empty())).collect();
     let mut table = Table::new(&used.iter().map(|at| T::COLUMNS[*at].0).collect::<Vec<_>>());

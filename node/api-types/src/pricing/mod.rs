@@ -7,6 +7,7 @@ mod quote;
 pub mod sheet;
 mod simulation;
 mod tables;
+mod zone;
 
 pub use list::*;
 pub use prices::*;
@@ -14,3 +15,4 @@ pub use promotion::*;
 pub use quote::*;
 pub use simulation::*;
 pub use tables::*;
+pub use zone::{ShopZone, TIME_ZONE};

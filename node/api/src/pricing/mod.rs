@@ -4,6 +4,7 @@ mod promotions;
 mod quotes;
 mod simulations;
 mod tables;
+mod zone;
 
 use shopnode_gateway::Routes;
 

@@ -2,6 +2,7 @@
 //! must not learn codes.
 
 use axum::response::Response;
+use serde_json::Value;
 use shop::Code;
 use shop::catalog::Slug;
 use shop::pricing::DeletePromotion;
@@ -13,6 +14,8 @@ use shopnode_api_types::pricing::{PricesInput, PromotionView, RulesQuery, Varian
 use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes};
 use storage::Read;
 use utoipa_axum::routes;
+
+use super::zone::{read_in_zone, with_zone};
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::CatalogWrite);
@@ -32,7 +35,8 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "Promotions", body = Page<PromotionView>))
 )]
 async fn list(call: Call, Query(query): Query<RulesQuery>) -> Result<Response, Problem> {
-    call.read(move |view| Ok(query.promotions(view)?)).await?.answer()
+    let seen = call.read(move |view| Ok(query.promotions(view)?)).await?;
+    with_zone(&call, seen.answer()?).await
 }
 
 /// Returns a promotion and its usage.
@@ -49,27 +53,30 @@ async fn get(call: Call, PathId(name): PathId<Slug>) -> Result<Response, Problem
             uses: uses::of(view, &name)?,
         })
     });
-    seen.await?.answer()
+    let response = seen.await?.answer()?;
+    with_zone(&call, response).await
 }
 
 /// Creates or replaces a promotion.
 ///
-/// The usage recorded under its name is preserved.
+/// The usage recorded under its name is preserved. If the shop has set `time_zone`, `from` and `until` also accept a
+/// date, or a time without an offset.
 #[utoipa::path(
     put, path = "/admin/v1/promotions/{name}", tag = "pricing", operation_id = "put_promotion",
     params(("name" = Slug, Path)),
     request_body = Promotion,
     responses((status = 204, description = "The promotion applies from the next order on"))
 )]
-async fn put(call: Call, PathId(name): PathId<Slug>, body: Json<Promotion>) -> Result<Response, Problem> {
-    if body.value.name != name {
+async fn put(call: Call, PathId(name): PathId<Slug>, body: Json<Value>) -> Result<Response, Problem> {
+    let promotion: Promotion = read_in_zone(&call, body.value).await?;
+    if promotion.name != name {
         return Err(Problem::at(
             Code::InvalidValue,
             "/name",
             format!("the name must match the promotion in the path: {name}"),
         ));
     }
-    Ok(call.execute(put_promotion(body.value)?, body.fingerprint).await?.no_content())
+    Ok(call.execute(put_promotion(promotion)?, body.fingerprint).await?.no_content())
 }
 
 /// Deletes a promotion. Orders keep their discounts.
@@ -91,15 +98,19 @@ async fn delete(call: Call, PathId(name): PathId<Slug>) -> Result<Response, Prob
     responses((status = 200, description = "Variants", body = Page<VariantPrices>))
 )]
 async fn list_prices(call: Call, Query(query): Query<RulesQuery>) -> Result<Response, Problem> {
-    call.read(move |view| Ok(query.prices(view)?)).await?.answer()
+    let seen = call.read(move |view| Ok(query.prices(view)?)).await?;
+    with_zone(&call, seen.answer()?).await
 }
 
 /// Replaces the price rules of variants: sales, quantity pricing and price lists.
+///
+/// If the shop has set `time_zone`, `from` and `until` also accept a date, or a time without an offset.
 #[utoipa::path(
     put, path = "/admin/v1/prices", tag = "pricing", operation_id = "put_prices",
     request_body = PricesInput,
     responses((status = 204, description = "The price rules apply from the next order on"))
 )]
-async fn put_prices(call: Call, body: Json<PricesInput>) -> Result<Response, Problem> {
-    Ok(call.execute(body.value.command()?, body.fingerprint).await?.no_content())
+async fn put_prices(call: Call, body: Json<Value>) -> Result<Response, Problem> {
+    let prices: PricesInput = read_in_zone(&call, body.value).await?;
+    Ok(call.execute(prices.command()?, body.fingerprint).await?.no_content())
 }

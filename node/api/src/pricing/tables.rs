@@ -11,6 +11,8 @@ use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
 use storage::Read;
 use utoipa_axum::routes;
 
+use super::zone::with_zone;
+
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::staff(Scope::SettingsWrite);
     routes
@@ -28,7 +30,8 @@ pub fn routes(routes: Routes) -> Routes {
 )]
 async fn get_tax(call: Call) -> Result<Response, Problem> {
     let seen = call.read(|view| Ok(view.get::<Tax>(&())?)).await?;
-    if seen.value.is_some() { seen.answer() } else { Ok(StatusCode::NO_CONTENT.into_response()) }
+    let response = if seen.value.is_some() { seen.answer()? } else { StatusCode::NO_CONTENT.into_response() };
+    with_zone(&call, response).await
 }
 
 /// Sets up tax, or replaces the tax table.
@@ -64,7 +67,8 @@ async fn delete_tax(call: Call) -> Result<Response, Problem> {
     responses((status = 200, description = "The table", body = ShippingTable))
 )]
 async fn get_shipping(call: Call) -> Result<Response, Problem> {
-    call.read(|view| Ok(view.get::<Shipping>(&())?.unwrap_or_default())).await?.answer()
+    let seen = call.read(|view| Ok(view.get::<Shipping>(&())?.unwrap_or_default())).await?;
+    with_zone(&call, seen.answer()?).await
 }
 
 /// Replaces the shipping table.

@@ -18,6 +18,7 @@ mod shipping;
 mod strangers;
 mod stripe_tax;
 mod tax;
+mod time_zone;
 mod vies;
 
 use std::cell::Cell;

@@ -4,6 +4,8 @@ use serde::Deserialize;
 use shop::input;
 use shop::time::Timestamp;
 
+use crate::pricing::ShopZone;
+
 const MONTHS: [&str; 12] = [
     "january",
     "february",
@@ -34,15 +36,21 @@ pub(super) struct Dates {
     /// The user's choice, and what the file's dates show.
     chosen: Option<DateOrder>,
     shown: Option<DateOrder>,
-    assumes_utc: bool,
+    zone: ShopZone,
+    /// Whether the zone was applied in a way that is worth a note.
+    assumes_zone: bool,
 }
 
 impl Dates {
-    pub(super) fn of<'a>(chosen: Option<DateOrder>, cells: impl Iterator<Item = &'a str>) -> Self {
+    pub(super) fn of<'a>(
+        chosen: Option<DateOrder>,
+        zone: ShopZone,
+        cells: impl Iterator<Item = &'a str>,
+    ) -> Self {
         let mut orders = cells.filter_map(|cell| shown_order(split(&input::code(cell)).0));
         // A file with both orders was saved by a program that misread half of its dates.
         let shown = orders.next().filter(|first| orders.all(|order| order == *first));
-        Self { chosen, shown, assumes_utc: false }
+        Self { chosen, shown, zone, assumes_zone: false }
     }
 
     pub(super) fn read(&mut self, cell: &str) -> Result<Timestamp, String> {
@@ -52,17 +60,24 @@ impl Dates {
         let text = input::code(cell).to_lowercase();
         let (date, time) = split(&text);
         let read = self.date(date).and_then(|(year, month, day)| {
-            let time = self.time(time).ok_or(EXPECTED)?;
-            format!("{year:04}-{month:02}-{day:02}T{time}")
-                .parse()
-                .map_err(|_| "this date or time does not exist".to_owned())
+            let (clock, offset) = clock_and_offset(time).ok_or(EXPECTED)?;
+            let read: Timestamp =
+                format!("{year:04}-{month:02}-{day:02}T{clock}{}", offset.as_deref().unwrap_or("Z"))
+                    .parse()
+                    .map_err(|_| "this date or time does not exist")?;
+            if offset.is_some() {
+                return Ok(read);
+            }
+            self.assumes_zone |= !time.is_empty() || self.zone.name().is_some();
+            Ok(self.zone.when_clocks_show(read))
         });
         read.map_err(|cause| input::refused(cell, cause))
     }
 
     /// Returns what was assumed, for people.
     pub(super) fn note(&self) -> Option<String> {
-        self.assumes_utc.then(|| "times without a zone are read as UTC".to_owned())
+        self.assumes_zone
+            .then(|| format!("times without a zone are read as {}", self.zone.name().unwrap_or("UTC")))
     }
 
     /// Returns year, month and day.
@@ -108,31 +123,31 @@ impl Dates {
             )),
         }
     }
+}
 
-    /// Returns the time and its zone as in RFC 3339.
-    fn time(&mut self, text: &str) -> Option<String> {
-        if text.is_empty() {
-            return Some("00:00:00Z".to_owned());
-        }
-        let (clock, rest) = text
-            .split_at(text.find(|c: char| !c.is_ascii_digit() && !":.".contains(c)).unwrap_or(text.len()));
-        let (hour, clock) = clock.split_once(':')?;
-        let (minute, second) = clock.split_once(':').unwrap_or((clock, "00"));
-        let (hour, rest) = match (hour.parse::<u32>().ok()?, rest.trim_start().split_at_checked(2)) {
-            (hour @ 1..=12, Some(("am", rest))) => (hour % 12, rest),
-            (hour @ 1..=12, Some(("pm", rest))) => (hour % 12 + 12, rest),
-            (hour, _) => (hour, rest),
-        };
-        self.assumes_utc |= rest.is_empty();
-        let zone = match rest.trim().replace(':', "").as_str() {
-            "" | "z" | "utc" | "gmt" => "Z".to_owned(),
-            offset if offset.starts_with(['+', '-']) => {
-                offset.split_at_checked(3).map(|(hours, minutes)| format!("{hours}:{minutes:0<2}"))?
-            }
-            _ => return None,
-        };
-        Some(format!("{hour:02}:{minute}:{second}{zone}"))
+/// Returns the time of day and, if the text has one, its offset, as in RFC 3339.
+fn clock_and_offset(text: &str) -> Option<(String, Option<String>)> {
+    if text.is_empty() {
+        return Some(("00:00:00".to_owned(), None));
     }
+    let (clock, rest) =
+        text.split_at(text.find(|c: char| !c.is_ascii_digit() && !":.".contains(c)).unwrap_or(text.len()));
+    let (hour, clock) = clock.split_once(':')?;
+    let (minute, second) = clock.split_once(':').unwrap_or((clock, "00"));
+    let (hour, rest) = match (hour.parse::<u32>().ok()?, rest.trim_start().split_at_checked(2)) {
+        (hour @ 1..=12, Some(("am", rest))) => (hour % 12, rest),
+        (hour @ 1..=12, Some(("pm", rest))) => (hour % 12 + 12, rest),
+        (hour, _) => (hour, rest),
+    };
+    let offset = match rest.trim().replace(':', "").as_str() {
+        "" => None,
+        "z" | "utc" | "gmt" => Some("Z".to_owned()),
+        offset if offset.starts_with(['+', '-']) => {
+            Some(offset.split_at_checked(3).map(|(hours, minutes)| format!("{hours}:{minutes:0<2}"))?)
+        }
+        _ => return None,
+    };
+    Some((format!("{hour:02}:{minute}:{second}"), offset))
 }
 
 /// Splits a text into date and time of day.
@@ -162,10 +177,12 @@ fn shown_order(date: &str) -> Option<DateOrder> {
 
 #[cfg(test)]
 mod tests {
-    use super::{DateOrder, Dates};
+    use super::{DateOrder, Dates, ShopZone};
 
     fn read(order: Option<DateOrder>, cells: &[&str]) -> Result<String, String> {
-        Dates::of(order, cells.iter().copied()).read(cells[0]).map(|time| time.to_string()[..16].to_owned())
+        Dates::of(order, ShopZone::default(), cells.iter().copied())
+            .read(cells[0])
+            .map(|time| time.to_string()[..16].to_owned())
     }
 
     #[test]
@@ -195,6 +212,19 @@ mod tests {
         assert_eq!(read(None, &["01.02.2027", "3/31/2027"]).as_deref(), Ok("2027-02-01T00:00"));
         assert_eq!(read(None, &["01/02/2027", "31/03/2027"]).as_deref(), Ok("2027-02-01T00:00"));
         assert_eq!(read(Some(DateOrder::DayFirst), &["27/01/31"]).as_deref(), Ok("2031-01-27T00:00"));
+    }
+
+    #[test]
+    fn only_a_time_without_an_offset_is_in_the_shops_zone() {
+        for (cell, utc) in [
+            ("31.07.2027", "2027-07-30T22:00"),
+            ("1/31/2027 9:00 PM", "2027-01-31T20:00"),
+            ("31.01.2027 09:00 UTC", "2027-01-31T09:00"),
+            ("2027-01-31 09:00 -04", "2027-01-31T13:00"),
+        ] {
+            let mut dates = Dates::of(None, ShopZone::named("Europe/Berlin").unwrap(), [cell].into_iter());
+            assert_eq!(&dates.read(cell).unwrap().to_string()[..16], utc, "{cell}");
+        }
     }
 
     #[test]

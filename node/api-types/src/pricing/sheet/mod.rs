@@ -23,6 +23,7 @@ use shop::input;
 use shop::rejection::Rejection;
 
 use self::stored::Stored;
+use super::ShopZone;
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable};
 use crate::{Checks, from_value};
 
@@ -46,12 +47,12 @@ pub trait Row: Serialize + DeserializeOwned {
 pub type Column = (&'static str, &'static str, Kind);
 
 /// Writes a file that [`read`] reads back.
-pub fn write<T: Row>(rows: &[T]) -> Result<String, csv::Error> {
+pub fn write<T: Row>(rows: &[T], zone: &ShopZone) -> Result<String, csv::Error> {
     let mut out = csv::Writer::from_writer(Vec::new());
     out.write_record(T::COLUMNS.iter().map(|(name, ..)| name))?;
     for row in rows {
         out.write_record(
-            cells(row)
+            cells(row, zone)
                 .into_iter()
                 .map(|text| if text.starts_with(SPECIAL) { format!("'{text}") } else { text }),
         )?;
@@ -61,19 +62,21 @@ pub fn write<T: Row>(rows: &[T]) -> Result<String, csv::Error> {
 }
 
 /// Returns the text of each column.
-pub fn cells<T: Row>(row: &T) -> Vec<String> {
+pub fn cells<T: Row>(row: &T, zone: &ShopZone) -> Vec<String> {
     let row = json!(row);
-    T::COLUMNS
-        .iter()
-        .map(|(_, pointer, kind)| row.pointer(pointer).map(|value| kind.write(value)).unwrap_or_default())
-        .collect()
+    let text = |(_, pointer, kind): &Column| {
+        let text = row.pointer(pointer).map(|value| kind.write(value)).unwrap_or_default();
+        if *kind == Kind::Time { text.parse().map_or(text, |time| zone.show(time)) } else { text }
+    };
+    T::COLUMNS.iter().map(text).collect()
 }
 
 /// How to read a file where it does not say so itself.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Hints {
     pub encoding: Option<Encoding>,
     pub date_order: Option<DateOrder>,
+    pub zone: ShopZone,
 }
 
 /// The records of a file.
@@ -100,7 +103,8 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
     let is_time =
         |at: &usize| columns.get(*at).copied().flatten().is_some_and(|column| column.2 == Kind::Time);
     let cells = records.iter().flat_map(|(_, record)| record.iter().enumerate());
-    let mut dates = Dates::of(hints.date_order, cells.filter(|(at, _)| is_time(at)).map(|(_, text)| text));
+    let mut dates =
+        Dates::of(hints.date_order, hints.zone, cells.filter(|(at, _)| is_time(at)).map(|(_, text)| text));
     let objects: Vec<_> = records.iter().map(|(_, record)| object(&columns, record, &mut dates)).collect();
 
     let stored = Stored::of(stored, &columns, objects.iter().flatten());

@@ -3,7 +3,7 @@ use shop::pricing::promotion::Promotion;
 use shop::pricing::shipping::ShippingMethod;
 use shop::pricing::tax::TaxRate;
 
-use super::{Hints, PriceRow, Row, write};
+use super::{Hints, PriceRow, Row, ShopZone, write};
 
 fn read<T: Row>(bytes: &[u8]) -> Result<Vec<T>, Vec<String>> {
     super::read(bytes, Hints::default(), &[])
@@ -13,7 +13,7 @@ fn read<T: Row>(bytes: &[u8]) -> Result<Vec<T>, Vec<String>> {
 /// Reads one row, and checks that an export loses nothing of it and has a column for each member.
 fn one<T: Row + PartialEq + std::fmt::Debug>(file: &str) -> (Value, String) {
     let rows = read::<T>(file.as_bytes()).unwrap();
-    let written = write(&rows).unwrap();
+    let written = write(&rows, &ShopZone::default()).unwrap();
     assert_eq!(read::<T>(written.as_bytes()).unwrap(), rows);
     let row = json!(rows[0]);
     for member in row.as_object().unwrap().keys() {

@@ -1,0 +1,130 @@
+//! The times of price rules, promotions and tax rates, as a merchant reads and writes them.
+
+use jiff::tz::{Offset, TimeZone};
+use serde_json::Value;
+use shop::input;
+use shop::time::Timestamp;
+
+use super::sheet;
+use crate::settings::time_zone;
+
+/// The header field that names the shop's time zone. It comes with the rules, because not everyone who may change them may
+/// read the settings.
+pub const TIME_ZONE: &str = "shopnode-time-zone";
+
+/// The shop's time zone. The default is that of a shop without the setting: UTC.
+#[derive(Debug, Clone, Default)]
+pub struct ShopZone(Option<TimeZone>);
+
+impl ShopZone {
+    /// Returns the zone with this IANA name, or `None` if this program does not know it.
+    pub fn named(name: &str) -> Option<Self> {
+        let zone = time_zone(Some(name));
+        let is_known = zone.iana_name().is_some_and(|found| found.eq_ignore_ascii_case(name));
+        is_known.then_some(Self(Some(zone)))
+    }
+
+    /// Returns the name, if the shop has set one.
+    pub fn name(&self) -> Option<&str> {
+        self.0.as_ref()?.iana_name()
+    }
+
+    /// Reads an RFC 3339 time, a date for its beginning, or, if the shop has set a zone, a time without an offset.
+    pub fn read(&self, text: &str) -> Result<Timestamp, String> {
+        if self.0.is_none() {
+            return sheet::time(text);
+        }
+        let expected =
+            "expected a date or a time, like 2027-01-31, 2027-01-31T09:00 or 2027-01-31T09:00:00+01:00";
+        text.parse().ok().or_else(|| self.without_offset(text)).ok_or_else(|| input::refused(text, expected))
+    }
+
+    fn without_offset(&self, text: &str) -> Option<Timestamp> {
+        let clock =
+            ["Z", ":00Z", "T00:00:00Z"].iter().find_map(|rest| format!("{text}{rest}").parse().ok())?;
+        Some(self.when_clocks_show(clock))
+    }
+
+    /// Returns the moment when the shop's clocks show the date and time that `clock` has in UTC. As in RFC 5545, section
+    /// 3.3.5, a time that occurs twice means the first, and a time that is skipped moves forward by the length of the gap.
+    pub(super) fn when_clocks_show(&self, clock: Timestamp) -> Timestamp {
+        let found =
+            self.0.as_ref().and_then(|zone| zone.to_timestamp(Offset::UTC.to_datetime(instant(clock)?)).ok());
+        found
+            .map_or(clock, |found| Timestamp::from_millis(u64::try_from(found.as_millisecond()).unwrap_or(0)))
+    }
+
+    /// Writes a time as in RFC 3339, with the zone's offset, so that it reads back the same in any zone.
+    pub fn show(&self, time: Timestamp) -> String {
+        let local = || {
+            let seconds = self.0.as_ref()?.to_offset(instant(time)?).seconds();
+            let minutes = (seconds % 60 == 0).then_some(seconds.abs() / 60)?;
+            let clock = Timestamp::from_millis(time.millis().checked_add_signed(i64::from(seconds) * 1_000)?)
+                .to_string();
+            let clock = clock.strip_suffix(".000Z").or(clock.strip_suffix('Z'))?;
+            Some(format!(
+                "{clock}{}{:02}:{:02}",
+                if seconds < 0 { '-' } else { '+' },
+                minutes / 60,
+                minutes % 60
+            ))
+        };
+        local().unwrap_or_else(|| time.to_string())
+    }
+
+    /// Adds the offset to each `from` and `until` of a request's body that lacks one.
+    pub fn complete(&self, body: &mut Value) {
+        match body {
+            Value::Array(items) => items.iter_mut().for_each(|item| self.complete(item)),
+            Value::Object(members) => {
+                for (name, value) in members {
+                    let text = value.as_str().filter(|_| matches!(name.as_str(), "from" | "until"));
+                    match text.and_then(|text| self.without_offset(text)) {
+                        Some(time) => *value = time.to_string().into(),
+                        None => self.complete(value),
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Returns `None` for the last day of the year 9999, where no zone applies.
+fn instant(time: Timestamp) -> Option<jiff::Timestamp> {
+    jiff::Timestamp::from_millisecond(i64::try_from(time.millis()).ok()?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ShopZone;
+
+    #[test]
+    fn a_time_without_an_offset_is_what_the_shops_clocks_show() {
+        for (name, typed, shown) in [
+            ("Europe/Berlin", "2027-01-31", "2027-01-31T00:00:00+01:00"),
+            ("Europe/Berlin", "2027-07-31 09:00", "2027-07-31T09:00:00+02:00"),
+            ("Europe/Berlin", "2027-07-31T09:00:00.250Z", "2027-07-31T11:00:00.250+02:00"),
+            // Clocks skip 02:30 in March, and show it twice in October.
+            ("Europe/Berlin", "2027-03-28T02:30", "2027-03-28T03:30:00+02:00"),
+            ("Europe/Berlin", "2027-10-31T02:30:00", "2027-10-31T02:30:00+02:00"),
+            ("Europe/Berlin", "2027-10-31T02:30:00+01:00", "2027-10-31T02:30:00+01:00"),
+            // This day has no midnight.
+            ("America/Santiago", "2024-09-08", "2024-09-08T01:00:00-03:00"),
+            ("America/St_Johns", "2027-01-31", "2027-01-31T00:00:00-03:30"),
+            ("Asia/Tokyo", "9999-12-31", "9999-12-31T00:00:00.000Z"),
+        ] {
+            let zone = ShopZone::named(name).unwrap();
+            let time = zone.read(typed).unwrap();
+            assert_eq!((zone.show(time).as_str(), shown.parse()), (shown, Ok(time)), "{typed} in {name}");
+        }
+        assert!(ShopZone::named("Europe/Atlantis").is_none());
+    }
+
+    #[test]
+    fn without_the_setting_times_are_in_utc() {
+        let zone = ShopZone::default();
+        assert_eq!(zone.show(zone.read("2027-01-31").unwrap()), "2027-01-31T00:00:00.000Z");
+        assert!(zone.read("2027-01-31T09:00").is_err());
+    }
+}

@@ -1,0 +1,34 @@
+//! Times without an offset, in a shop that has set its time zone.
+
+use serde_json::json;
+
+use super::{Shop, eur};
+
+#[tokio::test]
+async fn times_without_an_offset_need_the_shops_zone() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let put = "PUT /admin/v1/promotions/summer";
+    let summer = |from| json!({"name": "summer", "title": "2099-07-01", "kind": "free_shipping", "from": from, "until": "2099-08-01T00:00:00Z"});
+    let refused = shop.send(put, summer("2099-07-01")).await.expect(422);
+    assert_eq!(refused["errors"][0]["pointer"], "/from");
+
+    shop.change("PATCH /admin/v1/settings", json!({"time_zone": "asia/tokyo"})).await;
+    shop.send(put, summer("2099-02-30")).await.expect(422);
+    shop.change(put, summer("2099-07-01")).await;
+    let stored = shop.get("/admin/v1/promotions/summer").await["promotion"].take();
+    assert_eq!(
+        [&stored["title"], &stored["from"], &stored["until"]],
+        ["2099-07-01", "2099-06-30T15:00:00.000Z", "2099-08-01T00:00:00.000Z"]
+    );
+    let rule = json!({"list": "sale", "price": eur(900), "until": "2099-07-01T09:30"});
+    shop.change("PUT /admin/v1/prices", json!({"variants": [{"sku": "S0", "rules": [rule]}]})).await;
+    assert_eq!(
+        shop.get("/admin/v1/prices").await["data"][0]["rules"][0]["until"],
+        "2099-07-01T00:30:00.000Z"
+    );
+
+    for path in ["promotions", "promotions/summer", "prices", "tax", "shipping"] {
+        let answer = shop.harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await;
+        assert_eq!(answer.header("shopnode-time-zone"), "Asia/Tokyo", "{path}");
+    }
+}
