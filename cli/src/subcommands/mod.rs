@@ -5,8 +5,10 @@ mod authority;
 mod autopilot;
 mod backup;
 mod cache;
+mod category;
 mod client;
 mod clock;
+mod customer;
 mod doctor;
 mod explain;
 mod gift_card;
@@ -25,6 +27,7 @@ mod product;
 mod profile;
 mod read_model;
 mod role;
+mod settings;
 mod signing_key;
 mod sms;
 mod staff;
@@ -48,6 +51,8 @@ pub enum Noun {
     #[command(subcommand)]
     Product(product::Product),
     #[command(subcommand)]
+    Category(category::Category),
+    #[command(subcommand)]
     Stock(stock::Stock),
     #[command(subcommand)]
     Price(pricing::Price),
@@ -60,6 +65,8 @@ pub enum Noun {
     #[command(subcommand)]
     Order(order::Order),
     #[command(subcommand)]
+    Customer(customer::Customer),
+    #[command(subcommand)]
     Payment(payment::Payment),
     #[command(subcommand)]
     GiftCard(gift_card::GiftCard),
@@ -67,6 +74,8 @@ pub enum Noun {
     Notification(notification::Notification),
     #[command(subcommand)]
     Sms(sms::Sms),
+    #[command(subcommand)]
+    Settings(settings::Settings),
     #[command(subcommand)]
     Client(client::Client),
     #[command(subcommand)]
@@ -126,6 +135,7 @@ impl Noun {
         match self {
             Self::Status(verb) => verb.run(context).await,
             Self::Product(verb) => verb.run(context).await,
+            Self::Category(verb) => verb.run(context).await,
             Self::Stock(verb) => verb.run(context).await,
             Self::Price(verb) => verb.run(context).await,
             Self::GiftCard(verb) => verb.run(context).await,
@@ -133,9 +143,11 @@ impl Noun {
             Self::Tax(verb) => verb.run(context).await,
             Self::Shipping(verb) => verb.run(context).await,
             Self::Order(verb) => verb.run(context).await,
+            Self::Customer(verb) => verb.run(context).await,
             Self::Payment(verb) => verb.run(context).await,
             Self::Notification(verb) => verb.run(context).await,
             Self::Sms(verb) => verb.run(context).await,
+            Self::Settings(verb) => verb.run(context).await,
             Self::Client(verb) => verb.run(context).await,
             Self::SigningKey(verb) => verb.run(context).await,
             Self::Staff(verb) => verb.run(context).await,

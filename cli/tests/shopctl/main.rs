@@ -8,6 +8,7 @@ mod changes;
 mod jobs;
 mod profiles;
 mod reads;
+mod records;
 mod sheets;
 mod support;
 mod tail;

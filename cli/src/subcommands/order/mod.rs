@@ -18,6 +18,7 @@ use shopnode_api_types::order::{
 use shopnode_api_types::payment::{AttemptView, OrderRefundInput, RefundView};
 use shopnode_api_types::pricing::sheet;
 
+pub use self::view::address_line;
 pub use self::warnings::Confirm;
 use super::payment::{self, amount};
 use super::words::word;

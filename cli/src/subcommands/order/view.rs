@@ -110,7 +110,7 @@ fn fulfilments(fulfilments: &[FulfilmentView]) -> Table {
     table
 }
 
-fn address_line(address: &Address) -> String {
+pub fn address_line(address: &Address) -> String {
     let code_and_city = match &address.postal_code {
         Some(code) => format!("{code} {}", address.city),
         None => address.city.clone(),

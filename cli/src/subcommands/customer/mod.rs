@@ -1,0 +1,156 @@
+//! `shopctl customer`: lists, shows, changes, exports and erases customers.
+
+mod set;
+mod view;
+
+use serde_json::{Value, json};
+use shop::ids::{ClientId, CustomerId};
+use shop::private::Private;
+use shopnode_api_types::user::{CustomerView, CustomersQuery};
+use shopnode_api_types::{Cursor, Limit, Reference};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::paging::{self, Paging};
+
+const CUSTOMERS: [&str; 3] = ["admin", "v1", "customers"];
+/// The maximum number of pages of orders in an export.
+const MAX_PAGES: usize = 1_000;
+
+/// List, show, change, export and erase customers
+#[derive(Debug, clap::Subcommand)]
+pub enum Customer {
+    /// List customers, newest first
+    List {
+        #[command(flatten)]
+        filters: Filters,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// List the customers with a value in their metadata
+    Find {
+        /// Metadata key and its exact value, e.g. erp_id=4711
+        #[arg(value_name = "KEY=VALUE", value_parser = set::pair)]
+        entry: (String, String),
+        /// Search the metadata that customers can set, not the internal metadata
+        #[arg(long)]
+        public: bool,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Show one customer with their addresses
+    Get {
+        /// Email address or customer id
+        id: Reference<CustomerId>,
+    },
+    Set(set::Set),
+    /// Print all data about a customer, with all their orders, as one JSON document
+    ///
+    /// Use it to answer a data subject access request.
+    Export {
+        /// Email address or customer id
+        id: Reference<CustomerId>,
+    },
+    /// Erase a customer's personal data, also from their orders, and keep the orders
+    ///
+    /// This cannot be undone, and unshipped units can no longer be delivered. To erase an order that the customer placed
+    /// as a guest, use `shopctl order erase`.
+    Erase {
+        /// Email address or customer id
+        id: Reference<CustomerId>,
+        /// Do not ask or warn
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Filters {
+    /// Only customers with this email address
+    #[arg(long, value_name = "ADDRESS")]
+    email: Option<String>,
+    /// Only customers that this API client created
+    #[arg(long, value_name = "ID")]
+    client: Option<ClientId>,
+}
+
+impl Filters {
+    fn query(&self, limit: Option<Limit>, cursor: Option<Cursor>) -> CustomersQuery {
+        let email = self.email.clone().map(Private);
+        CustomersQuery { limit, cursor, email, client_id: self.client, ..CustomersQuery::default() }
+    }
+}
+
+impl Customer {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        match self {
+            Self::List { filters, paging } => {
+                paging::list(
+                    context,
+                    &CUSTOMERS,
+                    paging,
+                    |limit, cursor| filters.query(limit, cursor),
+                    view::list,
+                )
+                .await
+            }
+            Self::Find { entry: (key, value), public, paging } => {
+                let query = |limit: Option<Limit>, cursor: Option<Cursor>| json!({"key": key, "value": value, "internal": !public, "limit": limit, "cursor": cursor});
+                paging::list(context, &["admin", "v1", "metadata", "customers"], paging, query, view::list)
+                    .await
+            }
+            Self::Get { id } => {
+                let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;
+                context.output.answer(&answer.body, view::one)
+            }
+            Self::Set(verb) => verb.run(context).await,
+            Self::Export { id } => export(context, &id.to_string()).await,
+            Self::Erase { id, yes } => erase(context, id, yes).await,
+        }
+    }
+}
+
+fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
+    [&CUSTOMERS[..], &[id], rest].concat()
+}
+
+/// Joins the pages of the API's export, which differ only in their orders.
+async fn export(context: &Context, id: &str) -> Result<(), Failure> {
+    let (mut orders, mut cursor) = (Vec::new(), Value::Null);
+    for _ in 0..MAX_PAGES {
+        let answer =
+            context.client.get(&of(id, &["export"]), &json!({"limit": 100, "cursor": cursor})).await?;
+        let mut document: Value = output::read(&answer.body)?;
+        cursor = document["orders"]["next_cursor"].clone();
+        let Some(Value::Array(page)) = document.pointer_mut("/orders/data") else {
+            return Err(Failure::Unreadable("the export has no list of orders".into()));
+        };
+        orders.append(page);
+        if cursor.is_null() {
+            *page = orders;
+            let text = if context.output.is_json() { document.to_string() } else { format!("{document:#}") };
+            return context.output.line(&text);
+        }
+    }
+    Err(Failure::Failed(format!("the customer has more than {MAX_PAGES} pages of orders")))
+}
+
+async fn erase(context: &Context, given: Reference<CustomerId>, yes: bool) -> Result<(), Failure> {
+    let mut id = given.to_string();
+    // The erasure removes the email address, so only the id can repeat a request whose response was lost.
+    if matches!(given, Reference::Name(_)) {
+        match context.client.get(&of(&id, &[]), &()).await {
+            Ok(answer) => id = output::read::<CustomerView>(&answer.body)?.id.to_string(),
+            // Some keys may only change customers.
+            Err(Failure::Refused(refusal)) if refusal.status == 403 => {}
+            Err(failure) => return Err(failure),
+        }
+    }
+    if !yes {
+        context.doubt(&format!("erasing customer {id} cannot be undone"), "Erase the customer?").await?;
+    }
+    let answer = context.client.post(&of(&id, &["erase"]), &(), Payload::Nothing).await?;
+    context.ended(&answer, &format!("erased the personal data of customer {id}"))
+}

@@ -1,0 +1,65 @@
+//! Customers as tables.
+
+use serde_json::json;
+use shop::private::Private;
+use shopnode_api_types::user::CustomerView;
+
+use crate::subcommands::order::address_line;
+use crate::table::{Cell, Table, Tone, format_time};
+
+pub fn list(customers: &[CustomerView]) -> Table {
+    let mut table = Table::new(&["ID", "EMAIL", "NAME", "GROUP", "COUNTRY", "CREATED"]);
+    for customer in customers {
+        table.row(vec![
+            Cell::of(customer.id),
+            email(customer),
+            Cell::maybe(customer.name.as_ref().map(Private::reveal)),
+            Cell::maybe(customer.terms.group.as_ref()),
+            Cell::maybe(customer.addresses.reveal().first().map(|address| &address.country)),
+            Cell::time(customer.created_at),
+        ]);
+    }
+    table
+}
+
+pub fn one(customer: &CustomerView) -> Vec<Table> {
+    let (details, internal) = (customer.details.reveal(), customer.internal.reveal());
+    let mut rows = vec![
+        ("id", Cell::of(customer.id)),
+        ("email", email(customer)),
+        ("name", Cell::maybe(customer.name.as_ref().map(Private::reveal))),
+        ("phone", Cell::maybe(customer.phone.as_ref().map(Private::reveal))),
+        ("company", Cell::maybe(details.company.as_ref())),
+        ("VAT id", Cell::maybe(details.vat_id.as_ref())),
+        ("language", Cell::maybe(details.language.as_ref())),
+        ("group", Cell::maybe(customer.terms.group.as_ref())),
+        ("note", Cell::maybe(details.note.as_ref())),
+        ("internal tags", Cell::maybe((!internal.tags.is_empty()).then(|| internal.tags.join(", ")))),
+    ];
+    let metadata = internal.metadata.0.iter().map(|(key, value)| format!("{key}={}", json!(value)));
+    rows.extend(metadata.map(|entry| ("internal metadata", Cell::text(entry))));
+    for exemption in &customer.terms.tax_exemptions {
+        let certificate = exemption.certificate.as_ref().map(|number| format!(", certificate {number}"));
+        let until = exemption.until.map(|until| format!(", until {}", format_time(until)));
+        let text =
+            format!("{}{}{}", exemption.area, certificate.unwrap_or_default(), until.unwrap_or_default());
+        rows.push(("tax exempt in", Cell::text(text)));
+    }
+    rows.extend(
+        customer.addresses.reveal().iter().map(|address| ("address", Cell::text(address_line(address)))),
+    );
+    rows.extend([
+        ("client", Cell::maybe(customer.client_id)),
+        ("created", Cell::time(customer.created_at)),
+        ("changed", Cell::time(customer.updated_at)),
+    ]);
+    rows.extend(customer.erased_at.map(|at| ("erased", Cell::time(at))));
+    vec![Table::details(rows)]
+}
+
+fn email(customer: &CustomerView) -> Cell {
+    customer
+        .email
+        .as_ref()
+        .map_or_else(|| Cell::text("(erased)").tone(Tone::Faint), |email| Cell::text(email.reveal()))
+}

@@ -1,0 +1,200 @@
+//! `shopctl settings`: shows and changes the shop's settings.
+
+mod key;
+
+use serde_json::{Map, Value, json};
+use shopnode_api_types::settings::SettingsView;
+
+use self::key::{Assignment, KEYS, Key, Operator};
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output::{self, clean};
+use crate::table::{Cell, Table};
+
+const SETTINGS: [&str; 3] = ["admin", "v1", "settings"];
+
+/// Show and change the shop's settings, such as its name, currency and time zone
+#[derive(Debug, clap::Subcommand)]
+pub enum Settings {
+    /// Show all settings, or the value of one
+    Show {
+        /// Print only this setting's value, with each item of a list on its own line
+        #[arg(value_parser = Key::parse)]
+        key: Option<Key>,
+    },
+    /// Change one or more settings, all or none
+    ///
+    /// KEY+=VALUE adds to a list, and KEY-=VALUE removes from it. Separate the items of a list with semicolons or line
+    /// breaks. Example: shopctl settings set time_zone=Europe/Berlin 'search_synonyms+=sofa, couch'
+    Set {
+        /// Setting and its new value, e.g. hold_minutes=45. `settings show` lists the keys
+        #[arg(required = true, value_name = "KEY=VALUE", value_parser = Assignment::parse)]
+        assignments: Vec<Assignment>,
+    },
+    /// Reset one or more settings to their defaults
+    Unset {
+        /// Setting, e.g. time_zone
+        #[arg(required = true, value_name = "KEY", value_parser = Key::parse)]
+        keys: Vec<Key>,
+    },
+}
+
+impl Settings {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let patch = match self {
+            Self::Show { key } => {
+                let body = context.client.get(&SETTINGS, &()).await?.body;
+                return match key.filter(|_| !context.output.is_json()) {
+                    Some(key) => context
+                        .output
+                        .line(&clean(&texts(&output::read::<Value>(&body)?[key.name]).join("\n"))),
+                    None => context.output.answer(&body, |settings: &Value| vec![table(settings, |_| true)]),
+                };
+            }
+            Self::Set { assignments } => {
+                let current = match assignments.iter().any(|assignment| assignment.operator != Operator::Set)
+                {
+                    true => output::read(&context.client.get(&SETTINGS, &()).await?.body)?,
+                    false => Value::Null,
+                };
+                patch(assignments, &current).map_err(Failure::Usage)?
+            }
+            Self::Unset { keys } => {
+                let defaults = defaults();
+                keys.iter().map(|key| (key.name.to_owned(), defaults[key.name].clone())).collect()
+            }
+        };
+        let answer = context.client.patch(&SETTINGS, Payload::json(&patch)?).await?;
+        context.changed(&answer, |settings: &Value| {
+            ("updated the settings".to_owned(), vec![table(settings, |name| patch.contains_key(name))])
+        })
+    }
+}
+
+fn defaults() -> Value {
+    json!(SettingsView::from(&shop::settings::Settings::default()))
+}
+
+/// Returns the merge patch (RFC 7396). It can only replace a list, so `+=` and `-=` start from `current`.
+fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Value>, String> {
+    let mut patch = Map::new();
+    for Assignment { key: Key { name, .. }, operator, value } in assignments {
+        let (mut list, items) = (texts(patch.get(name).unwrap_or(&current[name])), texts(&value));
+        let value = match operator {
+            Operator::Set if patch.contains_key(name) => return Err(format!("{name} is given twice")),
+            Operator::Set => value,
+            Operator::Add => {
+                for item in items {
+                    if !list.contains(&item) {
+                        list.push(item);
+                    }
+                }
+                list.into()
+            }
+            Operator::Remove => {
+                if let Some(item) = items.iter().find(|item| !list.contains(item)) {
+                    return Err(format!("{name} has no item `{item}`: see `shopctl settings show {name}`"));
+                }
+                list.retain(|item| !items.contains(item));
+                list.into()
+            }
+        };
+        patch.insert(name.to_owned(), value);
+    }
+    Ok(patch)
+}
+
+/// Returns the items of a list, or the one value of another setting.
+fn texts(value: &Value) -> Vec<String> {
+    match value {
+        Value::Null => Vec::new(),
+        Value::Array(items) => items.iter().flat_map(texts).collect(),
+        Value::String(text) => vec![text.clone()],
+        other => vec![other.to_string()],
+    }
+}
+
+fn table(settings: &Value, is_shown: impl Fn(&str) -> bool) -> Table {
+    Table::details(KEYS.iter().filter(|key| is_shown(key.name)).map(|key| {
+        let texts = texts(&settings[key.name]);
+        (key.name, Cell::maybe((!texts.is_empty()).then(|| texts.join("; "))))
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use shopnode_api_types::settings::SettingsInput;
+
+    use super::{Assignment, KEYS, defaults, patch};
+
+    fn set(words: &[&str]) -> Result<Value, String> {
+        let assignments = words.iter().map(|word| Assignment::parse(word)).collect::<Result<_, _>>()?;
+        patch(assignments, &json!({"search_synonyms": ["sofa, couch", "tv, telly"]})).map(Value::Object)
+    }
+
+    #[test]
+    fn values_are_read_as_people_type_them() {
+        assert_eq!(
+            set(&[
+                "Store-Name = 1+1=2 ",
+                "hold_minutes=45",
+                "manual_payments=Yes",
+                "currency=usd",
+                "time_zone="
+            ]),
+            Ok(
+                json!({"store_name": "1+1=2", "hold_minutes": 45, "manual_payments": true, "currency": "USD", "time_zone": null})
+            )
+        );
+        for (words, list) in [
+            (
+                &["search_synonyms=a, b; mac => macbook\r\nc, d\n"][..],
+                json!(["a, b", "mac => macbook", "c, d"]),
+            ),
+            (&[r#"search_synonyms=["a; b, c"]"#], json!(["a; b, c"])),
+            (&["search_synonyms="], json!([])),
+            (
+                &["search_synonyms+=a, b;tv, telly", "search_synonyms-=sofa, couch"],
+                json!(["tv, telly", "a, b"]),
+            ),
+        ] {
+            assert_eq!(set(words), Ok(json!({"search_synonyms": list})), "{words:?}");
+        }
+        assert_eq!(
+            set(&["manual_payment_groups=trade, vip"]),
+            Ok(json!({"manual_payment_groups": ["trade", "vip"]}))
+        );
+    }
+
+    #[test]
+    fn an_error_names_the_way_out() {
+        for (words, advice) in [
+            (&["timezone=UTC"][..], "did you mean `time_zone`"),
+            (&["zzz=1"], "store_name, currency"),
+            (&["time_zone"], "KEY=VALUE"),
+            (&["hold_minutes=1h"], "whole number"),
+            (&["hold_minutes+=5"], "not a list"),
+            (&["automatic_capture=maybe"], "true or false"),
+            (&["store_name="], "settings unset store_name"),
+            (&["cart_days=1", "cart_days=2"], "twice"),
+            (&["search_synonyms-=sofa"], "no item `sofa`"),
+        ] {
+            let error = set(words).unwrap_err();
+            assert!(error.contains(advice), "{words:?}: {error}");
+        }
+    }
+
+    #[test]
+    fn every_setting_has_a_key() {
+        let mut defaults = defaults();
+        defaults
+            .as_object_mut()
+            .unwrap()
+            .retain(|name, _| !["updated_at", "revision"].contains(&name.as_str()));
+        let all = json!(serde_json::from_value::<SettingsInput>(defaults).unwrap());
+        assert_eq!(all.as_object().unwrap().len(), KEYS.len());
+        assert!(KEYS.iter().all(|key| all.get(key.name).is_some()), "{all}");
+    }
+}
