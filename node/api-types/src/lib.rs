@@ -37,6 +37,7 @@ mod reference;
 pub mod settings;
 pub mod sms;
 pub mod spreadsheet;
+pub mod sql;
 pub mod staff;
 pub mod user;
 

@@ -24,6 +24,7 @@ mod payments;
 mod pricing;
 mod probes;
 mod sms;
+mod sql;
 mod staff;
 mod stock;
 mod telemetry;
@@ -58,6 +59,7 @@ fn all(app: &App) -> Routes {
     let routes = backups::routes(routes);
     let routes = join_tokens::routes(routes);
     let routes = audit::routes(routes);
+    let routes = sql::routes(routes);
     let routes = waiting_room::routes(routes);
     let routes = telemetry::routes(routes);
     let routes = grafana::routes(routes);

@@ -22,6 +22,7 @@ pub mod passkeys;
 pub mod payments;
 pub mod pricing;
 mod request;
+pub mod sql;
 pub mod staff;
 pub mod telemetry;
 pub mod upgrade;

@@ -6,6 +6,7 @@ pub mod check;
 mod error;
 mod follow;
 mod model;
+pub mod query;
 mod record;
 pub mod schema;
 mod snapshot;

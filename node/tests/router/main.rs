@@ -25,6 +25,7 @@ mod reads;
 mod rights;
 mod sign_in;
 mod sockets;
+mod sql;
 mod staff;
 mod staff_ways;
 mod storefront;

@@ -715,7 +715,7 @@ const WANT_A_KEY: [&str; 21] = [
 ];
 
 /// Operations that need no key.
-const WANT_NONE: [&str; 69] = [
+const WANT_NONE: &[&str] = &[
     "add_cart_item",
     "add_my_address",
     "check_read_model",
@@ -762,6 +762,7 @@ const WANT_NONE: [&str; 69] = [
     "revoke_token",
     "rotate_authority",
     "rotate_signing_key",
+    "run_sql_query",
     // A provider's webhook has the same effect however often it comes.
     "sandbox_webhook",
     "send_heartbeat",
@@ -816,7 +817,7 @@ async fn money_and_stock_routes_want_a_key() -> Result<()> {
             assert_eq!(told, (400, "idempotency_key_missing".to_owned()), "{id}: {}", answer.text);
         }
     }
-    let listed: BTreeSet<String> = WANT_A_KEY.iter().chain(&WANT_NONE).map(|id| (*id).to_owned()).collect();
+    let listed: BTreeSet<String> = WANT_A_KEY.iter().chain(WANT_NONE).map(|id| (*id).to_owned()).collect();
     assert_eq!(listed, found, "what is listed and what there is");
     Ok(())
 }

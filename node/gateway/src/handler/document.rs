@@ -185,7 +185,7 @@ pub fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
     let has_path = operation.parameters.iter().flatten().any(
         |parameter| matches!(parameter, RefOr::T(parameter) if parameter.parameter_in == ParameterIn::Path),
     );
-    let changes = method != "GET";
+    let changes = method != "GET" && !policy.changes_nothing;
     let is_webhook = policy.fields.contains(&Field::Signature);
     let mut statuses = vec!["400", "401", "405", "408", "413", "429", "431", "500", "503", "504"];
     if !matches!(policy.access, Access::Open) {

@@ -66,6 +66,8 @@ pub struct Policy {
     /// Whether the response to a read is the same for every caller, so that the node keeps it and gives it to others. If it
     /// shows the state, it says in `Surrogate-Key` which parts.
     pub is_same_for_all: bool,
+    /// Whether the route only reads, although its method is `POST`.
+    pub changes_nothing: bool,
 }
 
 impl Policy {
@@ -82,6 +84,7 @@ impl Policy {
             any_query: false,
             recent: false,
             is_same_for_all: false,
+            changes_nothing: false,
         }
     }
 
@@ -130,6 +133,12 @@ impl Policy {
     /// For customers who are signed in, and for apps that they let use the account.
     pub const fn account() -> Self {
         Self::new(Access::Account, Consistency::Linearizable)
+    }
+
+    /// For a read whose question is too long for a URL.
+    pub const fn changes_nothing(mut self) -> Self {
+        self.changes_nothing = true;
+        self
     }
 
     pub const fn key_required(mut self) -> Self {

@@ -58,7 +58,7 @@ const QUICK_US: u32 = 50_000;
 /// How much a request matters under load. The first ones are refused first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Importance {
-    /// A guest looks at the catalogue or a page.
+    /// A guest looks at the catalogue or a page, or somebody runs an SQL query.
     Browsing,
     /// All other requests, such as carts, accounts and staff.
     Shopping,
@@ -78,6 +78,7 @@ impl Importance {
         match RouteClass::of(request.method(), path) {
             RouteClass::Order | RouteClass::Hook => Self::Paying,
             RouteClass::Read if is_guest && !is_at_checkout => Self::Browsing,
+            RouteClass::Admin if path == "/admin/v1/sql" => Self::Browsing,
             _ => Self::Shopping,
         }
     }
@@ -421,6 +422,7 @@ mod tests {
         check("GET /store/v1/carts/car_1", None, Importance::Shopping);
         check("POST /store/v1/carts", None, Importance::Shopping);
         check("GET /admin/v1/orders", None, Importance::Shopping);
+        check("POST /admin/v1/sql", Some(("authorization", "Bearer x")), Importance::Browsing);
         check("POST /store/v1/orders", None, Importance::Paying);
         check("POST /store/v1/carts/car_1/place", None, Importance::Paying);
         check("POST /hooks/stripe", None, Importance::Paying);
