@@ -103,6 +103,23 @@ impl Client {
             payload: Payload::Nothing,
             headers: HeaderMap::new(),
         };
+        self.read(request).await
+    }
+
+    /// Like [`Client::get`], for a read that is sent by POST.
+    pub async fn query(&self, path: &[&str], body: &impl Serialize) -> Result<Answer, Failure> {
+        let payload = Payload::Query(serde_json::json!(body).to_string());
+        self.read(Request {
+            method: Method::POST,
+            path,
+            query: Vec::new(),
+            payload,
+            headers: HeaderMap::new(),
+        })
+        .await
+    }
+
+    async fn read(&self, request: Request<'_>) -> Result<Answer, Failure> {
         let end = Instant::now() + self.deadline;
         let mut last = Failure::Unreachable("timed out waiting for a response".into());
         for attempt in 0..READ_ATTEMPTS {

@@ -55,7 +55,7 @@ struct Arguments {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Output format: table, or json for the API's unmodified response
+    /// Output format: table, json for the API's unmodified response, or csv for `sql`
     #[arg(
         short,
         long,
@@ -99,6 +99,9 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: Arguments) -> Result<(), Failure> {
+    if arguments.output == Format::Csv && !matches!(arguments.noun, Noun::Sql(_)) {
+        return Err(Failure::Usage("`-o csv` works only with `shopctl sql`".into()));
+    }
     let output = Output::of_process(arguments.output);
     let environment = Environment::of_process();
     let noun = match arguments.noun {
@@ -123,6 +126,10 @@ fn run(arguments: Arguments) -> Result<(), Failure> {
     let interrupt = Interrupt::default();
     let context =
         Context { client: Client::new(target, settings, output, interrupt.clone())?, output, interrupt };
+    // At the prompt, Ctrl-C ends only the statement.
+    if matches!(&noun, Noun::Sql(sql) if sql.opens_prompt()) {
+        return runtime()?.block_on(subcommands::sql::prompt(&context, environment.config.as_deref()));
+    }
     runtime()?.block_on(async {
         tokio::select! {
             result = noun.run(&context) => result,

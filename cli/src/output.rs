@@ -17,6 +17,8 @@ pub enum Format {
     Table,
     /// The API's JSON response, unmodified.
     Json,
+    /// The rows of an SQL query, for spreadsheets.
+    Csv,
 }
 
 /// The two streams, and their abilities.

@@ -26,6 +26,8 @@ pub struct Refusal {
     pub body: String,
     /// The seconds that `Retry-After` names.
     pub retry_after: Option<u64>,
+    /// Lines that show the error in the user's input.
+    pub excerpt: Option<String>,
 }
 
 impl Refusal {
@@ -39,7 +41,7 @@ impl Refusal {
     ) -> Self {
         let problem: Option<Problem> = serde_json::from_str(&body).ok();
         let request_id = problem.as_ref().and_then(|problem| problem.request_id.clone()).or(request_id);
-        Self { request, status, problem, request_id, body, retry_after }
+        Self { request, status, problem, request_id, body, retry_after, excerpt: None }
     }
 
     /// Returns the stable code, if this shopctl knows it.
@@ -53,6 +55,7 @@ impl Refusal {
             return format!("{}\n", self.body.trim_end());
         }
         let mut text = format!("error: {}\n", clean(&self.to_string()));
+        text.push_str(self.excerpt.as_deref().unwrap_or_default());
         if let Some(problem) = &self.problem {
             places(&mut text, problem);
         }

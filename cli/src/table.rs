@@ -9,13 +9,18 @@ pub use cell::{Cell, Tone, format_money, format_time, word_of};
 /// A table with a header, or (without one) a list of names and values.
 #[derive(Debug, Clone, Default)]
 pub struct Table {
-    header: Vec<&'static str>,
+    header: Vec<String>,
     rows: Vec<Vec<Cell>>,
 }
 
 impl Table {
     pub fn new(header: &[&'static str]) -> Self {
-        Self { header: header.to_vec(), rows: Vec::new() }
+        Self::with_columns(header)
+    }
+
+    /// As [`Table::new`], for names that come with the data.
+    pub fn with_columns(names: &[impl AsRef<str>]) -> Self {
+        Self { header: names.iter().map(|name| Cell::text(name).text).collect(), rows: Vec::new() }
     }
 
     /// Makes a list of names and values, for one object in full.

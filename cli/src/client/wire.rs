@@ -33,6 +33,8 @@ pub enum Payload {
     Nothing,
     /// A JSON text.
     Json(String),
+    /// A JSON text whose response may take until the deadline.
+    Query(String),
     /// A CSV file (RFC 4180) from a source that cannot be read twice.
     Csv(bytes::Bytes),
     /// A CSV file of so many bytes, which each attempt reads again.
@@ -50,7 +52,7 @@ impl Payload {
         let bytes = match self {
             Self::Csv(bytes) => bytes.len() as u64,
             Self::CsvFile(_, bytes) => *bytes,
-            Self::Nothing | Self::Json(_) | Self::Image(..) => 0,
+            Self::Nothing | Self::Json(_) | Self::Query(_) | Self::Image(..) => 0,
         };
         Duration::from_secs(bytes / SLOWEST_BYTES_PER_SECOND)
     }
@@ -105,6 +107,9 @@ pub async fn send(
             .header(CONTENT_TYPE, "application/json")
             .body(text.clone())
             .timeout(remaining.min(ATTEMPT_TIMEOUT)),
+        Payload::Query(text) => {
+            builder.header(CONTENT_TYPE, "application/json").body(text.clone()).timeout(remaining)
+        }
         Payload::Csv(bytes) => {
             builder.header(CONTENT_TYPE, "text/csv").body(bytes.clone()).timeout(remaining)
         }

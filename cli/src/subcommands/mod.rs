@@ -30,6 +30,7 @@ mod role;
 mod settings;
 mod signing_key;
 mod sms;
+pub mod sql;
 mod staff;
 mod status;
 mod stock;
@@ -105,6 +106,7 @@ pub enum Noun {
     #[command(subcommand)]
     Upgrade(upgrade::Upgrade),
     Audit(audit::Audit),
+    Sql(sql::Sql),
     #[command(subcommand)]
     Backup(backup::Backup),
     #[command(subcommand)]
@@ -163,6 +165,7 @@ impl Noun {
             Self::Clock(verb) => verb.run(context).await,
             Self::Upgrade(verb) => verb.run(context).await,
             Self::Audit(verb) => verb.run(context).await,
+            Self::Sql(verb) => verb.run(context).await,
             Self::Backup(verb) => verb.run(context).await,
             Self::Guard(verb) => verb.run(context).await,
             Self::Job(verb) => verb.run(context).await,

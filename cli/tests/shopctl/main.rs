@@ -10,6 +10,7 @@ mod profiles;
 mod reads;
 mod records;
 mod sheets;
+mod sql;
 mod support;
 mod tail;
 mod upgrade;
