@@ -7,7 +7,7 @@ Roles = dict[str, list[int]]
 #: Numbers by name.
 Named = dict[str, float | None]
 #: The value by which subjects are compared.
-Measure = Literal["per_second", "gap_ms", "elections", "ready_s", "p99_ms", "took_s"]
+Measure = Literal["per_second", "gap_ms", "elections", "ready_s", "p99_ms", "took_s", "found"]
 
 
 class Measured(TypedDict, total=False):
@@ -33,6 +33,7 @@ class Measured(TypedDict, total=False):
     elections: float
     handed_over: float
     took_s: float
+    found: float
     worker: int | None
     peaks_mb: dict[int, float]
 

@@ -15,6 +15,7 @@ from rows import (
     orders,
     overload,
     pricing,
+    search_quality,
     senders,
     sign_ins,
     telemetry,
@@ -39,4 +40,5 @@ ROWS = {
     "search": Row(telemetry.search, heading="log search"),
     "priced": Row(pricing.orders, programs=(EARLIER,)),
     "large-cart": Row(pricing.large_cart, programs=("price",), heading="large cart"),
+    "search-quality": Row(search_quality.run, {"npm": "npm"}, heading=search_quality.ROW),
 }
