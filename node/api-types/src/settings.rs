@@ -9,6 +9,7 @@ use shop::settings::{Settings, UpdateSettings};
 use shop::time::Timestamp;
 use utoipa::ToSchema;
 
+use crate::catalog::check_synonyms;
 use crate::{Checks, from_value, merge_patch};
 
 /// The settings that a merge patch may change.
@@ -115,6 +116,7 @@ impl SettingsInput {
         if zone == Some(None) {
             checks.fail("/time_zone", "the time zone must be an IANA name, such as `Europe/Berlin`");
         }
+        check_synonyms(&self.search_synonyms, &mut checks);
         checks.finish()?;
         let settings = Settings {
             store_name: self.store_name,

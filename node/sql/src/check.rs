@@ -10,6 +10,7 @@ use shop::Code;
 use storage::{Raw, Watch};
 
 use crate::record::{self, Record, Statements, are_same};
+use crate::search::derived;
 use crate::tables::SOURCES;
 use crate::{Error, Lane, ReadModel, Replica, Snapshot, schema};
 
@@ -181,6 +182,12 @@ impl Comparison<'_> {
             if strays > 0 {
                 self.note(strays, format!("{}: {strays} rows belong to no record", table.name));
             }
+        }
+        for (table, rows) in derived::differences(self.db)?.into_iter().filter(|(_, rows)| *rows > 0) {
+            self.note(
+                rows,
+                format!("{table}: {rows} rows differ from the tables that they are derived from"),
+            );
         }
         let verdict: String = self.db.query_one("PRAGMA integrity_check(1)", [], |row| row.get(0))?;
         if verdict != "ok" {

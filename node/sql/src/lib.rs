@@ -9,6 +9,7 @@ mod model;
 pub mod query;
 mod record;
 pub mod schema;
+pub mod search;
 mod snapshot;
 mod tables;
 #[cfg(test)]

@@ -23,6 +23,7 @@ mod pricing;
 mod proxies;
 mod reads;
 mod rights;
+mod search;
 mod sign_in;
 mod sockets;
 mod sql;

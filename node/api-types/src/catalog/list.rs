@@ -46,10 +46,9 @@ impl ProductsQuery {
     }
 }
 
-/// The query of `GET /store/v1/products`, which lists published products only.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+/// The query of `GET /store/v1/products` if it is no [search](super::SearchQuery). It lists published products only.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[into_params(parameter_in = Query)]
 pub struct StoreProductsQuery {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<Limit>,

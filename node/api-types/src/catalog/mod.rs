@@ -6,6 +6,8 @@ mod details;
 mod image;
 mod list;
 mod product;
+mod search;
+mod synonyms;
 mod view;
 
 pub use category::*;
@@ -13,4 +15,6 @@ pub use description::*;
 pub use image::*;
 pub use list::*;
 pub use product::*;
+pub use search::*;
+pub use synonyms::*;
 pub use view::*;

@@ -37,6 +37,9 @@ pub struct ProductView {
     /// Omitted if the product has no details.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: ProductDetails,
+    /// Whether any variant can be ordered now. Returned only by searches of the store API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_stock: Option<bool>,
 }
 
 /// A variant as the API shows it.
@@ -115,6 +118,7 @@ impl ProductView {
             updated_at: product.updated_at,
             revision: product.revision,
             details: product.details.clone(),
+            in_stock: None,
         }
     }
 }

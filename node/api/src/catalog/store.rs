@@ -2,15 +2,19 @@
 //! invalidates them when their data changes. They have strong entity tags, so other caches can revalidate them.
 
 use axum::response::Response;
+use http::Uri;
 use serde::Serialize;
 use shop::Timestamp;
 use shop::catalog::{Slug, Status, categories, product, product_id, products};
 use shop::ids::ProductId;
 use shopnode_api_types::Page;
-use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductView, StoreProductsQuery};
+use shopnode_api_types::catalog::{
+    CategoriesQuery, CategoryView, ProductView, SearchQuery, SearchResults, StoreProductsQuery,
+};
 use shopnode_app::catalog::products::product_not_found;
+use shopnode_app::catalog::search::search_products;
 use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
-use shopnode_gateway::{Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil};
+use shopnode_gateway::{Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil, form_pairs};
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -20,13 +24,22 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(list_categories), Policy::open().same_for_all())
 }
 
-/// Lists the published products.
+/// Lists or searches the published products.
+///
+/// A request is a search unless it has only `limit`, `cursor`, one `category` and a `sort` by `created_at`. A search returns
+/// `count`, puts sold-out products last, and is never cached.
 #[utoipa::path(
     get, path = "/store/v1/products", tag = "store", operation_id = "list_store_products",
-    params(StoreProductsQuery),
-    responses((status = 200, description = "Products", body = Page<ProductView>), (status = 304, description = "Not modified"))
+    params(SearchQuery),
+    responses((status = 200, description = "Products", body = SearchResults), (status = 304, description = "Not modified"))
 )]
-async fn list_products(call: Call, Query(query): Query<StoreProductsQuery>) -> Result<Response, Problem> {
+async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
+    let parameters = form_pairs(uri.query().unwrap_or_default());
+    if SearchQuery::is_search(&parameters) {
+        // Every order may change the results, so the response has no `Surrogate-Key`, and no cache keeps it.
+        return search_products(&call, SearchQuery::parse(&parameters)?).await?.answer();
+    }
+    let Query(query) = Query::<StoreProductsQuery>::of(&uri)?;
     let (filter, after, limit) = query.read()?;
     let now = call.app.clock.now();
     let seen = call.read(move |view| {

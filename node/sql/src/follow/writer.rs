@@ -12,6 +12,7 @@ use super::position::Position;
 use crate::Error;
 use crate::record::{Record, Statements, are_same};
 use crate::schema::{self, Row, Table};
+use crate::search::derived::{self, Changes};
 use crate::tables::{EXTRA, REVISION};
 
 /// For every connection that writes. `secure_delete` overwrites deleted content. The cache is 16 MiB.
@@ -94,6 +95,7 @@ impl Writer {
     /// Completes and closes a new database.
     pub fn finish(self, position: &Position) -> Result<(), Error> {
         self.db.execute_batch(&EXTRA.concat())?;
+        derived::fill(&self.db)?;
         let values = params![layout(), position.index, position.newest, position.digest];
         self.db.execute("INSERT INTO position VALUES (?, ?, ?, ?)", values)?;
         Ok(self.db.execute_batch("COMMIT")?)
@@ -141,9 +143,11 @@ impl Writer {
         age: Age,
     ) -> Result<(), Error> {
         let mut full_text = FullText::new();
+        // A new database gets its derived tables at the end.
+        let mut changes = (age == Age::Stored).then(Changes::default);
         for (key, value) in records {
             if let Some(record) = Record::of(key, value)? {
-                self.write_record(record, age, &mut full_text)?;
+                self.write_record(record, age, &mut full_text, &mut changes)?;
             }
         }
         for ((table, rowid), (rows, age)) in full_text {
@@ -151,7 +155,7 @@ impl Writer {
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
             replace(&self.db, statements, &owner, &stored, &rows)?;
         }
-        Ok(())
+        Ok(changes.map_or(Ok(()), |changes| changes.apply(&self.db))?)
     }
 
     fn write_record(
@@ -159,6 +163,7 @@ impl Writer {
         mut record: Record,
         mut age: Age,
         full_text: &mut FullText,
+        changes: &mut Option<Changes>,
     ) -> Result<(), Error> {
         let (db, tables) = (&self.db, record.source.tables);
         let mut rowid = None;
@@ -180,6 +185,9 @@ impl Writer {
             replace(db, statements, &record.owner, &stored, &rows)?;
             if position == 0 && age == Age::New && !rows.is_empty() {
                 rowid = Some(db.last_insert_rowid());
+            }
+            if let Some(changes) = changes {
+                changes.note(table, &stored, &rows);
             }
             if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {
                 self.purge_at.get_or_insert_with(Instant::now);

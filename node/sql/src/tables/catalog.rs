@@ -8,13 +8,24 @@ use shop::ids::ProductId;
 use shop::money::Money;
 use shop::user::Scope;
 
+use super::listings;
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
 const CATALOG: Kind = Kind::Public(Scope::CatalogRead);
 
 impl Projected for Products {
-    const TABLES: &'static [&'static Table] = &[&PRODUCTS, &VARIANTS, &PRICES, &PRODUCT_CATEGORIES];
+    const TABLES: &'static [&'static Table] = &[
+        &PRODUCTS,
+        &VARIANTS,
+        &PRICES,
+        &PRODUCT_CATEGORIES,
+        &listings::CATALOG_CARDS,
+        &listings::CATALOG_CODES,
+        &listings::CATALOG_TITLES,
+        &listings::CATALOG_ATTRIBUTES,
+        &listings::CATALOG_DESCRIPTIONS,
+    ];
 
     fn owner(id: &ProductId) -> Vec<Value> {
         vec![id.cell()]
@@ -29,6 +40,7 @@ impl Projected for Products {
         for category in product.categories().collect::<BTreeSet<_>>() {
             add_product_category(rows, id, category);
         }
+        listings::add_all(rows, id, product);
     }
 }
 

@@ -4,6 +4,7 @@
 
 mod catalog;
 mod customers;
+mod listings;
 mod orders;
 mod payments;
 mod stock;
@@ -32,4 +33,4 @@ pub(crate) static SOURCES: &[Source] = &[
 ];
 
 /// Statements that complete a new database once its tables are filled and indexed.
-pub(crate) const EXTRA: &[&str] = &[];
+pub(crate) const EXTRA: &[&str] = &[crate::search::derived::CREATE];

@@ -1,0 +1,49 @@
+//! Searches and browses the published catalogue.
+
+use shop::catalog::{Product, Status, product};
+use shop::inventory::queries::availability;
+use shop::settings::settings;
+use shopnode_api_types::catalog::{ProductView, SearchQuery, SearchResults};
+use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_sql::Lane;
+use shopnode_sql::search::search;
+use storage::{Fault, View};
+
+/// Returns one page of products. The read model selects and orders them. It may lag, so they are read from the state.
+///
+/// # Errors
+/// `invalid_parameter` for the cursor of another list, and as [`Call::query`].
+pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResult<SearchResults>, Problem> {
+    let now = call.app.clock.now();
+    let settings = call.read_records(|view| Ok(settings(view)?)).await?.value;
+    let ReadResult { value: found, index } =
+        call.query(Lane::Quick, move |db| search(db, &query, &settings, now)).await?;
+    let ids = found.products;
+    let shown = call.app.read_local(move |view| {
+        let mut data = Vec::new();
+        for id in ids {
+            if let Some(product) = product(view, id)?.filter(|product| product.status == Status::Published) {
+                let (shown, _) = ProductView::public(view, id, &product, now)?;
+                data.push(ProductView { in_stock: Some(is_in_stock(view, &product)?), ..shown });
+            }
+        }
+        Ok(data)
+    });
+    let results = SearchResults {
+        data: shown.await?.value,
+        next_cursor: found.next_cursor,
+        count: found.count,
+        partial_match: found.is_partial,
+        facets: found.facets,
+    };
+    Ok(ReadResult { value: results, index })
+}
+
+fn is_in_stock(view: &View<'_>, product: &Product) -> Result<bool, Fault> {
+    for variant in &product.variants {
+        if availability(view, &variant.sku)?.is_some_and(|stock| stock.orderable) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

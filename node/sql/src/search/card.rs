@@ -1,0 +1,178 @@
+//! A card is all that a search needs to filter, count and sort one product, in a few bytes. A search may read every card, so
+//! reading one allocates nothing. Raise `tables::REVISION` when the format changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use shop::catalog::{MAX_OPTIONS, Product, Variant};
+use shop::ids::ProductId;
+use shop::pricing::public_price;
+use shop::{Currency, Timestamp};
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use super::derived::sales_key;
+use super::text::words;
+
+/// The facets of a whole product. The facet of an option is a hash of its name.
+pub(super) const CATEGORY: u32 = 0;
+pub(super) const VENDOR: u32 = 1;
+/// The currency, the time from which the price applies, and the amount.
+const PRICE_BYTES: usize = 3 + 8 + 8;
+
+/// A value of a facet, whatever its case.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Choice {
+    pub facet: u32,
+    pub key: u64,
+}
+
+impl Choice {
+    pub fn new(facet: u32, text: &str) -> Choice {
+        Choice { facet, key: xxh3_64_with_seed(text.trim().to_lowercase().as_bytes(), facet.into()) }
+    }
+
+    /// Reads `name:value`.
+    pub fn option(text: &str) -> Choice {
+        let (name, value) = text.split_once(':').unwrap_or((text, ""));
+        Choice::new((xxh3_64(name.trim().to_lowercase().as_bytes()) as u32).max(VENDOR + 1), value)
+    }
+
+    pub fn is_option(self) -> bool {
+        self.facet > VENDOR
+    }
+}
+
+pub(crate) fn encode(id: ProductId, product: &Product) -> Vec<u8> {
+    // The position and the text of each choice.
+    let mut choices = BTreeMap::<Choice, (u16, String)>::new();
+    let mut add = |choice: Choice, text: &str| {
+        let next = choices.len() as u16;
+        choices.entry(choice).or_insert_with(|| (next, text.to_owned())).0
+    };
+    for category in product.categories() {
+        add(Choice::new(CATEGORY, category.as_str()), category.as_str());
+    }
+    if let Some(vendor) = product.vendor.as_ref().filter(|vendor| !vendor.trim().is_empty()) {
+        add(Choice::new(VENDOR, vendor), vendor);
+    }
+    let mut variants = Vec::new();
+    for variant in &product.variants {
+        let options = product.options.iter().zip(&variant.options).take(MAX_OPTIONS);
+        variants.push(options.len() as u8);
+        for (name, value) in options {
+            let text = format!("{}:{value}", name.replace(':', ""));
+            variants.extend(add(Choice::option(&text), &text).to_le_bytes());
+        }
+        let prices = prices(id, product, variant);
+        variants.extend((prices.len() as u32).to_le_bytes());
+        variants.extend(prices);
+    }
+
+    let mut card = id.0.to_vec();
+    card.extend(sales_key(&id.to_string()).to_le_bytes());
+    card.push(u8::try_from(words(&product.title).len()).unwrap_or(u8::MAX));
+    card.extend((choices.len() as u16).to_le_bytes());
+    let mut choices: Vec<_> = choices.into_iter().collect();
+    choices.sort_by_key(|(_, (position, _))| *position);
+    for (choice, (_, text)) in choices {
+        card.extend(choice.facet.to_le_bytes());
+        card.extend(choice.key.to_le_bytes());
+        card.extend((text.len() as u16).to_le_bytes());
+        card.extend(text.bytes());
+    }
+    card.extend(variants);
+    card
+}
+
+/// Returns what a guest pays at any time, so that no row changes when a sale starts or ends.
+fn prices(id: ProductId, product: &Product, variant: &Variant) -> Vec<u8> {
+    let record = product.sku_record(id, variant);
+    let changes = variant.details.price_rules.iter().flat_map(|rule| [rule.from, rule.until]).flatten();
+    let times: BTreeSet<_> = changes.chain([Timestamp::default()]).collect();
+    let mut bytes = Vec::new();
+    for currency in variant.prices.iter().map(|price| price.currency) {
+        let mut steps: Vec<_> =
+            times.iter().filter_map(|at| Some((at, public_price(&record, currency, *at)?))).collect();
+        steps.dedup_by_key(|(_, amount)| *amount);
+        for (from, amount) in steps {
+            bytes.extend(currency.as_str().bytes());
+            bytes.extend(from.millis().to_le_bytes());
+            bytes.extend(amount.to_le_bytes());
+        }
+    }
+    bytes
+}
+
+/// The card that was read last, with the prices of one currency at one time.
+#[derive(Default)]
+pub(super) struct Card {
+    currency: [u8; 3],
+    now: Timestamp,
+    pub id: [u8; 16],
+    pub sales_key: i64,
+    pub title_words: u8,
+    /// Each choice, and where the card's bytes have its text.
+    pub choices: Vec<(Choice, Range<usize>)>,
+    pub offers: Vec<Offer>,
+}
+
+/// A variant.
+pub(super) struct Offer {
+    options: [u16; MAX_OPTIONS],
+    option_count: u8,
+    pub price: Option<i64>,
+    pub is_in_stock: bool,
+}
+
+impl Offer {
+    /// Returns the positions of its options in [`Card::choices`].
+    pub fn options(&self) -> impl Iterator<Item = usize> {
+        self.options.iter().take(self.option_count.into()).map(|at| usize::from(*at))
+    }
+}
+
+impl Card {
+    pub fn new(currency: Currency, now: Timestamp) -> Card {
+        Card { currency: currency.as_str().as_bytes().try_into().unwrap_or_default(), now, ..Card::default() }
+    }
+
+    /// `in_stock` has `1` or `0` for each variant. Returns `None` if the bytes are no card.
+    pub fn read(&mut self, bytes: &[u8], in_stock: &[u8]) -> Option<()> {
+        let mut rest = bytes;
+        self.id = take(&mut rest)?;
+        self.sales_key = i64::from_le_bytes(take(&mut rest)?);
+        self.title_words = u8::from_le_bytes(take(&mut rest)?);
+        self.choices.clear();
+        for _ in 0..u16::from_le_bytes(take(&mut rest)?) {
+            let facet = u32::from_le_bytes(take(&mut rest)?);
+            let key = u64::from_le_bytes(take(&mut rest)?);
+            let length = usize::from(u16::from_le_bytes(take(&mut rest)?));
+            let start = bytes.len() - rest.len();
+            rest = rest.get(length..)?;
+            self.choices.push((Choice { facet, key }, start..start + length));
+        }
+        self.offers.clear();
+        for flag in in_stock {
+            let (mut options, option_count) = ([0; MAX_OPTIONS], u8::from_le_bytes(take(&mut rest)?));
+            for option in options.get_mut(..usize::from(option_count))? {
+                *option = u16::from_le_bytes(take(&mut rest)?);
+                self.choices.get(usize::from(*option))?;
+            }
+            let mut price = None;
+            for _ in 0..u32::from_le_bytes(take(&mut rest)?) as usize / PRICE_BYTES {
+                let (currency, from, amount) = (take::<3>(&mut rest)?, take(&mut rest)?, take(&mut rest)?);
+                if self.currency == currency && u64::from_le_bytes(from) <= self.now.millis() {
+                    price = Some(i64::from_le_bytes(amount));
+                }
+            }
+            self.offers.push(Offer { options, option_count, price, is_in_stock: *flag == b'1' });
+        }
+        rest.is_empty().then_some(())
+    }
+}
+
+fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
+    let (taken, rest) = bytes.split_first_chunk::<N>()?;
+    *bytes = rest;
+    Some(*taken)
+}

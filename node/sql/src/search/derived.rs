@@ -1,0 +1,158 @@
+//! The two tables of the search that depend on more than one record. Both are functions of the other tables, and change in
+//! the same transaction.
+//!
+//! `catalog_listings` joins each card with its stock, under the `rowid` that the full-text tables use. `catalog_sales` has
+//! the units that each product has sold.
+
+use std::collections::BTreeSet;
+
+use rusqlite::Connection;
+use rusqlite::types::Value;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::ByNumber;
+use crate::schema::{Row, Table};
+
+pub(crate) const CREATE: &str = "
+    CREATE VIRTUAL TABLE catalog_titles_words USING fts5vocab(catalog_titles, row);
+    CREATE VIRTUAL TABLE catalog_attributes_words USING fts5vocab(catalog_attributes, row);
+    CREATE VIRTUAL TABLE catalog_descriptions_words USING fts5vocab(catalog_descriptions, row);
+    CREATE TABLE catalog_listings (product INTEGER PRIMARY KEY, card BLOB, in_stock TEXT, product_id TEXT UNIQUE) STRICT;
+    CREATE TABLE catalog_sales (key INTEGER PRIMARY KEY, units INTEGER) STRICT;";
+
+/// The rows that `catalog_listings` should have. `in_stock` follows `shop::inventory::queries::availability`.
+const LISTINGS: &str = "
+    SELECT products.rowid, card, (
+        SELECT group_concat(
+            NOT tracks_stock OR backorder = 'allow'
+                OR EXISTS (SELECT 1 FROM stock WHERE stock.sku = variants.sku AND available > 0),
+            '' ORDER BY position)
+        FROM variants WHERE variants.product_id = products.id
+    ), products.id
+    FROM products CROSS JOIN catalog_cards ON catalog_cards.product_id = products.id";
+
+/// The statuses of orders that count as sold. Anybody can place an order without paying it.
+const SOLD: [&str; 2] = ["open", "completed"];
+
+/// A hash keeps `catalog_sales` small, so that a batch of orders writes few pages.
+pub(super) fn sales_key(product_id: &str) -> i64 {
+    xxh3_64(product_id.as_bytes()).cast_signed()
+}
+
+/// Fills the tables of a new database.
+pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
+    db.execute(&format!("INSERT INTO catalog_listings {LISTINGS}"), [])?;
+    add_sales(db, summed_sales(db)?)
+}
+
+/// Returns the number of wrong, missing and extra rows of each table.
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 2]> {
+    let stored = "SELECT * FROM catalog_listings";
+    let listings = format!(
+        "SELECT count(DISTINCT product) FROM (SELECT * FROM ({stored} EXCEPT {LISTINGS})
+         UNION ALL SELECT * FROM ({LISTINGS} EXCEPT {stored}))"
+    );
+    let mut sales = summed_sales(db)?;
+    for (key, units) in stored_sales(db)? {
+        *sales.entry(key).or_default() -= units;
+    }
+    let sales = sales.values().filter(|units| **units != 0).count() as u64;
+    Ok([("catalog_listings", db.query_one(&listings, [], |row| row.get(0))?), ("catalog_sales", sales)])
+}
+
+/// Returns the units sold, by [`sales_key`].
+pub(super) fn stored_sales(db: &Connection) -> rusqlite::Result<ByNumber<i64>> {
+    let sale = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?.cast_unsigned(), row.get(1)?));
+    db.prepare_cached("SELECT key, units FROM catalog_sales")?.query_map([], sale)?.collect()
+}
+
+fn summed_sales(db: &Connection) -> rusqlite::Result<ByNumber<i64>> {
+    let mut select = db.prepare(
+        "SELECT product_id, quantity - canceled FROM order_lines
+         WHERE order_id NOT IN (SELECT id FROM orders WHERE status NOT IN (?, ?))",
+    )?;
+    let (mut rows, mut sales) = (select.query(SOLD)?, ByNumber::<i64>::default());
+    while let Some(row) = rows.next()? {
+        let key = sales_key(row.get_ref(0)?.as_str()?).cast_unsigned();
+        *sales.entry(key).or_default() += row.get::<_, i64>(1)?;
+    }
+    Ok(sales)
+}
+
+fn add_sales(db: &Connection, sales: ByNumber<i64>) -> rusqlite::Result<()> {
+    let upsert =
+        "INSERT INTO catalog_sales VALUES (?, ?) ON CONFLICT DO UPDATE SET units = units + excluded.units";
+    let mut upsert = db.prepare_cached(upsert)?;
+    let mut changed = sales.into_iter().filter(|(_, units)| *units != 0);
+    changed.try_for_each(|(key, units)| upsert.execute([key.cast_signed(), units]).map(drop))
+}
+
+/// What a batch of records changes in the two tables.
+#[derive(Default)]
+pub(crate) struct Changes {
+    products: BTreeSet<String>,
+    /// The SKUs that have sold out at a location, or are back.
+    skus: BTreeSet<String>,
+    sales: ByNumber<i64>,
+    /// Whether the current order counts as sold, before and after. Its row comes before those of its lines.
+    is_sold: [bool; 2],
+}
+
+impl Changes {
+    /// Notes the rows that one record has in one table, before and after the batch.
+    pub fn note(&mut self, table: &Table, before: &[Row], after: &[Row]) {
+        let any = before.first().or(after.first());
+        match table.name {
+            "products" => self.products.extend(any.map(|row| text(table, row, "id").to_owned())),
+            "stock" => {
+                let [was, is] =
+                    [before, after].map(|rows| rows.iter().any(|row| number(table, row, "available") > 0));
+                self.skus.extend(any.filter(|_| was != is).map(|row| text(table, row, "sku").to_owned()));
+            }
+            "orders" => {
+                self.is_sold = [before, after]
+                    .map(|rows| rows.iter().any(|row| SOLD.contains(&text(table, row, "status"))));
+            }
+            "order_lines" => {
+                for (rows, sign, is_sold) in [(before, -1, self.is_sold[0]), (after, 1, self.is_sold[1])] {
+                    for row in rows.iter().filter(|_| is_sold) {
+                        let units =
+                            self.sales.entry(sales_key(text(table, row, "product_id")).cast_unsigned());
+                        *units.or_default() +=
+                            sign * (number(table, row, "quantity") - number(table, row, "canceled"));
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Updates the two tables, once all other rows of the batch are written.
+    pub fn apply(mut self, db: &Connection) -> rusqlite::Result<()> {
+        let mut select = db.prepare_cached("SELECT product_id FROM variants WHERE sku = ?")?;
+        for sku in &self.skus {
+            for product in select.query_map([sku], |row| row.get(0))? {
+                self.products.insert(product?);
+            }
+        }
+        // All deletions come first, because a new product may have the `rowid` of a deleted one.
+        let insert = format!("INSERT INTO catalog_listings {LISTINGS} WHERE products.id = ?");
+        for statement in ["DELETE FROM catalog_listings WHERE product_id = ?", insert.as_str()] {
+            let mut statement = db.prepare_cached(statement)?;
+            self.products.iter().try_for_each(|product| statement.execute([product]).map(drop))?;
+        }
+        add_sales(db, self.sales)
+    }
+}
+
+fn cell<'a>(table: &Table, row: &'a Row, name: &str) -> Option<&'a Value> {
+    row.get(table.columns.iter().position(|column| column.name == name)?)
+}
+
+fn text<'a>(table: &Table, row: &'a Row, name: &str) -> &'a str {
+    if let Some(Value::Text(text)) = cell(table, row, name) { text } else { "" }
+}
+
+fn number(table: &Table, row: &Row, name: &str) -> i64 {
+    if let Some(Value::Integer(number)) = cell(table, row, name) { *number } else { 0 }
+}

@@ -1,0 +1,219 @@
+//! Finds the products that match the words of a query, and scores them.
+//!
+//! FTS5 only tells which products have a word. Its own ranking depends on all other products, so a cursor could not hold it.
+
+use std::ops::Range;
+
+use rusqlite::Connection;
+use shopnode_api_types::catalog::{MAX_QUERY_WORDS, SynonymRule};
+
+use super::text::{self, is_spelled, other_forms, phrases, term};
+use super::{ByNumber, typos};
+use crate::words::fold;
+
+/// The table and the weight of each field.
+type Field = (&'static str, u8);
+const TITLE: Field = ("catalog_titles", 10);
+const SHORT_FIELDS: &[Field] = &[TITLE, ("catalog_attributes", 7)];
+const FIELDS: &[Field] = &[SHORT_FIELDS[0], SHORT_FIELDS[1], ("catalog_descriptions", 4)];
+
+// A word earns the weight of its field times one of these. A typo in a title stays below the word itself in a description.
+const EXACT: u8 = 20;
+const PLURAL: u8 = 19;
+const EQUIVALENT: u8 = 17;
+const PREFIX: u8 = 11;
+const TYPOS: [u8; 2] = [6, 4];
+/// The points for two words that also follow each other in the title.
+const ADJACENT: i64 = 15;
+/// The least score of a product whose SKU or barcode is the query.
+pub(super) const CODE: i64 = 1 << 32;
+
+/// The limits on the work for one query.
+const MAX_SYNONYMS: usize = 64;
+const MAX_CORRECTED_WORDS: usize = 6;
+const MAX_SPLIT_LETTERS: usize = 24;
+
+/// The products that match a query.
+pub(super) struct Hits {
+    /// The scores by `rowid`.
+    pub scores: ByNumber<i64>,
+    pub is_partial: bool,
+}
+
+pub(super) fn hits(db: &Connection, query: &str, synonyms: &[String]) -> rusqlite::Result<Hits> {
+    let mut words = text::words(query);
+    words.truncate(MAX_QUERY_WORDS);
+    let mut matcher = Matcher { db, words: &words, points: ByNumber::default() };
+    matcher.add_words()?;
+    matcher.add_synonyms(synonyms)?;
+    let (codes, mut scores) = (by_code(db, query)?, matcher.scores(0));
+
+    // Correct the words that no product has. If that is not enough, correct the others too.
+    let correctable = (0..words.len()).filter(|at| typos::allowed(&words[*at]) > 0);
+    let (known, unknown): (Vec<_>, Vec<_>) =
+        correctable.partition(|at| matcher.points.values().any(|points| points[*at] > 0));
+    for positions in [unknown, known] {
+        if scores.is_empty() && codes.is_empty() {
+            positions.into_iter().take(MAX_CORRECTED_WORDS).try_for_each(|at| matcher.add_typos(at))?;
+            scores = matcher.scores(0);
+        }
+    }
+    // One of two words is too little: a search for a phone case would show all phones.
+    let typed = query.split_whitespace().filter(|word| word.contains(char::is_alphanumeric)).count();
+    let is_partial = scores.is_empty() && codes.is_empty() && typed.min(words.len()) > 2;
+    if is_partial {
+        scores = matcher.scores(1);
+    }
+    for pair in words.windows(2) {
+        each_match(db, TITLE.0, &phrases(pair), |product| {
+            scores.entry(product).and_modify(|score| *score += ADJACENT);
+        })?;
+    }
+    scores.extend(codes);
+    Ok(Hits { is_partial: is_partial && !scores.is_empty(), scores })
+}
+
+/// Returns the products with this SKU or barcode. The same punctuation scores higher, because `A-11` is not `A1-1`.
+fn by_code(db: &Connection, query: &str) -> rusqlite::Result<Vec<(u64, i64)>> {
+    let mut select = db.prepare_cached(
+        "SELECT products.rowid, max(spelling = ?) FROM catalog_codes CROSS JOIN products ON id = product_id
+         WHERE code = ? GROUP BY 1",
+    )?;
+    let score = |row: &rusqlite::Row<'_>| Ok((row.get(0)?, CODE + row.get::<_, i64>(1)?));
+    select.query_map([fold(query), text::code(query)], score)?.collect()
+}
+
+/// Calls `found` with the `rowid` of each product that matches any of some FTS5 queries.
+fn each_match(
+    db: &Connection,
+    table: &str,
+    any_of: &[String],
+    mut found: impl FnMut(u64),
+) -> rusqlite::Result<()> {
+    if any_of.is_empty() {
+        return Ok(());
+    }
+    let mut select = db.prepare_cached(&format!("SELECT rowid FROM {table} WHERE {table} MATCH ?"))?;
+    select.query_map([any_of.join(" OR ")], |row| row.get(0))?.try_for_each(|product| product.map(&mut found))
+}
+
+struct Matcher<'a> {
+    db: &'a Connection,
+    words: &'a [String],
+    /// The points of each word's best match, by `rowid`.
+    points: ByNumber<[u8; MAX_QUERY_WORDS]>,
+}
+
+impl Matcher<'_> {
+    /// Lets any of some FTS5 queries stand for the words at `span`.
+    fn add(
+        &mut self,
+        span: Range<usize>,
+        kind: u8,
+        fields: &[Field],
+        any_of: &[String],
+    ) -> rusqlite::Result<()> {
+        fields.iter().try_for_each(|&(table, weight)| {
+            each_match(self.db, table, any_of, |product| {
+                for best in &mut self.points.entry(product).or_insert([0; MAX_QUERY_WORDS])[span.clone()] {
+                    *best = (kind * weight).max(*best);
+                }
+            })
+        })
+    }
+
+    fn add_words(&mut self) -> rusqlite::Result<()> {
+        let words = self.words;
+        for (at, word) in words.iter().enumerate() {
+            let forms: Vec<_> = other_forms(word).iter().map(|form| term(form)).collect();
+            self.add(at..at + 1, EXACT, FIELDS, &[term(word)])?;
+            self.add(at..at + 1, PLURAL, FIELDS, &forms)?;
+            self.add(at..at + 1, EQUIVALENT, SHORT_FIELDS, &in_parts(word))?;
+            self.add_prefix(at..at + 1, word)?;
+            if let Some(next) = words.get(at + 1).filter(|next| is_spelled(word) && is_spelled(next)) {
+                let joined = format!("{word}{next}");
+                self.add(at..at + 2, EQUIVALENT, FIELDS, &phrases(&[&joined]))?;
+                self.add_prefix(at..at + 2, &joined)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The shopper may still be typing the last word.
+    fn add_prefix(&mut self, span: Range<usize>, word: &str) -> rusqlite::Result<()> {
+        if span.end < self.words.len() || word.starts_with(text::is_unspaced) {
+            return Ok(());
+        }
+        // Nearly every description has a word that starts with any one or two letters.
+        let fields = if word.chars().count() < 3 { SHORT_FIELDS } else { FIELDS };
+        self.add(span, PREFIX, fields, &[term(word) + "*"])
+    }
+
+    fn add_synonyms(&mut self, rules: &[String]) -> rusqlite::Result<()> {
+        let with_forms = |word: &String| [other_forms(word), vec![word.clone()]].concat();
+        let forms: Vec<_> = self.words.iter().map(with_forms).collect();
+        let mut left = MAX_SYNONYMS;
+        for rule in rules.iter().filter_map(|rule| rule.parse::<SynonymRule>().ok()) {
+            for from in rule.from.iter().map(|from| text::words(from)).filter(|from| !from.is_empty()) {
+                for (at, typed) in forms.windows(from.len()).enumerate() {
+                    if typed.iter().zip(&from).all(|(forms, word)| forms.contains(word)) {
+                        let others = rule.to.iter().map(|to| text::words(to)).filter(|to| *to != from);
+                        let others: Vec<_> = others.take(left).collect();
+                        left -= others.len();
+                        let any_of: Vec<_> = others.iter().flat_map(|to| phrases(to)).collect();
+                        self.add(at..at + from.len(), EQUIVALENT, FIELDS, &any_of)?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_typos(&mut self, at: usize) -> rusqlite::Result<()> {
+        for &field in FIELDS {
+            for (kind, words) in TYPOS.into_iter().zip(typos::corrections(self.db, field.0, &self.words[at])?)
+            {
+                let any_of: Vec<_> = words.iter().map(|word| term(word)).collect();
+                self.add(at..at + 1, kind, &[field], &any_of)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the scores of the products that lack so many words.
+    fn scores(&self, missing: usize) -> ByNumber<i64> {
+        let scores = self.points.iter().filter_map(|(product, points)| {
+            let points = &points[..self.words.len()];
+            let is_match = points.iter().filter(|points| **points == 0).count() == missing;
+            is_match.then(|| (*product, points.iter().copied().map(i64::from).sum()))
+        });
+        scores.collect()
+    }
+}
+
+/// Returns the FTS5 queries for a word that a product has in parts, such as `tshirt` for `T-shirt`.
+fn in_parts(word: &str) -> Vec<String> {
+    let letters: Vec<char> = word.chars().collect();
+    let length = letters.len();
+    if !(3..=MAX_SPLIT_LETTERS).contains(&length) || letters[0].is_numeric() {
+        return Vec::new();
+    }
+    if is_spelled(word) {
+        return word
+            .char_indices()
+            .skip(1)
+            .flat_map(|(at, _)| phrases(&[&word[..at], &word[at..]]))
+            .collect();
+    }
+    // Where the words of a run end is unknown. So each character must be in some short piece that the product has.
+    let piece = |at: usize| match letters[at..at + 2].iter().copied().all(text::is_syllable) {
+        true => at..at + 2,
+        false => at.min(length - 3)..length.min(at + 3),
+    };
+    let pieces_with = |at: usize| {
+        let pieces = (0..length - 1).map(piece).filter(|piece| piece.contains(&at));
+        let terms: Vec<_> = pieces.map(|piece| term(&String::from_iter(&letters[piece]))).collect();
+        format!("({})", terms.join(" OR "))
+    };
+    vec![format!("({})", (0..length).map(pieces_with).collect::<Vec<_>>().join(" AND "))]
+}

@@ -1,0 +1,211 @@
+//! The catalogue search. Full-text indexes find the products with the words of a query; one pass over their cards then
+//! filters, counts and sorts them. Nothing is kept in memory between searches.
+//!
+//! A result depends only on the state, the query and the time. It never depends on a `rowid`, which differs between nodes.
+
+pub(crate) mod card;
+pub(crate) mod derived;
+mod facets;
+mod matching;
+#[cfg(test)]
+mod tests;
+pub(crate) mod text;
+mod typos;
+
+use std::collections::{BinaryHeap, HashMap};
+use std::hash::{BuildHasherDefault, Hasher};
+use std::io;
+
+use rusqlite::{Connection, Row};
+use shop::ids::ProductId;
+use shop::settings::Settings;
+use shop::{Code, Timestamp};
+use shopnode_api_types::Cursor;
+use shopnode_api_types::catalog::{Facets, SearchQuery, SearchSort};
+
+use self::card::Card;
+use self::facets::{Passed, Sieve};
+use self::matching::Hits;
+use crate::Error;
+
+/// With more matches than this, reading all cards is faster than looking up each one.
+const MAX_LOOKUPS: usize = 12_000;
+
+/// One page of a search.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Found {
+    pub products: Vec<ProductId>,
+    pub next_cursor: Option<Cursor>,
+    /// The products on all pages.
+    pub count: u64,
+    /// Whether each product lacks one word of the query.
+    pub is_partial: bool,
+    pub facets: Option<Facets>,
+}
+
+/// Searches the published products, with the prices that a guest pays at `now`.
+///
+/// # Errors
+/// `invalid_parameter` for the cursor of another list.
+pub fn search(
+    db: &Connection,
+    query: &SearchQuery,
+    settings: &Settings,
+    now: Timestamp,
+) -> Result<Found, Error> {
+    let sort = match query.sort.unwrap_or(SearchSort::Relevance) {
+        SearchSort::Relevance if query.q.is_none() => SearchSort::NewestFirst,
+        sort => sort,
+    };
+    let sales =
+        if sort == SearchSort::BestSelling { derived::stored_sales(db)? } else { ByNumber::default() };
+    let order = Order { sort, sales };
+    let after = query.cursor.as_ref().map(|cursor| order.rank_at(cursor)).transpose()?;
+    let hits = query.q.as_ref().map(|q| matching::hits(db, q, &settings.search_synonyms)).transpose()?;
+
+    let (currency, limit) =
+        (query.currency.unwrap_or(settings.currency), query.limit.unwrap_or_default().get());
+    let (mut card, mut sieve) = (Card::new(currency, now), Sieve::new(query));
+    let (mut count, mut best) = (0, BinaryHeap::new());
+    each_listing(db, hits.as_ref(), |bytes, in_stock, score| {
+        card.read(bytes, in_stock).ok_or_else(|| io::Error::other("a card of the search is damaged"))?;
+        let Some(passed) = sieve.sift(&card, bytes) else { return Ok(()) };
+        count += 1;
+        let rank = order.rank(&card, passed, score);
+        // One more than the page tells whether there is a next one.
+        let has_place = best.len() <= limit || best.peek().is_some_and(|last| rank < *last);
+        if has_place && after.is_none_or(|after| after < rank) {
+            best.push(rank);
+            if best.len() > limit + 1 {
+                best.pop();
+            }
+        }
+        Ok(())
+    })?;
+
+    let ranks = best.into_sorted_vec();
+    Ok(Found {
+        products: ranks.iter().take(limit).map(|rank| order.product(*rank)).collect(),
+        next_cursor: (ranks.len() > limit).then(|| order.cursor(ranks[limit - 1])),
+        count,
+        is_partial: hits.is_some_and(|hits| hits.is_partial),
+        facets: sieve.facets(db, currency)?,
+    })
+}
+
+/// Calls `visit` with the card, the stock and the score of each hit, or else of every published product.
+fn each_listing(
+    db: &Connection,
+    hits: Option<&Hits>,
+    mut visit: impl FnMut(&[u8], &[u8], i64) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let mut visit = |row: &Row<'_>, score: i64| {
+        let bytes = |at: usize| -> rusqlite::Result<_> { Ok(row.get_ref(at)?.as_bytes()?) };
+        visit(bytes(0)?, bytes(1)?, score)
+    };
+    if let Some(hits) = hits.filter(|hits| hits.scores.len() <= MAX_LOOKUPS) {
+        let mut hits: Vec<_> = hits.scores.iter().map(|(product, score)| (*product, *score)).collect();
+        hits.sort_unstable();
+        let mut select =
+            db.prepare_cached("SELECT card, in_stock FROM catalog_listings WHERE product = ?")?;
+        for (product, score) in hits {
+            if let Some(row) = select.query([product])?.next()? {
+                visit(row, score)?;
+            }
+        }
+        return Ok(());
+    }
+    // In the usual order, newest first, the page is then complete after the first rows.
+    let select = "SELECT card, in_stock, product FROM catalog_listings ORDER BY product DESC";
+    let mut select = db.prepare_cached(select)?;
+    let mut rows = select.query([])?;
+    while let Some(row) = rows.next()? {
+        let score = match hits {
+            Some(hits) => hits.scores.get(&row.get::<_, u64>(2)?).copied(),
+            None => Some(0),
+        };
+        score.map_or(Ok(()), |score| visit(row, score))?;
+    }
+    Ok(())
+}
+
+/// The place of a product in the results. The lowest comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// 0 for an exact SKU or barcode, 1 for a product in stock, 2 for one that is sold out.
+    tier: u8,
+    value: i64,
+    /// The product's id, which grows with time; inverted for the newest first.
+    id: u128,
+}
+
+struct Order {
+    sort: SearchSort,
+    sales: ByNumber<i64>,
+}
+
+impl Order {
+    fn rank(&self, card: &Card, passed: Passed, score: i64) -> Rank {
+        let is_code = self.sort == SearchSort::Relevance && score >= matching::CODE;
+        let value = match self.sort {
+            // Of two equal matches, the shorter title is more about the query.
+            SearchSort::Relevance => i64::from(card.title_words) - (score << u8::BITS),
+            SearchSort::CheapestFirst => passed.lowest_price.unwrap_or(i64::MAX),
+            SearchSort::DearestFirst => passed.lowest_price.map_or(i64::MAX, |price| -price),
+            SearchSort::OldestFirst | SearchSort::NewestFirst => 0,
+            SearchSort::BestSelling => -self.sold(card.sales_key),
+        };
+        let tier = if is_code { 0 } else { 1 + u8::from(!passed.is_in_stock) };
+        Rank { tier, value, id: self.directed(u128::from_be_bytes(card.id)) }
+    }
+
+    fn sold(&self, sales_key: i64) -> i64 {
+        self.sales.get(&sales_key.cast_unsigned()).copied().unwrap_or(0)
+    }
+
+    fn directed(&self, id: u128) -> u128 {
+        if self.sort == SearchSort::NewestFirst { !id } else { id }
+    }
+
+    fn product(&self, rank: Rank) -> ProductId {
+        ProductId(self.directed(rank.id).to_be_bytes())
+    }
+
+    /// Anybody can decode a cursor, so it never holds the units sold. They are looked up again.
+    fn cursor(&self, rank: Rank) -> Cursor {
+        let value = if self.sort == SearchSort::BestSelling { 0 } else { rank.value };
+        Cursor::at(&(self.sort as u8, rank.tier, value, self.product(rank)))
+    }
+
+    fn rank_at(&self, cursor: &Cursor) -> Result<Rank, Error> {
+        let (sort, tier, mut value, product): (u8, u8, i64, ProductId) = cursor.key()?;
+        if sort != self.sort as u8 {
+            let detail = "cursor: the cursor belongs to another sort order: start again without it";
+            return Err(Error::rejected(Code::InvalidParameter, detail));
+        }
+        if self.sort == SearchSort::BestSelling {
+            value = -self.sold(derived::sales_key(&product.to_string()));
+        }
+        Ok(Rank { tier, value, id: self.directed(u128::from_be_bytes(product.0)) })
+    }
+}
+
+/// A map by `rowid` or hash. A search uses it several times for each product, and shoppers do not choose its keys.
+type ByNumber<V> = HashMap<u64, V, BuildHasherDefault<NumberHasher>>;
+
+#[derive(Default)]
+struct NumberHasher(u64);
+
+impl Hasher for NumberHasher {
+    fn write(&mut self, bytes: &[u8]) {
+        bytes.iter().for_each(|byte| self.write_u64((*byte).into()));
+    }
+
+    fn write_u64(&mut self, number: u64) {
+        self.0 = (self.0 ^ number).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
