@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use shopnode_api_types::{Cursor, DEFAULT_LIMIT, Limit, Page};
+use shopnode_api_types::{CountedPage, Cursor, DEFAULT_LIMIT, Limit, Page};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -28,6 +28,37 @@ pub struct Paging {
     /// Continue from the `next_cursor` of an earlier response
     #[arg(long, value_name = "CURSOR")]
     cursor: Option<String>,
+}
+
+/// As [`Paging`], for a list that can be counted.
+#[derive(Debug, clap::Args)]
+pub struct Counting {
+    /// Print only the number of matches. With a filter, more than 10,000 are shown as 10000+
+    #[arg(long, conflicts_with_all = ["limit", "all", "cursor"])]
+    count: bool,
+
+    #[command(flatten)]
+    paging: Paging,
+}
+
+/// Prints the list at `path`, or its count. The last argument of `query` is the parameter `count`.
+pub async fn list_or_count<T: DeserializeOwned, Q: Serialize>(
+    context: &Context,
+    path: &[&str],
+    counting: Counting,
+    query: impl Fn(Option<Limit>, Option<Cursor>, Option<bool>) -> Q,
+    table: impl Fn(&[T]) -> Table,
+) -> Result<(), Failure> {
+    if !counting.count {
+        return list(context, path, counting.paging, |limit, cursor| query(limit, cursor, None), table).await;
+    }
+    let answer = context.client.get(path, &query(Limit::new(1), None, Some(true))).await?;
+    if context.output.is_json() {
+        return context.output.line(&answer.body);
+    }
+    let page: CountedPage<IgnoredAny> = output::read(&answer.body)?;
+    let count = page.count.ok_or_else(|| Failure::Failed("the node did not return a count".into()))?;
+    context.output.line(&format!("{count}{}", if page.count_capped == Some(true) { "+" } else { "" }))
 }
 
 /// Prints the list at `path`; `query` makes the query of one page.

@@ -176,6 +176,13 @@ fn numbers_names_and_dates_reach_the_shop() {
         ("node drain berlin", "/admin/v1/cluster/nodes/berlin/drain"),
         ("stock movements TEA --location Main", "location_id=Main"),
         ("order list --from 2027-01-31", "2027-01-31T00%3A00%3A00.000Z"),
+        ("order list -q ada", "q=ada"),
+        ("order list --payment-status paid,authorized", "payment_status=paid%2Cauthorized"),
+        ("order list --min-total 12.50EUR", "total%5Bgte%5D=1250"),
+        ("order list --max-total 1250JPY", "currency=JPY"),
+        ("order list --sort -total", "sort=-total"),
+        ("product list --low-stock", "low_stock=true"),
+        ("stock list --low --count", "count=true"),
         ("audit --since 2027-01-31T09:00:00+01:00", "2027-01-31T08%3A00%3A00.000Z"),
     ] {
         let shop = FakeShop::start(vec![problem(404, "not_found")]);

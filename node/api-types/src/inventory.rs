@@ -286,6 +286,23 @@ pub struct StockQuery {
     /// Only the stock of this SKU.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sku: Option<Sku>,
+    /// Only SKUs that contain all of these words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub q: Option<String>,
+    /// Whether `available` is at or below `low_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub low: Option<bool>,
+    /// Whether to return the number of matches as `count`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<bool>,
+}
+
+impl StockQuery {
+    /// Returns whether the query asks for more than the indexes of the state can answer.
+    pub fn needs_read_model(&self) -> bool {
+        let Self { limit, cursor, sku, .. } = self.clone();
+        *self != Self { limit, cursor, sku, ..Self::default() }
+    }
 }
 
 /// The query of `GET /admin/v1/stock/movements`, which lists the movements of one SKU at one location, newest

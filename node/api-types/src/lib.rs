@@ -45,7 +45,7 @@ pub use body::{from_body, from_value, misread, without_content};
 pub use checks::{Checks, item, member};
 pub use cloud_event::CloudEvent;
 pub use etag::{IfMatch, entity_tags, etag, if_match};
-pub use list::{Cursor, DEFAULT_LIMIT, Limit, Page, Sort};
+pub use list::{AnyOf, CountedPage, Cursor, DEFAULT_LIMIT, Limit, MAX_COUNT, Page, Sort};
 pub use merge_patch::merge_patch;
 pub use objects::ObjectsOnly;
 pub use phone::{Phone, phone};

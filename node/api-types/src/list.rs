@@ -2,7 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::de::DeserializeOwned;
+use serde::de::value::StrDeserializer;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use shop::codes::Code;
 use shop::pagination::{Found, MAX_LIMIT};
 use shop::rejection::Rejection;
@@ -25,6 +27,55 @@ impl<T> Page<T> {
     pub fn of<U, K: Key>(found: Found<U, K>, view: impl FnMut(U) -> T) -> Self {
         let next_cursor = found.next.as_ref().map(Cursor::at);
         Self { data: found.items.into_iter().map(view).collect(), next_cursor }
+    }
+}
+
+/// The most matches that a filtered list counts.
+pub const MAX_COUNT: u64 = 10_000;
+
+/// One page of a list that can be counted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CountedPage<T> {
+    pub data: Vec<T>,
+    /// The cursor for the next page. Pass it as `cursor`. Null on the last page.
+    pub next_cursor: Option<Cursor>,
+    /// The number of matches on all pages. Present only with `count=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
+    /// Whether there are more matches than `count`. A filtered list is counted up to 10,000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count_capped: Option<bool>,
+}
+
+impl<T> From<Page<T>> for CountedPage<T> {
+    fn from(Page { data, next_cursor }: Page<T>) -> Self {
+        Self { data, next_cursor, count: None, count_capped: None }
+    }
+}
+
+/// A filter that accepts several values of an enum, separated by commas.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AnyOf<T>(pub Vec<T>);
+
+impl<T> AnyOf<T> {
+    pub fn unless_empty(values: Vec<T>) -> Option<Self> {
+        (!values.is_empty()).then_some(Self(values))
+    }
+}
+
+impl<T: Serialize> Serialize for AnyOf<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let names = serde_json::to_value(&self.0).and_then(serde_json::from_value::<Vec<String>>);
+        serializer.serialize_str(&names.map_err(serde::ser::Error::custom)?.join(","))
+    }
+}
+
+impl<'de, T: DeserializeOwned> Deserialize<'de> for AnyOf<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let values =
+            text.split(',').map(|name| T::deserialize(StrDeserializer::<D::Error>::new(name.trim())));
+        values.collect::<Result<_, D::Error>>().map(Self)
     }
 }
 
@@ -88,9 +139,14 @@ impl Cursor {
 
     /// Returns the key in the cursor, or `invalid_parameter` if it is not a key of this list.
     pub fn key<K: Key>(&self) -> Result<K, Rejection> {
-        self.decode().ok_or_else(|| {
-            Rejection::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list")
-        })
+        self.decode().ok_or_else(Self::refused)
+    }
+
+    /// Returns the rejection of a cursor from another list, or from another sort order.
+    pub fn refused() -> Rejection {
+        let detail = "cursor: the cursor is not valid for this list: send it with the same parameters as the request \
+                      that returned it";
+        Rejection::new(Code::InvalidParameter, detail)
     }
 
     fn decode<K: Key>(&self) -> Option<K> {

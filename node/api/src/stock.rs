@@ -5,14 +5,15 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use shop::catalog::{ParseSkuError, Sku};
 use shop::ids::LocationId;
-use shop::inventory::{self, StockLevel, queries};
+use shop::inventory::{self, queries};
 use shop::user::Scope;
 use shop::{Code, Command, Outcome, input};
 use shopnode_api_types::inventory::{
     AdjustStockInput, AvailabilityView, LocationInput, LocationView, MovementView, MovementsQuery,
     SetStockInput, StockQuery, StockView, ThresholdsInput, TransferStockInput,
 };
-use shopnode_api_types::{Cursor, Page, Reference};
+use shopnode_api_types::{CountedPage, Cursor, Page, Reference};
+use shopnode_app::lists::{list_stock, stock_of};
 use shopnode_app::names::{Place, resolve};
 use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Query, Routes, unexpected};
 use utoipa::{IntoParams, ToSchema};
@@ -84,36 +85,16 @@ fn available(view: &storage::View<'_>, typed: Sku) -> Result<Option<Availability
     Ok(queries::availability(view, &meant)?.map(|found| AvailabilityView::of(meant, found)))
 }
 
-/// Returns the stock of a SKU at all locations, also if it is no longer for sale. A mistyped SKU finds the stock of the
-/// SKU that was meant.
-fn rows(view: &storage::View<'_>, typed: &Sku) -> Result<Vec<StockLevel>, storage::Fault> {
-    let rows = queries::stock_of(view, typed)?;
-    match input::sku(view, typed)? {
-        Some(meant) if rows.is_empty() => queries::stock_of(view, &meant),
-        _ => Ok(rows),
-    }
-}
-
 /// Lists stock by SKU and location.
 ///
 /// With a SKU, the response contains all locations of that SKU.
 #[utoipa::path(
     get, path = "/admin/v1/stock", tag = "stock", operation_id = "list_stock",
     params(StockQuery),
-    responses((status = 200, description = "Stock levels", body = Page<StockView>))
+    responses((status = 200, description = "Stock levels", body = CountedPage<StockView>))
 )]
 async fn list(call: Call, Query(query): Query<StockQuery>) -> Result<Response, Problem> {
-    let after: Option<(Sku, LocationId)> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let limit = query.limit.unwrap_or_default().get();
-    let seen = call.read(move |view| match &query.sku {
-        // A SKU has at most one row for each location, and a shop has few locations.
-        Some(sku) => {
-            let data = rows(view, sku)?.iter().map(StockView::from).collect();
-            Ok(Page { data, next_cursor: None })
-        }
-        None => Ok(Page::of(queries::list(view, after, limit)?, |level| StockView::from(&level))),
-    });
-    seen.await?.answer()
+    list_stock(&call, query).await?.answer()
 }
 
 /// Lists the stock movements of a SKU at a location, newest first.
@@ -131,7 +112,7 @@ async fn movements(call: Call, Query(query): Query<MovementsQuery>) -> Result<Re
     };
     let seen = call.read(move |view| {
         let location = location.or(queries::locations(view)?.default_location());
-        let rows = rows(view, &query.sku)?;
+        let rows = stock_of(view, &query.sku)?;
         let row = rows.iter().find(|level| Some(level.location) == location);
         // A cursor is a position in the event feed. It is valid only for a movement of this row.
         let from = match (row, from) {

@@ -15,6 +15,7 @@ pub mod findings;
 pub mod identity_provider;
 pub mod imports;
 pub mod jobs;
+pub mod lists;
 pub mod names;
 pub mod oauth;
 pub mod orders;

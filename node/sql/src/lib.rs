@@ -5,6 +5,7 @@
 pub mod check;
 mod error;
 mod follow;
+pub mod lists;
 mod model;
 pub mod query;
 mod record;

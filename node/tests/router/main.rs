@@ -16,6 +16,7 @@ mod images;
 mod import_files;
 mod imports;
 mod limits;
+mod lists;
 mod outside;
 mod pages;
 mod passkeys;

@@ -6,14 +6,17 @@ mod view;
 use serde_json::{Value, json};
 use shop::ids::{ClientId, CustomerId};
 use shop::private::Private;
+use shop::time::Timestamp;
+use shopnode_api_types::pricing::sheet;
 use shopnode_api_types::user::{CustomerView, CustomersQuery};
-use shopnode_api_types::{Cursor, Limit, Reference};
+use shopnode_api_types::{Cursor, Limit, Reference, Sort};
 
+use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
-use crate::paging::{self, Paging};
+use crate::paging::{self, Counting, Paging};
 
 const CUSTOMERS: [&str; 3] = ["admin", "v1", "customers"];
 /// The maximum number of pages of orders in an export.
@@ -22,12 +25,12 @@ const MAX_PAGES: usize = 1_000;
 /// List, show, change, export and erase customers
 #[derive(Debug, clap::Subcommand)]
 pub enum Customer {
-    /// List customers, newest first
+    /// List, search or count customers, newest first
     List {
         #[command(flatten)]
-        filters: Filters,
+        filters: CustomerFilters,
         #[command(flatten)]
-        paging: Paging,
+        counting: Counting,
     },
     /// List the customers with a value in their metadata
     Find {
@@ -67,34 +70,52 @@ pub enum Customer {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Filters {
+pub struct CustomerFilters {
+    /// Search by name, company, email address or postal code
+    #[arg(long, short = 'q', value_name = "WORDS")]
+    search: Option<String>,
     /// Only customers with this email address
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
     /// Only customers that this API client created
     #[arg(long, value_name = "ID")]
     client: Option<ClientId>,
+    /// Only customers whose default address is in this country, e.g. DE
+    #[arg(long, value_name = "CODE")]
+    country: Option<String>,
+    /// Only customers created at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
+    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    from: Option<Timestamp>,
+    /// Only customers created before this time
+    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    until: Option<Timestamp>,
+    /// Sort by created_at. A leading minus sorts in descending order (default: -created_at)
+    #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<Sort>)]
+    sort: Option<Sort>,
 }
 
-impl Filters {
-    fn query(&self, limit: Option<Limit>, cursor: Option<Cursor>) -> CustomersQuery {
-        let email = self.email.clone().map(Private);
-        CustomersQuery { limit, cursor, email, client_id: self.client, ..CustomersQuery::default() }
+impl CustomerFilters {
+    pub fn query(self) -> CustomersQuery {
+        CustomersQuery {
+            q: self.search.map(Private),
+            email: self.email.map(Private),
+            client_id: self.client,
+            country: self.country,
+            created_from: self.from,
+            created_before: self.until,
+            sort: self.sort,
+            ..CustomersQuery::default()
+        }
     }
 }
 
 impl Customer {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List { filters, paging } => {
-                paging::list(
-                    context,
-                    &CUSTOMERS,
-                    paging,
-                    |limit, cursor| filters.query(limit, cursor),
-                    view::list,
-                )
-                .await
+            Self::List { filters, counting } => {
+                let filters = filters.query();
+                let query = |limit, cursor, count| CustomersQuery { limit, cursor, count, ..filters.clone() };
+                paging::list_or_count(context, &CUSTOMERS, counting, query, view::list).await
             }
             Self::Find { entry: (key, value), public, paging } => {
                 let query = |limit: Option<Limit>, cursor: Option<Cursor>| json!({"key": key, "value": value, "internal": !public, "limit": limit, "cursor": cursor});

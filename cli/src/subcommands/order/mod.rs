@@ -1,5 +1,6 @@
 //! `shopctl order`: lists, shows, cancels, ships and erases orders.
 
+mod filters;
 mod ship;
 mod timeline;
 mod view;
@@ -10,23 +11,19 @@ use std::fmt::Display;
 use shop::ids::OrderId;
 use shop::money::Money;
 use shop::order::Status;
-use shop::time::Timestamp;
 use shopnode_api_types::Reference;
-use shopnode_api_types::order::{
-    CancelInput, FulfilmentLineInput, OrderView, OrdersQuery, RefundFilter, TimelineStepView,
-};
+use shopnode_api_types::order::{CancelInput, FulfilmentLineInput, OrderView, OrdersQuery, TimelineStepView};
 use shopnode_api_types::payment::{AttemptView, OrderRefundInput, RefundView};
-use shopnode_api_types::pricing::sheet;
 
+pub use self::filters::OrderFilters;
 pub use self::view::address_line;
 pub use self::warnings::Confirm;
 use super::payment::{self, amount};
-use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
-use crate::paging::{self, Paging};
+use crate::paging::{self, Counting};
 use crate::table::{format_money, word_of};
 
 const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
@@ -34,25 +31,12 @@ const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
 /// List, show, cancel, refund, ship and erase orders
 #[derive(Debug, clap::Subcommand)]
 pub enum Order {
-    /// List orders, newest first
+    /// List, search or count orders, newest first
     List {
-        /// Filter by status: pending_payment, open, completed, canceled or expired
-        #[arg(long, value_parser = word::<Status>)]
-        status: Option<Status>,
-        /// Only orders that are still owed money because a refund failed
-        #[arg(long)]
-        refund_failed: bool,
-        /// Only orders with a refund that staff must send, because the payment was manual
-        #[arg(long, conflicts_with = "refund_failed")]
-        refund_to_send: bool,
-        /// Only orders placed at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
-        from: Option<Timestamp>,
-        /// Only orders placed before this time
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
-        until: Option<Timestamp>,
         #[command(flatten)]
-        paging: Paging,
+        filters: OrderFilters,
+        #[command(flatten)]
+        counting: Counting,
     },
     /// Show one order with its lines, payments and shipments
     Get {
@@ -119,13 +103,10 @@ pub enum Order {
 impl Order {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List { status, refund_failed, refund_to_send, from, until, paging } => {
-                let refund = refund_failed
-                    .then_some(RefundFilter::Failed)
-                    .or(refund_to_send.then_some(RefundFilter::ToSend));
-                let query =
-                    |limit, cursor| OrdersQuery { limit, cursor, status, refund, from, until, sort: None };
-                paging::list(context, &ORDERS, paging, query, view::list).await
+            Self::List { filters, counting } => {
+                let filters = filters.query()?;
+                let query = |limit, cursor, count| OrdersQuery { limit, cursor, count, ..filters.clone() };
+                paging::list_or_count(context, &ORDERS, counting, query, view::list).await
             }
             Self::Get { id } => {
                 let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;

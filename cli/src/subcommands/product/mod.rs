@@ -1,34 +1,30 @@
 //! `shopctl product`: imports, lists and shows products.
 
+mod filters;
 mod image;
 mod import;
 mod view;
 
-use shop::catalog::{Slug, Status};
 use shop::ids::ProductId;
 use shopnode_api_types::Reference;
 use shopnode_api_types::catalog::{ProductView, ProductsQuery};
 
-use super::words::word;
+pub use self::filters::ProductFilters;
 use crate::context::Context;
 use crate::failure::Failure;
-use crate::paging::{self, Paging};
+use crate::paging::{self, Counting};
 
 /// Import, list and show products, and upload images
 #[derive(Debug, clap::Subcommand)]
 pub enum Product {
     Import(import::Import),
     Image(image::Image),
-    /// List products, newest first
+    /// List, search or count products, newest first
     List {
-        /// Filter by status: draft, published or archived
-        #[arg(long, value_parser = word::<Status>)]
-        status: Option<Status>,
-        /// Filter by category slug
-        #[arg(long, value_name = "SLUG", value_parser = word::<Slug>)]
-        category: Option<Slug>,
         #[command(flatten)]
-        paging: Paging,
+        filters: ProductFilters,
+        #[command(flatten)]
+        counting: Counting,
     },
     /// Show one product with its variants
     Get {
@@ -42,15 +38,11 @@ impl Product {
         match self {
             Self::Import(verb) => verb.run(context).await,
             Self::Image(verb) => verb.run(context).await,
-            Self::List { status, category, paging } => {
-                let query = |limit, cursor| ProductsQuery {
-                    limit,
-                    cursor,
-                    status,
-                    category: category.clone(),
-                    ..ProductsQuery::default()
-                };
-                paging::list(context, &["admin", "v1", "products"], paging, query, view::list).await
+            Self::List { filters, counting } => {
+                let filters = filters.query();
+                let query = |limit, cursor, count| ProductsQuery { limit, cursor, count, ..filters.clone() };
+                paging::list_or_count(context, &["admin", "v1", "products"], counting, query, view::list)
+                    .await
             }
             Self::Get { id } => {
                 let answer = context.client.get(&["admin", "v1", "products", &id.to_string()], &()).await?;

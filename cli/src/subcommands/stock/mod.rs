@@ -13,7 +13,7 @@ use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
-use crate::paging::{self, Paging};
+use crate::paging::{self, Counting, Paging};
 
 const STOCK: [&str; 3] = ["admin", "v1", "stock"];
 
@@ -25,10 +25,12 @@ pub enum Stock {
         #[arg(value_parser = word::<Sku>)]
         sku: Sku,
     },
-    /// List the stock of all SKUs
+    /// List, search or count the stock of all SKUs
     List {
         #[command(flatten)]
-        paging: Paging,
+        filters: StockFilters,
+        #[command(flatten)]
+        counting: Counting,
     },
     /// Increase or decrease the quantity on hand
     Adjust {
@@ -65,6 +67,22 @@ pub enum Stock {
     },
 }
 
+#[derive(Debug, clap::Args)]
+pub struct StockFilters {
+    /// Only SKUs that contain these words
+    #[arg(long, short = 'q', value_name = "WORDS")]
+    search: Option<String>,
+    /// Only stock whose available quantity is at or below its low-stock threshold
+    #[arg(long)]
+    low: bool,
+}
+
+impl StockFilters {
+    pub fn query(self) -> StockQuery {
+        StockQuery { q: self.search, low: self.low.then_some(true), ..StockQuery::default() }
+    }
+}
+
 /// Where.
 #[derive(Debug, clap::Args)]
 pub struct Place {
@@ -77,9 +95,10 @@ impl Stock {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Get { sku } => get(context, sku).await,
-            Self::List { paging } => {
-                let query = |limit, cursor| StockQuery { limit, cursor, sku: None };
-                paging::list(context, &STOCK, paging, query, view::levels).await
+            Self::List { filters, counting } => {
+                let filters = filters.query();
+                let query = |limit, cursor, count| StockQuery { limit, cursor, count, ..filters.clone() };
+                paging::list_or_count(context, &STOCK, counting, query, view::levels).await
             }
             Self::Adjust { sku, by, reason, place } => {
                 let body = AdjustStockInput { sku, location_id: place.location, by, reason };

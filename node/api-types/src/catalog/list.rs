@@ -27,11 +27,62 @@ pub struct ProductsQuery {
     /// Created before this time.
     #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub created_before: Option<Timestamp>,
+    /// Words to search for: a title, a SKU, a barcode or an id.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub sort: Option<Sort>,
+    pub q: Option<String>,
+    /// Only products of this vendor.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vendor: Option<String>,
+    /// Whether a variant has low stock at a location. Requires the scope `stock:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub low_stock: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub sort: Option<ProductSort>,
+    /// Whether to return the number of matches as `count`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<bool>,
+}
+
+/// The sort order of products. A leading `-` means descending.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub enum ProductSort {
+    #[serde(rename = "created_at")]
+    OldestFirst,
+    #[default]
+    #[serde(rename = "-created_at")]
+    NewestFirst,
+    #[serde(rename = "updated_at")]
+    LeastRecentlyUpdated,
+    #[serde(rename = "-updated_at")]
+    MostRecentlyUpdated,
+    #[serde(rename = "title")]
+    Title,
+    #[serde(rename = "-title")]
+    TitleReversed,
+}
+
+impl ProductSort {
+    pub fn is_descending(self) -> bool {
+        matches!(self, Self::NewestFirst | Self::MostRecentlyUpdated | Self::TitleReversed)
+    }
+}
+
+impl From<Sort> for ProductSort {
+    fn from(sort: Sort) -> Self {
+        if sort == Sort::NewestFirst { Self::NewestFirst } else { Self::OldestFirst }
+    }
 }
 
 impl ProductsQuery {
+    /// Returns whether the query asks for more than the indexes of the state can answer.
+    pub fn needs_read_model(&self) -> bool {
+        let Self { limit, cursor, status, category, created_from, created_before, sort, .. } = self.clone();
+        let sort = sort.filter(|sort| matches!(sort, ProductSort::OldestFirst | ProductSort::NewestFirst));
+        *self
+            != Self { limit, cursor, status, category, created_from, created_before, sort, ..Self::default() }
+    }
+
     /// Returns the arguments of [`shop::catalog::products`]: filter, `after`, limit.
     pub fn read(&self) -> Result<(Filter, Option<ProductId>, usize), Rejection> {
         let filter = Filter {
@@ -39,7 +90,7 @@ impl ProductsQuery {
             category: self.category.clone(),
             created_from: self.created_from,
             created_before: self.created_before,
-            newest_first: self.sort.unwrap_or_default() == Sort::NewestFirst,
+            newest_first: self.sort.unwrap_or_default().is_descending(),
         };
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
         Ok((filter, after, self.limit.unwrap_or_default().get()))
@@ -69,7 +120,7 @@ impl StoreProductsQuery {
             cursor: self.cursor.clone(),
             status: Some(Status::Published),
             category: self.category.clone(),
-            sort: self.sort,
+            sort: self.sort.map(ProductSort::from),
             ..ProductsQuery::default()
         };
         query.read()

@@ -1,11 +1,14 @@
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use shop::ids::CustomerId;
-use shop::order::Status;
+use shop::input::refused;
+use shop::money::Currency;
 use shop::order::queries::Filter;
+use shop::order::{FulfilmentStatus, PaymentStatus, Status};
+use shop::private::Private;
 use shop::time::Timestamp;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{Cursor, Limit, Sort};
+use crate::{AnyOf, Cursor, Limit, Sort};
 
 /// The query of `GET /admin/v1/orders`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
@@ -33,14 +36,71 @@ pub struct OrdersQuery {
     /// Placed before this time.
     #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
+    /// Words to search for: a number, an id, a name, a company, an email address, a SKU, a postal code or a tracking number.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub sort: Option<Sort>,
+    #[param(value_type = Option<String>)]
+    #[schema(value_type = Option<String>)]
+    pub q: Option<Private<String>>,
+    /// One or more payment statuses, separated by commas: `none`, `processing`, `authorized`, `partially_paid`, `paid`,
+    /// `partially_refunded`, `refunded`, `disputed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(value_type = Option<String>)]
+    #[schema(value_type = Option<String>)]
+    pub payment_status: Option<AnyOf<PaymentStatus>>,
+    /// One or more fulfilment statuses, separated by commas: `unfulfilled`, `partial`, `fulfilled`, `delivered`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(value_type = Option<String>)]
+    #[schema(value_type = Option<String>)]
+    pub fulfilment_status: Option<AnyOf<FulfilmentStatus>>,
+    /// The lowest total, in the smallest currency unit. Requires `currency`.
+    #[serde(
+        rename = "total[gte]",
+        deserialize_with = "minor_units",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub min_total: Option<i64>,
+    /// The highest total, in the smallest currency unit. Requires `currency`.
+    #[serde(
+        rename = "total[lte]",
+        deserialize_with = "minor_units",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub max_total: Option<i64>,
+    /// Only orders in this currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub currency: Option<Currency>,
+    /// The country of the shipping address, or else of the billing address, such as `DE`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub country: Option<String>,
+    /// Only orders of this customer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub customer_id: Option<CustomerId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub sort: Option<OrderSort>,
+    /// Whether to return the number of matches as `count`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<bool>,
+}
+
+/// Refuses `50.00`, which could mean 50 or 5000.
+fn minor_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i64>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    let expected = "expected an integer in the smallest currency unit, such as 1250 for 12.50 EUR";
+    text.parse().map(Some).map_err(|_| serde::de::Error::custom(refused(&text, expected)))
 }
 
 impl OrdersQuery {
+    /// Returns whether the query asks for more than the indexes of the state can answer.
+    pub fn needs_read_model(&self) -> bool {
+        let Self { limit, cursor, status, refund, from, until, sort, .. } = self.clone();
+        let sort = sort.filter(|sort| matches!(sort, OrderSort::OldestFirst | OrderSort::NewestFirst));
+        *self != Self { limit, cursor, status, refund, from, until, sort, ..Self::default() }
+    }
+
     /// Returns the filter for [`list`](shop::order::queries::list). Newest first by default.
     pub fn filter(&self) -> Filter {
-        let newest_first = self.sort.unwrap_or_default() == Sort::NewestFirst;
+        let newest_first = self.sort.unwrap_or_default().is_descending();
         let refund_failed = self.refund == Some(RefundFilter::Failed);
         let refund_to_send = self.refund == Some(RefundFilter::ToSend);
         Filter {
@@ -51,6 +111,30 @@ impl OrdersQuery {
             until: self.until,
             newest_first,
         }
+    }
+}
+
+/// The sort order of orders. A leading `-` means descending.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub enum OrderSort {
+    #[serde(rename = "created_at")]
+    OldestFirst,
+    #[default]
+    #[serde(rename = "-created_at")]
+    NewestFirst,
+    #[serde(rename = "number")]
+    LowestNumber,
+    #[serde(rename = "-number")]
+    HighestNumber,
+    #[serde(rename = "total")]
+    LowestTotal,
+    #[serde(rename = "-total")]
+    HighestTotal,
+}
+
+impl OrderSort {
+    pub fn is_descending(self) -> bool {
+        matches!(self, Self::NewestFirst | Self::HighestNumber | Self::HighestTotal)
     }
 }
 

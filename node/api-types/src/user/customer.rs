@@ -218,11 +218,34 @@ pub struct CustomersQuery {
     /// Only customers that this client created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_id: Option<ClientId>,
+    /// Words to search for: a name, a company, an email address, a postal code or an id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(value_type = Option<String>)]
+    #[schema(value_type = Option<String>)]
+    pub q: Option<Private<String>>,
+    /// The country of the default address, such as `DE`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub country: Option<String>,
+    /// Created at this time or later.
+    #[serde(rename = "created_at[gte]", skip_serializing_if = "Option::is_none")]
+    pub created_from: Option<Timestamp>,
+    /// Created before this time.
+    #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
+    pub created_before: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sort: Option<Sort>,
+    /// Whether to return the number of matches as `count`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<bool>,
 }
 
 impl CustomersQuery {
+    /// Returns whether the query asks for more than the indexes of the state can answer.
+    pub fn needs_read_model(&self) -> bool {
+        let Self { limit, cursor, email, client_id, sort, .. } = self.clone();
+        *self != Self { limit, cursor, email, client_id, sort, ..Self::default() }
+    }
+
     /// Returns the arguments of [`shop::user::customers`]: filter, `after`, limit.
     pub fn read(&self) -> Result<(Filter, Option<CustomerId>, usize), Rejection> {
         let email = self.email.as_ref().map(|email| normalize_email(email.reveal())).transpose();

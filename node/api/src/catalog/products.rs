@@ -3,12 +3,13 @@
 use axum::response::Response;
 use http::StatusCode;
 use serde_json::Value;
-use shop::catalog::{DeleteProduct, Outcome, product, products};
+use shop::catalog::{DeleteProduct, Outcome, product};
 use shop::ids::ProductId;
 use shop::user::Scope;
-use shopnode_api_types::Page;
+use shopnode_api_types::CountedPage;
 use shopnode_api_types::catalog::{ProductInput, ProductView, ProductsQuery};
 use shopnode_app::catalog::products::{create_product, product_not_found, shown_to, update_product};
+use shopnode_app::lists::list_products;
 use shopnode_gateway::{
     Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
 };
@@ -25,19 +26,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(delete), Policy::only(Scope::CatalogWrite).conditional())
 }
 
-/// Lists all products, including drafts.
+/// Lists or searches all products, including drafts.
 #[utoipa::path(
     get, path = "/admin/v1/products", tag = "catalog", operation_id = "list_products",
     params(ProductsQuery),
-    responses((status = 200, description = "Products", body = Page<ProductView>))
+    responses((status = 200, description = "Products", body = CountedPage<ProductView>))
 )]
 async fn list(call: Call, Query(query): Query<ProductsQuery>) -> Result<Response, Problem> {
-    let (filter, after, limit) = query.read()?;
-    let show = shown_to(&call);
-    let seen = call.read(move |view| {
-        Ok(Page::of(products(view, &filter, after, limit)?, |(id, product)| show(id, &product)))
-    });
-    seen.await?.answer()
+    list_products(&call, query).await?.answer()
 }
 
 /// Creates a product with its variants.

@@ -9,7 +9,8 @@ use shop::user::Scope;
 use shopnode_api_types::order::{
     CancelInput, FulfilmentInput, OrderPatch, OrderView, OrdersQuery, TimelineStepView,
 };
-use shopnode_api_types::{Cursor, Page};
+use shopnode_api_types::{CountedPage, Page};
+use shopnode_app::lists::list_orders;
 use shopnode_app::orders::{erase_order, order_not_found, order_of, update_order};
 use shopnode_app::payments::execute_refund;
 use shopnode_base::terms::STORE;
@@ -30,21 +31,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(erase), Policy::staff(Scope::CustomersWrite))
 }
 
-/// Lists orders.
+/// Lists or searches orders.
 #[utoipa::path(
     get, path = "/admin/v1/orders", tag = "orders", operation_id = "list_orders",
     params(OrdersQuery),
-    responses((status = 200, description = "Orders", body = Page<OrderView>))
+    responses((status = 200, description = "Orders", body = CountedPage<OrderView>))
 )]
 async fn list(call: Call, Query(query): Query<OrdersQuery>) -> Result<Response, Problem> {
-    let after: Option<OrderId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (filter, limit) = (query.filter(), query.limit.unwrap_or_default().get());
-    let seen = call.read(move |view| {
-        Ok(Page::of(queries::list(view, filter, after, limit)?, |(id, order)| {
-            OrderView::for_staff(id, &order)
-        }))
-    });
-    seen.await?.answer()
+    list_orders(&call, query).await?.answer()
 }
 
 /// Returns an order.

@@ -3,11 +3,12 @@
 use axum::response::Response;
 use serde_json::Value;
 use shop::ids::CustomerId;
-use shop::user::{Scope, customer, customers};
-use shopnode_api_types::Page;
+use shop::user::{Scope, customer};
+use shopnode_api_types::CountedPage;
 use shopnode_api_types::user::{CustomerPatch, CustomerView, CustomersQuery};
 use shopnode_app::customer::export::{CustomerExport, ExportQuery, export_customer};
 use shopnode_app::customer::{customer_not_found, erase_customer};
+use shopnode_app::lists::list_customers;
 use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, expected_revision};
 use utoipa_axum::routes;
 
@@ -22,20 +23,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(erase), Policy::staff(Scope::CustomersWrite))
 }
 
-/// Lists customers.
+/// Lists or searches customers.
 #[utoipa::path(
     get, path = "/admin/v1/customers", tag = "customers", operation_id = "list_customers",
     params(CustomersQuery),
-    responses((status = 200, description = "Customers", body = Page<CustomerView>))
+    responses((status = 200, description = "Customers", body = CountedPage<CustomerView>))
 )]
 async fn list(call: Call, Query(query): Query<CustomersQuery>) -> Result<Response, Problem> {
-    let (filter, after, limit) = query.read()?;
-    let seen = call.read(move |view| {
-        Ok(Page::of(customers(view, &filter, after, limit)?, |(id, customer)| {
-            CustomerView::for_staff(id, &customer)
-        }))
-    });
-    seen.await?.answer()
+    list_customers(&call, query).await?.answer()
 }
 
 /// Returns a customer.

@@ -9,6 +9,7 @@ use shop::money::Money;
 use shop::user::Scope;
 
 use super::listings;
+use super::lists::{self, ADMIN_PRODUCT_WORDS};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
@@ -25,6 +26,7 @@ impl Projected for Products {
         &listings::CATALOG_TITLES,
         &listings::CATALOG_ATTRIBUTES,
         &listings::CATALOG_DESCRIPTIONS,
+        &ADMIN_PRODUCT_WORDS,
     ];
 
     fn owner(id: &ProductId) -> Vec<Value> {
@@ -33,6 +35,7 @@ impl Projected for Products {
 
     fn rows(&id: &ProductId, product: &Product, rows: &mut Rows) {
         add_product(rows, id, product);
+        lists::index_product(rows, product);
         for (position, variant) in product.variants.iter().enumerate() {
             add_variant(rows, id, position, variant);
             variant.prices.iter().for_each(|price| add_price(rows, id, position, variant, *price));
@@ -46,7 +49,14 @@ impl Projected for Products {
 
 table! {
     /// Products of every status.
-    PRODUCTS { name: "products", kind: CATALOG, owner: &["id"], key: &["id"] }
+    PRODUCTS {
+        name: "products",
+        kind: CATALOG,
+        owner: &["id"],
+        key: &["id"],
+        // `lists` refers to these by their position.
+        indexes: &["(status, id)", "(vendor COLLATE NOCASE, id)", "(lower(substr(title, 1, 100)), id)", "(updated_at, id)"],
+    }
     fn add_product(id: ProductId, product: &Product) {
         id TEXT = id,
         slug TEXT = &product.slug,

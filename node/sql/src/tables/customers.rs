@@ -4,11 +4,12 @@ use rusqlite::types::Value;
 use shop::ids::CustomerId;
 use shop::user::{Address, Customer, Customers, Personal, Scope};
 
+use super::lists::{self, CUSTOMER_WORDS};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
 impl Projected for Customers {
-    const TABLES: &'static [&'static Table] = &[&CUSTOMERS];
+    const TABLES: &'static [&'static Table] = &[&CUSTOMERS, &CUSTOMER_WORDS];
 
     fn owner(id: &CustomerId) -> Vec<Value> {
         vec![id.cell()]
@@ -17,12 +18,20 @@ impl Projected for Customers {
     fn rows(id: &CustomerId, customer: &Customer, rows: &mut Rows) {
         let personal = customer.personal.as_ref().map(|personal| personal.reveal());
         add_customer(rows, *id, customer, personal, personal.and_then(|personal| personal.addresses.first()));
+        lists::index_customer(rows, personal);
     }
 }
 
 table! {
     /// Customers, with their default address. An erased customer keeps a row without personal data.
-    CUSTOMERS { name: "customers", kind: Kind::Staff(Scope::CustomersRead), owner: &["id"], key: &["id"] }
+    CUSTOMERS {
+        name: "customers",
+        kind: Kind::Staff(Scope::CustomersRead),
+        owner: &["id"],
+        key: &["id"],
+        // `lists` refers to these by their position.
+        indexes: &["(email)", "(client_id, id) WHERE client_id IS NOT NULL", "(country, id) WHERE country IS NOT NULL"],
+    }
     fn add_customer(id: CustomerId, customer: &Customer, personal: Option<&Personal>, address: Option<&Address>) {
         id TEXT = id,
         /// The API client that created the customer

@@ -5,6 +5,7 @@
 mod catalog;
 mod customers;
 mod listings;
+pub(crate) mod lists;
 mod orders;
 mod payments;
 mod stock;
@@ -33,4 +34,4 @@ pub(crate) static SOURCES: &[Source] = &[
 ];
 
 /// Statements that complete a new database once its tables are filled and indexed.
-pub(crate) const EXTRA: &[&str] = &[crate::search::derived::CREATE];
+pub(crate) const EXTRA: &[&str] = &[crate::search::derived::CREATE, lists::VOCABULARIES];

@@ -6,13 +6,22 @@ use shop::order::{Fulfilment, Line, Order, Orders, Personal};
 use shop::pricing::promotion::{PromotionResult, PromotionStatus};
 use shop::user::{Address, Scope};
 
+use super::lists::{self, ORDER_MARKS, ORDER_WORDS};
 use super::payments::{self, PAYMENTS, REFUNDS};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
 impl Projected for Orders {
-    const TABLES: &'static [&'static Table] =
-        &[&ORDERS, &ORDER_LINES, &PAYMENTS, &REFUNDS, &FULFILMENTS, &PROMOTION_USES];
+    const TABLES: &'static [&'static Table] = &[
+        &ORDERS,
+        &ORDER_LINES,
+        &PAYMENTS,
+        &REFUNDS,
+        &FULFILMENTS,
+        &PROMOTION_USES,
+        &ORDER_WORDS,
+        &ORDER_MARKS,
+    ];
 
     fn owner(id: &OrderId) -> Vec<Value> {
         vec![id.cell()]
@@ -24,6 +33,7 @@ impl Projected for Orders {
         for (position, line) in order.lines.iter().enumerate() {
             add_line(rows, id, order, position, line);
         }
+        lists::index_order(rows, id, order);
         payments::add_all(rows, id, order);
         for (ordinal, fulfilment) in (1..=u8::MAX).zip(&order.fulfilments) {
             add_fulfilment(rows, FulfilmentId::of(id, ordinal), fulfilment);
@@ -55,7 +65,17 @@ table! {
         kind: Kind::Public(Scope::OrdersRead),
         owner: &["id"],
         key: &["number"],
-        indexes: &["(id)", "(created_at)", "(customer_id) WHERE customer_id IS NOT NULL"],
+        // `lists` refers to these by their position.
+        indexes: &[
+            "(id)",
+            "(created_at)",
+            "(customer_id) WHERE customer_id IS NOT NULL",
+            // What lists filter by, in a fraction of the table's pages. With `total` second, a lookup stays one seek.
+            "(number, total, currency, status, payment_status, fulfilment_status, country)",
+            "(currency, status, payment_status, fulfilment_status, number, country, total)",
+            "(country)",
+            "(total)",
+        ],
     }
     fn add_order(id: OrderId, order: &Order, personal: Option<&Personal>, address: Option<&Address>) {
         id TEXT = id,

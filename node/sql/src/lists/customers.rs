@@ -1,0 +1,68 @@
+//! The list of customers. Their ids are in the order of their creation.
+
+use rusqlite::Connection;
+use shop::ids::CustomerId;
+use shop::user::normalize_email;
+use shopnode_api_types::user::CustomersQuery;
+use shopnode_api_types::{CountedPage, Sort};
+
+use super::plan::{JOINED, List, all_of, indexed};
+use super::search::{Index, rowids, text_of};
+use super::{country, invalid, parse};
+use crate::Error;
+
+/// The indexes of `customers`, which are named by their position.
+const BY_ID: &str = "sqlite_autoindex_customers_1";
+const BY_EMAIL: &str = "customers_0";
+const BY_CLIENT: &str = "customers_1";
+const BY_COUNTRY: &str = "customers_2";
+
+const WORDS: Index = Index {
+    words: "customer_words",
+    terms: "customer_terms",
+    join: "CROSS JOIN customers NOT INDEXED ON customers.rowid = at",
+    identify: |db, word| rowids(db, "SELECT rowid FROM customers WHERE id = lower(?)", word),
+};
+
+/// Returns a page of customers.
+pub fn customers(db: &Connection, query: &CustomersQuery) -> Result<CountedPage<CustomerId>, Error> {
+    list(db, query)?.page(db, (query.limit, query.cursor.as_ref(), query.count), |keys| parse(keys.last()))
+}
+
+/// Calls `each` for all customers that match, in order.
+pub fn each_customer(
+    db: &Connection,
+    query: &CustomersQuery,
+    mut each: impl FnMut(CustomerId) -> Result<(), Error>,
+) -> Result<(), Error> {
+    list(db, query)?.each(db, |keys| each(parse(keys.last())?))
+}
+
+fn list(db: &Connection, query: &CustomersQuery) -> Result<List, Error> {
+    let is_descending = query.sort.unwrap_or_default() == Sort::NewestFirst;
+    let mut list = List { table: "customers", keys: &["id"], is_descending, ..List::default() };
+    if let Some(typed) = &query.email {
+        let email = normalize_email(typed.reveal()).map_err(|error| invalid("email", error))?;
+        let test = format!("email = {}", list.bind(email));
+        list.filter_by(BY_EMAIL, test, JOINED, false);
+    }
+    if let Some(client) = query.client_id {
+        let test = format!("client_id = {}", list.bind(client));
+        list.filter_by(BY_CLIENT, test, JOINED, true);
+    }
+    if let Some(typed) = &query.country {
+        let test = format!("country = {}", list.bind(country(typed)?));
+        list.filter_by(BY_COUNTRY, test, JOINED, true);
+    }
+    let (from, until) =
+        (query.created_from.map(CustomerId::least_at), query.created_before.map(CustomerId::least_at));
+    let period = list.compare([("id >=", from), ("id <", until)]);
+    if !period.is_empty() {
+        list.filter_by(BY_ID, all_of(&period), JOINED, true);
+    }
+    if let Some(text) = text_of(query.q.as_ref().map(|q| q.reveal()))? {
+        WORDS.search(db, &mut list, text, false)?;
+    }
+    list.sorted = indexed("customers", BY_ID, &all_of(&period));
+    Ok(list)
+}

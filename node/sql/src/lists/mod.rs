@@ -1,0 +1,41 @@
+//! The lists for staff: searching, filtering, sorting and counting. They yield keys, and the records come from the state.
+//!
+//! Each list has a function for one page, and an `each_` function for all matches, which ignores `limit`, `cursor` and `count`.
+//! All fail with `invalid_parameter` if the query makes no sense.
+
+mod customers;
+mod orders;
+mod plan;
+mod products;
+mod search;
+mod stock;
+#[cfg(test)]
+mod tests;
+pub(crate) mod tokens;
+
+use std::str::FromStr;
+
+use rusqlite::types::Value;
+use shop::{Code, input};
+
+pub use self::customers::{customers, each_customer};
+pub use self::orders::{each_order, orders};
+pub use self::products::{each_product, products};
+pub use self::stock::{each_stock, stock};
+use crate::Error;
+
+fn invalid(parameter: &str, cause: impl std::fmt::Display) -> Error {
+    Error::rejected(Code::InvalidParameter, format!("{parameter}: {cause}"))
+}
+
+/// Reads a country as people type it.
+fn country(typed: &str) -> Result<&'static str, Error> {
+    let expected = "expected an ISO 3166-1 country code, such as DE";
+    input::country(typed).ok_or_else(|| invalid("country", input::refused(typed, expected)))
+}
+
+/// Reads a stored id or SKU.
+fn parse<T: FromStr>(value: Option<&Value>) -> Result<T, Error> {
+    let parsed = if let Some(Value::Text(text)) = value { text.parse().ok() } else { None };
+    parsed.ok_or_else(|| Error::rejected(Code::Internal, "the read model has a malformed key"))
+}

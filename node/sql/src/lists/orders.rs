@@ -1,0 +1,180 @@
+//! The list of orders. An order's number is its `rowid`, and grows with `created_at`, because log time never goes back.
+
+use rusqlite::{Connection, OptionalExtension, params_from_iter};
+use serde::Serialize;
+use shop::Timestamp;
+use shop::ids::OrderId;
+use shop::order::{FulfilmentStatus, PaymentStatus, Status};
+use shopnode_api_types::order::{OrderSort, OrdersQuery};
+use shopnode_api_types::{AnyOf, CountedPage};
+
+use super::plan::{COVERED, JOINED, Keys, List, SCATTERED, Source, all_of, indexed};
+use super::search::{Index, rowids, text_of};
+use super::{country, invalid, parse};
+use crate::Error;
+use crate::schema::json;
+use crate::tables::lists::{refund_mark, tracking_mark};
+
+/// The indexes of `orders`, which are named by their position.
+const BY_CUSTOMER: &str = "orders_2";
+const BY_NUMBER: &str = "orders_3";
+const BY_STATE: &str = "orders_4";
+const BY_COUNTRY: &str = "orders_5";
+const BY_TOTAL: &str = "orders_6";
+const JOIN: &str = "CROSS JOIN orders INDEXED BY orders_3 ON number = at";
+/// Finds the currencies with one seek each.
+const CURRENCIES: &str = "WITH RECURSIVE used (code) AS (
+    SELECT min(currency) FROM orders INDEXED BY orders_4 UNION ALL
+    SELECT (SELECT min(currency) FROM orders INDEXED BY orders_4 WHERE currency > code) FROM used WHERE code IS NOT NULL
+) SELECT code FROM used";
+
+const WORDS: Index = Index { words: "order_words", terms: "order_terms", join: JOIN, identify };
+/// The start of a tracking number finds orders if at most so many share it. A carrier's numbers all start alike.
+const MAX_TRACKED: usize = 100;
+
+/// Lists the variants of an enum, and fails to compile if one is missing.
+macro_rules! every {
+    ($type:ident: $($variant:ident)*) => {{
+        let _ = |($($type::$variant)|*): $type| ();
+        [$($type::$variant),*]
+    }};
+}
+
+/// Returns a page of orders.
+pub fn orders(db: &Connection, query: &OrdersQuery) -> Result<CountedPage<OrderId>, Error> {
+    list(db, query)?.page(db, (query.limit, query.cursor.as_ref(), query.count), |keys| id(db, keys))
+}
+
+/// Calls `each` for all orders that match, in order.
+pub fn each_order(
+    db: &Connection,
+    query: &OrdersQuery,
+    mut each: impl FnMut(OrderId) -> Result<(), Error>,
+) -> Result<(), Error> {
+    list(db, query)?.each(db, |keys| each(id(db, keys)?))
+}
+
+fn id(db: &Connection, keys: &Keys) -> Result<OrderId, Error> {
+    let mut select = db.prepare_cached("SELECT id FROM orders WHERE number = ?")?;
+    parse(Some(&select.query_one(params_from_iter(keys.last()), |row| row.get(0))?))
+}
+
+fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
+    let sort = query.sort.unwrap_or_default();
+    let by_number = !matches!(sort, OrderSort::LowestTotal | OrderSort::HighestTotal);
+    let keys: &[&str] = if by_number { &["at"] } else { &["total", "at"] };
+    let mut list = List { table: "orders", keys, is_descending: sort.is_descending(), ..List::default() };
+    let joined = |rows| Some(Source { rows, join: JOIN, cost: JOINED, is_sorted: by_number });
+
+    if let Some(customer) = query.customer_id {
+        let test = format!("customer_id = {}", list.bind(customer));
+        list.filter_by(BY_CUSTOMER, test, SCATTERED, by_number);
+    }
+    if let Some(refund) = query.refund {
+        let mark = list.bind(refund_mark(refund));
+        let rows =
+            format!("(SELECT number AS at FROM order_marks INDEXED BY order_marks_0 WHERE mark = {mark})");
+        list.filter(format!("+at IN {rows}"), joined(rows));
+    }
+    if let Some(test) = state(&mut list, query) {
+        // The index is sorted for each state. With a limit, SQLite leaves a state at its first order that is too late.
+        list.filter_by(BY_STATE, test, COVERED, by_number);
+    }
+    if let Some(typed) = &query.country {
+        let test = format!("country = {}", list.bind(country(typed)?));
+        let rows = format!("(SELECT number AS at FROM orders INDEXED BY {BY_COUNTRY} WHERE {test})");
+        list.filter(test, joined(rows));
+    }
+    let totals = totals(&mut list, query)?;
+    if !totals.is_empty() {
+        list.filter_by(BY_TOTAL, all_of(&totals), SCATTERED, !by_number);
+    }
+    let first_at = |time: Option<Timestamp>| time.map(|time| first_number(db, time)).transpose();
+    let (from, until) = (first_at(query.from)?, first_at(query.until)?);
+    list.bounds = list.compare([("at >=", from), ("at <", until)]);
+    let period = all_of(&list.bounds);
+    if !list.bounds.is_empty() {
+        list.filter_by(BY_NUMBER, period.clone(), COVERED, by_number);
+    }
+    if let Some(text) = text_of(query.q.as_ref().map(|q| q.reveal()))? {
+        match text.strip_prefix('#').and_then(|digits| digits.parse::<i64>().ok()) {
+            Some(number) => {
+                let test = format!("number = {}", list.bind(number));
+                list.filter_by(BY_NUMBER, test, COVERED, true);
+            }
+            None => WORDS.search(db, &mut list, text, by_number)?,
+        }
+    }
+    list.sorted = if by_number {
+        indexed("orders", BY_NUMBER, &period)
+    } else {
+        indexed("orders", BY_TOTAL, &all_of(&totals))
+    };
+    Ok(list)
+}
+
+/// Returns the condition on the currency and the statuses, if there is any. It lists the values of all four columns, so that
+/// their index can be used for any of them.
+fn state(list: &mut List, query: &OrdersQuery) -> Option<String> {
+    let status = query.status.map(|status| AnyOf(vec![status]));
+    let (payment, fulfilment) = (query.payment_status.as_ref(), query.fulfilment_status.as_ref());
+    if query.currency.is_none() && status.is_none() && payment.is_none() && fulfilment.is_none() {
+        return None;
+    }
+    let payments = every!(PaymentStatus: None Processing Authorized PartiallyPaid Paid PartiallyRefunded Refunded Disputed);
+    Some(format!(
+        "currency IN ({}) AND status IN ({}) AND payment_status IN ({}) AND fulfilment_status IN ({})",
+        query.currency.map_or_else(|| CURRENCIES.to_owned(), |currency| list.bind(currency)),
+        names(&Status::ALL, status.as_ref()),
+        names(&payments, payment),
+        names(&every!(FulfilmentStatus: Unfulfilled Partial Fulfilled Delivered), fulfilment),
+    ))
+}
+
+/// Returns the wanted variants of an enum as SQL literals.
+fn names<T: Serialize + PartialEq>(all: &[T], wanted: Option<&AnyOf<T>>) -> String {
+    let wanted = all.iter().filter(|value| wanted.is_none_or(|wanted| wanted.0.contains(value)));
+    wanted.filter_map(json).map(|name| format!("'{name}'")).collect::<Vec<_>>().join(", ")
+}
+
+fn totals(list: &mut List, query: &OrdersQuery) -> Result<Vec<String>, Error> {
+    let conditions = list.compare([("total >=", query.min_total), ("total <=", query.max_total)]);
+    if !conditions.is_empty() && query.currency.is_none() {
+        return Err(invalid(
+            "currency",
+            "a filter by total requires the currency of its amount, such as currency=EUR",
+        ));
+    }
+    if query.min_total.zip(query.max_total).is_some_and(|(least, most)| least > most) {
+        return Err(invalid("total[gte]", "the lowest total is above the highest, so no order can match"));
+    }
+    Ok(conditions)
+}
+
+/// Returns the number of the first order that was placed at this time or later.
+fn first_number(db: &Connection, time: Timestamp) -> Result<i64, Error> {
+    let select = "SELECT number FROM orders INDEXED BY orders_1 WHERE created_at >= ? ORDER BY created_at, number LIMIT 1";
+    let number = db.prepare_cached(select)?.query_one([time.to_string()], |row| row.get(0)).optional()?;
+    Ok(number.unwrap_or(i64::MAX))
+}
+
+/// Finds orders by id, number or tracking number.
+fn identify(db: &Connection, word: &str) -> Result<Vec<i64>, Error> {
+    let mut found = rowids(db, "SELECT number FROM orders WHERE id = lower(?)", word)?;
+    let digits = word.strip_prefix('#').unwrap_or(word);
+    // A leading zero belongs to a postal code.
+    if !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        found.extend(rowids(db, "SELECT number FROM orders WHERE number = ?", digits)?);
+    }
+    if let Some(mark) = tracking_mark(word) {
+        let select = "SELECT number FROM order_marks INDEXED BY order_marks_0 WHERE mark";
+        let by_start = format!("{select} BETWEEN ?1 AND ?1 || char(0x10ffff) LIMIT {MAX_TRACKED} + 1");
+        let tracked = rowids(db, &by_start, &mark)?;
+        found.extend(if tracked.len() > MAX_TRACKED {
+            rowids(db, &format!("{select} = ?"), &mark)?
+        } else {
+            tracked
+        });
+    }
+    Ok(found)
+}

@@ -1,0 +1,113 @@
+//! What the lists for staff find orders, customers and products by.
+
+use std::collections::BTreeSet;
+
+use shop::catalog::Product;
+use shop::ids::OrderId;
+use shop::order::Order;
+use shop::payment::{has_failed_refund, is_to_send};
+use shop::user::{self, Address};
+use shopnode_api_types::order::RefundFilter;
+
+use crate::lists::tokens::{INDEX, Tokens};
+use crate::schema::{Rows, table};
+use crate::words::compact;
+
+pub(super) const VOCABULARIES: &str = "
+    CREATE VIRTUAL TABLE order_terms USING fts5vocab(order_words, instance);
+    CREATE VIRTUAL TABLE customer_terms USING fts5vocab(customer_words, instance);
+    CREATE VIRTUAL TABLE admin_product_terms USING fts5vocab(admin_product_words, instance);";
+
+table! {
+    /// What stays the same in an order's life. Changing a row with personal words is slow.
+    ORDER_WORDS { name: "order_words", kind: INDEX }
+    fn add_order_words(tokens: &Tokens) {
+        words TEXT [CustomersRead] = tokens.finish(),
+    }
+}
+
+table! {
+    /// What an order gets later, if at all: tracking numbers, and refunds that need attention.
+    ORDER_MARKS { name: "order_marks", owner: &["order_id"], key: &["order_id", "mark"], indexes: &["(mark, number)"] }
+    fn add_mark(id: OrderId, order: &Order, mark: String) {
+        order_id TEXT = id,
+        mark TEXT = mark,
+        number INTEGER = order.number,
+    }
+}
+
+table! {
+    CUSTOMER_WORDS { name: "customer_words", kind: INDEX }
+    fn add_customer_words(tokens: &Tokens) {
+        words TEXT [CustomersRead] = tokens.finish(),
+    }
+}
+
+table! {
+    /// Products of every status.
+    ADMIN_PRODUCT_WORDS { name: "admin_product_words", kind: INDEX }
+    fn add_product_words(tokens: &Tokens) {
+        words TEXT = tokens.finish(),
+    }
+}
+
+pub(crate) fn refund_mark(refund: RefundFilter) -> &'static str {
+    match refund {
+        RefundFilter::Failed => "refund failed",
+        RefundFilter::ToSend => "refund to send",
+    }
+}
+
+pub(crate) fn tracking_mark(number: &str) -> Option<String> {
+    Some(compact(number)).filter(|number| !number.is_empty()).map(|number| format!("tracking {number}"))
+}
+
+pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
+    let mut tokens = Tokens::default();
+    order.lines.iter().for_each(|line| tokens.code(line.sku.as_str()));
+    if let Some(personal) = order.personal.as_ref().map(|personal| personal.reveal()) {
+        tokens.email(&personal.email);
+        personal.details.company.iter().for_each(|company| tokens.text(company));
+        for address in personal.shipping_address.iter().chain(&personal.billing_address) {
+            add_address(&mut tokens, address);
+        }
+    }
+    add_order_words(rows, &tokens);
+
+    let tracked = order.fulfilments.iter().filter_map(|fulfilment| fulfilment.tracking.as_ref());
+    let mut marks: BTreeSet<_> = tracked.filter_map(|tracking| tracking_mark(&tracking.number)).collect();
+    if has_failed_refund(order) {
+        marks.insert(refund_mark(RefundFilter::Failed).to_owned());
+    }
+    if order.refunds.iter().any(|refund| is_to_send(order, refund)) {
+        marks.insert(refund_mark(RefundFilter::ToSend).to_owned());
+    }
+    marks.into_iter().for_each(|mark| add_mark(rows, id, order, mark));
+}
+
+/// An erased customer keeps a row without tokens.
+pub(super) fn index_customer(rows: &mut Rows, personal: Option<&user::Personal>) {
+    let mut tokens = Tokens::default();
+    if let Some(personal) = personal {
+        tokens.email(&personal.email);
+        personal.name.iter().chain(&personal.details.company).for_each(|name| tokens.text(name));
+        personal.addresses.iter().for_each(|address| add_address(&mut tokens, address));
+    }
+    add_customer_words(rows, &tokens);
+}
+
+pub(super) fn index_product(rows: &mut Rows, product: &Product) {
+    let mut tokens = Tokens::default();
+    tokens.text(&product.title);
+    for variant in &product.variants {
+        tokens.code(variant.sku.as_str());
+        variant.details.barcode.iter().for_each(|barcode| tokens.code(barcode));
+    }
+    add_product_words(rows, &tokens);
+}
+
+fn add_address(tokens: &mut Tokens, address: &Address) {
+    tokens.text(&address.name);
+    address.company.iter().for_each(|company| tokens.text(company));
+    address.postal_code.iter().for_each(|code| tokens.code(code));
+}
