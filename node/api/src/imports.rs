@@ -15,11 +15,11 @@ pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(create), policy.reads(Media::Csv, Some(MAX_FILE_BYTES as usize)))
 }
 
-/// Imports products and stock from a Shopify product or inventory export, as CSV or as an `.xlsx` workbook.
+/// Imports products and stock from an export of this shop or of Shopify, as CSV or as an `.xlsx` workbook.
 ///
 /// Poll the job for progress and for errors by row and column. Values that have no column in the file are left
 /// unchanged. Variants that are missing from a product file are removed, unless the file has no option columns. An
-/// inventory file only sets stock.
+/// inventory file only sets stock. A file with a SKU column and no handles sets the prices or the stock of those SKUs.
 #[utoipa::path(
     post, path = "/admin/v1/imports", tag = "catalog", operation_id = "import_products",
     params(ImportQuery),

@@ -22,9 +22,9 @@ use crate::subcommands::words::word;
 /// Import products or stock from a file in Shopify's export format
 ///
 /// Files saved by a spreadsheet work too: .xlsx, semicolons or tabs, any encoding, 1.234,50 for 1234.50. The
-/// import runs as a job. Fields without a column are unchanged: a file with Handle, Title, SKU and Price
-/// changes only prices, and an inventory export changes only stock. Stock is set to the quantities in the
-/// file. Exits with 1 if a row could not be imported, and lists the errors by row and column.
+/// import runs as a job. Fields without a column are unchanged: a file with only SKU and Price changes
+/// prices, and one with SKU and Stock changes stock. Stock is set to the quantities in the file; from a file of
+/// `shopctl export`, only to those that you edited. Exits with 1 if a row could not be imported, and lists the errors by row and column.
 #[derive(Debug, clap::Args)]
 pub struct Import {
     /// CSV or .xlsx file with columns such as Handle, Title, SKU, Price (`-` for stdin)

@@ -11,7 +11,7 @@ use super::description::{clean_description, is_too_tangled};
 use crate::pricing::{check_amounts, check_price_rules};
 use crate::{Checks, member, merge_patch};
 
-pub(super) fn read_product_details(mut details: ProductDetails, checks: &mut Checks) -> ProductDetails {
+pub(crate) fn read_product_details(mut details: ProductDetails, checks: &mut Checks) -> ProductDetails {
     checks.length("/details/categories", details.categories.len(), 0..=50, "categories");
     check_seo(checks, "/details", details.seo_title.as_deref(), details.seo_description.as_deref());
     check_texts(checks, "/details/image_texts", &details.image_texts);
@@ -47,7 +47,7 @@ fn check_texts(checks: &mut Checks, pointer: &str, texts: &BTreeMap<String, Stri
     }
 }
 
-pub(super) fn read_variant_details(
+pub(crate) fn read_variant_details(
     mut details: VariantDetails,
     checks: &mut Checks,
     pointer: &str,

@@ -12,6 +12,7 @@ mod view;
 
 pub use category::*;
 pub use description::*;
+pub(crate) use details::{read_product_details, read_variant_details};
 pub use image::*;
 pub use list::*;
 pub use product::*;

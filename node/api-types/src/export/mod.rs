@@ -1,7 +1,22 @@
 //! Writes the files that merchants download: CSV that a spreadsheet shows as it is meant, and that the import reads back.
 
+mod customers;
+mod orders;
+mod products;
+mod sheet;
+mod stock;
+#[cfg(test)]
+mod tests;
 mod text;
 mod writer;
 
+pub use customers::CUSTOMERS;
+pub use orders::{GIFT_CARDS, ORDER_LINES, ORDERS, PAYMENTS, PaymentsExportQuery};
+pub use products::PRODUCTS;
+pub use sheet::{Context, Sheet};
+pub use stock::STOCK;
 pub use text::{protect, unprotect};
 pub use writer::{CSV, Cell, Csv};
+
+/// The media type of an SQLite database.
+pub const SQLITE: &str = "application/vnd.sqlite3";

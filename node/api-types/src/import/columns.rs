@@ -1,6 +1,10 @@
 use csv::StringRecord;
 use shop::input;
 
+use super::amount::is_rounded;
+use super::notes::Notes;
+use crate::export::unprotect;
+
 macro_rules! columns {
     ($($column:ident: $($name:literal),+;)*) => {
         /// The columns that the import reads. It ignores all others, and names them in a warning.
@@ -31,6 +35,10 @@ columns! {
     Option2Value: "Option2 Value";
     Option3Name: "Option3 Name";
     Option3Value: "Option3 Value";
+    Option4Name: "Option4 Name";
+    Option4Value: "Option4 Value";
+    Option5Name: "Option5 Name";
+    Option5Value: "Option5 Value";
     VariantSku: "Variant SKU", "SKU";
     VariantPrice: "Variant Price", "Price";
     VariantInventoryTracker: "Variant Inventory Tracker", "Inventory tracker";
@@ -51,7 +59,40 @@ columns! {
     Available: "Available", "Available (not editable)";
     Committed: "Committed", "Committed (not editable)";
     Unavailable: "Unavailable", "Unavailable (not editable)";
+    ImageAltText: "Image Alt Text";
+    SeoTitle: "SEO Title";
+    SeoDescription: "SEO Description";
+    OwnCurrency: "Shopnode Currency";
+    OtherPrices: "Shopnode Other Prices";
+    OtherCompareAt: "Shopnode Other Compare At Prices";
+    PriceRules: "Shopnode Price Rules";
+    TaxCategory: "Shopnode Tax Category";
+    Origin: "Shopnode Origin";
+    HsCode: "Shopnode HS Code";
+    Categories: "Shopnode Categories";
+    CategoryTitles: "Shopnode Category Titles";
+    Translations: "Shopnode Translations";
+    Metadata: "Shopnode Metadata";
+    ExportedQty: "Shopnode Exported Qty";
+    Currency: "Currency";
+    ListCompareAt: "Compare at price", "Compare at", "Compare-at";
+    ListCost: "Cost";
+    ListUnits: "Stock", "Quantity", "Qty", "On_hand";
 }
+
+/// Shopify's columns that are read only from this shop's exports.
+const OWN_ONLY: [Column; 3] = [Column::ImageAltText, Column::SeoTitle, Column::SeoDescription];
+
+/// The columns that are read only from lists of SKUs.
+const LIST_ONLY: [Column; 4] = [Column::Currency, Column::ListCompareAt, Column::ListCost, Column::ListUnits];
+
+/// The columns with the amounts of a list of SKUs.
+pub(super) const AMOUNTS: [Column; 5] =
+    [Column::VariantPrice, Column::CompareAt, Column::ListCompareAt, Column::Cost, Column::ListCost];
+
+/// The columns with the units of a list of SKUs. Only the first that a file has is read.
+const UNITS: [Column; 4] =
+    [Column::OnHandNew, Column::VariantInventoryQty, Column::OnHand, Column::ListUnits];
 
 /// The columns that only an inventory export has.
 const INVENTORY: [Column; 6] = [
@@ -66,11 +107,13 @@ const INVENTORY: [Column; 6] = [
 /// The columns by which an inventory export names a variant, besides those of options.
 const NAMING: [Column; 4] = [Column::Handle, Column::Title, Column::VariantSku, Column::Barcode];
 
-/// The columns with the name and the value of each of the three options.
-pub(super) const OPTIONS: [(Column, Column); 3] = [
+/// The columns with the name and the value of each option.
+pub(super) const OPTIONS: [(Column, Column); 5] = [
     (Column::Option1Name, Column::Option1Value),
     (Column::Option2Name, Column::Option2Value),
     (Column::Option3Name, Column::Option3Value),
+    (Column::Option4Name, Column::Option4Value),
+    (Column::Option5Name, Column::Option5Value),
 ];
 
 /// The place and the name of each column in this file.
@@ -82,6 +125,10 @@ pub struct Columns {
     unused: Vec<String>,
     /// Whether the file is an inventory export. It has stock alone, and of any part of a product's variants.
     pub(super) is_inventory: bool,
+    /// Whether the file is a product export of this shop.
+    pub(super) is_own: bool,
+    /// Whether the file is a list of SKUs: it has no handles.
+    pub(super) is_list: bool,
     /// In an inventory export with a column for each location: their places and names.
     pub(super) locations: Vec<(usize, String)>,
 }
@@ -94,15 +141,40 @@ impl Columns {
         let places = Column::ALL.iter().map(place).collect();
         let mut columns = Self { count: fields.len(), places, ..Self::default() };
 
+        let has_values = columns.has_amounts() || columns.has(columns.units());
+        columns.is_list = !columns.has(Column::Handle) && columns.has(Column::VariantSku) && has_values;
+        let is_ours = |column: &Column| column.names()[0].starts_with("Shopnode") && columns.has(*column);
+        columns.is_own = !columns.is_list && Column::ALL.iter().any(is_ours);
+        let listed = [
+            Column::VariantSku,
+            columns.units(),
+            Column::Location,
+            Column::ExportedQty,
+            Column::OwnCurrency,
+            Column::Currency,
+        ];
+        for column in Column::ALL {
+            let is_read = match columns.is_list {
+                true => listed.contains(column) || AMOUNTS.contains(column),
+                false => !LIST_ONLY.contains(column) && (columns.is_own || !OWN_ONLY.contains(column)),
+            };
+            columns.places[*column as usize].take_if(|_| !is_read);
+        }
+
         let is_option = |column: &Column| OPTIONS.iter().any(|(name, value)| [name, value].contains(&column));
         let is_of_inventory =
             |column: &Column| INVENTORY.contains(column) || NAMING.contains(column) || is_option(column);
         let has_states = INVENTORY.iter().any(|column| columns.has(*column));
         // The export of available units alone names each location in a column after the country of origin.
         let origin = find("COO").filter(|_| !has_states);
-        columns.is_inventory = (has_states || origin.is_some())
+        columns.is_inventory = !columns.is_list
+            && (has_states || origin.is_some())
             && Column::ALL.iter().all(|column| is_of_inventory(column) || !columns.has(*column));
-        let ignored: &[Column] = if columns.is_inventory { &[Column::Barcode] } else { &INVENTORY };
+        let ignored: &[Column] = match (columns.is_list, columns.is_inventory) {
+            (true, _) => &[],
+            (_, true) => &[Column::Barcode],
+            _ => &INVENTORY,
+        };
         ignored.iter().for_each(|column| columns.places[*column as usize] = None);
 
         for (at, name) in fields.into_iter().enumerate().filter(|(_, name)| !name.is_empty()) {
@@ -123,6 +195,7 @@ impl Columns {
     pub(super) fn missing(&self) -> Vec<Column> {
         let has_units = [Column::OnHandNew, Column::Available].iter().any(|column| self.has(*column));
         let required: &[Column] = match self.is_inventory {
+            false if self.is_list => &[],
             false => &[Column::Handle, Column::Title],
             true if has_units || !self.locations.is_empty() => &[Column::Handle],
             true => &[Column::Handle, Column::OnHand],
@@ -132,6 +205,15 @@ impl Columns {
 
     pub(super) fn has(&self, column: Column) -> bool {
         self.place(column).is_some()
+    }
+
+    pub(super) fn has_amounts(&self) -> bool {
+        AMOUNTS.iter().any(|column| self.has(*column))
+    }
+
+    /// Returns the column with the units of a list of SKUs.
+    pub(super) fn units(&self) -> Column {
+        UNITS.into_iter().find(|column| self.has(*column)).unwrap_or(Column::ListUnits)
     }
 
     /// Returns the number of known columns.
@@ -176,16 +258,33 @@ impl<'a> Row<'a> {
 
     /// Returns a field without spaces around it, and without the apostrophe by which spreadsheets mark a text.
     pub(super) fn field(&self, at: usize) -> &'a str {
-        let text = self.record.get(at).unwrap_or_default().trim();
-        match text.strip_prefix('\'') {
-            Some(rest) if rest.starts_with(['=', '+', '-', '@']) => rest,
-            _ => text,
-        }
+        unprotect(self.record.get(at).unwrap_or_default().trim())
+    }
+
+    /// Returns a column's field with that apostrophe.
+    pub(super) fn marked(&self, column: Column) -> &'a str {
+        self.columns.place(column).and_then(|(at, _)| self.record.get(at)).unwrap_or_default().trim()
+    }
+
+    /// Returns whether a spreadsheet has rounded a long number. With an apostrophe, `1E+5` is meant as it is written.
+    pub(super) fn is_rounded(&self, column: Column) -> bool {
+        is_rounded(self.marked(column))
+    }
+
+    /// Reads a cell, and notes its error. Returns `None` if it is empty or has an error.
+    pub(super) fn read<T>(
+        &self,
+        column: Column,
+        notes: &mut Notes,
+        read: impl FnOnce(&str) -> Result<T, String>,
+    ) -> Option<T> {
+        let text = Some(self.text(column)).filter(|text| !text.is_empty())?;
+        read(text).map_err(|detail| notes.fail(self.line, self.columns.name(column), detail)).ok()
     }
 
     /// Returns the SKU as it is written. Spreadsheets write an apostrophe before a number that is meant as text.
     pub(super) fn sku(&self) -> &'a str {
-        let text = self.text(Column::VariantSku);
+        let text = self.marked(Column::VariantSku);
         text.strip_prefix('\'').unwrap_or(text)
     }
 

@@ -18,7 +18,8 @@ pub(super) const COLUMNS: [Column; 6] = [
     Column::Taxable,
 ];
 
-const EXEMPT: &str = "exempt";
+/// The tax category of a variant that is not taxable.
+pub(crate) const EXEMPT: &str = "exempt";
 
 /// Reads a cell that is not empty.
 pub(super) fn read(
@@ -52,6 +53,20 @@ pub(super) fn read(
         _ => {}
     }
     Ok(())
+}
+
+/// Returns the amounts of the file, and the shop's in each currency that `is_unsaid`. They keep the shop's order, so that a
+/// file without changes causes no change.
+pub(super) fn merge_amounts(
+    said: &[Money],
+    known: &[Money],
+    is_unsaid: impl Fn(Currency) -> bool,
+) -> Vec<Money> {
+    let mut amounts: Vec<_> =
+        known.iter().filter(|money| is_unsaid(money.currency)).chain(said).copied().collect();
+    let place = |currency| known.iter().position(|money| money.currency == currency);
+    amounts.sort_by_key(|money| place(money.currency).unwrap_or(usize::MAX));
+    amounts
 }
 
 /// Returns the shop's details with what the file says. An empty cell ends a compare-at price, and keeps weight, barcode

@@ -15,12 +15,17 @@ use super::handle::Handle;
 use super::inventory::{self, Level};
 use super::notes::Notes;
 use super::origin::RowSku;
+use super::own::{OwnProduct, OwnVariant};
 use super::places::Places;
 use super::rows::hashed;
 use super::sku::{derive_sku, read_sku, unique_sku};
+use super::stock::count;
 use super::{Counted, Found, Inventory, Origin, Part, details, truth};
 use crate::Checks;
 use crate::catalog::check_content;
+
+/// In this shop's exports: an option that is really named `Title`, although it has the value `Default Title`.
+pub(crate) const TITLE_OPTION: &str = "'Title";
 
 /// The rows of one product, as far as they were read.
 #[derive(Debug)]
@@ -41,6 +46,7 @@ pub(super) struct Group {
     options: Vec<String>,
     variants: Vec<VariantRow>,
     images: Vec<String>,
+    own: OwnProduct,
     /// In place of variants, if the file is an inventory export.
     levels: Vec<Level>,
     /// Rows with a quantity, as [`Survey::items`](super::Survey::items) counts them.
@@ -53,12 +59,17 @@ pub(super) struct Group {
 struct VariantRow {
     line: u32,
     sku: String,
+    is_sku_rounded: bool,
     values: Vec<String>,
     price: String,
     quantity: String,
     policy: String,
     is_tracked: bool,
     details: Vec<(Column, String)>,
+    /// The quantity at the time of the export.
+    exported: Option<i64>,
+    /// In place of `details`, if the file is an export of this shop.
+    own: Option<OwnVariant>,
 }
 
 /// How the file's numbers are to be read.
@@ -78,8 +89,15 @@ impl Group {
         if options == ["Title"] && row.text(Column::Option1Value) == "Default Title" {
             options.clear();
         }
+        if let Some(name) =
+            options.first_mut().filter(|_| columns.is_own && row.marked(Column::Option1Name) == TITLE_OPTION)
+        {
+            "Title".clone_into(name);
+        }
+        let mut notes = Notes::default();
         Self {
-            handle,
+            handle: if columns.is_own { handle.exact() } else { handle },
+            own: OwnProduct::read(row, &mut notes),
             columns,
             numbers,
             line: row.line,
@@ -96,7 +114,7 @@ impl Group {
             images: Vec::new(),
             levels: Vec::new(),
             quantities: 0,
-            notes: Notes::default(),
+            notes,
         }
     }
 
@@ -118,22 +136,27 @@ impl Group {
             && !self.images.iter().any(|known| known == image)
         {
             self.images.push(image.to_owned());
+            self.own.add_image_text(row, &mut self.notes);
         }
         let speaks = [Column::Option1Value, Column::VariantSku, Column::VariantPrice];
         let has_variant = row.line == self.line || speaks.iter().any(|column| !row.text(*column).is_empty());
         if has_variant && self.variants.len() <= MAX_VARIANTS {
             let value = |(_, value): &(Column, Column)| row.text(*value).to_owned();
             let tracker = Column::VariantInventoryTracker;
+            let (numbers, is_own) = (self.numbers, self.columns.is_own);
             self.variants.push(VariantRow {
                 line: row.line,
                 sku: row.sku().to_owned(),
+                is_sku_rounded: row.is_rounded(Column::VariantSku),
+                exported: row.read(Column::ExportedQty, &mut self.notes, |text| count(text, numbers.decimal)),
+                own: is_own.then(|| OwnVariant::read(row, numbers, &mut self.notes)),
                 values: OPTIONS.iter().take(self.options.len()).map(value).collect(),
                 price: code(row.text(Column::VariantPrice)),
                 quantity: code(quantity),
                 details: details::COLUMNS
                     .into_iter()
                     .map(|column| (column, code(row.text(column))))
-                    .filter(|(_, text)| !text.is_empty())
+                    .filter(|(_, text)| !is_own && !text.is_empty())
                     .collect(),
                 policy: row.text(Column::VariantInventoryPolicy).to_owned(),
                 is_tracked: !self.columns.has(tracker) || !row.text(tracker).is_empty(),
@@ -147,7 +170,7 @@ impl Group {
             let detail = "too many products have non-consecutive rows: sort the file by handle";
             self.notes.fail(self.line, self.columns.name(Column::Handle), detail);
         }
-        (self.description, self.variants, self.images, self.levels) = Default::default();
+        (self.description, self.variants, self.images, self.levels, self.own) = Default::default();
     }
 
     /// Leaves the product out, because a row after it has no handle. It may belong to it, and the import
@@ -161,7 +184,10 @@ impl Group {
     /// Returns an estimate of the memory that the product takes.
     pub(super) fn bytes(&self) -> usize {
         let images: usize = self.images.iter().map(String::len).sum();
-        self.description.len() + images + 600 * (self.variants.len() + self.levels.len()) + 500
+        let translations = self.own.details.translations.values();
+        let translated: usize =
+            translations.map(|texts| texts.description.as_ref().map_or(0, String::len) + 500).sum();
+        self.description.len() + translated + images + 600 * (self.variants.len() + self.levels.len()) + 500
     }
 
     /// Returns the product or its inventory, unless it has errors. `repeated` has the hashes of the SKUs that the file
@@ -192,12 +218,23 @@ impl Group {
             // A row that repeats another one's options too is an error, and no further variant.
             let is_taken = *own.entry(key).or_insert(&row.values) != &row.values || seen.contains(&key);
             let is_shared = is_taken || repeated.contains(&hashed(&row.sku));
-            skus.push(RowSku { sku: variant.sku.clone(), is_given: !row.sku.is_empty(), is_shared });
+            skus.push(RowSku {
+                sku: variant.sku.clone(),
+                is_given: !row.sku.is_empty(),
+                is_shared,
+                currency: row.own.as_ref().map(|own| own.currency),
+            });
             if is_taken {
                 variant.sku = unique_sku(&variant.sku, &self.handle, &variant.options);
             }
             if let Some(on_hand) = self.on_hand(row) {
-                stock.push(Counted { variant: number, sku: variant.sku.clone(), location: None, on_hand });
+                stock.push(Counted {
+                    variant: number,
+                    sku: variant.sku.clone(),
+                    location: None,
+                    on_hand,
+                    exported: row.exported,
+                });
             }
             variants.push(variant);
         }
@@ -219,7 +256,12 @@ impl Group {
             content,
             stock,
             places,
-            origin: Origin { handle: self.handle.clone(), skus, is_gift_card },
+            origin: Origin {
+                handle: self.handle.clone(),
+                skus,
+                is_gift_card,
+                category_titles: std::mem::take(&mut self.own.category_titles),
+            },
         })
     }
 
@@ -228,8 +270,9 @@ impl Group {
             return derive_sku(self.handle.slug.as_str(), &row.values);
         }
         let column = self.columns.name(Column::VariantSku);
-        let (sku, is_changed) =
-            read_sku(&row.sku).map_err(|detail| self.notes.fail(row.line, column, detail)).ok()?;
+        let (sku, is_changed) = read_sku(&row.sku, row.is_sku_rounded)
+            .map_err(|detail| self.notes.fail(row.line, column, detail))
+            .ok()?;
         if is_changed {
             let detail = format!(
                 "a SKU is limited to {MAX_SKU_LEN} printable characters: this SKU is imported as {sku}"
@@ -240,7 +283,8 @@ impl Group {
     }
 
     fn variant(&mut self, row: &VariantRow) -> Option<VariantContent> {
-        let (before, numbers) = (self.notes.error_count, self.numbers);
+        let currency = row.own.as_ref().map_or(self.numbers.currency, |own| own.currency);
+        let (before, numbers) = (self.notes.error_count, Numbers { currency, ..self.numbers });
         let sku = self.sku(row);
         let values = row.values.iter().zip(OPTIONS);
         let options = values
@@ -261,9 +305,10 @@ impl Group {
                 Err(detail) => fail(Column::VariantPrice, detail),
             }
         }
+        prices.extend(row.own.iter().flat_map(|own| &own.other_prices));
         let backorder = match row.policy.to_ascii_lowercase().as_str() {
             // Stock that is not counted cannot run out.
-            _ if !row.is_tracked => Backorder::Allow,
+            _ if !row.is_tracked && row.own.is_none() => Backorder::Allow,
             "" | "deny" => Backorder::Refuse,
             "continue" => Backorder::Allow,
             text => match truth(text) {
@@ -276,7 +321,8 @@ impl Group {
             },
         };
         let sku = sku.filter(|_| self.notes.error_count == before)?;
-        let mut details = VariantDetails { tracks_stock: row.is_tracked, ..VariantDetails::default() };
+        let own = row.own.as_ref().map(|own| own.details.clone()).unwrap_or_default();
+        let mut details = VariantDetails { tracks_stock: row.is_tracked, ..own };
         for (column, text) in &row.details {
             if let Err(reason) = details::read(&mut details, *column, text, numbers) {
                 self.notes.warn(
@@ -357,7 +403,11 @@ impl Group {
         let kind = text(Column::Type, &self.kind, 100);
         let options =
             self.options.iter().zip(OPTIONS).map(|(name, (column, _))| text(column, name, 100)).collect();
-        let category = Slug::derive(&kind);
+        let titled = self.own.category_titles.iter().find(|(slug, _)| slug.as_str() == kind);
+        let (category, kind) = match titled {
+            Some((slug, title)) => (Some(slug.clone()), title.clone()),
+            None => (Slug::derive(&kind), kind),
+        };
         Content {
             title,
             slug: self.handle.slug.clone(),
@@ -370,7 +420,7 @@ impl Group {
             options,
             variants,
             images: Cell::at(notes, columns, line, Column::ImageSrc).list(self.images.clone(), MAX_IMAGES),
-            details: Default::default(),
+            details: std::mem::take(&mut self.own.details),
         }
     }
 

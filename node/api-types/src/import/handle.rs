@@ -58,6 +58,14 @@ impl Handle {
         self
     }
 
+    /// Returns the handle as a slug of this shop, even if it is one that no title leads to, like `a--b`.
+    pub(super) fn exact(self) -> Self {
+        match self.text.parse::<Slug>() {
+            Ok(slug) => Self { plain: Some(slug.clone()), slug, ..self },
+            Err(_) => self,
+        }
+    }
+
     /// Returns whether a new product's slug ends with a hash.
     pub(super) fn has_hash(&self) -> bool {
         self.plain.as_ref() != Some(&self.slug)

@@ -41,7 +41,11 @@ pub(super) struct Level {
 /// Adds the counts of a row.
 pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, levels: &mut Vec<Level>, notes: &mut Notes) {
     let columns = row.columns;
-    let sku = match Some(row.sku()).filter(|sku| !sku.is_empty()).map(read_sku).transpose() {
+    let sku = match Some(row.sku())
+        .filter(|sku| !sku.is_empty())
+        .map(|sku| read_sku(sku, row.is_rounded(Column::VariantSku)))
+        .transpose()
+    {
         Ok(sku) => sku.map(|(sku, _)| sku),
         Err(detail) => return notes.fail(row.line, columns.name(Column::VariantSku), detail),
     };
@@ -136,6 +140,7 @@ impl Inventory {
             sku: product.variants[variant].sku.clone(),
             location,
             on_hand,
+            exported: None,
         };
         let stock = sums.into_iter().map(counted).collect();
         let places = Places { line: self.line, variants: lines, columns: Arc::clone(&self.columns) };

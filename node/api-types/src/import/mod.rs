@@ -9,6 +9,8 @@
 //! description, vendor, type, tags, status. Each row with an option value, a SKU or a price has a variant.
 //! Other rows have only a further image. A product with an error is left out whole, and the others are
 //! imported. Data without a column in the file stays as it is.
+//!
+//! Two more kinds of files are read: this shop's own product export (`own.rs`), and lists of SKUs (`list.rs`).
 
 pub(crate) mod amount;
 mod columns;
@@ -17,25 +19,31 @@ mod fit;
 mod group;
 mod handle;
 mod inventory;
+mod list;
 mod notes;
 mod origin;
+mod own;
 mod places;
 mod products;
 mod rows;
 mod sku;
+mod stock;
 mod survey;
 #[cfg(test)]
 mod tests;
 mod unsaid;
 
 pub use amount::Decimal;
+pub(crate) use details::EXEMPT;
+pub(crate) use group::TITLE_OPTION;
 pub use inventory::Inventory;
+pub use list::{Edits, Listed};
 pub use notes::Notes;
 pub use origin::Origin;
-pub use places::Places;
+pub use places::{Place, Places};
 pub use products::{Part, Products};
-use shop::catalog::{Content, Sku};
-use shop::ids::LocationId;
+use shop::catalog::Content;
+pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
 
 /// The largest file: 256 MiB.
@@ -50,17 +58,6 @@ pub struct Found {
     pub stock: Vec<Counted>,
     pub places: Places,
     pub origin: Origin,
-}
-
-/// The counted units of a variant.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Counted {
-    /// The variant's position in its product.
-    pub variant: usize,
-    pub sku: Sku,
-    /// `None`: the default location.
-    pub location: Option<LocationId>,
-    pub on_hand: i64,
 }
 
 /// Reads truth values as Shopify writes them, and as spreadsheets in other languages save them.

@@ -1,8 +1,9 @@
 //! Matches a product of the file with the shop's, so that slugs and SKUs stay where earlier imports put them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use shop::catalog::{self, Content, Sku, Slug, VariantContent};
+use shop::catalog::{self, Content, CreateCategory, Sku, Slug, VariantContent};
+use shop::money::Currency;
 use storage::{Fault, Read};
 
 use super::columns::Column;
@@ -17,6 +18,7 @@ pub struct Origin {
     /// One for each variant.
     pub(super) skus: Vec<RowSku>,
     pub(super) is_gift_card: bool,
+    pub(super) category_titles: BTreeMap<Slug, String>,
 }
 
 /// A row's SKU before it is made unique.
@@ -27,9 +29,26 @@ pub(super) struct RowSku {
     pub is_given: bool,
     /// Whether another row of the file has it too.
     pub is_shared: bool,
+    /// The currency of the row's amounts, if the file can name one.
+    pub currency: Option<Currency>,
 }
 
 impl Found {
+    /// Returns the commands for the further categories that the shop lacks. Saving a product creates only its main one.
+    pub fn missing_categories(&self, read: &impl Read) -> Result<Vec<CreateCategory>, Fault> {
+        let mut missing = Vec::new();
+        for slug in
+            self.content.details.categories.iter().filter(|slug| self.content.category.as_ref() != Some(slug))
+        {
+            if catalog::category(read, slug)?.is_none() {
+                let title =
+                    self.origin.category_titles.get(slug).cloned().unwrap_or_else(|| slug.to_string());
+                missing.push(CreateCategory { slug: slug.clone(), title });
+            }
+        }
+        Ok(missing)
+    }
+
     /// Returns the shop's product, and gives this one its slug and SKUs. `claimed` is kept from one product of the file
     /// to the next.
     pub fn identify(

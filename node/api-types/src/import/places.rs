@@ -6,6 +6,9 @@ use shop::rejection::Rejection;
 
 use super::columns::{Column, Columns};
 
+/// The row and the column of a cell.
+pub type Place = (u32, &'static str);
+
 /// The lines of a product's rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Places {

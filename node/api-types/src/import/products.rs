@@ -10,7 +10,7 @@ use super::columns::Column;
 use super::group::{Group, Numbers};
 use super::notes::Notes;
 use super::rows::{Next, Rows};
-use super::{Found, Inventory, Survey};
+use super::{Found, Inventory, Listed, Survey, list};
 
 /// The memory limit for products that wait for later rows.
 const MAX_PARKED_BYTES: usize = 64 << 20;
@@ -22,6 +22,8 @@ pub struct Part {
     pub product: Option<Found>,
     /// In place of the product, if the file is an inventory export.
     pub inventory: Option<Inventory>,
+    /// In place of the product, if the file is a list of SKUs.
+    pub listed: Option<Listed>,
     pub notes: Notes,
     /// The number of [`Survey::items`] in this part.
     pub items: u32,
@@ -95,6 +97,9 @@ impl<R: Read> Products<R> {
                     if let Some(part) = before.and_then(|(key, group)| self.end_run(key, group)) {
                         return Ok(Some(part));
                     }
+                }
+                Next::Listed(row) => {
+                    return Ok(Some(list::read(&row, self.numbers, &self.survey.repeated_skus)));
                 }
                 Next::Nameless { line } => {
                     if let Some((_, group)) = &mut self.current {

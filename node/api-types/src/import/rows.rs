@@ -28,6 +28,8 @@ pub(super) enum Next<'a> {
         handle: &'a Handle,
         begins: bool,
     },
+    /// A row of a list of SKUs.
+    Listed(Row<'a>),
     /// A row without a handle. It may belong to the product before it.
     Nameless {
         line: u32,
@@ -61,6 +63,9 @@ impl<R: Read> Rows<R> {
             return Err(unreadable(line, format!("the file has more than {MAX_ROWS} rows: split it")));
         }
         let row = Row::of(&self.columns, &self.rows.record, line);
+        if self.columns.is_list {
+            return Ok(Next::Listed(row));
+        }
         let written = row.text(Column::Handle);
         let mut begins = false;
         if self.written != written {

@@ -4,7 +4,7 @@
 use sha2::{Digest, Sha256};
 use shop::catalog::{MAX_SKU_LEN, ParseSkuError, Sku, VariantContent};
 
-use super::amount::{ROUNDED, is_rounded};
+use super::amount::ROUNDED;
 use super::handle::Handle;
 
 /// The length that a long name keeps before the hash that makes it unique.
@@ -24,8 +24,8 @@ pub(super) fn derive_sku(handle: &str, options: &[String]) -> Option<Sku> {
 }
 
 /// Reads a cell that is not empty. Returns the SKU, and whether it had to be changed to fit.
-pub(super) fn read_sku(cell: &str) -> Result<(Sku, bool), String> {
-    if is_rounded(cell) {
+pub(super) fn read_sku(cell: &str, is_rounded: bool) -> Result<(Sku, bool), String> {
+    if is_rounded {
         return Err(ROUNDED.to_owned());
     }
     cell.parse().map(|sku| (sku, false)).or_else(|error: ParseSkuError| {

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use shop::job::JobError;
 
 use super::amount::Decimal;
-use super::columns::{Column, Columns};
+use super::columns::{AMOUNTS, Column, Columns};
 use super::handle::Clashes;
+use super::list;
 use super::rows::{Next, Rows, hashed};
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable};
 
@@ -37,7 +38,7 @@ pub struct Survey {
     pub(super) clashes: Clashes,
     /// The hashes of the SKUs that several rows have.
     pub(super) repeated_skus: BTreeSet<u64>,
-    /// The number of products and of rows with stock.
+    /// The number of products and of rows with stock, or the number of rows in a list of SKUs.
     pub items: u32,
     /// The reasons why the file is no export, or cannot be read to its end. With any, nothing of it is imported.
     pub errors: Vec<JobError>,
@@ -68,7 +69,7 @@ impl Survey {
             self.errors.push(JobError {
                 row: if self.columns.known() == 0 { 1 } else { rows.line() },
                 column: self.columns.name(column).to_owned(),
-                detail: "this required column is missing: check that the file is a product export".to_owned(),
+                detail: "this required column is missing: check that the file is a product export, or a list with the columns SKU and Price or Stock".to_owned(),
             });
         }
         if !self.errors.is_empty() {
@@ -86,6 +87,14 @@ impl Survey {
                         if let Some(sign) = Decimal::of(text) {
                             signs[sign as usize] = true;
                         }
+                    }
+                }
+                Next::Listed(row) => {
+                    skus.push(list::key(&row));
+                    self.items += 1;
+                    let numbers = AMOUNTS.into_iter().chain([self.columns.units()]);
+                    for sign in numbers.filter_map(|column| Decimal::of(row.text(column))) {
+                        signs[sign as usize] = true;
                     }
                 }
                 Next::Nameless { .. } => {}
@@ -119,6 +128,11 @@ impl Survey {
         for handles in runs.chunk_by(|one, other| one.0 == other.0).filter(|handles| handles.len() > 1) {
             self.clashes.insert(handles[0].0, handles.iter().any(|(plain, key)| plain == key));
         }
+    }
+
+    /// Returns whether the file is a list of SKUs.
+    pub fn is_list(&self) -> bool {
+        self.columns.is_list
     }
 
     /// Returns the names of the columns that the import does not read.

@@ -4,17 +4,22 @@
 use shop::catalog::{Backorder, Content, VariantContent};
 use shop::money::Currency;
 
-use super::Found;
 use super::columns::{Column, Columns};
+use super::details::merge_amounts;
 use super::survey::Survey;
+use super::{Found, own};
 
 impl Survey {
-    /// Copies into the found product what the file does not say. The file has prices in `currency` only, so
-    /// prices in other currencies stay.
+    /// Copies into the found product what the file does not say. Its prices are in `currency`, unless it names
+    /// another one. Prices in the remaining currencies stay.
     pub fn keep_unsaid(&self, found: &mut Found, product: &Content, currency: Currency) {
         let (columns, content) = (&*self.columns, &mut found.content);
         let lacks = |column| !columns.has(column);
-        content.details.clone_from(&product.details);
+        if columns.is_own {
+            own::merge_product(columns, content, product);
+        } else {
+            content.details.clone_from(&product.details);
+        }
         if lacks(Column::Body) {
             content.description.clone_from(&product.description);
         }
@@ -37,7 +42,8 @@ impl Survey {
         if lacks_options {
             content.options.clone_from(&product.options);
         }
-        for variant in &mut content.variants {
+        for (variant, row) in content.variants.iter_mut().zip(&found.origin.skus) {
+            let currency = row.currency.unwrap_or(currency);
             let Some(known) = known(columns, variant, product) else { continue };
             if lacks(Column::VariantSku) {
                 variant.sku = known.sku.clone();
@@ -51,14 +57,14 @@ impl Survey {
                 variant.backorder = known.backorder;
             }
             let details = known.details.after_backorder(known.backorder, variant.backorder);
-            variant.details = super::details::merge(columns, &details, &variant.details, currency);
-            let is_unsaid = |currency_of| lacks(Column::VariantPrice) || currency_of != currency;
-            let unsaid = known.prices.iter().filter(|price| is_unsaid(price.currency));
-            let mut prices: Vec<_> = unsaid.copied().chain(variant.prices.iter().copied()).collect();
-            // Prices keep the product's order, so that a file without changes causes no change.
-            let place = |currency| known.prices.iter().position(|price| price.currency == currency);
-            prices.sort_by_key(|price| place(price.currency).unwrap_or(usize::MAX));
-            variant.prices = prices;
+            if columns.is_own {
+                own::merge_variant(columns, variant, known, &details, currency);
+            } else {
+                variant.details = super::details::merge(columns, &details, &variant.details, currency);
+            }
+            variant.prices = merge_amounts(&variant.prices, &known.prices, |of| {
+                lacks(if of == currency { Column::VariantPrice } else { Column::OtherPrices })
+            });
         }
         for counted in &mut found.stock {
             if let Some(variant) = content.variants.get(counted.variant) {

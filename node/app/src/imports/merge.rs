@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 
 use shop::Rejection;
-use shop::catalog::{self, Backorder, Content, Slug, Status};
-use shop::inventory::queries as inventory;
+use shop::catalog::{self, Backorder, Content, CreateCategory, Slug, Status};
+use shop::inventory::SetStock;
 use shop::money::Currency;
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::check_content;
-use shopnode_api_types::import::{Counted, Found, Inventory, Notes, Places, Survey};
+use shopnode_api_types::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
 use storage::{Fault, View};
 
 /// A batch after it was merged with the shop's state.
@@ -23,6 +23,8 @@ pub struct Merged {
     pub uncounted: Vec<(u32, &'static str)>,
     /// Variants that the shop has and the file has not. The import removes them.
     pub gone: u32,
+    /// Categories that the products need and the shop lacks.
+    pub categories: Vec<CreateCategory>,
 }
 
 pub fn products(
@@ -63,6 +65,11 @@ pub fn products(
             merged.notes.warn(row, column, detail);
         }
         merged.uncounted.extend(uncounted(&found, known.as_ref()).map(|at| found.places.of_units(at)));
+        for category in found.missing_categories(view)? {
+            if merged.categories.iter().all(|other| other.slug != category.slug) {
+                merged.categories.push(category);
+            }
+        }
         merged.products.push(found);
     }
     Ok(merged)
@@ -73,6 +80,7 @@ fn uncounted<'a>(found: &'a Found, known: Option<&'a Content>) -> impl Iterator<
     let settled: BTreeSet<_> = old.chain(found.stock.iter().map(|counted| &counted.sku)).collect();
     let variants = found.content.variants.iter().enumerate();
     variants
+        .filter(|(_, variant)| variant.details.tracks_stock)
         .filter(move |(_, variant)| variant.backorder == Backorder::Refuse && !settled.contains(&variant.sku))
         .map(|(at, _)| at)
 }
@@ -99,20 +107,25 @@ pub fn inventories(
     Ok(matched)
 }
 
-/// Returns the stock that the import has to set. It leaves out stock that already matches, and with `keep` all stock
-/// that was ever counted.
-pub fn stock<T>(view: &View<'_>, keep: bool, counted: Vec<(T, Counted)>) -> Result<Vec<(T, Counted)>, Fault> {
-    let place = inventory::locations(view)?.default_location();
-    let mut wrong = Vec::with_capacity(counted.len());
-    for (of, counted) in counted {
-        let levels = inventory::stock_of(view, &counted.sku)?;
-        let here = levels.iter().find(|level| Some(level.location) == counted.location.or(place));
-        let is_right = here.is_some_and(|level| {
-            level.row.last_movement != 0 && (keep || level.row.levels.on_hand == counted.on_hand)
-        });
-        if !is_right {
-            wrong.push((of, counted));
+/// The counts of a batch after they were compared with the shop's stock.
+#[derive(Default)]
+pub struct Compared {
+    pub commands: Vec<(Place, SetStock)>,
+    /// The number of counts that are older than the shop's.
+    pub outdated: u32,
+    pub notes: Notes,
+}
+
+/// Returns the stock that the import has to set. With `keep`, it leaves out all stock that was ever counted.
+pub fn stock(view: &View<'_>, keep: bool, counted: Vec<(Place, Counted)>) -> Result<Compared, Fault> {
+    let mut compared = Compared::default();
+    for (place, counted) in counted {
+        match counted.change(view, keep)? {
+            StockChange::None => {}
+            StockChange::Outdated => compared.outdated += 1,
+            StockChange::Conflict(detail) => compared.notes.fail(place.0, place.1, detail),
+            StockChange::Set(command) => compared.commands.push((place, command)),
         }
     }
-    Ok(wrong)
+    Ok(compared)
 }

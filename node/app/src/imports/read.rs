@@ -5,19 +5,22 @@ use std::io;
 use std::sync::Arc;
 
 use shop::money::Currency;
-use shopnode_api_types::import::{Found, Inventory, Notes, Products, Survey};
+use shopnode_api_types::import::{Found, Inventory, Listed, Notes, Products, Survey};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
 /// The size from which a batch takes no further product: products, variants, and items in all.
 const MAX_PRODUCTS: usize = 50;
 const MAX_VARIANTS: usize = 400;
 const MAX_ITEMS: u32 = 1_000;
+/// The rows of a list of SKUs in one batch. Each may need a product from the state.
+const MAX_LISTED: usize = 100;
 
 /// Consecutive products of a file, with their errors and warnings.
 #[derive(Debug, Default)]
 pub struct Batch {
     pub products: Vec<Found>,
     pub inventories: Vec<Inventory>,
+    pub listed: Vec<Listed>,
     pub notes: Notes,
     /// Products that have an error.
     pub refused: u32,
@@ -48,6 +51,7 @@ fn read(
     while let Some(part) = products.next_part()? {
         // Lines that belong to no product stay with the batch before: progress cannot report a batch without items.
         let is_full = batch.products.len() >= MAX_PRODUCTS
+            || batch.listed.len() >= MAX_LISTED
             || batch.variants >= MAX_VARIANTS
             || batch.items >= MAX_ITEMS;
         if part.items > 0 && is_full && sender.blocking_send(Ok(std::mem::take(&mut batch))).is_err() {
@@ -65,7 +69,10 @@ fn read(
                 batch.variants += inventory.size();
                 batch.inventories.push(inventory);
             }
-            (None, None) => batch.refused += u32::from(part.items > 0),
+            (None, None) => {
+                batch.refused += u32::from(part.items > 0 && part.listed.is_none());
+                batch.listed.extend(part.listed);
+            }
         }
     }
     let _ = sender.blocking_send(Ok(batch));

@@ -13,13 +13,13 @@ use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::{Code, Rejection};
-use shopnode_api_types::import::{Counted, Found, Inventory, Notes, Places, Survey};
+use shopnode_api_types::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
 use shopnode_base::terms::Consistency;
 use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
 use storage::{BlobHash, View};
 
-use super::merge::{self, Matched, Merged};
+use super::merge::{self, Compared, Matched, Merged};
 use super::read::{Batch, batches};
 use super::summary::Summary;
 use crate::catalog::images::image_not_found;
@@ -104,7 +104,9 @@ impl Run {
             self.summary.refused += batch.refused;
             if before.done > 0 && done <= before.done {
                 self.summary.note(&batch.notes);
-                self.summary.count(batch.products.iter().flat_map(|found| &found.stock));
+                self.summary.count(
+                    batch.products.iter().flat_map(|found| &found.stock).map(|counted| counted.on_hand),
+                );
                 self.progress = before;
                 continue;
             }
@@ -141,10 +143,17 @@ impl Run {
         if !batch.inventories.is_empty() {
             return self.inventories(batch.inventories, about).await;
         }
+        if !batch.listed.is_empty() {
+            return self.list(batch.listed, survey, about).await;
+        }
         let (mut products, mut stock) = (Vec::with_capacity(batch.products.len()), Vec::new());
         for Found { content, stock: counted, places, .. } in self.merge(batch.products, survey, about).await?
         {
-            stock.extend(counted.into_iter().map(|counted| (content.slug.clone(), counted)));
+            stock.extend(
+                counted
+                    .into_iter()
+                    .map(|counted| (content.slug.clone(), (places.of_units(counted.variant), counted))),
+            );
             self.places.insert(content.slug.clone(), places);
             products.push(content);
         }
@@ -158,6 +167,7 @@ impl Run {
         }
         stock.retain(|(slug, _)| !self.refused.contains(slug));
         self.summary.refused += self.refused.len() as u32;
+        let stock = stock.into_iter().map(|(_, counted)| counted).collect();
         self.count(stock, about).await.map(drop)
     }
 
@@ -172,27 +182,59 @@ impl Run {
         self.summary.add_unknown_locations(unknown_locations);
         let (found, mut stock) = (products.len() as u32, Vec::new());
         self.summary.refused += listed as u32 - found;
-        for (slug, counted, places) in products {
-            stock.extend(counted.into_iter().map(|counted| (slug.clone(), counted)));
-            self.places.insert(slug, places);
+        let mut owners = BTreeMap::new();
+        for (slug, counts, places) in products {
+            for counted in counts {
+                let place = places.of_units(counted.variant);
+                owners.insert(place.0, slug.clone());
+                stock.push((place, counted));
+            }
         }
-        let changed = self.count(stock, about).await?;
+        let rows = self.count(stock, about).await?;
+        let changed = rows.iter().filter_map(|row| owners.get(row)).collect::<BTreeSet<_>>().len() as u32;
         self.progress.updated += changed;
         self.progress.unchanged += found - changed;
         Ok(())
     }
 
-    /// Sets the stock that differs from the shop's. Returns the number of products with such stock.
-    async fn count(&mut self, stock: Vec<(Slug, Counted)>, about: &About) -> Result<u32, Problem> {
+    /// Imports a batch of a list of SKUs. Its progress counts rows, because a product may have rows in several batches.
+    async fn list(&mut self, rows: Vec<Listed>, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
+        let (survey, listed) = (Arc::clone(survey), rows.len() as u32);
+        let look = move |view: &View<'_>| Ok(survey.edits(view, &rows)?);
+        let Edits { products, repriced, stock, accepted, notes } = self.job.app.read_local(look).await?.value;
+        self.note(notes);
+        self.summary.refused += listed - accepted;
+        let (before, mut contents) = (self.progress, Vec::new());
+        for (content, places) in products {
+            self.places.insert(content.slug.clone(), places);
+            contents.push(content);
+        }
+        if !self.dry_run {
+            for chunk in UpsertProducts::chunks(contents) {
+                self.products(chunk).await?;
+            }
+        }
+        let mut changed = self.count(stock, about).await?;
+        changed.extend(repriced.iter().filter(|(_, slug)| !self.refused.contains(slug)).map(|(row, _)| *row));
+        let (changed, failed) = (changed.len() as u32, self.progress.failed - before.failed);
+        self.progress.updated = before.updated + changed;
+        self.progress.unchanged = before.unchanged + accepted.saturating_sub(changed + failed);
+        Ok(())
+    }
+
+    /// Sets the stock that differs from the shop's. Returns the rows with such stock.
+    async fn count(&mut self, stock: Vec<(Place, Counted)>, about: &About) -> Result<BTreeSet<u32>, Problem> {
         let keep = about.keep_stock;
         let look = move |view: &View<'_>| Ok(merge::stock(view, keep, stock)?);
-        let stock = self.job.app.read_local(look).await?.value;
-        self.summary.count(stock.iter().map(|(_, counted)| counted));
-        let products = stock.chunk_by(|one, other| one.0 == other.0).count() as u32;
+        let Compared { commands, outdated, notes } = self.job.app.read_local(look).await?.value;
+        self.note(notes);
+        self.summary.outdated += outdated;
+        self.summary.count(commands.iter().map(|(_, command)| command.on_hand));
+        let rows = commands.iter().map(|((row, _), _)| *row).collect();
         if !self.dry_run {
-            self.stock(stock).await?;
+            self.stock(commands).await?;
         }
-        Ok(products)
+        Ok(rows)
     }
 
     fn note(&mut self, notes: Notes) {
@@ -213,19 +255,25 @@ impl Run {
         let mut products = products;
         if self.job.app.health.active_version() < shop::extended::EXTENDED_SINCE {
             // Until the upgrade is finalized, a file is imported as the previous release imported it.
-            products
-                .iter_mut()
-                .flat_map(|found| &mut found.content.variants)
-                .for_each(|variant| variant.details = Default::default());
+            for found in &mut products {
+                found.content.details = Default::default();
+                found.content.variants.iter_mut().for_each(|variant| variant.details = Default::default());
+            }
         }
         let mut claimed = std::mem::take(&mut self.claimed);
         let look = move |view: &View<'_>| {
             Ok((merge::products(view, &survey, currency, products, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
-        let Merged { products, refused, mut notes, uncounted, gone } = merged;
+        let Merged { products, refused, mut notes, uncounted, gone, categories } = merged;
         self.claimed = claimed;
         self.summary.gone += gone;
+        if !self.dry_run {
+            for category in categories {
+                // If the category is still missing after this, its products are rejected with that reason.
+                let _ = self.job.submit(category).await?;
+            }
+        }
         for (found, rejection) in refused {
             self.places.insert(found.content.slug.clone(), found.places);
             self.refuse(found.content.slug, &rejection);
@@ -341,24 +389,17 @@ impl Run {
         Ok(())
     }
 
-    async fn stock(&mut self, counted: Vec<(Slug, Counted)>) -> Result<(), Problem> {
+    async fn stock(&mut self, commands: Vec<(Place, SetStock)>) -> Result<(), Problem> {
+        let (places, commands): (Vec<Place>, Vec<SetStock>) = commands.into_iter().unzip();
         let this = &*self;
-        let results: Vec<_> = futures::stream::iter(counted)
-            .map(|(slug, counted)| async move {
-                let result = this.job.submit(set(&counted)).await;
-                (slug, counted, result)
-            })
-            .buffer_unordered(AT_ONCE)
+        let results: Vec<_> = futures::stream::iter(commands)
+            .map(|command| async move { (command.sku.clone(), this.job.submit(command).await) })
+            .buffered(AT_ONCE)
             .collect()
             .await;
-        for (slug, counted, result) in results {
+        for (place, (sku, result)) in places.into_iter().zip(results) {
             if let Err(rejection) = result? {
-                let places = self.places.get(&slug).cloned().unwrap_or_default();
-                self.unreported.push(error(
-                    &counted.sku,
-                    places.of_units(counted.variant),
-                    &rejection.detail,
-                ));
+                self.unreported.push(error(&sku, place, &rejection.detail));
                 self.progress.failed += 1;
             }
         }
@@ -387,15 +428,6 @@ impl Run {
 fn unreadable(error: io::Error) -> Problem {
     tracing::error!(%error, "failed to read an import file");
     Problem::new(Code::StorageFault, "the file cannot be read")
-}
-
-fn set(counted: &Counted) -> SetStock {
-    SetStock {
-        sku: counted.sku.clone(),
-        location: counted.location,
-        on_hand: counted.on_hand,
-        if_on_hand: None,
-    }
 }
 
 /// Returns the variants whose SKU belongs to another product, with the shop's error text.

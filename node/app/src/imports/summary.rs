@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use shopnode_api_types::import::{Counted, Notes, Survey};
+use shopnode_api_types::import::{Notes, Survey};
 
 /// The number of warnings that are reported, so that there is room for errors.
 const MAX_WARNINGS: usize = 30;
@@ -20,6 +20,8 @@ pub struct Summary {
     pub gone: u32,
     /// New variants that are sold out, because the file has no quantity for them.
     pub uncounted: usize,
+    /// Counts that are older than the shop's, and that nobody has edited.
+    pub outdated: u32,
     /// The file's locations that the shop lacks.
     unknown_locations: BTreeSet<String>,
     /// Variants whose stock differs from the file, and their units in all.
@@ -42,10 +44,10 @@ impl Summary {
     }
 
     /// Counts the stock of accepted products.
-    pub fn count<'a>(&mut self, stock: impl Iterator<Item = &'a Counted>) {
-        for counted in stock {
+    pub fn count(&mut self, stock: impl Iterator<Item = i64>) {
+        for on_hand in stock {
             self.counted += 1;
-            self.units = self.units.saturating_add(counted.on_hand);
+            self.units = self.units.saturating_add(on_hand);
         }
     }
 
@@ -55,7 +57,9 @@ impl Summary {
         let some =
             |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
         if self.refused > 0 {
-            words.push(format!("{} skipped", some(self.refused.into(), "product is", "products are")));
+            let (one, many) =
+                if survey.is_list() { ("row is", "rows are") } else { ("product is", "products are") };
+            words.push(format!("{} skipped", some(self.refused.into(), one, many)));
         }
         if self.gone > 0 {
             let done = match (dry_run, self.gone) {
@@ -69,6 +73,10 @@ impl Summary {
             let done = if dry_run { "would be set" } else { "was set" };
             let variants = some(self.counted.into(), "variant", "variants");
             words.push(format!("the stock of {variants} {done}, {} units in total", self.units));
+        }
+        if self.outdated > 0 {
+            let variants = some(self.outdated.into(), "variant", "variants");
+            words.push(format!("the stock of {variants} has changed since the export and is kept"));
         }
         if self.uncounted > 0 {
             words.push(format!(

@@ -1,0 +1,143 @@
+//! Products in Shopify's format (Help Center, "Using CSV files to import and export products"). Columns that begin with
+//! `Shopnode` hold what that format cannot say. `import/own.rs` reads them.
+
+use std::collections::BTreeMap;
+
+use shop::catalog::{self, Backorder, Product, Slug, Status, Variant};
+use shop::ids::ProductId;
+use shop::inventory::{Stock, StockRow, queries};
+use shop::money::{Currency, Money};
+use storage::{Fault, Read, View};
+
+use super::sheet::{Rows, columns, json, plain, text, truth};
+use super::stock::on_hand;
+use super::{Cell, Context, Sheet};
+use crate::import::{EXEMPT, TITLE_OPTION};
+
+pub const PRODUCTS: Sheet<ProductId> = Sheet { name: "products", header: PRODUCT, rows };
+
+/// What one row shows. The first row has the product's own data, and each row has the next variant and the next image.
+struct Shown<'a> {
+    product: &'a Product,
+    at: usize,
+    /// The `Type` of the product.
+    kind: Option<&'a str>,
+    category_titles: &'a BTreeMap<&'a Slug, String>,
+    /// The variant's stock at the default location, if it is tracked.
+    stock: Option<StockRow>,
+}
+
+fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Fault> {
+    let Some(product) = catalog::product(view, *id)? else { return Ok(Vec::new()) };
+    let mut titles: BTreeMap<&Slug, String> = BTreeMap::new();
+    for slug in product.categories() {
+        titles.extend(catalog::category(view, slug)?.map(|category| (slug, category.title)));
+    }
+    // The import derives a slug from the type. If the title leads to another slug, the type is the slug itself.
+    let kind = product.category.as_ref().map(|slug| match titles.get(slug) {
+        Some(title) if Slug::derive(title).as_ref() == Some(slug) => titles.remove(slug).unwrap_or_default(),
+        _ => slug.to_string(),
+    });
+    let location = queries::locations(view)?.default_location();
+    let mut rows = Vec::new();
+    for at in 0..product.variants.len().max(product.images.len()) {
+        let stock = match (product.variants.get(at).filter(|variant| variant.details.tracks_stock), location)
+        {
+            (Some(variant), Some(location)) => {
+                Some(view.get::<Stock>(&(variant.sku.clone(), location))?.unwrap_or_default())
+            }
+            _ => None,
+        };
+        let shown = Shown { product: &product, at, kind: kind.as_deref(), category_titles: &titles, stock };
+        rows.push(row(&shown, context.currency));
+    }
+    Ok(rows)
+}
+
+// There is no column `Published`: it would overrule an edit of `Status`.
+columns! {
+    PRODUCT, fn row(shown: &Shown<'_>, currency: Currency) {
+        let (product, variant, image) = (shown.product, shown.product.variants.get(shown.at), shown.product.images.get(shown.at));
+        let first = |cell: &dyn Fn() -> Cell| if shown.at == 0 { cell() } else { Cell::default() };
+        let each = |cell: &dyn Fn(&Variant) -> Cell| variant.map(cell).unwrap_or_default();
+        let name = |option: usize| first(&|| text(product.options.get(option)));
+        let value = |option: usize| text(variant.and_then(|variant| variant.options.get(option)));
+    }
+    "Handle" => Cell::text(product.slug.as_str()),
+    "Title" => first(&|| Cell::text(&product.title)),
+    "Body (HTML)" => first(&|| Cell::text(&product.description)),
+    "Vendor" => first(&|| text(product.vendor.as_ref())),
+    "Type" => first(&|| text(shown.kind)),
+    "Tags" => first(&|| Cell::text(product.tags.join(", "))),
+    "Option1 Name" => first(&|| first_option(product)),
+    "Option1 Value" => each(&|variant| Cell::text(variant.options.first().map_or("Default Title", String::as_str))),
+    "Option2 Name" => name(1),
+    "Option2 Value" => value(1),
+    "Option3 Name" => name(2),
+    "Option3 Value" => value(2),
+    "Variant SKU" => each(&|variant| Cell::text(variant.sku.as_str())),
+    "Variant Grams" => each(&|variant| plain(variant.details.weight_grams)),
+    "Variant Inventory Tracker" => each(&|variant| plain(variant.details.tracks_stock.then_some("shopify"))),
+    "Variant Inventory Qty" [StockRead] => shown.stock.as_ref().map(on_hand).unwrap_or_default(),
+    "Variant Inventory Policy" =>
+        each(&|variant| Cell::plain(if variant.backorder == Backorder::Allow { "continue" } else { "deny" })),
+    "Variant Fulfillment Service" => each(&|_| Cell::plain("manual")),
+    "Variant Price" => each(&|variant| amount_in(&variant.prices, currency)),
+    "Variant Compare At Price" => each(&|variant| amount_in(&variant.details.compare_at, currency)),
+    "Variant Requires Shipping" => each(&|variant| truth(variant.details.needs_shipping)),
+    "Variant Taxable" => each(&|variant| truth(tax_category(variant) != Some(EXEMPT))),
+    "Variant Barcode" => each(&|variant| text(variant.details.barcode.as_ref())),
+    "Image Src" => text(image),
+    "Image Alt Text" => text(image.and_then(|url| product.details.image_texts.get(url))),
+    "SEO Title" => first(&|| text(product.details.seo_title.as_ref())),
+    "SEO Description" => first(&|| text(product.details.seo_description.as_ref())),
+    "Cost per item" [CatalogWrite] => each(&|variant| match variant.details.cost {
+        Some(cost) if cost.currency == currency => Cell::amount(cost.amount, currency),
+        cost => plain(cost),
+    }),
+    "Status" => first(&|| Cell::plain(if product.status == Status::Published { "active" } else { product.status.as_str() })),
+    "Option4 Name" => name(3),
+    "Option4 Value" => value(3),
+    "Option5 Name" => name(4),
+    "Option5 Value" => value(4),
+    "Shopnode Currency" => each(&|_| Cell::plain(currency)),
+    "Shopnode Other Prices" => each(&|variant| others(&variant.prices, currency)),
+    "Shopnode Other Compare At Prices" => each(&|variant| others(&variant.details.compare_at, currency)),
+    "Shopnode Price Rules" [CatalogWrite] => each(&|variant| json(&variant.details.price_rules)),
+    "Shopnode Tax Category" => each(&|variant| text(tax_category(variant).filter(|category| *category != EXEMPT))),
+    "Shopnode Origin" => each(&|variant| text(variant.details.origin.as_ref())),
+    "Shopnode HS Code" => each(&|variant| text(variant.details.hs_code.as_ref())),
+    "Shopnode Categories" =>
+        first(&|| Cell::text(product.details.categories.iter().map(Slug::as_str).collect::<Vec<_>>().join(", "))),
+    "Shopnode Category Titles" => first(&|| json(shown.category_titles)),
+    "Shopnode Translations" => first(&|| json(&product.details.translations)),
+    "Shopnode Metadata" => first(&|| json(&product.details.metadata)),
+    "Shopnode Exported Qty" [StockRead] => plain(shown.stock.as_ref().map(|stock| stock.levels.on_hand)),
+}
+
+/// In Shopify's format, the option `Title` with the value `Default Title` stands for no options.
+fn first_option(product: &Product) -> Cell {
+    let is_default =
+        |variant: &Variant| variant.options.first().is_some_and(|value| value.trim() == "Default Title");
+    match product.options.first() {
+        None => Cell::plain("Title"),
+        Some(name) if name.trim() == "Title" && product.variants.iter().any(is_default) => {
+            Cell::plain(TITLE_OPTION)
+        }
+        Some(name) => Cell::text(name),
+    }
+}
+
+fn tax_category(variant: &Variant) -> Option<&str> {
+    variant.details.tax_category.as_ref().map(Slug::as_str)
+}
+
+fn amount_in(amounts: &[Money], currency: Currency) -> Cell {
+    let found = amounts.iter().find(|money| money.currency == currency);
+    found.map(|money| Cell::amount(money.amount, currency)).unwrap_or_default()
+}
+
+fn others(amounts: &[Money], currency: Currency) -> Cell {
+    let others = amounts.iter().filter(|money| money.currency != currency);
+    Cell::plain(others.map(Money::to_string).collect::<Vec<_>>().join(" | "))
+}

@@ -1,0 +1,181 @@
+//! Reads a list of SKUs with prices or stock, such as a supplier's file or this shop's stock export. Each row stands alone.
+//! It changes what it names, and never adds or removes a variant.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use shop::catalog::{self, Content, Sku, Slug, VariantContent};
+use shop::input::{self, code};
+use shop::inventory::{LocationBook, queries};
+use shop::money::{Currency, Money};
+use storage::{Fault, Read};
+
+use super::amount::{ROUNDED, minor_units};
+use super::columns::{Column, Columns, Row};
+use super::details::merge_amounts;
+use super::group::Numbers;
+use super::own::{cost, parse};
+use super::rows::hashed;
+use super::stock::count;
+use super::{Counted, Notes, Part, Place, Places, Survey};
+
+/// One row. `None` stands for an empty cell.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Listed {
+    line: u32,
+    sku: Sku,
+    currency: Currency,
+    price: Option<Money>,
+    compare_at: Option<Money>,
+    cost: Option<Money>,
+    on_hand: Option<i64>,
+    exported: Option<i64>,
+    location: Option<String>,
+}
+
+/// What some rows change in the shop.
+#[derive(Debug, Default)]
+pub struct Edits {
+    /// The products that get other prices.
+    pub products: Vec<(Content, Places)>,
+    /// The lines that change a price, each with its product.
+    pub repriced: Vec<(u32, Slug)>,
+    pub stock: Vec<(Place, Counted)>,
+    /// The number of rows without an error.
+    pub accepted: u32,
+    pub notes: Notes,
+}
+
+/// Returns the hash of what a row is about. Two rows with the same hash contradict or repeat each other.
+pub(super) fn key(row: &Row<'_>) -> u64 {
+    // A price holds at every location, and stock in every currency.
+    let location = if row.columns.has_amounts() { "" } else { row.text(Column::Location) };
+    let currency =
+        if row.columns.has(row.columns.units()) { "" } else { row.text(currency_column(row.columns)) };
+    hashed(&format!("{}\n{}", row.sku(), [location, currency].join("\n").to_lowercase()))
+}
+
+fn currency_column(columns: &Columns) -> Column {
+    if columns.has(Column::OwnCurrency) { Column::OwnCurrency } else { Column::Currency }
+}
+
+/// Reads a row. `repeated` has the [keys](key) that the file has more than once.
+pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) -> Part {
+    let (columns, mut notes) = (row.columns, Notes::default());
+    let sku = match row.sku() {
+        _ if row.is_too_long() => {
+            Err("the row has more fields than the header: check for an unquoted comma".into())
+        }
+        "" => Err("each row needs a SKU".into()),
+        _ if row.is_rounded(Column::VariantSku) => Err(ROUNDED.into()),
+        sku if repeated.contains(&key(row)) => {
+            Err(input::refused(sku, "several rows have this SKU, so none of them is imported: keep one"))
+        }
+        sku => parse::<Sku>(sku),
+    };
+    let sku =
+        sku.map_err(|detail: String| notes.fail(row.line, columns.name(Column::VariantSku), detail)).ok();
+    let currency = row.read(currency_column(columns), &mut notes, parse).unwrap_or(numbers.currency);
+    let numbers = Numbers { currency, ..numbers };
+    let amount = |text: &str| {
+        minor_units(&code(text), currency, numbers.decimal).map(|amount| Money::new(amount, currency))
+    };
+    let cost_column = if columns.has(Column::Cost) { Column::Cost } else { Column::ListCost };
+    let listed = sku.map(|sku| Listed {
+        line: row.line,
+        sku,
+        currency,
+        price: row.read(Column::VariantPrice, &mut notes, amount),
+        compare_at: row.read(compare_at_column(columns), &mut notes, amount),
+        cost: row.read(cost_column, &mut notes, |text| cost(text, numbers)),
+        on_hand: row.read(columns.units(), &mut notes, |text| count(text, numbers.decimal)),
+        exported: row.read(Column::ExportedQty, &mut notes, |text| count(text, numbers.decimal)),
+        location: row.read(Column::Location, &mut notes, parse),
+    });
+    Part { listed: listed.filter(|_| notes.error_count == 0), notes, items: 1, ..Part::default() }
+}
+
+fn compare_at_column(columns: &Columns) -> Column {
+    if columns.has(Column::CompareAt) { Column::CompareAt } else { Column::ListCompareAt }
+}
+
+impl Listed {
+    /// As in a product file, an empty cell ends a compare-at price. It keeps a price and a cost.
+    fn reprice(&self, variant: &mut VariantContent, columns: &Columns) {
+        let details = &mut variant.details;
+        let (price, compare_at) = (self.price.as_slice(), self.compare_at.as_slice());
+        let lacks_compare_at = !columns.has(compare_at_column(columns));
+        variant.prices = merge_amounts(price, &variant.prices, |of| of != self.currency || price.is_empty());
+        details.compare_at =
+            merge_amounts(compare_at, &details.compare_at, |of| of != self.currency || lacks_compare_at);
+        details.cost = self.cost.or(details.cost);
+    }
+
+    fn counted(&self, on_hand: i64, book: &LocationBook) -> Result<Counted, String> {
+        let find = |name: &String| {
+            let exact = book
+                .locations
+                .iter()
+                .find(|known| known.name.trim() == name || known.id.to_string() == *name);
+            let alike =
+                || book.locations.iter().find(|known| known.name.to_lowercase() == name.to_lowercase());
+            let unknown = || input::refused(name, "the shop has no such location: create it first");
+            exact.or_else(alike).map(|known| known.id).ok_or_else(unknown)
+        };
+        let location = self.location.as_ref().map(find).transpose()?;
+        Ok(Counted { variant: 0, sku: self.sku.clone(), location, on_hand, exported: self.exported })
+    }
+}
+
+impl Survey {
+    /// Compares rows of a list with the shop.
+    pub fn edits(&self, read: &impl Read, rows: &[Listed]) -> Result<Edits, Fault> {
+        let (columns, book) = (&self.columns, queries::locations(read)?);
+        let (mut edits, mut products) = (Edits::default(), BTreeMap::new());
+        for row in rows {
+            let record = catalog::sku(read, &row.sku)?;
+            // The stock of a variant that was removed can still be counted.
+            if record.is_none() && (columns.has_amounts() || queries::stock_of(read, &row.sku)?.is_empty()) {
+                let advice = input::sku(read, &row.sku)?
+                    .map_or("import its product first".to_owned(), |meant| format!("did you mean {meant}?"));
+                let detail = format!("the shop has no SKU {}: {advice}", row.sku);
+                edits.notes.fail(row.line, columns.name(Column::VariantSku), detail);
+                continue;
+            }
+            match row.on_hand.map(|on_hand| row.counted(on_hand, &book)) {
+                Some(Ok(counted)) => edits.stock.push(((row.line, columns.name(columns.units())), counted)),
+                Some(Err(detail)) => {
+                    edits.notes.fail(row.line, columns.name(Column::Location), detail);
+                    continue;
+                }
+                None => {}
+            }
+            edits.accepted += 1;
+            let Some(record) = record.filter(|_| columns.has_amounts()) else { continue };
+            let content = match products.entry(record.product) {
+                Entry::Occupied(entry) => entry.into_mut(),
+                Entry::Vacant(entry) => match catalog::product(read, record.product)? {
+                    Some(product) => entry.insert(product.content()),
+                    None => continue,
+                },
+            };
+            let Some(variant) = content.variants.iter_mut().find(|variant| variant.sku == row.sku) else {
+                continue;
+            };
+            let before = variant.clone();
+            row.reprice(variant, columns);
+            if *variant != before {
+                edits.repriced.push((row.line, content.slug.clone()));
+            }
+        }
+        for content in products.into_values() {
+            if let Some(&(line, _)) = edits.repriced.iter().find(|(_, slug)| *slug == content.slug) {
+                edits
+                    .products
+                    .push((content, Places { line, variants: Vec::new(), columns: Arc::clone(columns) }));
+            }
+        }
+        Ok(edits)
+    }
+}
