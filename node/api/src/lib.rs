@@ -11,6 +11,7 @@ mod carts;
 mod catalog;
 mod cluster;
 mod errors;
+mod exports;
 mod grafana;
 mod imports;
 mod join_tokens;
@@ -45,6 +46,7 @@ fn all(app: &App) -> Routes {
     let routes = oauth::routes(routes);
     let routes = catalog::routes(routes);
     let routes = imports::routes(routes);
+    let routes = exports::routes(routes);
     let routes = users::routes(routes);
     let routes = staff::routes(routes);
     let routes = stock::routes(routes);

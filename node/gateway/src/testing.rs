@@ -468,7 +468,10 @@ impl<S: Site> Harness<S> {
     /// Sends a request unchanged.
     pub async fn send(&self, request: Request<Body>) -> TestResponse {
         let (status, headers, bytes) = self.send_for_bytes(request).await;
-        TestResponse { status, headers, text: String::from_utf8(bytes.to_vec()).unwrap() }
+        let is_binary =
+            headers.get("content-type").is_some_and(|media| media == shopnode_api_types::export::SQLITE);
+        let text = if is_binary { String::new() } else { String::from_utf8(bytes.to_vec()).unwrap() };
+        TestResponse { status, headers, text }
     }
 
     /// As [`Harness::send`], for an answer that is no text.

@@ -4,6 +4,7 @@
 
 pub mod check;
 mod error;
+pub mod export;
 mod follow;
 pub mod lists;
 mod model;

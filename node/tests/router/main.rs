@@ -10,6 +10,7 @@ mod commerce;
 mod credentials;
 mod document;
 mod errors;
+mod exports;
 mod guard;
 mod idempotency;
 mod images;

@@ -68,6 +68,8 @@ pub struct Policy {
     pub is_same_for_all: bool,
     /// Whether the route only reads, although its method is `POST`.
     pub changes_nothing: bool,
+    /// Whether the response is a file of any size, which no other node can send in this node's place.
+    pub is_download: bool,
 }
 
 impl Policy {
@@ -85,6 +87,7 @@ impl Policy {
             recent: false,
             is_same_for_all: false,
             changes_nothing: false,
+            is_download: false,
         }
     }
 
@@ -138,6 +141,11 @@ impl Policy {
     /// For a read whose question is too long for a URL.
     pub const fn changes_nothing(mut self) -> Self {
         self.changes_nothing = true;
+        self
+    }
+
+    pub const fn download(mut self) -> Self {
+        self.is_download = true;
         self
     }
 

@@ -44,6 +44,8 @@ use crate::upstream::UpstreamProxy;
 const MAX_CONCURRENT_READS: usize = 32;
 /// The most image uploads at once. Each image is held in memory as a whole.
 const MAX_CONCURRENT_UPLOADS: usize = 8;
+/// The most CSV exports at once. Each has a thread, and the keys of its records in memory.
+const MAX_CONCURRENT_EXPORTS: usize = 4;
 /// The peak number of requests that ask a payment provider at once.
 const PROVIDERS_ASKED_AT_ONCE: usize = 8;
 /// The most requests with unknown credentials that wait at once until this node has caught up with the cluster.
@@ -133,6 +135,9 @@ pub struct Shared {
     pub reads: Arc<Semaphore>,
     /// Limits the images that are uploaded at once.
     pub uploads: Semaphore,
+    pub csv_exports: Arc<Semaphore>,
+    /// Has one place, because each copy of the read model takes disk space.
+    pub sqlite_exports: Arc<Semaphore>,
     /// Limits the requests with unknown credentials that wait at once.
     pub unknown_callers: Semaphore,
     /// Limits the requests that ask a payment provider at once.
@@ -169,6 +174,8 @@ impl App {
             origins: Origins::default(),
             reads: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
             uploads: Semaphore::new(MAX_CONCURRENT_UPLOADS),
+            csv_exports: Arc::new(Semaphore::new(MAX_CONCURRENT_EXPORTS)),
+            sqlite_exports: Arc::new(Semaphore::new(1)),
             unknown_callers: Semaphore::new(UNKNOWN_CALLERS_AT_ONCE),
             providers_asked: Semaphore::new(PROVIDERS_ASKED_AT_ONCE),
             counted: tokio::sync::Mutex::default(),

@@ -66,7 +66,8 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
     };
     let turn = if slot.is_some() { app.load.wait_for_turn(importance).await } else { None };
     let timeout = Duration::from_millis(app.http.request_timeout_ms);
-    let mut timeout = if request.uri().path() == IMPORTS { timeout.max(UPLOAD_TIME) } else { timeout };
+    let is_file = request.uri().path() == IMPORTS || request.uri().path().starts_with(EXPORTS);
+    let mut timeout = if is_file { timeout.max(UPLOAD_TIME) } else { timeout };
     let start =
         request.extensions().get::<Arrival>().map_or_else(std::time::Instant::now, |arrival| arrival.at);
     request.extensions_mut().insert(Deadline(start + timeout));
@@ -121,6 +122,8 @@ fn under_way(app: &App) -> usize {
 
 /// The route that accepts such files.
 pub const IMPORTS: &str = "/admin/v1/imports";
+/// The routes that may take as long to prepare a file. Sending it has no deadline.
+const EXPORTS: &str = "/admin/v1/exports/";
 
 fn is_probe(uri: &Uri) -> bool {
     matches!(uri.path(), "/livez" | "/readyz" | "/metrics")

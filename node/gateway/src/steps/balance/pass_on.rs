@@ -113,6 +113,7 @@ impl Balance {
 /// count as a failure of another node.
 fn can_pass_on(call: &Call, request: &Request) -> bool {
     call.method == Method::GET
+        && !call.policy.is_download
         && request.extensions().get::<PassedOn>().is_none()
         && request.body().is_end_stream()
         && call.min_index.is_none_or(|wanted| wanted <= call.app.core.applied())
