@@ -1,6 +1,7 @@
 //! The HTTP client. Reads are retried when a response is lost. Changes carry an idempotency key and are
 //! retried with the same one. Their result is success, rejected or *unknown*, never a guess.
 
+mod download;
 mod lines;
 mod wire;
 

@@ -159,7 +159,7 @@ pub async fn send(
 }
 
 /// Reads the whole body, up to the size limit.
-async fn read(response: &mut reqwest::Response) -> Result<Vec<u8>, String> {
+pub async fn read(response: &mut reqwest::Response) -> Result<Vec<u8>, String> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| cause(&error))? {
         if body.len() + chunk.len() > MAX_ANSWER_BYTES {

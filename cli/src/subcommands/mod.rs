@@ -11,6 +11,7 @@ mod clock;
 mod customer;
 mod doctor;
 mod explain;
+mod export;
 mod gift_card;
 mod group;
 mod guard;
@@ -108,6 +109,8 @@ pub enum Noun {
     Audit(audit::Audit),
     Sql(sql::Sql),
     #[command(subcommand)]
+    Export(export::Export),
+    #[command(subcommand)]
     Backup(backup::Backup),
     #[command(subcommand)]
     Job(job::Job),
@@ -166,6 +169,7 @@ impl Noun {
             Self::Upgrade(verb) => verb.run(context).await,
             Self::Audit(verb) => verb.run(context).await,
             Self::Sql(verb) => verb.run(context).await,
+            Self::Export(verb) => verb.run(context).await,
             Self::Backup(verb) => verb.run(context).await,
             Self::Guard(verb) => verb.run(context).await,
             Self::Job(verb) => verb.run(context).await,

@@ -1,0 +1,79 @@
+//! Reads a response of any size, without keeping it in memory.
+
+use std::time::Duration;
+
+use reqwest::Response;
+use reqwest::header::{ACCEPT, AUTHORIZATION};
+use serde::Serialize;
+use tokio::time::timeout;
+
+use super::{Client, wire};
+use crate::failure::Failure;
+use crate::problem::Refusal;
+
+/// A node has this long to prepare an export.
+const PREPARATION: Duration = Duration::from_secs(600);
+
+impl Client {
+    /// Passes each part of a file to `write`. The deadline limits the wait for the next part, not the whole download.
+    pub async fn download(
+        &self,
+        path: &[&str],
+        query: &impl Serialize,
+        mut write: impl FnMut(&[u8]) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let broken = |reason: &str| Failure::Unreachable(format!("the download is incomplete: {reason}"));
+        let mut response = self.begin_download(path, &wire::pairs(query)?).await?;
+        while let Some(chunk) = timeout(self.deadline, response.chunk())
+            .await
+            .map_err(|_| broken("timed out"))?
+            .map_err(|error| broken(&wire::cause(&error)))?
+        {
+            write(&chunk)?;
+        }
+        Ok(())
+    }
+
+    /// Asks one server after the other, because a node that is busy or rebuilding does not pass an export on.
+    async fn begin_download(&self, path: &[&str], query: &[(String, String)]) -> Result<Response, Failure> {
+        let (mut reasons, mut refused) = (Vec::new(), None);
+        for server in &self.servers {
+            let mut request = self.http.get(wire::join(server, path)?).header(ACCEPT, "*/*");
+            if !query.is_empty() {
+                request = request.query(query);
+            }
+            if let Some(login) = &self.login {
+                request =
+                    request.header(AUTHORIZATION, login.authorization(&self.http, &self.servers).await?);
+            }
+            let reason = match timeout(PREPARATION + self.deadline, request.send()).await {
+                Ok(Ok(response)) if response.status().is_success() => return Ok(response),
+                Ok(Ok(response)) => {
+                    let is_final = !response.status().is_server_error();
+                    refused = Some(self.refusal(response).await);
+                    if is_final {
+                        break;
+                    }
+                    continue;
+                }
+                Ok(Err(error)) => wire::cause(&error),
+                Err(_) => "timed out".to_owned(),
+            };
+            reasons.push(format!("{} did not respond: {reason}", wire::origin(server)));
+        }
+        Err(refused.map_or_else(|| Failure::Unreachable(reasons.join("; ")), Failure::Refused))
+    }
+
+    async fn refusal(&self, mut response: Response) -> Box<Refusal> {
+        let id =
+            response.headers().get("shopnode-request-id").and_then(|id| id.to_str().ok()).map(str::to_owned);
+        let body = timeout(self.deadline, wire::read(&mut response))
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .unwrap_or_default();
+        let (request, body) =
+            (format!("GET {}", response.url().path()), String::from_utf8_lossy(&body).into_owned());
+        Box::new(Refusal::read(request, response.status().as_u16(), body, id, None))
+    }
+}
