@@ -34,6 +34,7 @@ pub mod pricing;
 mod problem;
 pub mod read_model;
 mod reference;
+pub mod report;
 pub mod settings;
 pub mod sms;
 pub mod spreadsheet;

@@ -43,7 +43,7 @@ pub enum Kind {
 pub struct Column {
     pub name: &'static str,
     pub doc: &'static str,
-    /// `INTEGER`, `REAL` or `TEXT`.
+    /// `INTEGER`, `REAL` or `TEXT`; in internal tables also `BLOB`.
     pub sql_type: &'static str,
     /// The scope that a caller needs in addition to the table's.
     pub scope: Option<Scope>,

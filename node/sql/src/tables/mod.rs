@@ -8,6 +8,7 @@ mod listings;
 pub(crate) mod lists;
 mod orders;
 mod payments;
+mod sales;
 mod stock;
 
 use shop::broker::Events;
@@ -17,6 +18,7 @@ use shop::order::Orders;
 use shop::payment::gift_card::GiftCards;
 use shop::user::Customers;
 
+pub(crate) use self::sales::tax_group;
 use crate::record::Source;
 
 /// Raise it when a record gets other rows although the tables stay the same. Nodes then rebuild.

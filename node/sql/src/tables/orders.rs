@@ -8,6 +8,7 @@ use shop::user::{Address, Scope};
 
 use super::lists::{self, ORDER_MARKS, ORDER_WORDS};
 use super::payments::{self, PAYMENTS, REFUNDS};
+use super::sales::{self, LEDGER, ORDER_TAXES};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
@@ -19,6 +20,8 @@ impl Projected for Orders {
         &REFUNDS,
         &FULFILMENTS,
         &PROMOTION_USES,
+        &ORDER_TAXES,
+        &LEDGER,
         &ORDER_WORDS,
         &ORDER_MARKS,
     ];
@@ -35,6 +38,7 @@ impl Projected for Orders {
         }
         lists::index_order(rows, id, order);
         payments::add_all(rows, id, order);
+        sales::add_all(rows, id, order);
         for (ordinal, fulfilment) in (1..=u8::MAX).zip(&order.fulfilments) {
             add_fulfilment(rows, FulfilmentId::of(id, ordinal), fulfilment);
         }

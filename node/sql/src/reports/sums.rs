@@ -1,0 +1,110 @@
+//! Reads the ledger's entries of a period, and sums them by key. `GROUP BY` would sort every row first.
+
+use std::collections::{BTreeMap, HashMap};
+
+use rusqlite::{Connection, Row, ffi, params};
+use shop::ids::OrderId;
+use shop::{Currency, Timestamp};
+use shopnode_api_types::report::{Period, SalesFigures};
+
+use super::too_large;
+use crate::{Error, packed};
+
+/// An entry of the ledger.
+pub(super) struct Entry<'a> {
+    pub at: Timestamp,
+    pub is_sale: bool,
+    /// Empty if the order has none.
+    pub country: &'a [u8],
+    pub figures: SalesFigures,
+    /// The packed items of the column that was asked for.
+    pub items: &'a [u8],
+    row: &'a Row<'a>,
+}
+
+impl Entry<'_> {
+    pub fn order_id(&self) -> rusqlite::Result<String> {
+        self.row.get("order_id")
+    }
+}
+
+/// The sums of one currency.
+pub(super) struct Sums<const N: usize> {
+    pub total: [i64; N],
+    pub by_key: HashMap<Box<[u8]>, [i64; N]>,
+}
+
+impl<const N: usize> Sums<N> {
+    /// Returns whether the key is new.
+    pub fn add(&mut self, key: &[u8], values: [i64; N]) -> Result<bool, Error> {
+        match self.by_key.get_mut(key) {
+            Some(sums) => add(sums, values).map(|()| false),
+            None => Ok(self.by_key.insert(key.into(), values).is_none()),
+        }
+    }
+
+    /// Adds packed items, and calls `on_new` with each new key.
+    pub fn add_items(
+        &mut self,
+        mut items: &[u8],
+        mut on_new: impl FnMut(&[u8]) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        while !items.is_empty() {
+            let (key, values) = packed::take(&mut items).ok_or_else(damaged)?;
+            if self.add(key, values)? {
+                on_new(key)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn add<const N: usize>(sums: &mut [i64; N], values: [i64; N]) -> Result<(), Error> {
+    for (sum, value) in sums.iter_mut().zip(values) {
+        *sum = sum.checked_add(value).ok_or_else(too_large)?;
+    }
+    Ok(())
+}
+
+/// Calls `count` with each entry of a period and the sums of its currency. `column` names the items that it needs.
+pub(super) fn sum<const N: usize>(
+    db: &Connection,
+    period: &Period,
+    column: Option<&'static str>,
+    mut count: impl FnMut(&Entry<'_>, &mut Sums<N>) -> Result<(), Error>,
+) -> Result<BTreeMap<Currency, Sums<N>>, Error> {
+    let mut currencies: BTreeMap<[u8; 3], Sums<N>> = BTreeMap::new();
+    let [first, end] = [period.starts_at, period.ends_at].map(|at| OrderId::least_at(at).to_string());
+    for query in queries(column.unwrap_or("x''")) {
+        let mut select = db.prepare(&query)?;
+        let mut rows =
+            select.query(params![first, end, period.starts_at.millis(), period.ends_at.millis()])?;
+        while let Some(row) = rows.next()? {
+            let blob =
+                |at: usize| row.get_ref(at).ok().and_then(|value| value.as_blob().ok()).ok_or_else(damaged);
+            let (market, figures) = packed::take(&mut blob(1)?).ok_or_else(damaged)?;
+            let (currency, country) = market.split_first_chunk().ok_or_else(damaged)?;
+            let (at, figures) = (Timestamp::from_millis(row.get(0)?), SalesFigures::of(figures));
+            let entry = Entry { at, is_sale: figures.orders > 0, country, figures, items: blob(2)?, row };
+            let new = || Sums { total: [0; N], by_key: HashMap::new() };
+            count(&entry, currencies.entry(*currency).or_insert_with(new))?;
+        }
+    }
+    let parse = |code: [u8; 3]| str::from_utf8(&code).ok()?.parse::<Currency>().ok();
+    currencies.into_iter().map(|(code, sums)| Ok((parse(code).ok_or_else(damaged)?, sums))).collect()
+}
+
+/// Returns the queries for the entries of the period's own orders, and for the refunds of earlier ones.
+pub(super) fn queries(column: &str) -> [String; 2] {
+    let select = format!("SELECT at, figures, {column}, order_id FROM ledger");
+    [
+        format!("{select} WHERE order_id >= ?1 AND order_id < ?2 AND +at < ?4"),
+        format!("{select} WHERE entry > 0 AND at >= ?3 AND at < ?4 AND +order_id < ?1"),
+    ]
+}
+
+/// Returns the error that makes the node rebuild its read model.
+pub(super) fn damaged() -> Error {
+    let detail = Some("an entry of the ledger cannot be read".to_owned());
+    rusqlite::Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_CORRUPT), detail).into()
+}

@@ -1,0 +1,111 @@
+//! The ledger of each order, from which reports are summed, and its tax by rate.
+
+use shop::ids::OrderId;
+use shop::order::Order;
+use shop::user::Scope;
+use shopnode_api_types::report::{SalesFigures, TaxFigures, TaxGroup};
+
+use super::orders::country;
+use crate::ledger::{Entry, Ledger};
+use crate::packed::pack;
+use crate::schema::{Kind, Rows, table};
+
+pub(super) fn add_all(rows: &mut Rows, id: OrderId, order: &Order) {
+    let country = country(order);
+    let Some(Ledger { groups, entries }) = Ledger::of(order, id.created_at(), country) else { return };
+    let market = [order.currency.as_str(), country.unwrap_or_default()].concat();
+    for (position, entry) in entries.iter().enumerate() {
+        add_entry(rows, id, position, entry, &market, &groups);
+    }
+    for (position, group) in groups.iter().enumerate() {
+        let sum = |at: usize| entries.iter().map(|entry| entry.taxes[position].values()[at]).sum();
+        let figures = TaxFigures::of(std::array::from_fn(sum));
+        if figures != TaxFigures::default() {
+            add_tax(rows, id, order, position, group, figures);
+        }
+    }
+}
+
+table! {
+    /// The entries of each order's ledger. Ids sort by time, so the primary key finds the sales of a period.
+    LEDGER { name: "ledger", owner: &["order_id"], key: &["order_id", "entry"], indexes: &["(at) WHERE entry > 0"] }
+    fn add_entry(id: OrderId, position: usize, entry: &Entry<'_>, market: &str, groups: &[TaxGroup]) {
+        order_id TEXT = id,
+        /// 0 for the sale
+        entry INTEGER = position,
+        /// Unix milliseconds
+        at INTEGER = entry.at.millis(),
+        /// Packed like the next columns: one item, under the currency and the country
+        figures BLOB = pack([(market, entry.figures.values())]),
+        products BLOB = pack(entry.products.iter().map(|(product, figures)| {
+            (product.as_ref().map_or(&[][..], |product| &product.0[..]), figures.values())
+        })),
+        taxes BLOB = pack(
+            groups
+                .iter()
+                .zip(&entry.taxes)
+                .filter(|(_, figures)| **figures != TaxFigures::default())
+                .map(|(group, figures)| (tax_key(group), figures.values()))
+        ),
+        promotions BLOB = pack(
+            entry.promotions.iter().map(|&(name, discounts)| (name, SalesFigures { discounts, ..entry.figures }.values()))
+        ),
+    }
+}
+
+/// The name comes last, because it is the only field that may contain the separator.
+fn tax_key(TaxGroup { country, area, name, percent, reason }: &TaxGroup) -> String {
+    let [country, area, reason, name] =
+        [country, area, reason, name].map(|text| text.as_deref().unwrap_or_default());
+    format!("{country}\n{area}\n{percent}\n{reason}\n{name}")
+}
+
+/// Returns the group that a key in the column `taxes` stands for.
+pub(crate) fn tax_group(key: &[u8]) -> Option<TaxGroup> {
+    let mut fields = str::from_utf8(key).ok()?.splitn(5, '\n');
+    let mut next = || fields.next().filter(|text| !text.is_empty()).map(str::to_owned);
+    Some(TaxGroup {
+        country: next(),
+        area: next(),
+        percent: next()?.parse().ok()?,
+        reason: next(),
+        name: next(),
+    })
+}
+
+table! {
+    /// The tax of each order by rate, and its untaxed amounts by reason. Only orders that count in reports have rows. An
+    /// amount that bears several taxes is in the row of each.
+    ORDER_TAXES {
+        name: "order_taxes",
+        kind: Kind::Public(Scope::OrdersRead),
+        owner: &["order_id"],
+        key: &["order_id", "position"],
+    }
+    fn add_tax(id: OrderId, order: &Order, position: usize, group: &TaxGroup, figures: TaxFigures) {
+        order_id TEXT = id,
+        /// Tells the rows of an order apart
+        position INTEGER = position,
+        /// The country that levies the tax. For untaxed amounts, the buyer's country
+        country TEXT = group.country.as_ref(),
+        /// The jurisdiction that levies the tax, such as `DE` or `US-CA`
+        area TEXT = group.area.as_ref(),
+        /// The name of the tax
+        name TEXT = group.name.as_ref(),
+        /// The rate, such as 19 or 8.875
+        percent REAL = group.percent.millionths() as f64 / 10_000.0,
+        /// Why no tax was charged, such as `export` or `reverse_charge`. Null for a tax
+        reason TEXT = group.reason.as_ref(),
+        currency TEXT = order.currency,
+        /// Products and shipping, after discounts and without tax
+        sales INTEGER = figures.sales,
+        sales_tax INTEGER = figures.sales_tax,
+        /// Refunds and cancellations, without tax
+        refunds INTEGER = figures.refunds,
+        refunds_tax INTEGER = figures.refunds_tax,
+        /// `sales - refunds`
+        net INTEGER = figures.net,
+        /// `sales_tax - refunds_tax`
+        tax INTEGER = figures.tax,
+    }
+}
