@@ -55,7 +55,7 @@ struct Arguments {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Output format: table, json for the API's unmodified response, or csv for `sql`
+    /// Output format: table, json for the API's unmodified response, or csv for `sql` and `report`
     #[arg(
         short,
         long,
@@ -99,8 +99,8 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: Arguments) -> Result<(), Failure> {
-    if arguments.output == Format::Csv && !matches!(arguments.noun, Noun::Sql(_)) {
-        return Err(Failure::Usage("`-o csv` works only with `shopctl sql`".into()));
+    if arguments.output == Format::Csv && !matches!(arguments.noun, Noun::Sql(_) | Noun::Report(_)) {
+        return Err(Failure::Usage("`-o csv` works only with `shopctl sql` and `shopctl report`".into()));
     }
     let output = Output::of_process(arguments.output);
     let environment = Environment::of_process();

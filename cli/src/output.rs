@@ -17,7 +17,7 @@ pub enum Format {
     Table,
     /// The API's JSON response, unmodified.
     Json,
-    /// The rows of an SQL query, for spreadsheets.
+    /// The rows of an SQL query or a report, for spreadsheets.
     Csv,
 }
 

@@ -27,6 +27,7 @@ mod pricing;
 mod product;
 mod profile;
 mod read_model;
+mod report;
 mod role;
 mod settings;
 mod signing_key;
@@ -72,6 +73,8 @@ pub enum Noun {
     Payment(payment::Payment),
     #[command(subcommand)]
     GiftCard(gift_card::GiftCard),
+    #[command(subcommand)]
+    Report(report::Report),
     #[command(subcommand)]
     Notification(notification::Notification),
     #[command(subcommand)]
@@ -150,6 +153,7 @@ impl Noun {
             Self::Order(verb) => verb.run(context).await,
             Self::Customer(verb) => verb.run(context).await,
             Self::Payment(verb) => verb.run(context).await,
+            Self::Report(verb) => verb.run(context).await,
             Self::Notification(verb) => verb.run(context).await,
             Self::Sms(verb) => verb.run(context).await,
             Self::Settings(verb) => verb.run(context).await,

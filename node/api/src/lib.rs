@@ -24,6 +24,7 @@ mod orders;
 mod payments;
 mod pricing;
 mod probes;
+mod reports;
 mod sms;
 mod sql;
 mod staff;
@@ -55,6 +56,7 @@ fn all(app: &App) -> Routes {
     let routes = orders::routes(routes);
     let routes = metadata::routes(routes);
     let routes = payments::routes(routes);
+    let routes = reports::routes(routes);
     let routes = notifications::routes(routes);
     let routes = sms::routes(routes);
     let routes = broker::routes(routes);

@@ -23,6 +23,7 @@ pub mod orders;
 pub mod passkeys;
 pub mod payments;
 pub mod pricing;
+pub mod reports;
 mod request;
 pub mod sql;
 pub mod staff;

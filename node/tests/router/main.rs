@@ -24,6 +24,7 @@ mod passkeys;
 mod pricing;
 mod proxies;
 mod reads;
+mod reports;
 mod rights;
 mod search;
 mod sign_in;
