@@ -43,6 +43,7 @@ mod isolation;
 mod payments;
 mod pricing;
 mod promises;
+mod read_model;
 mod read_model_faults;
 mod restore_payments;
 mod shopctl;
