@@ -99,8 +99,9 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: Arguments) -> Result<(), Failure> {
-    if arguments.output == Format::Csv && !matches!(arguments.noun, Noun::Sql(_) | Noun::Report(_)) {
-        return Err(Failure::Usage("`-o csv` works only with `shopctl sql` and `shopctl report`".into()));
+    let has_csv = matches!(arguments.noun, Noun::Sql(_) | Noun::Report(_) | Noun::Export(_));
+    if arguments.output == Format::Csv && !has_csv {
+        return Err(Failure::Usage("`-o csv` works only with `shopctl sql`, `report` and `export`".into()));
     }
     let output = Output::of_process(arguments.output);
     let environment = Environment::of_process();
