@@ -155,7 +155,11 @@ spec:
             limits: { memory: 2Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
+            # SQLite sorts large results in temporary files.
+            - { name: tmp, mountPath: /var/tmp }
       volumes:
+        - name: tmp
+          emptyDir: {}
         - name: tokens
           secret: { secretName: shopnode-tokens, optional: true }
   volumeClaimTemplates:
