@@ -23,8 +23,7 @@ use raft::NodeInfo;
 use shop::Timestamp;
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Config;
-use shopnode_base::data_dir::{DataDir, READ_MODEL};
-use shopnode_base::disk_space::{FileSystem, Room};
+use shopnode_base::data_dir::DataDir;
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
 use shopnode_base::peers_file::PeersFile;
@@ -39,7 +38,7 @@ use shopnode_cluster::replica::{Replica, ReplicaError, fresh_copy, scrub};
 use shopnode_sql::ReadModel;
 use shopnode_telemetry::Metrics;
 use shopnode_workers::consumers::Consumers;
-use storage::{BlobStore, Store};
+use storage::BlobStore;
 
 use self::shutdown::Shutdown;
 
@@ -101,7 +100,7 @@ impl Node {
         let store = Replica::open_store(&config, &directory).await;
         let store = store.map_err(|error| advised(error, identity.node, root))?;
         duplicate_node::refuse(&config, &store, proof.clone()).await?;
-        let read_model = start_read_model(&config, root, &store)?;
+        let read_model = read_model::start(&config, root, &store)?;
         let seeds = config.cluster.seeds.clone();
         let endpoint = QuicConfig { seeds, ..QuicConfig::new(proof, config.cluster.listen) };
         let endpoint = Arc::new(QuicTransport::new(endpoint));
@@ -221,7 +220,7 @@ impl Node {
                     .map(|validity| Timestamp::from_millis(validity.until_ms)),
                 https: self.metrics.tls.certificate_expiry_ms().map(Timestamp::from_millis),
             },
-            read_model: Some(self.read_model_condition()),
+            read_model: self.read_model_condition(),
         }
     }
 
@@ -247,17 +246,6 @@ impl Node {
         }
         reasons
     }
-}
-
-fn start_read_model(config: &Config, root: &Path, store: &Arc<Store>) -> Result<Arc<ReadModel>> {
-    let (disk, settings) = (root.to_path_buf(), config.storage.clone());
-    let is_short = move |disk: FileSystem| disk.room(&settings, Room::Short) == Room::Short;
-    let replica = shopnode_sql::Replica {
-        store: store.clone(),
-        index_of: Arc::new(|view| raft::applied_index(view)),
-        has_room: Arc::new(move || !FileSystem::of(&disk).is_ok_and(&is_short)),
-    };
-    Ok(Arc::new(ReadModel::start(root.join(READ_MODEL), replica).context("cannot start the read model")?))
 }
 
 /// Adds advice for the operator to an error of the replica.

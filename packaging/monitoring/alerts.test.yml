@@ -64,6 +64,9 @@ tests:
       - {series: 'shopnode_read_model_ready{job="shopnode", instance="ill"}', values: 1x120}
       - {series: 'shopnode_read_model_ready{job="shopnode", instance="well"}', values: 1x120}
       - {series: 'shopnode_read_model_ready{job="shopnode", instance="failed"}', values: 0x120}
+      - {series: 'shopnode_read_model_ready{job="shopnode", instance="off"}', values: 0x120}
+      - {series: 'shopnode_read_model_rebuilds_total{job="shopnode", instance="failed"}', values: 1x120}
+      - {series: 'shopnode_read_model_rebuilds_total{job="shopnode", instance="off"}', values: 0x120}
 
       - {series: 'shopnode_disk_low{job="shopnode", instance="ill"}', values: 1x120}
       - {series: 'shopnode_disk_low{job="shopnode", instance="well"}', values: 0x120}

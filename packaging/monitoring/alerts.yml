@@ -135,7 +135,8 @@ groups:
           summary: Search, reports and SQL on a node are more than five minutes behind
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#readmodelbehind
       - alert: ReadModelUnavailable
-        expr: shopnode_read_model_ready == 0
+        # A node whose read model is turned off has never built one.
+        expr: shopnode_read_model_ready == 0 and shopnode_read_model_rebuilds_total > 0
         for: 10m
         labels: {severity: warning}
         annotations:

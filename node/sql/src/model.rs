@@ -1,10 +1,10 @@
 //! The read model as the rest of the node sees it: starting, stopping, and how fresh it is.
 
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 use shop::Code;
 use storage::{Fault, Store, View};
@@ -51,6 +51,8 @@ pub enum Phase {
     },
     /// The database cannot be written, for this reason. The node keeps trying.
     Failed(String),
+    /// The configuration has turned it off.
+    Off,
 }
 
 impl Status {
@@ -66,6 +68,7 @@ impl Status {
                 format!("this node is rebuilding its read model: {percent}% done ({done} of {total} records)")
             }
             Phase::Failed(_) => "this node cannot write its read model: its log has the cause".to_owned(),
+            Phase::Off => "this node has no read model, because `storage.read_model` is false".to_owned(),
         };
         Err(Error::rejected(Code::ReadModelUnavailable, detail))
     }
@@ -104,18 +107,20 @@ impl ReadModel {
     /// # Errors
     /// When the state cannot be read, or no thread can be started.
     pub fn start(directory: PathBuf, replica: Replica) -> Result<ReadModel, Error> {
-        let phase = Phase::Rebuilding { done: 0, total: 0 };
-        let shared = Arc::new(Shared {
-            directory,
-            replica,
-            status: watch::Sender::new(Status { phase, index: 0, behind_since: None, rebuilds: 0 }),
-            readers: Readers::default(),
-            wishes: Mutex::default(),
-            wished: Condvar::new(),
-        });
+        let shared = Shared::new(directory, replica, Phase::Rebuilding { done: 0, total: 0 });
         let follower = Follower::new(shared.clone())?;
         let thread = std::thread::Builder::new().name("read-model".into()).spawn(|| follower.run())?;
         Ok(ReadModel { shared, thread: Mutex::new(Some(thread)) })
+    }
+
+    /// Deletes the database, which may hold personal data, and makes a read model that rejects all requests.
+    ///
+    /// # Errors
+    /// When the files cannot be deleted.
+    pub fn off(directory: PathBuf, replica: Replica) -> Result<ReadModel, Error> {
+        let shared = Shared::new(directory, replica, Phase::Off);
+        shared.remove_files()?;
+        Ok(ReadModel { shared, thread: Mutex::default() })
     }
 
     pub fn status(&self) -> Status {
@@ -135,7 +140,7 @@ impl ReadModel {
         let has_answer = |status: &Status| match status.phase {
             Phase::Ready => status.index >= index,
             Phase::Rebuilding { done, total } => total.saturating_sub(done) > SHORT_REBUILD,
-            Phase::Failed(_) => true,
+            Phase::Failed(_) | Phase::Off => true,
         };
         let mut changes = self.shared.status.subscribe();
         if !has_answer(&changes.borrow()) {
@@ -164,9 +169,8 @@ impl ReadModel {
     pub fn stop(&self, limit: Duration) {
         self.shared.wish(|wishes| wishes.stop_by = Some(Instant::now() + limit));
         let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
-        if thread.is_some_and(|thread| thread.join().is_err()) {
-            tracing::error!("the thread of the read model has panicked");
-        }
+        // The follower catches its own panics.
+        let _ = thread.map(JoinHandle::join);
     }
 }
 
@@ -183,6 +187,24 @@ impl fmt::Debug for ReadModel {
 }
 
 impl Shared {
+    fn new(directory: PathBuf, replica: Replica, phase: Phase) -> Arc<Shared> {
+        Arc::new(Shared {
+            directory,
+            replica,
+            status: watch::Sender::new(Status { phase, index: 0, behind_since: None, rebuilds: 0 }),
+            readers: Readers::default(),
+            wishes: Mutex::default(),
+            wished: Condvar::new(),
+        })
+    }
+
+    pub fn remove_files(&self) -> io::Result<()> {
+        match std::fs::remove_dir_all(&self.directory) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     pub fn file(&self) -> PathBuf {
         self.directory.join("shop.db")
     }

@@ -181,10 +181,12 @@ macro_rules! cells {
 }
 
 cells!(Value => |value| value);
-cells!(bool, u8, u32, i64 => |number| Value::Integer(i64::from(number)));
+cells!(i64 => |number| Value::Integer(number));
+cells!(bool, u8, u32 => |number| Value::Integer(i64::from(number)));
 cells!(u64, usize => |number| Value::Integer(i64::try_from(number).unwrap_or(i64::MAX)));
 cells!(f64 => |number| Value::Real(number));
-cells!(String, &String, &str => |text| Value::Text(text.into()));
+cells!(String => |text| Value::Text(text));
+cells!(&String, &str => |text| Value::Text(text.into()));
 cells!(
     Timestamp, Currency, &Sku, &Slug, ids::OrderId, ids::PaymentId, ids::RefundId, ids::FulfilmentId,
     ids::ProductId, ids::VariantId, ids::CustomerId, ids::ClientId, ids::LocationId, ids::GiftCardId

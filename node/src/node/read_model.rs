@@ -1,11 +1,30 @@
-//! Reports the condition of the read model, to the metrics and to other nodes.
+//! Starts the read model, and reports its condition to the metrics and to other nodes.
 
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use shopnode_base::config::Config;
 use shopnode_base::data_dir::{READ_MODEL, size_bytes};
+use shopnode_base::disk_space::{FileSystem, Room};
 use shopnode_cluster::peers::{ReadModelCondition, ReadModelState};
-use shopnode_sql::Phase;
+use shopnode_sql::{Phase, ReadModel};
 use shopnode_telemetry::metrics::ReadModelSample;
+use storage::Store;
 
 use super::Node;
+
+pub(super) fn start(config: &Config, root: &Path, store: &Arc<Store>) -> Result<Arc<ReadModel>> {
+    let (disk, settings) = (root.to_path_buf(), config.storage.clone());
+    let is_short = move |disk: FileSystem| disk.room(&settings, Room::Short) == Room::Short;
+    let replica = shopnode_sql::Replica {
+        store: store.clone(),
+        index_of: Arc::new(|view| raft::applied_index(view)),
+        has_room: Arc::new(move || !FileSystem::of(&disk).is_ok_and(&is_short)),
+    };
+    let start = if config.storage.read_model { ReadModel::start } else { ReadModel::off };
+    Ok(Arc::new(start(root.join(READ_MODEL), replica).context("cannot start the read model")?))
+}
 
 impl Node {
     pub(super) fn sample_read_model(&self) {
@@ -19,17 +38,18 @@ impl Node {
         });
     }
 
-    pub(super) fn read_model_condition(&self) -> ReadModelCondition {
+    pub(super) fn read_model_condition(&self) -> Option<ReadModelCondition> {
         let status = self.read_model.status();
-        ReadModelCondition {
+        Some(ReadModelCondition {
             state: match status.phase {
                 Phase::Ready => ReadModelState::Ready,
                 Phase::Rebuilding { .. } => ReadModelState::Rebuilding,
                 Phase::Failed(_) => ReadModelState::Failed,
+                Phase::Off => return None,
             },
             lag_ms: status.lag().as_millis() as u64,
             percent_built: percent_built(&status.phase),
-        }
+        })
     }
 }
 
@@ -38,6 +58,6 @@ fn percent_built(phase: &Phase) -> u8 {
         Phase::Ready => 100,
         // Records that are added during a rebuild count as done, but not in the total.
         Phase::Rebuilding { done, total } => (done * 100).checked_div(*total).unwrap_or(0).min(99) as u8,
-        Phase::Failed(_) => 0,
+        Phase::Failed(_) | Phase::Off => 0,
     }
 }

@@ -11,6 +11,7 @@ mod tests;
 mod writer;
 
 use std::collections::{BTreeMap, VecDeque};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -28,9 +29,9 @@ use crate::{Error, Phase};
 const WATCH_BYTES: usize = 64 << 20;
 /// The most keys that are read in one view, because commits wait for it.
 const VIEW_KEYS: usize = 64;
-/// The size of one transaction.
-const BATCH_KEYS: u64 = 2_048;
-const BATCH_BYTES: usize = 4 << 20;
+/// The size of one transaction. Large ones write the same pages of stock and indexes less often.
+const BATCH_KEYS: u64 = 16_384;
+const BATCH_BYTES: usize = 8 << 20;
 /// The time between two batches while no request waits.
 const POLL: Duration = Duration::from_millis(100);
 /// The follower frees its cache after this time without changes.
@@ -38,6 +39,8 @@ const IDLE: Duration = Duration::from_secs(5);
 /// The pauses after failures double from the first to the last.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LAST_PAUSE: Duration = Duration::from_secs(30);
+/// The pauses start over after this time without a failure.
+const HEALTHY: Duration = Duration::from_secs(600);
 /// How often a batch is retried while a user's query has taken SQLite's memory.
 const MEMORY_RETRIES: u32 = 300;
 
@@ -86,6 +89,13 @@ impl Follower {
     }
 
     pub fn run(mut self) {
+        // Otherwise the node would serve rows that no longer change.
+        if catch_unwind(AssertUnwindSafe(|| self.run_until_stopped())).is_err() {
+            let _ = self.discard(Phase::Failed("its thread has panicked: restart the node".into()));
+        }
+    }
+
+    fn run_until_stopped(&mut self) {
         let mut pause = FIRST_PAUSE;
         let mut opened = self.open();
         loop {
@@ -98,11 +108,7 @@ impl Follower {
                     tracing::error!(%error, "cannot write the read model: search, reports and SQL are unavailable");
                     // Its files may be what fills the disk.
                     let _ = self.discard(Phase::Failed(error.to_string()));
-                    pause = if began.elapsed() > LAST_PAUSE * 20 {
-                        FIRST_PAUSE
-                    } else {
-                        LAST_PAUSE.min(pause * 2)
-                    };
+                    pause = if began.elapsed() > HEALTHY { FIRST_PAUSE } else { LAST_PAUSE.min(pause * 2) };
                     let until = Instant::now() + pause;
                     while Instant::now() < until && self.shared.wishes().stop_by.is_none() {
                         self.shared.sleep(POLL);
@@ -128,7 +134,8 @@ impl Follower {
             Start::After(newest) => {
                 // The rows show committed changes, so requests may read them while the log is replayed.
                 self.publish(stored.index);
-                while self.mark(&self.shared.clone().replica.store.view())? < newest {
+                let store = self.shared.replica.store.clone();
+                while self.mark(&store.view())? < newest {
                     self.check_wishes(true)?;
                     self.shared.sleep(POLL);
                 }

@@ -1,7 +1,7 @@
 //! Builds the database from the whole state, beside commits. The scan sees records of different moments; the keys that
 //! change meanwhile wait in the watch, and are written afterwards.
 
-use std::fs::{self, DirBuilder};
+use std::fs::DirBuilder;
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::time::Instant;
@@ -18,7 +18,9 @@ const FLUSH_RECORDS: u64 = 20_000;
 
 impl Follower {
     pub(super) fn rebuild(&mut self, reason: &str) -> Result<Writer, Exit> {
-        self.check_wishes(true).or_else(|exit| if let Exit::Stopped = exit { Err(exit) } else { Ok(()) })?;
+        if self.shared.wishes().stop_by.is_some() {
+            return Err(Exit::Stopped);
+        }
         let (began, store) = (Instant::now(), self.shared.replica.store.clone());
         self.marks.clear();
         let total = {
@@ -80,10 +82,7 @@ impl Follower {
             status.behind_since.get_or_insert_with(Instant::now);
         });
         drop(idle);
-        match fs::remove_dir_all(&self.shared.directory) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        }
+        self.shared.remove_files()
     }
 
     /// The reserve of the disk is for the log and the state.
