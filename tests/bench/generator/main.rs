@@ -14,6 +14,7 @@ mod page;
 mod put;
 mod seed;
 mod sign_ins;
+mod words;
 
 use std::time::Duration;
 
@@ -98,6 +99,9 @@ struct Shop {
     /// How many SKUs there are, named BENCH-0 and so on.
     #[arg(long, default_value_t = 10_000)]
     skus: u32,
+    /// Give products and buyers different names, prices and addresses.
+    #[arg(long)]
+    varied: bool,
 }
 
 impl Shop {

@@ -9,11 +9,12 @@ use anyhow::{Result, ensure};
 use crate::Shop;
 use crate::closed_loop::{Client, Work};
 use crate::http::Connection;
+use crate::words::word;
 
-const BEFORE_LINES: &str = r#"{"currency":"EUR","email":"ada@example.com","lines":["#;
+const BEFORE_LINES: &str = r#"{"currency":"EUR","payment":{"provider":"manual"},"lines":["#;
 const AFTER_LINES: &str = concat!(
-    r#"],"shipping_address":{"name":"Ada","line1":"1 Main St","city":"Berlin","postal_code":"10115","country":"DE"},"#,
-    r#""payment":{"provider":"manual"}}"#
+    r#"],"email":"ada@example.com","#,
+    r#""shipping_address":{"name":"Ada","line1":"1 Main St","city":"Berlin","postal_code":"10115","country":"DE"}}"#
 );
 
 pub struct Orders {
@@ -21,12 +22,19 @@ pub struct Orders {
     authorization: String,
     skus: u32,
     lines: usize,
+    varied: bool,
 }
 
 impl Orders {
     pub fn new(shop: &Shop, lines: usize) -> Result<Orders> {
         ensure!((1..=20).contains(&lines) && shop.skus as usize >= lines, "1 to 20 lines, and as many SKUs");
-        Ok(Orders { to: shop.to.clone(), authorization: shop.authorization(), skus: shop.skus, lines })
+        Ok(Orders {
+            to: shop.to.clone(),
+            authorization: shop.authorization(),
+            skus: shop.skus,
+            lines,
+            varied: shop.varied,
+        })
     }
 }
 
@@ -51,6 +59,7 @@ impl Work for Orders {
             seed: random(),
             skus: self.skus,
             lines: self.lines,
+            varied: self.varied,
             body: Vec::new(),
             request: Vec::new(),
         })
@@ -65,6 +74,7 @@ pub struct Buyer {
     seed: u64,
     skus: u32,
     lines: usize,
+    varied: bool,
     body: Vec<u8>,
     request: Vec<u8>,
 }
@@ -77,13 +87,31 @@ impl Client for Buyer {
             let comma = if place == 0 { "" } else { "," };
             write!(self.body, r#"{comma}{{"sku":"BENCH-{sku}","quantity":1}}"#)?;
         }
-        self.body.extend_from_slice(AFTER_LINES.as_bytes());
+        match self.varied {
+            true => write_buyer(&mut self.body, self.seed ^ turn.wrapping_mul(0x2545_f491_4f6c_dd1d))?,
+            false => self.body.extend_from_slice(AFTER_LINES.as_bytes()),
+        }
         self.request.clear();
         let length = self.body.len();
         write!(self.request, "{}{}-{turn}\r\ncontent-length: {length}\r\n\r\n", self.head, self.key)?;
         self.request.extend_from_slice(&self.body);
         self.connection.exchange(&self.request).await?.expect(201)
     }
+}
+
+/// Writes the rest of an order, for a buyer in Germany or, one time in ten, in Austria.
+fn write_buyer(body: &mut Vec<u8>, mut state: u64) -> std::io::Result<()> {
+    let [first, last, street, city] = [2_000, 100_000, 5_000, 3_000].map(|count| word(&mut state, count));
+    let (house, place) = (mixed(&mut state) % 200, mixed(&mut state) % 5_000);
+    let (country, postal_code) = if place < 500 { ("AT", 1_000 + place) } else { ("DE", 30_000 + place) };
+    write!(
+        body,
+        r#"],"email":"{first}.{last}{house}@example.com","shipping_address":{{"name":"{first} {last}","#
+    )?;
+    write!(
+        body,
+        r#""line1":"{street} {house}","city":"{city}","postal_code":"{postal_code}","country":"{country}"}}}}"#
+    )
 }
 
 /// Returns the SKUs of an order. They are the same for the same turn, so that an order can be repeated

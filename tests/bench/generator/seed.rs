@@ -10,6 +10,8 @@ use serde_json::{Value, json};
 use crate::Shop;
 use crate::closed_loop::{Client, Work, measure};
 use crate::http::Connection;
+use crate::order::mixed;
+use crate::words::{word, words};
 
 const CLIENTS: usize = 32;
 const WITHIN: Duration = Duration::from_secs(1_800);
@@ -42,6 +44,7 @@ impl Work for Seeds<'_> {
                 self.shop.authorization()
             ),
             next: self.next.clone(),
+            varied: self.shop.varied,
         })
     }
 }
@@ -50,17 +53,27 @@ struct Seeder {
     connection: Connection,
     fields: String,
     next: Rc<Cell<u32>>,
+    varied: bool,
 }
 
 impl Client for Seeder {
     async fn operate(&mut self, _turn: u64) -> Result<()> {
         let number = self.next.replace(self.next.get() + 1);
         let sku = format!("BENCH-{number}");
-        let product = json!({
+        let mut product = json!({
             "title": format!("Product {number}"), "slug": format!("bench-{number}"),
             "status": "published", "category": "tea",
             "variants": [{"sku": sku, "options": {"size": "100 g"}, "prices": [{"amount": 999, "currency": "EUR"}]}],
         });
+        if self.varied {
+            let state = &mut u64::from(number);
+            product["title"] = words(state, 4, 20_000).into();
+            product["description"] = words(state, 40, 20_000).into();
+            product["category"] = word(state, 200).into();
+            product["vendor"] = word(state, 1_000).into();
+            product["variants"][0]["options"]["size"] = word(state, 20).into();
+            product["variants"][0]["prices"][0]["amount"] = (100 + mixed(state) % 10_000).into();
+        }
         self.post("/admin/v1/products", &product, 201).await?;
         self.post("/admin/v1/stock/set", &json!({"sku": sku, "on_hand": ON_HAND}), 200).await
     }

@@ -34,7 +34,7 @@ class Bench:
     #: The least number of orders that a round places there. A shorter round could end before the node writes
     #: any of its orders into its files. Longer rounds include that work, so the two could not be compared.
     round_orders: int = 20_000
-    #: The number of orders in the shop of the row `alongside`.
+    #: The number of orders in the shop of the rows `alongside` and `read-model`.
     orders: int = 1_000_000
     #: The size of the log lines that are searched.
     log_bytes: int = 10**9

@@ -5,6 +5,7 @@ import hmac
 import json
 import os
 import re
+import shutil
 import subprocess
 import time
 import urllib.error
@@ -127,6 +128,16 @@ class Shop:
             self.directory / f"node-{node['http']}.log", {**_inherited(), **self.environment})
         processes.until("a node to be ready", lambda: self._is_ready(node), within, node["process"], 0.005)
         return time.monotonic() - began
+
+    def become(self, other: "Shop") -> None:
+        """Replaces this shop's only node by a copy of another shop's, which is stopped. The copy keeps this node's ports."""
+        self.stop(1)
+        data = self.nodes[1]["data"]
+        configuration = (data / "config.toml").read_text()
+        shutil.rmtree(data)
+        shutil.copytree(other.nodes[1]["data"], data)
+        (data / "config.toml").write_text(configuration)
+        self.key, self.client, self.skus = other.key, other.client, other.skus
 
     def kill(self, number: int) -> None:
         processes.stop(self.nodes[number]["process"], how=9)
