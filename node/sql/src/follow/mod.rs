@@ -32,6 +32,8 @@ const VIEW_KEYS: usize = 64;
 /// The size of one transaction. Large ones write the same pages of stock and indexes less often.
 const BATCH_KEYS: u64 = 16_384;
 const BATCH_BYTES: usize = 8 << 20;
+/// Small ones spread the work evenly over a rush.
+const RUSH_BATCH_KEYS: u64 = 1_024;
 /// The time between two batches while no request waits.
 const POLL: Duration = Duration::from_millis(100);
 /// The follower frees its cache after this time without changes.
@@ -170,13 +172,18 @@ impl Follower {
     /// Reads the records of the oldest changed keys, and returns what the rows will reflect with them.
     fn read_batch(&mut self) -> Result<(Batch, Position), Exit> {
         let (store, mut batch) = (self.shared.replica.store.clone(), Batch::new());
-        let (until, mut bytes) = (self.watch.position().taken + BATCH_KEYS, 0);
+        let keys = if self.pace.is_pausing() && !self.is_awaited() { RUSH_BATCH_KEYS } else { BATCH_KEYS };
+        let (first, mut bytes) = (self.watch.position(), 0);
         loop {
             let view = store.view();
             let newest = self.mark(&view)?;
             let view_until = bytes + VIEW_BYTES;
-            for _ in 0..VIEW_KEYS {
+            for taken in (self.watch.position().taken..).take(VIEW_KEYS) {
                 let Some(key) = self.watch.take() else { break };
+                // This batch has read the record after that change.
+                if taken < first.noted && batch.contains_key(&key) {
+                    continue;
+                }
                 let value = view.get_bytes(&key)?;
                 bytes += value.as_ref().map_or(0, |value| value.len());
                 batch.insert(key, value);
@@ -185,7 +192,7 @@ impl Follower {
                 }
             }
             let now = self.watch.position();
-            if now.taken == now.noted || now.taken >= until || bytes > BATCH_BYTES {
+            if now.taken == now.noted || now.taken >= first.taken + keys || bytes > BATCH_BYTES {
                 return Ok((batch, self.position(newest, &view)));
             }
         }

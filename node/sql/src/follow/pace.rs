@@ -18,12 +18,23 @@ pub(super) struct Pace {
     rate: f64,
     /// The start of the current window, and the keys that were noted before it.
     window: (Instant, u64),
+    is_pausing: bool,
 }
 
 impl Pace {
     pub fn new() -> Pace {
         let cores = std::thread::available_parallelism().map_or(1, usize::from).max(2);
-        Pace { duty: (SHARE * cores as f64).min(1.0), rate: 0.0, window: (Instant::now(), 0) }
+        Pace {
+            duty: (SHARE * cores as f64).min(1.0),
+            rate: 0.0,
+            window: (Instant::now(), 0),
+            is_pausing: false,
+        }
+    }
+
+    /// Returns whether the last batch was followed by a pause.
+    pub fn is_pausing(&self) -> bool {
+        self.is_pausing
     }
 
     /// Returns the pause after work on `keys` keys that `took` so long.
@@ -35,11 +46,8 @@ impl Pace {
         }
         // A rush is a rate of changes that the follower could not keep up with within its share.
         let is_rush = keys > 0 && self.rate * took.as_secs_f64() / keys as f64 > self.duty;
-        if is_rush && lag < MAX_LAG && !now.is_half_full {
-            took.mul_f64(1.0 / self.duty - 1.0)
-        } else {
-            Duration::ZERO
-        }
+        self.is_pausing = is_rush && lag < MAX_LAG && !now.is_half_full;
+        if self.is_pausing { took.mul_f64(1.0 / self.duty - 1.0) } else { Duration::ZERO }
     }
 }
 
@@ -55,7 +63,8 @@ mod tests {
     fn the_follower_pauses_only_in_a_rush_that_it_can_make_up_for() {
         let pause = |rate, lag, is_half_full| {
             // A window that starts in the future does not end.
-            let mut pace = Pace { duty: 0.25, rate, window: (Instant::now() + MAX_LAG, 0) };
+            let mut pace =
+                Pace { duty: 0.25, rate, window: (Instant::now() + MAX_LAG, 0), is_pausing: false };
             let position = WatchPosition { is_half_full, ..WatchPosition::default() };
             pace.pause(position, lag, Duration::from_secs(1), 10_000).as_secs()
         };

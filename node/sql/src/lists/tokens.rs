@@ -6,10 +6,10 @@ use crate::schema::Kind;
 use crate::words::fold;
 
 /// The lengths in characters that [`INDEX`] has a prefix index for. Each costs time for every order.
-pub(super) const PREFIX_LENGTHS: [usize; 5] = [2, 4, 6, 8, 10];
+pub(super) const PREFIX_LENGTHS: [usize; 3] = [2, 4, 6];
 /// A table with one column of [`Tokens`].
 pub(crate) const INDEX: Kind =
-    Kind::FullText("tokenize = 'ascii', detail = none, columnsize = 0, prefix = '2 4 6 8 10'");
+    Kind::FullText("tokenize = 'ascii', detail = none, columnsize = 0, prefix = '2 4 6'");
 /// Longer tokens are cut, in the index and in queries.
 const MAX_BYTES: usize = 48;
 
