@@ -26,7 +26,8 @@ fn the_read_model_survives_damage_erasure_and_runaway_queries() -> Result<()> {
             a_write_is_found_on_another_node(&cluster).await?;
             runaway_queries_end_while_orders_go_on(&cluster).await?;
             an_erased_customer_is_in_no_file(&cluster).await?;
-            only_a_damaged_file_is_rebuilt(&mut cluster).await
+            only_a_damaged_file_is_rebuilt(&mut cluster).await?;
+            a_node_without_a_read_model_asks_a_peer(&mut cluster).await
         };
         let ran = ran.await;
         ran.map_err(|error| cluster.explain(&error))
@@ -126,6 +127,26 @@ async fn only_a_damaged_file_is_rebuilt(cluster: &mut Cluster) -> Result<()> {
         let said = cluster.shopctl(2, &["sql", "check"])?.done()?;
         ensure!(said.starts_with(&format!("node {}: all rows match", cluster.members[2].id)), "{said}");
     }
+    Ok(())
+}
+
+/// A node that is rebuilding does the same, but not for long enough to test it.
+async fn a_node_without_a_read_model_asks_a_peer(cluster: &mut Cluster) -> Result<()> {
+    cluster.stop(2).await?;
+    cluster.configure_one(2, &[("SHOPNODE_STORAGE__READ_MODEL", "false")]);
+    cluster.start_again(2)?;
+    cluster.ready(2).await?;
+    ensure!(!cluster.members[2].data.join("sql").exists(), "the personal data is still there");
+    let node = cluster.admin(2);
+    let placed = place(&node, &order()).await?;
+    let found = served(&node, &format!("/admin/v1/orders?q=%23{}", placed["number"]), None).await?;
+    ensure!(found.header("Shopnode-Node").is_some(), "no peer has responded: {}", found.text);
+    ensure!(found.expect(200)?["data"][0]["id"] == placed["id"], "the peer lacks the order");
+    let plain = served(&node, "/admin/v1/orders", None).await?;
+    ensure!(plain.status == 200 && plain.header("Shopnode-Node").is_none(), "{}", plain.text);
+    let query = json!({"query": "SELECT 1"});
+    let refused = node.post_with_key("/admin/v1/sql", &query, &api::fresh_key()).await?;
+    ensure!(refused.code() == "read_model_unavailable", "{}", refused.text);
     Ok(())
 }
 
