@@ -42,5 +42,5 @@ ROWS = {
     "read-model": Row(read_model.run, heading="read model"),
     "priced": Row(pricing.orders, programs=(EARLIER,)),
     "large-cart": Row(pricing.large_cart, programs=("price",), heading="large cart"),
-    "search-quality": Row(search_quality.run, {"npm": "npm"}, heading=search_quality.ROW),
+    "search-quality": Row(search_quality.run, heading=search_quality.ROW),
 }

@@ -30,7 +30,8 @@ def run(bench: Bench) -> list[Figure]:
 
     Names and titles are made-up words whose frequencies follow Zipf's law. All orders are taxed, are paid by invoice and fall into one month.
     None has shipped, and there are no customer accounts. One client sends 60 requests of each kind, with words from random orders and
-    products; the files are in the page cache. The rebuild runs on an idle node. For *orders*, a copy of the node without a read model is
+    products; the files are in the page cache. The rebuild runs on an idle node that has just started, so its
+    memory includes filling the state's cache (`storage.cache_mb`). For *orders*, a copy of the node without a read model is
     the baseline, and CPU time is counted until the node is idle again, so it includes catching up.
 
     The benchmark fails above 50 ms at p95 for a list or a search, 1 s for a report, or 180 s or 150 MB more memory for the rebuild; or if orders
@@ -38,16 +39,19 @@ def run(bench: Bench) -> list[Figure]:
     """
     with bench.open(Shop, "shop", 1, 0, OFF) as shop, bench.open(Shop, "copy", 1, 0, OFF) as copy:
         _fill(shop, bench.orders)
+        serving_mb = processes.memory_mb([shop.nodes[1]["process"].pid])
         shop.stop(1)
         copy.become(shop)
+        # A copy refuses to start while its original runs.
+        copy.run(1)
+        _wait_until_idle(copy)
         shop.environment = UNLIMITED
         shop.run(1)
         _wait_until_idle(shop)
-        figures = [_rebuild(bench, shop)]
+        figures = [_rebuild(bench, shop, serving_mb)]
         figures += [_timed(bench, shop, subject, MAX_LIST_MS, REQUESTS, path) for subject, path in _lists(shop)]
         for report in ["sales?by=day", "sales?by=product", "sales?by=country", "tax", "stock"]:
             figures.append(_timed(bench, shop, f"report: {report}", MAX_REPORT_MS, 5, f"/admin/v1/reports/{report}".format))
-        copy.run(1)
         return figures + _orders(bench, shop, copy)
 
 
@@ -80,7 +84,7 @@ def _wait_until_idle(shop: Shop) -> None:
     processes.until("the node to be idle", is_idle, growth.SETTLED_WITHIN_S)
 
 
-def _rebuild(bench: Bench, shop: Shop) -> Figure:
+def _rebuild(bench: Bench, shop: Shop, serving_mb: float) -> Figure:
     """The node has just built its first read model, so the rebuild follows a restart: its caches are empty."""
     data = shop.nodes[1]["data"]
     shop.stop(1)
@@ -96,7 +100,8 @@ def _rebuild(bench: Bench, shop: Shop) -> Figure:
     if took > MAX_REBUILD_S or more_mb > MAX_REBUILD_MB:
         bench.notes.append(f"FAILED: {ROW}: the rebuild took {took:.0f} s and {more_mb:.0f} MB more")
     disk_mb = sum(file.stat().st_size for file in (data / "sql").iterdir()) / 2**20
-    return {**_figure("rebuild", "took_s", 1), "took_s": took, "further": {"more memory MB": more_mb, "disk MB": disk_mb}}
+    memory = {"more memory MB": more_mb, "peak MB": before_mb + more_mb, "MB after placing, without a read model": serving_mb}
+    return {**_figure("rebuild", "took_s", 1), "took_s": took, "further": {**memory, "disk MB": disk_mb}}
 
 
 def _lists(shop: Shop) -> Iterator[tuple[str, Callable[[], str]]]:
