@@ -47,6 +47,11 @@ fn sighup_reloads_the_certificate() {
     // The node ends before it would read the files by itself.
     command.env("SHOPNODE_HTTP__STOP_DELAY_MS", "2000");
     let node = Running::spawn(command);
+    // The node names its address before it starts to serve and to watch the files. It rejects plain HTTP only after that.
+    let mut probe = TcpStream::connect(node.http).unwrap();
+    probe.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    probe.write_all(b"GET / HTTP/1.1\r\n\r\n").unwrap();
+    let _ = probe.read_to_end(&mut Vec::new());
     issue(2141);
     node.signal(libc::SIGHUP);
     let log = stop(node);
