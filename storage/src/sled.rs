@@ -9,6 +9,8 @@
 //! - Missing files look like an empty database. A new generation gets its digests first, and a generation
 //!   without digests is refused.
 //! - The default cache is 1 GB, and sled flushes by its own timer. `open` sets both.
+//! - Each of the cache's 256 shards evicts only after 64 accesses (`lru.rs`), and a scan touches each page once. So a
+//!   long scan would overfill the cache by 16,384 pages. `scan` touches the page again for each of its keys.
 //! - Files do not shrink. `rebuild` copies the state into new ones.
 //! - A leaf splits at 16 keys, however small they are, and each change rewrites part of it. `blocks` puts
 //!   many records into one value.
@@ -32,6 +34,8 @@ use crate::removal;
 
 /// The smallest useful page cache, in bytes. Below it, every read goes to the disk.
 const MIN_CACHE_BYTES: u64 = 8 << 20;
+/// A scan of up to so many values, such as those of apply, cannot overfill the cache.
+const SHORT_SCAN: usize = 4;
 
 /// Records in one sled tree, so that one batch is one atomic write.
 pub struct SledEngine {
@@ -140,13 +144,17 @@ impl Engine for SledEngine {
             Some(end) => self.db.range(range.start..end),
             None => self.db.range(range.start..),
         };
-        let raw = |item: sled::Result<(sled::IVec, sled::IVec)>| {
+        let raw = |(position, item): (usize, sled::Result<(sled::IVec, sled::IVec)>)| {
             let (key, value) = item.map_err(|error| self.fault("scan records", &error))?;
+            if position >= SHORT_SCAN {
+                // Lets the cache evict: see the list of defects above.
+                self.db.contains_key(&key).map_err(|error| self.fault("scan records", &error))?;
+            }
             Ok((Raw::from(&*key), Raw::from(&*value)))
         };
         match direction {
-            Direction::Forward => Box::new(found.map(raw)),
-            Direction::Reverse => Box::new(found.rev().map(raw)),
+            Direction::Forward => Box::new(found.enumerate().map(raw)),
+            Direction::Reverse => Box::new(found.rev().enumerate().map(raw)),
         }
     }
 

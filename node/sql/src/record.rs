@@ -12,10 +12,6 @@ use crate::tables::SOURCES;
 const SCAN_RECORDS: usize = 256;
 pub(crate) const VIEW_BYTES: usize = 256 << 10;
 
-/// A scan seeks again after so many records. Each of the 256 shards of sled's cache evicts only after 64 accesses
-/// (`lru.rs` in sled 0.34), so a scan that touches each page once would overfill the cache by 16,384 pages.
-const SEEK_RECORDS: usize = 4;
-
 /// A table of the state whose records have rows. The rows depend on the record alone.
 pub(crate) trait Projected: storage::Table {
     /// A record that has no row in the first table has no rows at all.
@@ -56,17 +52,13 @@ impl Source {
     /// Reads the next few records after the whole key `after`. The result is empty at the end of the table.
     pub fn scan(&self, view: &View<'_>, after: Option<&[u8]>) -> Result<Vec<(Raw, Raw)>, Fault> {
         let end = [&[self.prefix][..], &(STORE.0 + 1).to_be_bytes()].concat();
-        let (mut records, mut bytes) = (Vec::<(Raw, Raw)>::new(), 0);
-        while records.len() < SCAN_RECORDS && bytes < VIEW_BYTES {
-            let (after, before) = (records.last().map(|(key, _)| &**key).or(after), records.len());
-            let start = after.map_or_else(|| self.head(), |key| [key, &[0]].concat());
-            let found = view.scan_bytes(KeyRange { start, end: Some(end.clone()) }, Direction::Forward);
-            for record in found.take(SEEK_RECORDS) {
-                let (key, value) = record?;
-                bytes += value.len();
-                records.push((key, value));
-            }
-            if records.len() - before < SEEK_RECORDS {
+        let start = after.map_or_else(|| self.head(), |key| [key, &[0]].concat());
+        let (mut records, mut bytes) = (Vec::new(), 0);
+        for record in view.scan_bytes(KeyRange { start, end: Some(end) }, Direction::Forward) {
+            let (key, value) = record?;
+            bytes += value.len();
+            records.push((key, value));
+            if records.len() == SCAN_RECORDS || bytes >= VIEW_BYTES {
                 break;
             }
         }
