@@ -18,6 +18,7 @@ pub fn data(event: &shop::Event) -> Value {
         shop::Event::Staff(event) => staff(event),
         shop::Event::Grant(event) => oauth(event),
         shop::Event::Passkey(event) => passkey(event),
+        shop::Event::Storefront(event) => storefront(event),
     }
 }
 
@@ -50,10 +51,23 @@ fn catalog(event: &shop::catalog::Event) -> Value {
         Event::PriceChanged { product, variant, sku, before, after } => json!({
             "product_id": product, "variant_id": variant, "sku": sku, "before": before, "after": after,
         }),
-        Event::CategoryCreated { category } => json!({"category": category}),
+        Event::CategoryCreated { category } | Event::CategoryDeleted { category } => {
+            json!({"category": category})
+        }
         Event::CategoryUpdated { category, revision } => {
             json!({"category": category, "revision": revision})
         }
+    }
+}
+
+fn storefront(event: &shop::storefront::Event) -> Value {
+    use shop::storefront::Event;
+
+    match event {
+        Event::Updated { revision } => json!({"revision": revision}),
+        Event::PageSaved { page, revision } => json!({"page": page, "revision": revision}),
+        Event::PageDeleted { page } => json!({"page": page}),
+        Event::ThemePublished { theme } => json!({"theme": theme}),
     }
 }
 

@@ -180,6 +180,7 @@ slices! {
     Certificate: certificate,
     Passkey: passkey,
     Pricing: pricing,
+    Storefront: storefront,
 }
 
 impl Command {

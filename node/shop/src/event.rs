@@ -9,7 +9,9 @@ use crate::command::Trace;
 use crate::ids::RequestId;
 use crate::outcome::Outcome;
 use crate::time::Timestamp;
-use crate::{broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, user};
+use crate::{
+    broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, storefront, user,
+};
 
 /// Events of all slices. Ids, amounts and states, never personal data. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +28,7 @@ pub enum Event {
     Staff(staff::Event),
     Grant(oauth::Event),
     Passkey(passkey::Event),
+    Storefront(storefront::Event),
 }
 
 /// Describes an event of any slice.
@@ -53,6 +56,7 @@ impl Event {
             Self::Staff(event) => event,
             Self::Grant(event) => event,
             Self::Passkey(event) => event,
+            Self::Storefront(event) => event,
         }
     }
 }

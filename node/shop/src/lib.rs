@@ -43,6 +43,7 @@ pub mod rejection;
 pub mod settings;
 pub mod sms;
 pub mod staff;
+pub mod storefront;
 pub mod tables;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

@@ -3,7 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{broker, cart, catalog, cluster, inventory, oauth, order, passkey, payment, sms, staff, user};
+use crate::{
+    broker, cart, catalog, cluster, inventory, oauth, order, passkey, payment, sms, staff, storefront, user,
+};
 
 /// The outcome of a command that succeeded.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,4 +24,5 @@ pub enum Outcome {
     Staff(staff::Outcome),
     Grant(oauth::Outcome),
     Passkey(passkey::Outcome),
+    Storefront(storefront::Outcome),
 }

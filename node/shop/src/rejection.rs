@@ -76,6 +76,18 @@ impl From<storage::Fault> for Halt {
     }
 }
 
+/// Rejects a change of `object` with `precondition_failed` unless it is at the expected revision. `None` accepts any.
+pub(crate) fn check_revision(
+    expected: Option<u64>,
+    revision: u64,
+    object: impl std::fmt::Display,
+) -> Result<(), Rejection> {
+    if expected.is_some_and(|expected| expected != revision) {
+        return Err(Rejection::new(Code::PreconditionFailed, format!("{object} is at revision {revision}")));
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::{MAX_TEXT_BYTES, Rejection};

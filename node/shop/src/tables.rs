@@ -175,6 +175,16 @@ prefixes! {
     PAYMENT_DEADLINES = 0xcb;
     OPEN_DISPUTES = 0xcc;
     REFUNDS_TO_SEND = 0xcf;
+    // catalog, continued
+    OLD_SLUGS = 0x46;
+    IMAGE_SIZES = 0x47;
+    // storefront
+    STOREFRONT = 0x48;
+    PAGES = 0x49;
+    REDIRECTS = 0x4a;
+    THEMES = 0x4b;
+    THEME_FILES = 0x4c;
+    LIVE_THEME = 0x4d;
 }
 
 /// The value of an index whose keys hold everything.

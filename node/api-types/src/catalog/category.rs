@@ -28,7 +28,9 @@ impl CategoryInput {
             None => Slug::derive(&self.title),
         };
         match slug {
-            Some(slug) => checks.finish().map(|()| CreateCategory { slug, title: self.title }),
+            Some(slug) => {
+                checks.finish().map(|()| CreateCategory { slug, title: self.title, details: Box::default() })
+            }
             None => {
                 if self.slug.is_none() {
                     checks.fail("/slug", "cannot derive a slug from a title without letters: specify `slug`");
@@ -54,7 +56,7 @@ impl CategoryPatch {
         let mut checks = Checks::new();
         checks.line("/title", &self.title, 1..=100);
         checks.finish()?;
-        Ok(UpdateCategory { slug, if_revision, title: self.title })
+        Ok(UpdateCategory { slug, if_revision, title: self.title, details: None })
     }
 }
 
@@ -71,7 +73,7 @@ pub struct CategoryView {
 impl CategoryView {
     /// Makes the view of a category.
     pub fn of(slug: Slug, category: &Category) -> Self {
-        let Category { title, created_at, updated_at, revision } = category.clone();
+        let Category { title, created_at, updated_at, revision, .. } = category.clone();
         Self { slug, title, created_at, updated_at, revision }
     }
 }

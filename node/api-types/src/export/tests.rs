@@ -127,7 +127,7 @@ fn money(amount: i64, currency: &str) -> Value {
 fn full_shop() -> Harness {
     let mut shop = empty_shop();
     for (slug, title) in [("tea", "Teas, loose"), ("sale", "=Sale | 50%")] {
-        shop.ok(CreateCategory { slug: slug.parse().unwrap(), title: title.into() });
+        shop.ok(CreateCategory { slug: slug.parse().unwrap(), title: title.into(), details: Box::default() });
     }
     let options = |last: &str| json!({"a": "3-4", "b": "-", "c": "TRUE", "d": "1E5", "e": last});
     create(

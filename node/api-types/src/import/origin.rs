@@ -43,7 +43,7 @@ impl Found {
             if catalog::category(read, slug)?.is_none() {
                 let title =
                     self.origin.category_titles.get(slug).cloned().unwrap_or_else(|| slug.to_string());
-                missing.push(CreateCategory { slug: slug.clone(), title });
+                missing.push(CreateCategory { slug: slug.clone(), title, details: Box::default() });
             }
         }
         Ok(missing)

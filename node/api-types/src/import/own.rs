@@ -45,6 +45,7 @@ impl OwnProduct {
             image_texts: BTreeMap::new(),
             translations: row.read(Column::Translations, notes, json).unwrap_or_default(),
             metadata: row.read(Column::Metadata, notes, json).unwrap_or_default(),
+            ..ProductDetails::default()
         };
         let category_titles: BTreeMap<Slug, String> =
             row.read(Column::CategoryTitles, notes, json).unwrap_or_default();

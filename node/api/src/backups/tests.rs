@@ -20,7 +20,11 @@ fn harness() -> (tempfile::TempDir, Harness) {
         config.backup.passphrase_file = Some(SecretFile::new(file.to_string_lossy()));
         config.backup.keep = 2;
     });
-    harness.run(CreateCategory { slug: "tea".parse().unwrap(), title: "Tea".to_owned() });
+    harness.run(CreateCategory {
+        slug: "tea".parse().unwrap(),
+        title: "Tea".to_owned(),
+        details: Box::default(),
+    });
     (home, harness)
 }
 

@@ -339,6 +339,7 @@ const fn about(scope: Scope) -> &'static str {
         Scope::OfflineAccess => "For apps: stay signed in",
         Scope::Account => "For apps: see and change the customer's data, addresses, carts and orders",
         Scope::LogsRead => "Search the logs and traces of all nodes",
+        Scope::ThemesWrite => "Push, preview and publish themes of the storefront, except their scripts",
         Scope::SqlRead => "Run SQL queries on the tables that the other scopes allow",
         Scope::AuditRead => "See what staff and API clients have changed",
     }

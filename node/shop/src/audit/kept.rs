@@ -16,7 +16,7 @@ use crate::payment::NextAction;
 use crate::pricing::promotion::Promotions;
 use crate::private::Private;
 use crate::user::{ApiKeys, Clients, Customers, Sessions, SigningKeys};
-use crate::{broker, catalog, cluster, oauth, passkey, payment, staff, tables};
+use crate::{broker, catalog, cluster, oauth, passkey, payment, staff, storefront, tables};
 
 /// The longest record that is kept, in bytes.
 const MAX_RECORD_BYTES: usize = 48 * 1024;
@@ -58,6 +58,11 @@ pub const TABLES: &[u8] = &[
     tables::TAX,
     tables::SHIPPING,
     tables::GIFT_CARDS,
+    tables::STOREFRONT,
+    tables::PAGES,
+    tables::REDIRECTS,
+    tables::LIVE_THEME,
+    tables::THEMES,
 ];
 
 /// Makes the trail's record of a change.
@@ -116,6 +121,11 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::GUARD => "guard".to_owned(),
         tables::PROMOTIONS => format!("promotions/{}", key_of::<Promotions>(key)?),
         tables::GIFT_CARDS => key_of::<payment::gift_card::GiftCards>(key)?.to_string(),
+        tables::STOREFRONT => "storefront".to_owned(),
+        tables::PAGES => format!("pages/{}", key_of::<storefront::Pages>(key)?),
+        tables::REDIRECTS => "redirects".to_owned(),
+        tables::LIVE_THEME => "themes/live".to_owned(),
+        tables::THEMES => format!("themes/{}", key_of::<storefront::Themes>(key)?),
         tables::TAX => "tax".to_owned(),
         tables::SHIPPING => "shipping".to_owned(),
         other => tables::called(other),
@@ -184,7 +194,14 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
             passkey.name = Private(String::new());
         }),
         tables::GIFT_CARDS => empty::<payment::gift_card::GiftCards>(bytes, |card| card.code.hash.clear()),
+        tables::STOREFRONT => empty::<storefront::StorefrontTable>(bytes, |storefront| {
+            storefront.password = storefront.password.map(|_| [0; 32]);
+        }),
         tables::PRODUCTS
+        | tables::PAGES
+        | tables::REDIRECTS
+        | tables::LIVE_THEME
+        | tables::THEMES
         | tables::STAFF_ROLES
         | tables::STAFF_SETTINGS
         | tables::APPS

@@ -41,15 +41,19 @@ fn changes(harness: &Harness) -> Vec<Change> {
 }
 
 fn category(title: &str) -> CreateCategory {
-    CreateCategory { slug: "tea".parse().unwrap(), title: title.into() }
+    CreateCategory { slug: "tea".parse().unwrap(), title: title.into(), details: Box::default() }
 }
 
 #[test]
 fn an_entry_says_who_changed_what() {
     let mut harness = harness();
     harness.ok(category("Tea"));
-    let update =
-        UpdateCategory { slug: "tea".parse().unwrap(), if_revision: None, title: "Green tea".into() };
+    let update = UpdateCategory {
+        slug: "tea".parse().unwrap(),
+        if_revision: None,
+        title: "Green tea".into(),
+        details: None,
+    };
     harness.ok(update);
     let entries = entries(&harness);
     let (index, entry) = &entries[1];
@@ -200,7 +204,7 @@ fn entries_are_found_by_time() {
     let mut harness = harness();
     for number in 0..20 {
         let slug = format!("tea-{number}").parse().unwrap();
-        harness.ok(CreateCategory { slug, title: "Tea".into() });
+        harness.ok(CreateCategory { slug, title: "Tea".into(), details: Box::default() });
         harness.pass_millis(999);
         // Other commands lie between the entries.
         harness.actor = Actor::System;

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
+use storage::since::is_omitted;
 
-use crate::catalog::{Backorder, Slug};
+use crate::catalog::{Backorder, NetContent, Sku, Slug};
 use crate::metadata::Metadata;
 use crate::money::{Currency, Money};
 use crate::pricing::PriceRule;
@@ -25,6 +27,37 @@ pub struct ProductDetails {
     /// Translations, keyed by language tag, such as `de` or `fr-CA`.
     pub translations: BTreeMap<String, Translation>,
     pub metadata: Metadata,
+    /// The SKUs of the variants that each image shows, keyed by URL. Other images show all variants. Requires active
+    /// version 9, as do `swatches` and `safety`.
+    #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
+    pub image_variants: BTreeMap<String, Vec<Sku>>,
+    /// A colour such as `#7b8b6f`, or the URL of an image, keyed by option value.
+    #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
+    pub swatches: BTreeMap<String, String>,
+    #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
+    pub safety: Safety,
+}
+
+/// What an offer in the EU must state under Article 19 of Regulation (EU) 2023/988.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schema(as = ProductSafety)]
+pub struct Safety {
+    pub manufacturer: Option<Company>,
+    /// The responsible person in the EU, if the manufacturer is outside it.
+    pub responsible_person: Option<Company>,
+    /// Warnings and safety information, as plain text. Translate them in the `texts` of a translation.
+    pub warnings: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Company {
+    pub name: String,
+    /// The postal address, on one line.
+    pub address: String,
+    /// An email address or a website.
+    pub contact: String,
 }
 
 /// A product's texts in another language.
@@ -61,6 +94,9 @@ pub struct VariantDetails {
     /// Whether stock is tracked. An untracked variant is never out of stock.
     pub tracks_stock: bool,
     pub price_rules: Vec<PriceRule>,
+    /// The content from which the unit price is calculated. Requires active version 9.
+    #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
+    pub net_content: Option<NetContent>,
 }
 
 impl Default for VariantDetails {
@@ -76,6 +112,7 @@ impl Default for VariantDetails {
             needs_shipping: true,
             tracks_stock: true,
             price_rules: Vec::new(),
+            net_content: None,
         }
     }
 }

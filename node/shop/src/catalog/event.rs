@@ -38,6 +38,9 @@ pub enum Event {
         category: Slug,
         revision: u64,
     },
+    CategoryDeleted {
+        category: Slug,
+    },
 }
 
 impl Describe for Event {
@@ -49,6 +52,7 @@ impl Describe for Event {
             Self::PriceChanged { .. } => "price.changed",
             Self::CategoryCreated { .. } => "category.created",
             Self::CategoryUpdated { .. } => "category.updated",
+            Self::CategoryDeleted { .. } => "category.deleted",
         };
         format!("shopnode.{what}.v1")
     }
@@ -63,9 +67,9 @@ impl Describe for Event {
             | Self::ProductUpdated { product, .. }
             | Self::ProductDeleted { product }
             | Self::PriceChanged { product, .. } => product.to_string(),
-            Self::CategoryCreated { category } | Self::CategoryUpdated { category, .. } => {
-                category.to_string()
-            }
+            Self::CategoryCreated { category }
+            | Self::CategoryUpdated { category, .. }
+            | Self::CategoryDeleted { category } => category.to_string(),
         }
     }
 }

@@ -1,7 +1,29 @@
 //! Images that the shop stores: their formats, and the URLs by which products name them. The log never holds
 //! their bytes: a record has the hash.
 
-use storage::BlobHash;
+use serde::{Deserialize, Serialize};
+use storage::{BlobHash, Fault, Read};
+
+use crate::table;
+
+table!(
+    /// The sizes of images by hash. Images that were uploaded before active version 9 are missing.
+    ImageSizes, IMAGE_SIZES, [u8; 32] => ImageSize
+);
+
+/// The size of an image in pixels, as it is displayed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ImageSize {
+    pub width: u32,
+    pub height: u32,
+}
+
+storage::versioned!(ImageSize, 1);
+
+/// Returns the size of the image at a URL, if the shop stores the image and knows its size.
+pub fn image_size(read: &impl Read, url: &str) -> Result<Option<ImageSize>, Fault> {
+    image_in(url).and_then(Result::ok).map_or(Ok(None), |hash| read.get::<ImageSizes>(&hash.0))
+}
 
 /// The beginning of the URL of a stored image; the hash follows.
 const URL: &str = "/store/v1/images/";

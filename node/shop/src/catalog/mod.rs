@@ -5,6 +5,7 @@
 
 mod category;
 pub(crate) mod commands;
+mod content;
 mod details;
 mod event;
 mod image;
@@ -17,15 +18,16 @@ mod sku;
 mod slug;
 mod wide_sku;
 
-pub use category::{Categories, Category};
+pub use category::{Categories, Category, CategoryDetails, CategorySort, Condition};
 pub use commands::*;
-pub use details::{MAX_PRICE_RULES, ProductDetails, Translation, VariantDetails};
+pub use content::{NetContent, Unit};
+pub use details::{Company, MAX_PRICE_RULES, ProductDetails, Safety, Translation, VariantDetails};
 pub use event::Event;
-pub use image::{ImageType, image_in, image_url};
+pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
 pub use outcome::{Change, Outcome, Upserted};
 pub use product::{
-    Content, MAX_DESCRIPTION_BYTES, MAX_IMAGES, MAX_OPTIONS, MAX_PRICES, MAX_TAGS, MAX_VARIANTS, Product,
-    Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Status, Variant, VariantContent,
+    Content, MAX_DESCRIPTION_BYTES, MAX_IMAGES, MAX_OPTIONS, MAX_PRICES, MAX_TAGS, MAX_VARIANTS, OldSlugs,
+    Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Status, Variant, VariantContent,
 };
 pub use queries::{Filter, categories, category, product, product_by_slug, product_id, products, sku};
 pub(crate) use size::{LARGE_SINCE, SMALL_IMAGES, SMALL_VARIANTS, has_large_product};

@@ -34,6 +34,11 @@ table!(
 );
 
 table!(
+    /// Slugs that products had before, so that old links keep working. The product may have been deleted since.
+    OldSlugs, OLD_SLUGS, Slug => ProductId
+);
+
+table!(
     /// Products by status, in the order of their creation.
     ProductsByStatus, PRODUCTS_BY_STATUS, (Status, ProductId) => Present
 );

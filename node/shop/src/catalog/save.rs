@@ -2,8 +2,8 @@
 //! agree.
 
 use crate::catalog::{
-    Categories, Category, Content, Event, Product, Products, ProductsByCategory, ProductsBySlug,
-    ProductsByStatus, Sku, Skus, Slug, Variant, VariantContent,
+    Categories, Category, CategoryDetails, Content, Event, OldSlugs, Product, Products, ProductsByCategory,
+    ProductsBySlug, ProductsByStatus, Sku, Skus, Slug, Variant, VariantContent,
 };
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -12,9 +12,12 @@ use crate::metadata::{self, Holder};
 use crate::money::{MAX_AMOUNT_MINOR, Money};
 use crate::pricing::history;
 use crate::rejection::{Halt, Rejection};
+use crate::storefront::STOREFRONT_SINCE;
 use crate::tables::Present;
 use std::collections::{BTreeMap, BTreeSet};
 use storage::Read;
+
+const MAX_CATEGORY_DEPTH: usize = 8;
 
 /// Writes a new product, or a new revision of `before`. `pointer` is the place of the content in the
 /// request's body.
@@ -59,12 +62,35 @@ pub fn remove(ctx: &mut Ctx<'_, '_>, id: ProductId, product: &Product) -> Result
 }
 
 /// Adds a category that does not exist yet.
-pub fn add_category(ctx: &mut Ctx<'_, '_>, slug: &Slug, title: &str) -> Result<Category, Halt> {
+pub fn add_category(
+    ctx: &mut Ctx<'_, '_>,
+    slug: &Slug,
+    title: &str,
+    details: Box<CategoryDetails>,
+) -> Result<Category, Halt> {
+    check_parent(ctx, slug, details.parent.as_ref())?;
     let category =
-        Category { title: title.to_owned(), created_at: ctx.now, updated_at: ctx.now, revision: 1 };
+        Category { title: title.to_owned(), details, created_at: ctx.now, updated_at: ctx.now, revision: 1 };
     ctx.tx.put::<Categories>(slug, &category)?;
     ctx.emit(crate::Event::Catalog(Event::CategoryCreated { category: slug.clone() }));
     Ok(category)
+}
+
+/// Checks that the parent of a category exists, and that no category becomes its own ancestor.
+pub fn check_parent(ctx: &Ctx<'_, '_>, slug: &Slug, parent: Option<&Slug>) -> Result<(), Halt> {
+    let reject = |detail| Err(Rejection::at(Code::InvalidValue, "/details/parent", detail).into());
+    let mut ancestor = parent.cloned();
+    for depth in 0..MAX_CATEGORY_DEPTH {
+        let Some(current) = ancestor else { return Ok(()) };
+        if current == *slug {
+            return reject(format!("category {slug} cannot be inside itself"));
+        }
+        ancestor = match ctx.tx.get::<Categories>(&current)? {
+            None if depth == 0 => return reject(format!("there is no category {current}")),
+            found => found.and_then(|category| category.details.parent),
+        };
+    }
+    reject(format!("categories can be nested at most {MAX_CATEGORY_DEPTH} levels deep"))
 }
 
 /// Checks what orders rely on, whichever release proposed the command. Prices are valid amounts. A SKU names
@@ -107,6 +133,9 @@ fn claim_slug(
     }
     if let Some(before) = before {
         ctx.tx.delete::<ProductsBySlug>(&before.slug)?;
+        if ctx.active_version >= STOREFRONT_SINCE {
+            ctx.tx.put::<OldSlugs>(&before.slug, &id)?;
+        }
     }
     ctx.tx.put::<ProductsBySlug>(&content.slug, &id)?;
     Ok(())
@@ -129,7 +158,7 @@ fn ensure_category(ctx: &mut Ctx<'_, '_>, content: &Content, pointer: &str) -> R
         let detail = format!("there is no category {slug}");
         return Err(Rejection::at(Code::InvalidValue, format!("{pointer}/category"), detail).into());
     };
-    add_category(ctx, slug, title)?;
+    add_category(ctx, slug, title, Box::default())?;
     Ok(())
 }
 

@@ -51,6 +51,7 @@ scopes! {
     AuditRead, "audit:read";
     LogsRead, "logs:read";
     SqlRead, "sql:read";
+    ThemesWrite, "themes:write";
 }
 
 impl fmt::Display for Scope {

@@ -70,7 +70,7 @@ fn product() -> Product {
 }
 
 fn category() -> Category {
-    Category { title: "Tea".into(), created_at: AT, updated_at: AT, revision: 1 }
+    Category { title: "Tea".into(), created_at: AT, updated_at: AT, revision: 1, details: Box::default() }
 }
 
 #[test]
@@ -93,8 +93,8 @@ fn catalog() {
         command(UpdateProduct { id: PRODUCT, if_revision: 7, content: content() }),
         command(DeleteProduct { id: PRODUCT, if_revision: Some(7) }),
         command(UpsertProducts { products: vec![content()] }),
-        command(CreateCategory { slug: slug(), title: "Tea".into() }),
-        command(UpdateCategory { slug: slug(), if_revision: None, title: "Teas".into() }),
+        command(CreateCategory { slug: slug(), title: "Tea".into(), details: Box::default() }),
+        command(UpdateCategory { slug: slug(), if_revision: None, title: "Teas".into(), details: None }),
         event(shop::Event::Catalog(Event::ProductCreated { product: PRODUCT, revision, status })),
         event(shop::Event::Catalog(Event::ProductUpdated { product: PRODUCT, revision, status })),
         event(shop::Event::Catalog(Event::ProductDeleted { product: PRODUCT })),

@@ -49,7 +49,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(SetRetention { days: 100 });
     player.now_ms += 95 * DAY_MILLIS;
     let slug = "pots".parse().expect("a slug");
-    player.ok(UpdateCategory { slug, if_revision: None, title: "Pots".into() });
+    player.ok(UpdateCategory { slug, if_revision: None, title: "Pots".into(), details: None });
     player.ok(trim());
     player.now_ms += 10 * DAY_MILLIS;
     player.ok(trim());

@@ -215,9 +215,13 @@ pub fn set_up(player: &mut Player) {
 
 /// Fills the catalogue. Returns a product that is kept, and a draft that a later step deletes.
 pub fn fill(player: &mut Player) -> (ProductId, ProductId) {
-    player.ok(CreateCategory { slug: "pots".parse().expect("a slug"), title: "Pots".into() });
+    player.ok(CreateCategory {
+        slug: "pots".parse().expect("a slug"),
+        title: "Pots".into(),
+        details: Box::default(),
+    });
     let slug = "pots".parse().expect("a slug");
-    player.ok(UpdateCategory { slug, if_revision: Some(1), title: "Tea pots".into() });
+    player.ok(UpdateCategory { slug, if_revision: Some(1), title: "Tea pots".into(), details: None });
     let created = |outcome| match outcome {
         Outcome::Catalog(catalog::Outcome::Product { id, .. }) => id,
         other => panic!("{other:?}"),

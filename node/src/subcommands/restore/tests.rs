@@ -68,7 +68,7 @@ async fn open(root: &Path) -> (DataDir, Replica) {
 }
 
 fn category(slug: &str) -> Command {
-    CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned() }.into()
+    CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned(), details: Box::default() }.into()
 }
 
 fn write(store: &Store, seal: &SealKey, to: &Path) -> Manifest {

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Read, Since};
 
-use crate::catalog::{Categories, Outcome, Slug, save};
+use crate::catalog::{Categories, CategoryDetails, Outcome, Slug, save};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -12,6 +12,8 @@ use crate::rejection::{Halt, Rejection};
 pub struct CreateCategory {
     pub slug: Slug,
     pub title: String,
+    #[serde(with = "Since::<9>")]
+    pub details: Box<CategoryDetails>,
 }
 
 impl Execute for CreateCategory {
@@ -20,7 +22,7 @@ impl Execute for CreateCategory {
             let detail = format!("category {} already exists", self.slug);
             return Err(Rejection::at(Code::AlreadyExists, "/slug", detail).into());
         }
-        let category = save::add_category(ctx, &self.slug, &self.title)?;
+        let category = save::add_category(ctx, &self.slug, &self.title, self.details.clone())?;
         Ok(Outcome::Category { slug: self.slug.clone(), category }.into())
     }
 }
@@ -33,7 +35,8 @@ mod tests {
     #[test]
     fn a_slug_is_taken_once() {
         let mut harness = Harness::new();
-        let command = CreateCategory { slug: "tea".parse().unwrap(), title: "Tea".into() };
+        let command =
+            CreateCategory { slug: "tea".parse().unwrap(), title: "Tea".into(), details: Box::default() };
         harness.ok(command.clone());
         assert_eq!(harness.refused(command).code.as_str(), "already_exists");
         assert_eq!(harness.event_kinds(), ["shopnode.category.created.v1"]);

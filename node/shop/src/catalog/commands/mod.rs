@@ -2,9 +2,11 @@
 
 mod create_category;
 mod create_product;
+mod delete_category;
 mod delete_product;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
+mod record_image_size;
 mod update_category;
 mod update_product;
 mod upsert_products;
@@ -17,4 +19,6 @@ crate::commands! {
     "upsert_products" => upsert_products::UpsertProducts { adds_data: true, audited: true },
     "create_category" => create_category::CreateCategory { adds_data: true, audited: true },
     "update_category" => update_category::UpdateCategory { adds_data: true, audited: true },
+    "delete_category" => delete_category::DeleteCategory { adds_data: false, audited: true, since: 9 },
+    "record_image_size" => record_image_size::RecordImageSize { adds_data: true, audited: false, since: 9 },
 }

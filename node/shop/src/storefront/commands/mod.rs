@@ -1,0 +1,24 @@
+//! The commands of the storefront.
+
+mod add_theme;
+mod add_theme_file;
+mod delete_page;
+mod publish_theme;
+mod put_page;
+mod roll_back_theme;
+mod set_redirects;
+mod update_storefront;
+
+pub use set_redirects::MAX_REDIRECTS_AT_ONCE;
+
+crate::commands! {
+    "storefront":
+    "update" => update_storefront::UpdateStorefront { adds_data: false, audited: true, since: 9 },
+    "put_page" => put_page::PutPage { adds_data: true, audited: true, since: 9 },
+    "delete_page" => delete_page::DeletePage { adds_data: false, audited: true, since: 9 },
+    "set_redirects" => set_redirects::SetRedirects { adds_data: true, audited: true, since: 9 },
+    "add_theme_file" => add_theme_file::AddThemeFile { adds_data: true, audited: false, since: 9 },
+    "add_theme" => add_theme::AddTheme { adds_data: true, audited: true, since: 9 },
+    "publish_theme" => publish_theme::PublishTheme { adds_data: false, audited: true, since: 9 },
+    "roll_back_theme" => roll_back_theme::RollBackTheme { adds_data: false, audited: true, since: 9 },
+}

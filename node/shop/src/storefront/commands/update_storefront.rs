@@ -1,0 +1,29 @@
+use serde::{Deserialize, Serialize};
+
+use crate::command::Execute;
+use crate::rejection::check_revision;
+use crate::storefront::{Event, Storefront, StorefrontSettings, StorefrontTable, storefront};
+use crate::{Ctx, Halt, Outcome};
+
+/// Replaces the storefront's settings and its password.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateStorefront {
+    /// Rejected with `precondition_failed` if it is not the current revision; `None` accepts any.
+    pub if_revision: Option<u64>,
+    pub settings: Box<StorefrontSettings>,
+    pub password: Option<[u8; 32]>,
+}
+
+impl Execute for UpdateStorefront {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let before = storefront(&*ctx.tx)?;
+        check_revision(self.if_revision, before.revision, "the storefront")?;
+        if before.settings != *self.settings || before.password != self.password {
+            let (settings, revision) = ((*self.settings).clone(), before.revision + 1);
+            let after = Storefront { settings, password: self.password, updated_at: ctx.now, revision };
+            ctx.tx.put::<StorefrontTable>(&(), &after)?;
+            ctx.emit(crate::Event::Storefront(Event::Updated { revision }));
+        }
+        Ok(Outcome::Done)
+    }
+}

@@ -1,0 +1,48 @@
+//! Events of the storefront: topic `catalog`.
+
+use serde::{Deserialize, Serialize};
+
+use crate::catalog::Slug;
+use crate::event::Describe;
+
+/// Events of this slice. Stored by position: append only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Event {
+    Updated {
+        revision: u64,
+    },
+    PageSaved {
+        page: Slug,
+        revision: u64,
+    },
+    PageDeleted {
+        page: Slug,
+    },
+    /// `None` is the built-in theme.
+    ThemePublished {
+        theme: Option<u32>,
+    },
+}
+
+impl Describe for Event {
+    fn kind(&self) -> String {
+        let what = match self {
+            Self::Updated { .. } => "storefront.updated",
+            Self::PageSaved { .. } => "page.saved",
+            Self::PageDeleted { .. } => "page.deleted",
+            Self::ThemePublished { .. } => "theme.published",
+        };
+        format!("shopnode.{what}.v1")
+    }
+
+    fn topic(&self) -> &str {
+        "catalog"
+    }
+
+    fn key(&self) -> String {
+        match self {
+            Self::PageSaved { page, .. } | Self::PageDeleted { page } => page.to_string(),
+            Self::Updated { .. } | Self::ThemePublished { .. } => "storefront".to_owned(),
+        }
+    }
+}

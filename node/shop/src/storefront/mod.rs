@@ -1,0 +1,27 @@
+//! What the storefront shows besides the catalogue: its settings, content pages, redirects and themes.
+//!
+//! The slice only stores them. No other command reads them, and the node validates them before it proposes a change.
+
+mod commands;
+mod event;
+mod outcome;
+mod page;
+mod redirect;
+mod settings;
+mod theme;
+
+pub use commands::*;
+pub use event::Event;
+pub use outcome::Outcome;
+pub use page::{POLICIES, Page, PageContent, Pages, page, pages};
+pub use redirect::{Redirects, Target, redirect, redirects};
+pub use settings::{
+    Access, Font, Identity, ImageFit, ImageRatio, Link, MenuItem, Menus, Section, SectionKind, Storefront,
+    StorefrontSettings, StorefrontTable, storefront,
+};
+pub use theme::{
+    FileHash, LiveTheme, LiveThemeTable, Theme, ThemeFile, ThemeFiles, Themes, live_theme, theme, themes,
+};
+
+/// The active version from which the shop has a storefront.
+pub const STOREFRONT_SINCE: u32 = 9;
