@@ -215,5 +215,5 @@ pub async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
 }
 
 pub fn category(slug: &str) -> Command {
-    CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned() }.into()
+    CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned(), details: Box::default() }.into()
 }

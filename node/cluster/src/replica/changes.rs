@@ -7,8 +7,9 @@
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use shop::catalog::Sku;
 use shop::event::Batch;
-use shop::{Event, catalog};
+use shop::{Command, Event, broker, catalog, inventory, pricing};
 
 /// The number of indexes: 512 KiB. Two tags may share one. That costs a cache miss, and never shows an old price.
 const SLOTS: usize = 1 << 16;
@@ -17,6 +18,15 @@ const SLOTS: usize = 1 << 16;
 pub const PRODUCTS: &str = "products";
 /// The tag of every list of categories.
 pub const CATEGORIES: &str = "categories";
+/// The tag of the shop's settings, tax and shipping, and of the storefront's settings, pages and theme.
+pub const STOREFRONT: &str = "storefront";
+/// The tag of responses that change whenever any SKU sells out or is back in stock.
+pub const STOCK: &str = "stock";
+
+/// Returns the tag of whether one SKU is in stock. A SKU itself may contain spaces.
+pub fn stock_tag(sku: &Sku) -> String {
+    format!("stock-{:x}", Slot::of(sku.as_str()).0)
+}
 
 /// The place of a tag's index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,11 +58,26 @@ impl Changes {
     /// Records the events of the entry at `index`, before its changes are visible.
     pub fn record(&self, index: u64, batches: &[Batch]) {
         for event in batches.iter().flat_map(|batch| &batch.events) {
-            if let Event::Catalog(event) = event {
-                let (thing, list) = tags(event);
-                self.changed(&thing, index);
-                self.changed(list, index);
-            }
+            let (thing, list) = match event {
+                Event::Catalog(event) => tags(event),
+                Event::Inventory(inventory::Event::Out(alert) | inventory::Event::Back(alert)) => {
+                    (stock_tag(&alert.sku), STOCK)
+                }
+                Event::Storefront(_) | Event::Broker(broker::Event::SettingsUpdated { .. }) => {
+                    self.changed(STOREFRONT, index);
+                    continue;
+                }
+                _ => continue,
+            };
+            self.changed(&thing, index);
+            self.changed(list, index);
+        }
+    }
+
+    /// Records a command that changes cached responses without an event, before its changes are visible.
+    pub fn record_command(&self, index: u64, command: &Command) {
+        if let Command::Pricing(pricing::Command::SetTax(_) | pricing::Command::SetShipping(_)) = command {
+            self.changed(STOREFRONT, index);
         }
     }
 
@@ -84,9 +109,9 @@ fn tags(event: &catalog::Event) -> (String, &'static str) {
         | Catalog::ProductUpdated { product, .. }
         | Catalog::ProductDeleted { product }
         | Catalog::PriceChanged { product, .. } => (product.to_string(), PRODUCTS),
-        Catalog::CategoryCreated { category } | Catalog::CategoryUpdated { category, .. } => {
-            (category.to_string(), CATEGORIES)
-        }
+        Catalog::CategoryCreated { category }
+        | Catalog::CategoryUpdated { category, .. }
+        | Catalog::CategoryDeleted { category } => (category.to_string(), CATEGORIES),
     }
 }
 

@@ -90,6 +90,7 @@ impl Machine for ShopMachine {
         // Here and not in `committed`: between the two, readers already see the change.
         let emitted = self.shop.emitted().get(before..).unwrap_or_default();
         self.changes.record(entry.index, emitted);
+        self.changes.record_command(entry.index, &envelope.command);
         self.signing_changed |= changes_signing(&envelope.command);
         let outcome = if entry.is_awaited { reply.encode(emitted.first())? } else { Vec::new() };
         self.metrics.commands.applied(command, started.elapsed());

@@ -181,7 +181,8 @@ impl Call {
     }
 
     async fn propose(&self, envelope: &Envelope) -> Result<Reply, Problem> {
-        let is_public = matches!(envelope.command, Command::Catalog(_) | Command::Pricing(_));
+        let is_public =
+            matches!(envelope.command, Command::Catalog(_) | Command::Pricing(_) | Command::Storefront(_));
         let reply = self.app.core.submit(envelope, self.submit_deadline()).await?;
         record_order(&reply);
         if is_public {

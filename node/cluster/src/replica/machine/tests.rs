@@ -67,7 +67,12 @@ fn create(slug: &str) -> Envelope {
         // A sampled trace, so that the command runs in a span.
         trace: Some(Trace { trace_id: [1; 16], span_id: [2; 8], flags: 1 }),
         dedupe: Dedupe::Idempotent,
-        command: CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned() }.into(),
+        command: CreateCategory {
+            slug: slug.parse().unwrap(),
+            title: slug.to_owned(),
+            details: Box::default(),
+        }
+        .into(),
         address: None,
         tracestate: None,
     }

@@ -47,7 +47,7 @@ async fn open(root: &Path, metrics: &Metrics) -> (DataDir, Replica) {
 }
 
 fn category(slug: &str) -> Command {
-    CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned() }.into()
+    CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned(), details: Box::default() }.into()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -102,7 +102,8 @@ async fn too_much_at_once_is_refused_not_queued() {
     drop(all);
     assert!(replica.proposer.run(Actor::System, category("tea")).await.is_ok());
 
-    let huge = CreateCategory { slug: "tea".parse().unwrap(), title: "x".repeat(300_000) };
+    let huge =
+        CreateCategory { slug: "tea".parse().unwrap(), title: "x".repeat(300_000), details: Box::default() };
     let refused = replica.proposer.run(Actor::System, huge.into()).await;
     assert!(matches!(refused, Err(Unavailable::TooLarge { .. })), "{refused:?}");
     replica.close().await;
