@@ -14,6 +14,7 @@ use super::password::Passwords;
 use super::sign_in::SignInKeys;
 use super::signing::SigningKeys;
 use super::staff::StaffKeys;
+use super::storefront::StorefrontKeys;
 use super::ticket::Tickets;
 
 /// All keys that create or verify credentials.
@@ -31,6 +32,7 @@ pub struct Keys {
     pub strangers: Passwords,
     pub grants: GrantKeys,
     pub tickets: Tickets,
+    pub storefront: StorefrontKeys,
     /// The audience of tokens (`aud`), the same on every node of the cluster.
     pub audience: String,
     /// The issuer of tokens, if the configuration names one for the whole cluster; otherwise any node is.
@@ -81,6 +83,7 @@ impl Keys {
             staff: StaffKeys::new(seal.clone())?,
             grants: GrantKeys::new(seal.clone())?,
             tickets: Tickets::new(&seal)?,
+            storefront: StorefrontKeys::new(&seal)?,
             audience: format!("urn:shopnode:{cluster}"),
             issuer: public_url,
             signing: ArcSwapOption::empty(),

@@ -21,6 +21,7 @@ mod principal;
 mod sign_in;
 pub mod signing;
 mod staff;
+pub mod storefront;
 mod ticket;
 pub mod token;
 mod token_cache;

@@ -13,6 +13,8 @@ pub enum Language {
 }
 
 impl Language {
+    pub const ALL: [Self; 2] = [Self::English, Self::German];
+
     /// Returns its tag (BCP 47).
     pub const fn tag(self) -> &'static str {
         match self {

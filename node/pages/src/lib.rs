@@ -16,7 +16,6 @@ mod account;
 pub mod apps;
 mod assets;
 mod console;
-mod countries;
 mod form;
 mod login;
 mod outside;

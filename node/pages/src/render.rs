@@ -17,6 +17,7 @@ use minijinja::{Environment, Error, UndefinedBehavior, context};
 use serde::Serialize;
 use shop::Money;
 use shopnode_base::language::Language;
+use shopnode_theme::format;
 
 use super::assets;
 
@@ -36,7 +37,7 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
     environment.set_fuel(Some(FUEL));
     environment.add_filter("with", with);
-    environment.add_filter("date", date);
+    environment.add_filter("date", |time: &str, lang: &str| format::date(time, Language::accepted(lang)));
     environment.add_filter("money", money);
     environment.add_filter("figure", figure);
     for (name, source) in TEMPLATES {
@@ -87,36 +88,6 @@ fn with(text: &str, values: Kwargs) -> Result<String, Error> {
         filled = filled.replace(&format!("{{{name}}}"), &value.to_string());
     }
     Ok(filled)
-}
-
-const MONTHS: [&str; 12] = [
-    "January",
-    "February",
-    "March",
-    "April",
-    "May",
-    "June",
-    "July",
-    "August",
-    "September",
-    "October",
-    "November",
-    "December",
-];
-
-/// Writes the day of a time, which is given as in RFC 3339: `31 January 2026`, `31.01.2026`.
-fn date(time: &str, lang: &str) -> String {
-    let mut parts = time.split(['-', 'T']);
-    let (year, month, day) = (
-        parts.next().unwrap_or_default(),
-        parts.next().unwrap_or_default(),
-        parts.next().unwrap_or_default(),
-    );
-    if lang == "de" {
-        return format!("{day}.{month}.{year}");
-    }
-    let name = month.parse::<usize>().ok().and_then(|month| MONTHS.get(month.checked_sub(1)?));
-    format!("{} {} {year}", day.trim_start_matches('0'), name.unwrap_or(&month))
 }
 
 /// Writes a measured number with the digits that matter: `1234`, `12.3`, `0.12`.

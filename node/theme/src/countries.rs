@@ -9,8 +9,8 @@ use shopnode_base::language::Language;
 /// A country with its code (ISO 3166-1 alpha-2) and its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Country {
-    code: &'static str,
-    name: &'static str,
+    pub code: &'static str,
+    pub name: &'static str,
 }
 
 static ENGLISH: LazyLock<Vec<Country>> = LazyLock::new(|| read(include_str!("countries/en.txt")));

@@ -38,6 +38,8 @@ pub enum Purpose {
     UserCode,
     /// Tickets of the waiting room.
     Ticket,
+    /// The password of a storefront that is not open yet, and the cookies that open it or preview a theme.
+    Storefront,
 }
 
 impl Purpose {
@@ -56,6 +58,7 @@ impl Purpose {
             Purpose::DeviceCode => "device-code",
             Purpose::UserCode => "user-code",
             Purpose::Ticket => "ticket",
+            Purpose::Storefront => "storefront",
         }
     }
 }

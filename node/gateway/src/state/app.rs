@@ -152,6 +152,7 @@ pub struct Shared {
     pub queue: Queue,
     /// The promotions, tax and shipping by which quotes are priced.
     pub rules: RulesCache,
+    pub themes: shopnode_theme::Themes,
 }
 
 impl App {
@@ -183,6 +184,7 @@ impl App {
             load,
             queue: Queue::default(),
             rules: RulesCache::default(),
+            themes: shopnode_theme::Themes::default(),
         }))
     }
 }

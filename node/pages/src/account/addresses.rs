@@ -10,8 +10,8 @@ use shopnode_app::customer::addresses::{add, remove, replace};
 use shopnode_gateway::{PathId, language};
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
-use crate::countries::{Country, countries, country_name};
 use crate::response::refused_page;
+use shopnode_theme::countries::{Country, countries, country_name};
 
 const LIST: &str = "/account/addresses";
 

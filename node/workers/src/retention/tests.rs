@@ -75,7 +75,11 @@ async fn make_cart(replica: &Replica) -> CartId {
 
 /// Causes one event and returns its sequence number.
 async fn tell(replica: &Replica, slug: &str) -> u64 {
-    run(replica, CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned() }).await;
+    run(
+        replica,
+        CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned(), details: Box::default() },
+    )
+    .await;
     kept(replica).events.last().copied().unwrap()
 }
 
@@ -150,7 +154,7 @@ async fn what_is_old_goes_and_what_is_not_stays() {
 async fn ask(replica: &Replica, hash: u8) {
     let dedupe = Dedupe::Key { scope: [hash; 32], fingerprint: [0; 32] };
     let slug = format!("asked-{hash}");
-    let command = CreateCategory { slug: slug.parse().unwrap(), title: slug }.into();
+    let command = CreateCategory { slug: slug.parse().unwrap(), title: slug, details: Box::default() }.into();
     let envelope = replica.proposer.envelope(RequestId([hash; 16]), Actor::System, dedupe, command);
     replica.proposer.submit(&envelope, Instant::now() + LIMIT).await.unwrap().result.unwrap();
 }

@@ -1,0 +1,85 @@
+//! The fields that the addresses of each country have, and their order.
+//!
+//! `countries/addresses.txt` is derived from Google's Address Data Service (CC BY 4.0), as `google-i18n-address` 3.1.1
+//! distributes it. A line has the country, its fields in order, those that are required, what a region is called, and the
+//! regions. The fields are `D` (district), `C` (city), `S` (region) and `Z` (postal code).
+
+use shop::user::Address;
+use shopnode_base::language::Language;
+
+use crate::countries::country_name;
+
+const FORMATS: &str = include_str!("countries/addresses.txt");
+
+/// The part of an address that follows the street.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct AddressFormat {
+    fields: &'static str,
+    required: &'static str,
+    /// What a region is called, such as `state` or `prefecture`.
+    pub region_name: &'static str,
+    regions: &'static str,
+}
+
+impl AddressFormat {
+    pub fn of(country: &str) -> Self {
+        let line = FORMATS.lines().find_map(|line| line.strip_prefix(country)?.strip_prefix('|'));
+        let mut columns = line.unwrap_or("ZC|C").split('|');
+        let [fields, required, region_name, regions] = [(); 4].map(|()| columns.next().unwrap_or_default());
+        Self { fields, required, region_name, regions }
+    }
+
+    /// Returns the names of the fields as in the API, and whether each is required. The API needs a city everywhere but in
+    /// city-states.
+    pub fn fields(&self, country: &str) -> Vec<(&'static str, bool)> {
+        let needs_city = !shop::input::is_city(country);
+        let field = |letter| match letter {
+            'D' => ("district", self.required.contains(letter)),
+            'S' => ("region", self.required.contains(letter)),
+            'Z' => ("postal_code", self.required.contains(letter)),
+            _ => ("city", needs_city),
+        };
+        let city = (needs_city && !self.fields.contains('C')).then_some('C');
+        self.fields.chars().chain(city).map(field).collect()
+    }
+
+    /// Returns the value and the name of each region. It is empty if the region is typed, or not asked for.
+    pub fn regions(&self) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
+        self.regions.split_terminator(';').map(|region| region.split_once('=').unwrap_or((region, region)))
+    }
+}
+
+/// Returns the lines of an address as they stand on an envelope.
+pub fn lines(address: &Address, language: Language) -> Vec<String> {
+    let format = AddressFormat::of(&address.country);
+    let (city, region, code) =
+        (Some(address.city.as_str()), address.region.as_deref(), address.postal_code.as_deref());
+    let is_code_first = format.fields.starts_with('Z');
+    let place = if is_code_first { [code, city, region] } else { [city, region, code] };
+    let place = place.into_iter().flatten().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
+    let lines = [
+        Some(address.name.as_str()),
+        address.company.as_deref(),
+        Some(&address.line1),
+        address.line2.as_deref(),
+        address.district.as_deref(),
+        Some(&place),
+        Some(country_name(language, &address.country)),
+    ];
+    lines.into_iter().flatten().filter(|line| !line.is_empty()).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::AddressFormat;
+
+    #[test]
+    fn a_country_decides_the_fields_and_their_order() {
+        let fields = |country| AddressFormat::of(country).fields(country);
+        assert_eq!(fields("DE"), [("postal_code", true), ("city", true)]);
+        assert_eq!(fields("US"), [("city", true), ("region", true), ("postal_code", true)]);
+        assert!(fields("IE").contains(&("postal_code", false)));
+        assert!(fields("HK").iter().all(|(name, _)| *name != "postal_code"));
+        assert!(AddressFormat::of("US").regions().any(|region| region == ("NY", "New York")));
+    }
+}

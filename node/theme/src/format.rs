@@ -1,0 +1,116 @@
+//! Writes amounts, days, paths and markup as the readers of a language expect. The patterns are those of the Unicode CLDR.
+
+use std::fmt;
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
+use shop::Money;
+use shopnode_base::language::Language;
+
+const MONTHS: [&str; 12] = [
+    "January",
+    "February",
+    "March",
+    "April",
+    "May",
+    "June",
+    "July",
+    "August",
+    "September",
+    "October",
+    "November",
+    "December",
+];
+
+/// Writes an amount of money: `€1,234.50`, `1.234,50 €`, `CHF 9.90`.
+pub fn money(money: Money, language: Language) -> String {
+    let (group, point) = match language {
+        Language::English => (',', '.'),
+        Language::German => ('.', ','),
+    };
+    let decimals = money.currency.exponent() as usize;
+    let digits = format!("{:01$}", money.amount.unsigned_abs(), decimals + 1);
+    let mut number = String::new();
+    for (position, digit) in digits.chars().enumerate() {
+        match (digits.len() - position).checked_sub(decimals) {
+            Some(0) => number.push(point),
+            Some(whole) if position > 0 && whole % 3 == 0 => number.push(group),
+            _ => {}
+        }
+        number.push(digit);
+    }
+    let sign = if money.amount < 0 { "\u{2212}" } else { "" };
+    let code = money.currency.as_str();
+    let symbol = [("EUR", "€"), ("USD", "$"), ("GBP", "£"), ("JPY", "¥")]
+        .into_iter()
+        .find(|(known, _)| *known == code);
+    match (language, symbol) {
+        (Language::English, Some((_, symbol))) => format!("{sign}{symbol}{number}"),
+        (Language::English, None) => format!("{sign}{code}\u{a0}{number}"),
+        (Language::German, _) => format!("{sign}{number}\u{a0}{}", symbol.map_or(code, |(_, symbol)| symbol)),
+    }
+}
+
+/// Writes an amount for programs: `1234.50`.
+pub fn decimal(money: Money) -> String {
+    money.to_string().split(' ').next().unwrap_or_default().to_owned()
+}
+
+/// Writes the day of a time, which is given as in RFC 3339: `31 January 2026`, `31.01.2026`.
+pub fn date(time: &str, language: Language) -> String {
+    let mut parts = time.split(['-', 'T']);
+    let [year, month, day] = [(); 3].map(|()| parts.next().unwrap_or_default());
+    if language == Language::German {
+        return format!("{day}.{month}.{year}");
+    }
+    let name = month.parse::<usize>().ok().and_then(|month| MONTHS.get(month.checked_sub(1)?));
+    format!("{} {} {year}", day.trim_start_matches('0'), name.unwrap_or(&month))
+}
+
+/// Encodes a segment of a path, or a name or value of a query (RFC 3986, section 2.3).
+pub fn encoded(text: &str) -> PercentEncode<'_> {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+    utf8_percent_encode(text, RESERVED)
+}
+
+/// Displays a text so that it stays text in HTML and XML, inside attributes too.
+#[derive(Debug)]
+pub struct Escaped<'a>(pub &'a str);
+
+impl fmt::Display for Escaped<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut rest = self.0;
+        while let Some(at) = rest.find(['&', '<', '>', '"', '\'']) {
+            f.write_str(&rest[..at])?;
+            f.write_str(match rest.as_bytes()[at] {
+                b'&' => "&amp;",
+                b'<' => "&lt;",
+                b'>' => "&gt;",
+                b'"' => "&quot;",
+                _ => "&#39;",
+            })?;
+            rest = &rest[at + 1..];
+        }
+        f.write_str(rest)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::Money;
+    use shopnode_base::language::Language::{English, German};
+
+    use super::{decimal, money};
+
+    #[test]
+    fn money_follows_the_language_and_the_currency() {
+        let check = |amount, currency: &str, expect: [&str; 3]| {
+            let amount = Money::new(amount, currency.parse().unwrap());
+            let written = [money(amount, English), money(amount, German), decimal(amount)];
+            assert_eq!(written.map(|text| text.replace('\u{a0}', " ")), expect);
+        };
+        check(5, "EUR", ["€0.05", "0,05 €", "0.05"]);
+        check(123_456_789, "USD", ["$1,234,567.89", "1.234.567,89 $", "1234567.89"]);
+        check(100_000, "JPY", ["¥100,000", "100.000 ¥", "100000"]);
+        check(-1_500, "KWD", ["\u{2212}KWD 1.500", "\u{2212}1,500 KWD", "-1.500"]);
+    }
+}

@@ -1,0 +1,256 @@
+//! What every page and email shows of the shop. It has no data of the visitor, so pages made from it can be cached.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use shop::Currency;
+use shop::catalog::{Category, Slug, Translation, categories, image_size};
+use shop::ids::OrderId;
+use shop::settings::Settings;
+use shop::storefront::{Access, Font, ImageFit, ImageRatio, MenuItem, POLICIES, Pages, StorefrontSettings};
+use shopnode_api_types::catalog::image_srcset;
+use shopnode_base::language::Language;
+use storage::{Fault, Read};
+
+use crate::format::encoded;
+use crate::{Accent, address};
+
+/// The most collections in a menu that the merchant has not written, and the most links below each.
+const MENU_COLLECTIONS: usize = 6;
+const MENU_LINKS: usize = 12;
+
+/// The language and currency that a visitor asks for. The shop's own apply where it does not offer them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Locale {
+    pub language: Option<Language>,
+    pub currency: Option<Currency>,
+}
+
+/// The value `shop` of templates.
+#[derive(Debug, Clone, Serialize)]
+pub struct Frame {
+    pub name: String,
+    pub description: Option<String>,
+    /// The shop's address, without a trailing slash.
+    pub base: String,
+    /// Whether the shop serves the storefront's pages. If not, an email cannot link to them.
+    pub has_storefront: bool,
+    /// Whether customers can sign in.
+    pub has_accounts: bool,
+    pub language: Language,
+    /// What the paths of this language start with: nothing, or such as `/de`.
+    pub root: String,
+    /// The shop's languages, the default first.
+    pub languages: Vec<Language>,
+    pub currency: Currency,
+    /// The shop's currencies, the default first.
+    pub currencies: Vec<Currency>,
+    pub logo: Option<Image>,
+    pub icon: Option<String>,
+    #[serde(skip)]
+    pub(crate) colour: Accent,
+    pub accent: String,
+    /// The colour of a label on `accent`.
+    pub on_accent: String,
+    pub font: Font,
+    pub image_ratio: ImageRatio,
+    pub image_fit: ImageFit,
+    pub announcement: Option<String>,
+    pub menu: Vec<MenuLink>,
+    pub footer: Vec<MenuLink>,
+    /// The slugs of the legal pages that exist.
+    pub policies: Vec<&'static str>,
+    /// The seller's legal name and address, line by line.
+    pub address: Vec<String>,
+    pub email: Option<String>,
+    pub phone: Option<String>,
+    pub vat_id: Option<String>,
+    #[serde(skip)]
+    texts: BTreeMap<String, String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct MenuLink {
+    pub title: String,
+    pub url: Option<String>,
+    pub links: Vec<MenuLink>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Image {
+    pub url: String,
+    /// Empty for an image that the shop does not store.
+    pub srcset: String,
+    pub alt: String,
+    pub width: Option<u32>,
+    pub height: Option<u32>,
+}
+
+impl Image {
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn read(read: &impl Read, url: &str, alt: &str) -> Result<Image, Fault> {
+        let size = image_size(read, url)?;
+        let (width, height) = (size.map(|size| size.width), size.map(|size| size.height));
+        Ok(Image { url: url.to_owned(), srcset: image_srcset(url), alt: alt.to_owned(), width, height })
+    }
+}
+
+impl Frame {
+    /// Reads the frame. `base` is the shop's public address.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn read(
+        read: &impl Read,
+        settings: &Settings,
+        storefront: &StorefrontSettings,
+        locale: Locale,
+        base: &str,
+    ) -> Result<Frame, Fault> {
+        let mut languages: Vec<_> = storefront.languages.iter().map(|tag| Language::accepted(tag)).collect();
+        languages.extend(languages.is_empty().then(Language::default));
+        let further = storefront.currencies.iter().copied().filter(|currency| *currency != settings.currency);
+        let currencies: Vec<_> = [settings.currency].into_iter().chain(further).collect();
+        let language = locale.language.filter(|wanted| languages.contains(wanted)).unwrap_or(languages[0]);
+        let identity = &storefront.identity;
+        let colour = identity.accent.as_deref().and_then(Accent::parse).unwrap_or_default();
+        let mut frame = Frame {
+            name: settings.store_name.clone(),
+            description: None,
+            base: base.trim_end_matches('/').to_owned(),
+            has_storefront: storefront.access != Access::Off,
+            has_accounts: false,
+            language,
+            root: String::new(),
+            languages,
+            currency: locale
+                .currency
+                .filter(|wanted| currencies.contains(wanted))
+                .unwrap_or(settings.currency),
+            currencies,
+            logo: identity
+                .logo
+                .as_ref()
+                .map(|url| Image::read(read, url, &settings.store_name))
+                .transpose()?,
+            icon: identity.icon.clone(),
+            colour,
+            accent: colour.to_string(),
+            on_accent: colour.label().to_string(),
+            font: identity.font,
+            image_ratio: storefront.image_ratio,
+            image_fit: storefront.image_fit,
+            announcement: None,
+            menu: Vec::new(),
+            footer: Vec::new(),
+            policies: policies(read)?,
+            address: identity
+                .address
+                .as_ref()
+                .map(|seller| address::lines(seller, language))
+                .unwrap_or_default(),
+            email: identity.email.clone(),
+            phone: identity.phone.clone(),
+            vat_id: identity.vat_id.clone(),
+            texts: storefront.translations.get(language.tag()).cloned().unwrap_or_default(),
+        };
+        frame.root = frame.root_of(language);
+        frame.description = identity.description.as_deref().map(|text| frame.translate(text));
+        frame.announcement = storefront.announcement.as_deref().map(|text| frame.translate(text));
+        frame.footer = frame.links(&storefront.menus.footer);
+        frame.menu = match storefront.menus.main.as_slice() {
+            [] => frame.collections_menu(read)?,
+            items => frame.links(items),
+        };
+        Ok(frame)
+    }
+
+    /// Returns what the paths of a language start with.
+    pub fn root_of(&self, language: Language) -> String {
+        if self.languages.first() == Some(&language) { String::new() } else { format!("/{}", language.tag()) }
+    }
+
+    /// Translates a text of the settings, or the title of a shipping or payment method.
+    pub fn translate(&self, text: &str) -> String {
+        self.texts.get(text).map_or(text, String::as_str).to_owned()
+    }
+
+    /// Returns the translation of a product, category or page into this language, such as `de` or else `de-AT`.
+    pub fn translation<'a>(
+        &self,
+        translations: &'a BTreeMap<String, Translation>,
+    ) -> Option<&'a Translation> {
+        let is_meant = |tag: &str| tag.split('-').next() == Some(self.language.tag());
+        translations.iter().find_map(|(tag, translation)| is_meant(tag).then_some(translation))
+    }
+
+    /// Returns the path of a product, collection or page, such as `/de/products/tea`.
+    pub fn path(&self, kind: &str, slug: &Slug) -> String {
+        format!("{}/{kind}/{}", self.root, encoded(slug.as_str()))
+    }
+
+    /// Returns the path of an order's page. `token` is the guest's token for the order.
+    pub fn order_path(&self, order: OrderId, token: &str) -> String {
+        format!("{}/orders/{order}/{token}", self.root)
+    }
+
+    /// Returns a link that the merchant wrote, in this language.
+    pub fn link(&self, url: &str) -> String {
+        let is_translated =
+            url.starts_with('/') && !["/account", "/login"].iter().any(|path| url.starts_with(path));
+        match url {
+            "/" if !self.root.is_empty() => self.root.clone(),
+            _ if is_translated => format!("{}{url}", self.root),
+            _ => url.to_owned(),
+        }
+    }
+
+    pub fn collection_link(&self, slug: &Slug, category: &Category) -> MenuLink {
+        let title = self
+            .translation(&category.details.translations)
+            .and_then(|translation| translation.title.as_ref());
+        let url = Some(self.path("collections", slug));
+        MenuLink { title: title.unwrap_or(&category.title).clone(), url, links: Vec::new() }
+    }
+
+    fn links(&self, items: &[MenuItem]) -> Vec<MenuLink> {
+        let link = |title: &str, url: Option<&str>, links| MenuLink {
+            title: self.translate(title),
+            url: url.map(|url| self.link(url)),
+            links,
+        };
+        let item = |item: &MenuItem| {
+            let links = item.links.iter().map(|inner| link(&inner.title, Some(&inner.url), Vec::new()));
+            link(&item.title, item.url.as_deref(), links.collect())
+        };
+        items.iter().map(item).collect()
+    }
+
+    /// Reads one page of categories, because this runs for every page. A shop with more needs a menu of its own.
+    fn collections_menu(&self, read: &impl Read) -> Result<Vec<MenuLink>, Fault> {
+        let mut all = categories(read, None, shop::pagination::MAX_LIMIT)?.items;
+        all.sort_by_key(|(_, category)| category.details.position);
+        let below =
+            |parent: Option<Slug>| all.iter().filter(move |(_, category)| category.details.parent == parent);
+        let item = |(slug, category): &(Slug, Category)| {
+            let links = below(Some(slug.clone()))
+                .take(MENU_LINKS)
+                .map(|(slug, inner)| self.collection_link(slug, inner));
+            MenuLink { links: links.collect(), ..self.collection_link(slug, category) }
+        };
+        Ok(below(None).take(MENU_COLLECTIONS).map(item).collect())
+    }
+}
+
+fn policies(read: &impl Read) -> Result<Vec<&'static str>, Fault> {
+    let mut found = Vec::new();
+    for name in POLICIES {
+        if let Ok(slug) = name.parse()
+            && read.contains::<Pages>(&slug)?
+        {
+            found.push(name);
+        }
+    }
+    Ok(found)
+}

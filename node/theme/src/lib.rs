@@ -1,0 +1,24 @@
+//! The look of the storefront and its emails: the built-in theme in `files/`, and the merchant's themes that override it.
+//!
+//! A template sees:
+//! - `shop`: the [`Frame`], which is the same on every page of one language and currency.
+//! - `page`: the content of this page or email. `examples/` has some for each template.
+//! - `t`: the texts of the language, from `locales/`.
+//! - `assets`: the path under which the files in `assets/` are served.
+
+mod accent;
+pub mod address;
+pub mod countries;
+mod error;
+pub mod files;
+pub mod format;
+mod frame;
+mod sandbox;
+mod theme;
+mod themes;
+
+pub use accent::Accent;
+pub use error::ThemeError;
+pub use frame::{Frame, Image, Locale, MenuLink};
+pub use theme::Theme;
+pub use themes::Themes;

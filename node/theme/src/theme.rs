@@ -1,0 +1,235 @@
+//! A compiled theme.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
+
+use minijinja::value::{Serde, Value};
+use minijinja::{Environment, context};
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+use shopnode_base::language::Language;
+
+use crate::files::{BUILT_IN, EXAMPLES, Kind, MAX_FILE_BYTES, MAX_FILES, MAX_THEME_BYTES};
+use crate::{Accent, Frame, ThemeError, sandbox};
+
+/// The style sheet of every page. It is served with the accent colour and with [`CUSTOM_STYLES`] appended.
+const STYLES: &str = "assets/shop.css";
+const CUSTOM_STYLES: &str = "assets/custom.css";
+
+static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
+    Arc::new(Theme::compile(0, BTreeMap::new()).unwrap_or_else(|error| {
+        tracing::error!(%error, "the built-in theme is invalid");
+        Theme {
+            number: 0,
+            environment: Environment::empty(),
+            texts: Vec::new(),
+            assets: BTreeMap::new(),
+            version: String::new(),
+        }
+    }))
+});
+
+#[derive(Debug)]
+pub struct Theme {
+    /// 0 for the built-in theme.
+    pub number: u32,
+    environment: Environment<'static>,
+    texts: Vec<(Language, Value)>,
+    /// The media type and content of each asset, by path.
+    assets: BTreeMap<String, (&'static str, Cow<'static, [u8]>)>,
+    /// A hash of the assets. It is part of their URLs, so browsers can keep them.
+    pub version: String,
+}
+
+impl Theme {
+    pub fn built_in() -> Arc<Theme> {
+        BUILT_IN_THEME.clone()
+    }
+
+    /// Compiles the built-in theme with these files added or replaced. Texts are merged, so a theme needs only those that it
+    /// changes.
+    ///
+    /// # Errors
+    /// The first file that is invalid.
+    pub fn compile(number: u32, own: BTreeMap<String, Vec<u8>>) -> Result<Theme, ThemeError> {
+        check_sizes(&own)?;
+        let built_in = BUILT_IN.iter().map(|(path, bytes)| ((*path).to_owned(), Cow::Borrowed(*bytes)));
+        let (mut templates, mut assets) = (BTreeMap::new(), BTreeMap::new());
+        let mut texts = Language::ALL.map(|language| (language, toml::Table::new()));
+        for (path, bytes) in built_in.chain(own.into_iter().map(|(path, bytes)| (path, Cow::Owned(bytes)))) {
+            match Kind::of(&path)? {
+                Kind::Template => _ = templates.insert(path.clone(), text(&path, &bytes)?.to_owned()),
+                Kind::Texts => add_texts(&mut texts, &path, text(&path, &bytes)?)?,
+                Kind::Asset(media) => _ = assets.insert(path, (media, bytes)),
+            }
+        }
+        let hash = assets
+            .iter()
+            .fold(Sha256::new_with_prefix(env!("CARGO_PKG_VERSION")), |hash, (path, (_, bytes))| {
+                hash.chain_update(path).chain_update(bytes)
+            });
+        Ok(Theme {
+            number,
+            environment: sandbox::compile(templates.into_iter().collect())?,
+            texts: texts.into_iter().map(|(language, texts)| (language, Value::from(Serde(texts)))).collect(),
+            assets,
+            version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
+        })
+    }
+
+    /// Renders every template with each of its examples, in every language.
+    ///
+    /// # Errors
+    /// The first template that fails.
+    pub fn try_examples(&self) -> Result<(), ThemeError> {
+        self.examples(|_, _| ())
+    }
+
+    pub(crate) fn examples(&self, mut rendered: impl FnMut(&str, String)) -> Result<(), ThemeError> {
+        let read = |wanted: &str| -> Result<Vec<serde_json::Value>, ThemeError> {
+            let bytes =
+                EXAMPLES.iter().find(|(path, _)| *path == wanted).map_or(&b"[]"[..], |(_, bytes)| bytes);
+            serde_json::from_slice(bytes)
+                .map_err(|error| ThemeError::new(wanted, Some(error.line()), error.to_string()))
+        };
+        let shops = read("shop.json")?;
+        for (template, _) in BUILT_IN {
+            for page in read(&format!("{template}.json"))? {
+                for shop in &shops {
+                    let language = Language::accepted(shop["language"].as_str().unwrap_or_default());
+                    let values = self.values(language, Accent::default(), shop, &page);
+                    rendered(template, sandbox::render(&self.environment, template, values)?);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Renders a template. If a merchant's theme fails with this content, the built-in theme takes its place.
+    ///
+    /// # Errors
+    /// When the built-in theme fails: a fault of this program.
+    pub fn render(&self, template: &str, frame: &Frame, page: &impl Serialize) -> Result<String, ThemeError> {
+        self.render_strictly(template, frame, page).or_else(|error| {
+            if self.number == 0 {
+                return Err(error);
+            }
+            tracing::warn!(theme = self.number, %error, "a template failed: the built-in theme is used instead");
+            BUILT_IN_THEME.render_strictly(template, frame, page)
+        })
+    }
+
+    /// # Errors
+    /// When the template fails.
+    pub fn render_strictly(
+        &self,
+        template: &str,
+        frame: &Frame,
+        page: &impl Serialize,
+    ) -> Result<String, ThemeError> {
+        sandbox::render(&self.environment, template, self.values(frame.language, frame.colour, frame, page))
+    }
+
+    /// Returns a text of `locales/` by its section and name.
+    pub fn text(&self, language: Language, section: &str, name: &str) -> Option<String> {
+        let text = self.texts(language).get_attr(section).ok()?.get_attr(name).ok()?;
+        text.as_str().map(str::to_owned)
+    }
+
+    /// Returns the media type and content of a file in `assets/`.
+    pub fn asset(&self, name: &str, accent: Accent) -> Option<(&'static str, Vec<u8>)> {
+        let path = format!("assets/{name}");
+        let (media, bytes) = self.assets.get(&path)?;
+        let mut bytes = bytes.to_vec();
+        if path == STYLES {
+            bytes.extend(accent.rules().as_bytes());
+            bytes.extend(self.assets.get(CUSTOM_STYLES).map_or(&[][..], |(_, custom)| custom));
+        }
+        Some((media, bytes))
+    }
+
+    fn texts(&self, language: Language) -> Value {
+        self.texts
+            .iter()
+            .find(|(known, _)| *known == language)
+            .map(|(_, texts)| texts.clone())
+            .unwrap_or_default()
+    }
+
+    fn values(
+        &self,
+        language: Language,
+        accent: Accent,
+        shop: &impl Serialize,
+        page: &impl Serialize,
+    ) -> Value {
+        let assets = format!("/assets/theme/{}-{}-{}", self.number, self.version, &accent.to_string()[1..]);
+        context! { shop => Value::from(Serde(shop)), page => Value::from(Serde(page)), t => self.texts(language), assets }
+    }
+}
+
+fn check_sizes(files: &BTreeMap<String, Vec<u8>>) -> Result<(), ThemeError> {
+    let mut total = 0;
+    for (position, (path, bytes)) in files.iter().enumerate() {
+        total += bytes.len();
+        let detail = if bytes.len() > MAX_FILE_BYTES {
+            format!(
+                "a file can have at most {} KiB: upload large images to the shop instead",
+                MAX_FILE_BYTES >> 10
+            )
+        } else if position == MAX_FILES || total > MAX_THEME_BYTES {
+            format!("a theme can have at most {MAX_FILES} files and {} MiB of its own", MAX_THEME_BYTES >> 20)
+        } else {
+            continue;
+        };
+        return Err(ThemeError::new(path, None, detail));
+    }
+    Ok(())
+}
+
+/// Returns a file as text, without the byte order mark that some editors write.
+fn text<'a>(path: &str, bytes: &'a [u8]) -> Result<&'a str, ThemeError> {
+    let text = str::from_utf8(bytes).map_err(|error| {
+        ThemeError::new(
+            path,
+            Some(line_at(bytes, error.valid_up_to())),
+            "the file is not UTF-8: save it in that encoding",
+        )
+    });
+    Ok(text?.trim_start_matches('\u{feff}'))
+}
+
+fn line_at(bytes: &[u8], offset: usize) -> usize {
+    1 + bytes.iter().take(offset).filter(|byte| **byte == b'\n').count()
+}
+
+/// Adds a file such as `locales/de.toml` or `locales/de.emails.toml` to the texts of its language.
+fn add_texts(texts: &mut [(Language, toml::Table)], path: &str, source: &str) -> Result<(), ThemeError> {
+    let is_meant = |language: Language| path.starts_with(&format!("locales/{}.", language.tag()));
+    let Some((_, known)) = texts.iter_mut().find(|(language, _)| is_meant(*language)) else {
+        return Err(ThemeError::new(
+            path,
+            None,
+            "the name of a file of texts must start with `en.` or `de.`",
+        ));
+    };
+    let added = toml::from_str(source).map_err(|error: toml::de::Error| {
+        ThemeError::new(
+            path,
+            error.span().map(|span| line_at(source.as_bytes(), span.start)),
+            error.message(),
+        )
+    });
+    merge(known, added?);
+    Ok(())
+}
+
+fn merge(known: &mut toml::Table, added: toml::Table) {
+    for (name, value) in added {
+        match (known.get_mut(&name), value) {
+            (Some(toml::Value::Table(known)), toml::Value::Table(added)) => merge(known, added),
+            (_, value) => _ = known.insert(name, value),
+        }
+    }
+}
