@@ -1,7 +1,7 @@
 //! `shopctl category`: lists, creates and renames categories.
 
 use shop::catalog::Slug;
-use shopnode_api_types::catalog::{CategoriesQuery, CategoryInput, CategoryPatch, CategoryView};
+use shopnode_api_types::catalog::{CategoriesQuery, CategoryInput, CategoryView};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -49,12 +49,16 @@ impl Category {
                 return context.output.answer(&context.client.get(&of(&slug), &()).await?.body, one);
             }
             Self::Create { title, slug } => {
-                let body = Payload::json(&CategoryInput { title, slug })?;
+                let body = Payload::json(&CategoryInput { title, slug, details: Default::default() })?;
                 ("created", context.client.post(&CATEGORIES, &(), body).await?)
             }
-            Self::Rename { slug, title } => {
-                ("renamed", context.client.patch(&of(&slug), Payload::json(&CategoryPatch { title })?).await?)
-            }
+            Self::Rename { slug, title } => (
+                "renamed",
+                context
+                    .client
+                    .patch(&of(&slug), Payload::json(&serde_json::json!({ "title": title }))?)
+                    .await?,
+            ),
         };
         context
             .changed(&answer, |view: &CategoryView| (format!("{verb} the category {}", view.slug), one(view)))

@@ -12,7 +12,8 @@ use shop::pricing::{promotion, shipping, tax};
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
 use shop::{
-    broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, tables, user,
+    broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, storefront,
+    tables, user,
 };
 use storage::{Fault, Read, Table, Value as _};
 use utoipa::{IntoParams, ToSchema};
@@ -323,6 +324,24 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
         ),
         tables::TAX => of::<tax::Tax, _>(key, bytes, |(), table| table),
         tables::SHIPPING => of::<shipping::Shipping, _>(key, bytes, |(), table| table),
+        tables::STOREFRONT => of::<storefront::StorefrontTable, _>(key, bytes, |(), storefront| {
+            crate::storefront::StorefrontView::from(storefront)
+        }),
+        tables::PAGES => of::<storefront::Pages, _>(key, bytes, |_, page| page.content),
+        // All redirects are one object, as in a patch of them.
+        tables::REDIRECTS => {
+            of::<storefront::Redirects, _>(key, bytes, |from, target| serde_json::json!({ from: target.url }))
+        }
+        tables::LIVE_THEME => of::<storefront::LiveThemeTable, _>(
+            key,
+            bytes,
+            |(), live| serde_json::json!({ "number": live.number }),
+        ),
+        tables::THEMES => of::<storefront::Themes, _>(
+            key,
+            bytes,
+            |_, theme| serde_json::json!({ "files": theme.files.keys().collect::<Vec<_>>() }),
+        ),
         _ => Ok(Value::Object(serde_json::Map::new())),
     }
 }

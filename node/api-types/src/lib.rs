@@ -40,6 +40,7 @@ pub mod sms;
 pub mod spreadsheet;
 pub mod sql;
 pub mod staff;
+pub mod storefront;
 pub mod user;
 
 pub use body::{from_body, from_value, misread, without_content};

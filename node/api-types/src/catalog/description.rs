@@ -77,8 +77,22 @@ pub(crate) fn is_too_tangled(html: &str) -> bool {
         FORMATTING.split(' ').any(|known| known.eq_ignore_ascii_case(name))
     };
     let bytes = |rest: &str| tag_of(rest).map_or(html.len(), str::len);
-    let repeated: usize = html.split('<').skip(1).filter(is_formatting).map(bytes).sum();
+    let tags = html.split('<').skip(1).zip(html.split('<').skip(2).chain([""]));
+    let open = tags.filter(|(rest, next)| is_formatting(rest) && !is_closed_by(rest, next));
+    let repeated: usize = open.map(|(rest, _)| bytes(rest)).sum();
     repeated.saturating_mul(html.matches('<').count()) > MAX_REPEATED_BYTES
+}
+
+/// Returns whether the next tag certainly ends this one. That needs attributes of the form `name="value"`.
+fn is_closed_by(rest: &str, next: &str) -> bool {
+    let Some(tag) = tag_of(rest) else { return false };
+    let is_words = |text: &str| text.bytes().all(|c| c.is_ascii_alphanumeric() || b" -".contains(&c));
+    let is_name = |text: &str| is_words(text) && text.ends_with(|c: char| c.is_ascii_alphanumeric());
+    let (attributes, end) = tag.rsplit_once('"').unwrap_or(("", tag));
+    let mut names = attributes.split_terminator('"').step_by(2);
+    is_words(end)
+        && names.all(|name| name.strip_suffix('=').is_some_and(is_name))
+        && next.strip_prefix('/').and_then(tag_of) == tag.split(' ').next()
 }
 
 /// Returns the tag with which a text behind a `<` begins; `None` if its end is uncertain.
@@ -132,6 +146,8 @@ mod tests {
     fn many_open_tags_are_too_tangled_and_a_long_list_is_not() {
         let open: String = (0..1_600).map(|number| format!("<b a={number}>")).collect();
         assert!(is_too_tangled(&format!("<p>{open}{}", "<p>x".repeat(4_000))));
+        let hidden: String = (0..1_600).map(|number| format!("<b a='></b>{number}'>")).collect();
+        assert!(is_too_tangled(&format!("<p>{hidden}{}", "<p>x".repeat(4_000))));
         assert!(!is_too_tangled(
             &"<li><strong>Size</strong> <a href=\"https://example.com/sizes\">38</a></li>".repeat(150)
         ));

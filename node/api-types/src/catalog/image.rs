@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use shop::catalog::{ImageType, image_in, image_url};
+use shop::catalog::{ImageSize, ImageType, image_in, image_url};
 use storage::BlobHash;
 use utoipa::{IntoParams, ToSchema};
 
@@ -20,13 +20,24 @@ pub struct ImageView {
     #[schema(example = "image/png")]
     pub content_type: String,
     pub bytes: u64,
+    /// Null if the file's header cannot be read.
+    #[serde(default)]
+    pub size: Option<ImageSize>,
 }
 
 impl ImageView {
     pub fn of(hash: BlobHash, format: ImageType, bytes: u64) -> Self {
         let content_type = format.as_str().to_owned();
-        Self { hash: hash.to_string(), url: image_url(hash), content_type, bytes }
+        Self { hash: hash.to_string(), url: image_url(hash), content_type, bytes, size: None }
     }
+}
+
+/// Returns whether a text is the URL of an uploaded image, or an absolute URL.
+pub(crate) fn is_image_url(url: &str) -> bool {
+    let is_absolute = url.starts_with("https://") || url.starts_with("http://");
+    image_in(url).map_or(is_absolute, |hash| hash.is_ok())
+        && url.len() <= 2_048
+        && !url.contains(char::is_control)
 }
 
 /// The query of `GET /store/v1/images/{hash}`.

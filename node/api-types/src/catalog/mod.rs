@@ -1,8 +1,10 @@
 //! The catalogue in the HTTP API: request bodies that become commands, and views of records.
 
 mod category;
+mod colour;
 mod description;
 mod details;
+mod embed;
 mod image;
 mod list;
 mod product;
@@ -11,8 +13,10 @@ mod synonyms;
 mod view;
 
 pub use category::*;
+pub(crate) use colour::colour;
 pub use description::*;
-pub(crate) use details::{read_product_details, read_variant_details};
+pub(crate) use details::{check_seo, read_html_translations, read_product_details, read_variant_details};
+pub use embed::*;
 pub use image::*;
 pub use list::*;
 pub use product::*;

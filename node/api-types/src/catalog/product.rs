@@ -127,6 +127,7 @@ impl ProductInput {
             details: read_product_details(self.details, &mut checks),
         };
         check_content(&content, &mut checks);
+        super::details::check_references(&content, &mut checks);
         checks.finish()?;
         Ok(content)
     }
@@ -215,7 +216,8 @@ pub fn patch_product(id: ProductId, current: &Product, mut patch: Value) -> Resu
     super::details::keep_unsaid(current, &mut patch);
     let before = from_product(current);
     let target = serde_json::to_value(&before).unwrap_or(Value::Null);
-    let patched: ProductInput = from_value(merge_patch(target, patch))?;
+    let mut patched: ProductInput = from_value(merge_patch(target, patch))?;
+    super::details::remove_stale(&current.details, &mut patched);
     Ok(UpdateProduct { id, if_revision: current.revision, content: patched.content()? })
 }
 

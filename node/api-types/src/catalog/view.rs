@@ -1,7 +1,9 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use shop::catalog::{Backorder, Product, ProductDetails, Sku, Slug, Status, Variant, VariantDetails};
+use shop::catalog::{
+    Backorder, ImageSize, Product, ProductDetails, Sku, Slug, Status, Variant, VariantDetails, image_size,
+};
 use shop::ids::{ProductId, VariantId};
 use shop::money::Money;
 use shop::pricing::history::{self, CurrentPrice};
@@ -31,13 +33,16 @@ pub struct ProductView {
     /// does not store.
     #[serde(default)]
     pub image_srcsets: Vec<String>,
+    /// The size of each entry in `images`, or null if it is unknown. Returned only by the store API, if any is known.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub image_sizes: Vec<Option<ImageSize>>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub revision: u64,
     /// Omitted if the product has no details.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: ProductDetails,
-    /// Whether any variant can be ordered now. Returned only by searches of the store API.
+    /// Whether any variant can be ordered now. Returned only by the store API, for searches and single products.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_stock: Option<bool>,
 }
@@ -57,6 +62,9 @@ pub struct VariantView {
     /// prices.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub current_prices: Vec<CurrentPrice>,
+    /// Whether the variant can be ordered now. Returned only by the store API, for single products.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_stock: Option<bool>,
 }
 
 impl ProductView {
@@ -74,6 +82,10 @@ impl ProductView {
                 shown.current_prices =
                     history::current(read, &variant.sku, &record, product.created_at, now)?;
             }
+        }
+        let sizes = product.images.iter().map(|url| image_size(read, url)).collect::<Result<Vec<_>, _>>()?;
+        if sizes.iter().any(Option::is_some) {
+            view.image_sizes = sizes;
         }
         let rules = product.variants.iter().flat_map(|variant| &variant.details.price_rules);
         Ok((view, rules.flat_map(|rule| [rule.from, rule.until]).flatten().filter(|at| now < *at).min()))
@@ -100,6 +112,7 @@ impl ProductView {
             backorder: variant.backorder,
             details: variant.details.clone(),
             current_prices: Vec::new(),
+            in_stock: None,
         };
         Self {
             id,
@@ -114,6 +127,7 @@ impl ProductView {
             variants: product.variants.iter().map(variant).collect(),
             images: product.images.clone(),
             image_srcsets: product.images.iter().map(|url| image_srcset(url)).collect(),
+            image_sizes: Vec::new(),
             created_at: product.created_at,
             updated_at: product.updated_at,
             revision: product.revision,

@@ -6,7 +6,9 @@ use shop::Code;
 use shop::catalog::{Outcome, Slug, categories, category};
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::catalog::{CategoriesQuery, CategoryInput, CategoryPatch, CategoryView};
+use shopnode_api_types::catalog::{
+    CategoriesQuery, CategoryInput, CategoryPatch, CategoryView, patch_category,
+};
 use shopnode_gateway::{
     Call, CommandResult, Json, PathId, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
 };
@@ -72,10 +74,12 @@ async fn get(call: Call, PathId(slug): PathId<Slug>) -> Result<Response, Problem
 async fn patch(
     call: Call,
     PathId(slug): PathId<Slug>,
-    body: Json<CategoryPatch>,
+    body: Json<serde_json::Value>,
 ) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;
-    let command = body.value.command(slug, None)?;
+    let missing = || Problem::new(Code::NotFound, "category not found");
+    let current = call.read_records(|view| category(view, &slug)?.ok_or_else(missing)).await?.value;
+    let command = patch_category(slug, &current, body.value)?;
     let done = call.carry_out_if(expected, command, body.fingerprint, |command, revision| {
         command.if_revision = revision
     });

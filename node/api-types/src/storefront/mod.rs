@@ -1,0 +1,14 @@
+//! The storefront's settings, content pages and redirects in the HTTP API.
+
+mod link;
+mod page;
+mod redirect;
+mod settings;
+#[cfg(test)]
+mod tests;
+mod view;
+
+pub use page::*;
+pub use redirect::*;
+pub use settings::*;
+pub use view::*;

@@ -1,0 +1,114 @@
+//! Views of the storefront's settings. They list the fields, because a schema cannot extend one that denies unknown fields.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use shop::money::Currency;
+use shop::storefront::{
+    Access, Identity, ImageFit, ImageRatio, Menus, Section, Storefront, StorefrontSettings,
+};
+use shop::time::Timestamp;
+use utoipa::ToSchema;
+
+/// The storefront's settings. Its entity tag is its revision.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct StorefrontView {
+    pub access: Access,
+    /// A new password of 8 to 128 characters for the access `password`. Null removes it. It is never returned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(write_only)]
+    pub password: Option<String>,
+    #[schema(read_only)]
+    pub has_password: bool,
+    /// `en` and `de`. The first is the default. Empty means English.
+    pub languages: Vec<String>,
+    /// The currencies that shoppers can choose besides the shop's own.
+    pub currencies: Vec<Currency>,
+    pub identity: Identity,
+    pub image_ratio: ImageRatio,
+    pub image_fit: ImageFit,
+    /// One line of text above every page.
+    pub announcement: Option<String>,
+    /// The sections of the home page, from the top. If empty, the page is made from the catalogue.
+    pub home: Vec<Section>,
+    pub menus: Menus,
+    /// The email addresses that are notified of each new order.
+    pub order_emails: Vec<String>,
+    /// Translations of the texts in these settings and of the titles of shipping and payment methods, keyed by language
+    /// and by the original text.
+    pub translations: BTreeMap<String, BTreeMap<String, String>>,
+    /// Null until the settings are changed for the first time.
+    #[schema(read_only)]
+    pub updated_at: Option<Timestamp>,
+    #[schema(read_only)]
+    pub revision: u64,
+}
+
+impl From<Storefront> for StorefrontView {
+    fn from(Storefront { settings, password, updated_at, revision }: Storefront) -> Self {
+        let StorefrontSettings {
+            access,
+            languages,
+            currencies,
+            identity,
+            image_ratio,
+            image_fit,
+            announcement,
+            home,
+            menus,
+            order_emails,
+            translations,
+        } = settings;
+        Self {
+            access,
+            password: None,
+            has_password: password.is_some(),
+            languages,
+            currencies,
+            identity,
+            image_ratio,
+            image_fit,
+            announcement,
+            home,
+            menus,
+            order_emails,
+            translations,
+            updated_at: (revision > 0).then_some(updated_at),
+            revision,
+        }
+    }
+}
+
+/// The shop's identity, menus and home page, for a storefront of your own.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PublicStorefrontView {
+    /// The shop's name.
+    pub name: String,
+    /// The first is the default. Empty means English.
+    pub languages: Vec<String>,
+    /// The currencies that shoppers can choose besides the shop's own.
+    pub currencies: Vec<Currency>,
+    pub identity: Identity,
+    pub announcement: Option<String>,
+    pub home: Vec<Section>,
+    pub menus: Menus,
+    /// Translations of these texts, keyed by language and by the original text.
+    pub translations: BTreeMap<String, BTreeMap<String, String>>,
+}
+
+impl PublicStorefrontView {
+    pub fn of(name: String, settings: StorefrontSettings) -> Self {
+        let StorefrontSettings {
+            languages,
+            currencies,
+            identity,
+            announcement,
+            home,
+            menus,
+            translations,
+            ..
+        } = settings;
+        Self { name, languages, currencies, identity, announcement, home, menus, translations }
+    }
+}
