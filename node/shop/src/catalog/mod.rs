@@ -16,6 +16,8 @@ pub(crate) mod save;
 mod size;
 mod sku;
 mod slug;
+#[cfg(test)]
+mod tests;
 mod wide_sku;
 
 pub use category::{Categories, Category, CategoryDetails, CategorySort, Condition};

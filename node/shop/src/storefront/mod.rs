@@ -8,6 +8,8 @@ mod outcome;
 mod page;
 mod redirect;
 mod settings;
+#[cfg(test)]
+mod tests;
 mod theme;
 
 pub use commands::*;

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use serde::de::DeserializeOwned;
 use shop::{
     audit, broker, cart, catalog, certificate, cluster, email, inventory, metadata, oauth, order, passkey,
-    payment, pricing, sms, staff, tables, user,
+    payment, pricing, sms, staff, storefront, tables, user,
 };
 use storage::Table;
 
@@ -108,6 +108,14 @@ fn every_table_s_value_has_golden_bytes() {
         catalog::ProductsByCategory,
         catalog::Skus,
         catalog::Categories,
+        catalog::OldSlugs,
+        catalog::ImageSizes,
+        storefront::StorefrontTable,
+        storefront::Pages,
+        storefront::Redirects,
+        storefront::Themes,
+        storefront::ThemeFiles,
+        storefront::LiveThemeTable,
         inventory::Locations,
         inventory::Stock,
         cart::Carts,

@@ -25,6 +25,7 @@ mod payment;
 mod pricing;
 mod sms;
 mod staff;
+mod storefront;
 mod user;
 mod variants;
 

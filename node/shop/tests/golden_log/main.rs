@@ -34,6 +34,7 @@ mod script;
 mod sms;
 mod staff;
 mod staff_ways;
+mod storefront;
 mod tax_transactions;
 mod upgrade;
 mod void;
@@ -60,7 +61,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 28] = [
+const LOGS: [(&str, Script); 29] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -81,6 +82,7 @@ const LOGS: [(&str, Script); 28] = [
     ("from7_outside_accounts", outside_accounts::play),
     ("from7_staff_ways", staff_ways::play),
     ("from7_guard", guard::play),
+    ("from7_storefront", storefront::play),
     ("from7_findings", findings::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),
