@@ -29,6 +29,7 @@ mod sms;
 mod sql;
 mod staff;
 mod stock;
+mod storefront;
 mod telemetry;
 #[cfg(test)]
 mod testing;
@@ -46,6 +47,7 @@ fn all(app: &App) -> Routes {
     let routes = openapi::routes(routes);
     let routes = oauth::routes(routes);
     let routes = catalog::routes(routes);
+    let routes = storefront::routes(routes);
     let routes = imports::routes(routes);
     let routes = exports::routes(routes);
     let routes = users::routes(routes);

@@ -27,5 +27,6 @@ pub mod reports;
 mod request;
 pub mod sql;
 pub mod staff;
+pub mod storefront;
 pub mod telemetry;
 pub mod upgrade;

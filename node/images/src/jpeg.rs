@@ -100,6 +100,14 @@ pub fn header(file: &[u8]) -> Option<Header> {
     })
 }
 
+/// Returns the Exif block, if the file has one.
+pub fn exif(file: &[u8]) -> Option<&[u8]> {
+    let segments = std::iter::successors(first(file.strip_prefix(&SOI)?), |(_, rest)| first(rest));
+    segments
+        .filter(|(segment, _)| segment.marker == APP1)
+        .find_map(|(segment, _)| segment.data.strip_prefix(EXIF))
+}
+
 /// Returns the file without metadata and without what follows the image, such as a video; `None` if it is damaged.
 pub fn without_metadata(file: &[u8]) -> Option<Vec<u8>> {
     let mut rest = file.strip_prefix(&SOI)?;

@@ -4,9 +4,11 @@ mod jpeg;
 mod png;
 mod scale;
 mod scaled;
+mod size;
 #[cfg(test)]
 mod tests;
 mod uploaded;
 
 pub use scaled::{Rendition, ScaledImages};
+pub use size::displayed_size;
 pub use uploaded::accept;

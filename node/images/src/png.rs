@@ -56,6 +56,12 @@ pub fn header(file: &[u8]) -> Option<Header> {
     })
 }
 
+/// Returns the Exif block, if the file has one.
+pub fn exif(file: &[u8]) -> Option<&[u8]> {
+    let mut chunks = std::iter::successors(first(file.strip_prefix(SIGNATURE)?), |(_, rest)| first(rest));
+    chunks.find(|(chunk, _)| &chunk.kind == b"eXIf").map(|(chunk, _)| chunk.data)
+}
+
 /// Returns the file without metadata and without what follows the image; `None` if it is damaged.
 pub fn without_metadata(file: &[u8]) -> Option<Vec<u8>> {
     let mut rest = file.strip_prefix(SIGNATURE)?;

@@ -164,13 +164,14 @@ async fn requests_for_one_answer_wait_for_one_builder() {
 async fn fields_tell_other_caches_what_they_may_do() {
     let harness = Harness::new();
     let path = sell(&harness, 100).await;
-    let id = path.rsplit('/').next().unwrap();
+    let stock = shopnode_cluster::replica::changes::stock_tag(&"TEA-1".parse().unwrap());
+    let tags = format!("{} {stock}", path.rsplit('/').next().unwrap());
     for _ in 0..2 {
         let answer = harness.call(TEA, &[], "").await;
         for (name, value) in [
             ("cache-control", "no-cache"),
             ("cdn-cache-control", ""),
-            ("surrogate-key", id),
+            ("surrogate-key", tags.as_str()),
             ("vary", "accept-encoding"),
             ("content-type", "application/json"),
             ("content-length", &answer.text.len().to_string()),
@@ -180,7 +181,7 @@ async fn fields_tell_other_caches_what_they_may_do() {
         let known = format!("if-none-match: {}", answer.header("etag"));
         let again = harness.call(TEA, &[&known], "").await;
         assert_eq!((again.status.as_u16(), again.text.as_str()), (304, ""));
-        assert_eq!((again.header("surrogate-key"), again.header("content-type")), (id, ""));
+        assert_eq!((again.header("surrogate-key"), again.header("content-type")), (tags.as_str(), ""));
         let head = harness.call("HEAD /store/v1/products/tea", &[], "").await;
         assert_eq!((head.status.as_u16(), head.text.as_str()), (200, ""));
         assert_eq!(head.header("content-length"), answer.header("content-length"));

@@ -7,6 +7,7 @@ mod balance;
 mod cache;
 mod certificate;
 mod commerce;
+mod content;
 mod credentials;
 mod document;
 mod errors;

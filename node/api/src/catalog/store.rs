@@ -5,13 +5,12 @@ use axum::response::Response;
 use http::Uri;
 use serde::Serialize;
 use shop::Timestamp;
-use shop::catalog::{Slug, Status, categories, product, product_id, products};
-use shop::ids::ProductId;
+use shop::catalog::{categories, products};
 use shopnode_api_types::Page;
 use shopnode_api_types::catalog::{
     CategoriesQuery, CategoryView, ProductView, SearchQuery, SearchResults, StoreProductsQuery,
 };
-use shopnode_app::catalog::products::product_not_found;
+use shopnode_app::catalog::products::{PublicProduct, public_product};
 use shopnode_app::catalog::search::search_products;
 use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
 use shopnode_gateway::{Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil, form_pairs};
@@ -51,26 +50,18 @@ async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
     answer(&call, seen.await?, PRODUCTS)
 }
 
-/// Returns a published product, by id or slug.
+/// Returns a published product, by id or slug, and whether each variant is in stock.
+///
+/// A slug that the product had before also finds it. Compare `slug` in the response to redirect the shopper.
 #[utoipa::path(
     get, path = "/store/v1/products/{id_or_slug}", tag = "store", operation_id = "get_store_product",
     params(("id_or_slug" = String, Path, description = "The product's id or slug", example = "green-tea")),
     responses((status = 200, description = "The product", body = ProductView), (status = 304, description = "Not modified"))
 )]
 async fn get_product(call: Call, PathId(name): PathId<String>) -> Result<Response, Problem> {
-    let seen = call.read_records(|view| {
-        let id = match (name.parse::<ProductId>(), name.parse::<Slug>()) {
-            (Ok(id), _) => Some(id),
-            (_, Ok(slug)) => product_id(view, &slug)?,
-            _ => None,
-        };
-        let id = id.ok_or_else(product_not_found)?;
-        let product = product(view, id)?.filter(|product| product.status == Status::Published);
-        Ok(ProductView::public(view, id, &product.ok_or_else(product_not_found)?, call.app.clock.now())?)
-    });
-    let seen = seen.await?;
-    let shows = seen.value.0.id.to_string();
-    answer(&call, seen, &shows)
+    let seen = call.read_records(|view| public_product(view, &name, call.app.clock.now())).await?;
+    let PublicProduct { product, until, tags } = seen.value;
+    answer(&call, ReadResult { value: (product, until), index: seen.index }, &tags.join(" "))
 }
 
 /// Responds with products, and tells the cache when the next scheduled price starts or ends.

@@ -1,17 +1,19 @@
 //! Stores uploaded images, and checks that the images of a product exist.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use shop::catalog::{Content, ImageType, image_url};
+use shop::catalog::{Content, ImageSize, ImageType, RecordImageSize, image_in, image_size, image_url};
 use shop::rejection::At;
+use shop::storefront::STOREFRONT_SINCE;
 use shop::{Code, Rejection};
 use shopnode_api_types::catalog::ImageView;
-use shopnode_api_types::item;
+use shopnode_api_types::{item, member};
+use shopnode_base::terms::SUBMIT_TIMEOUT;
 use shopnode_base::unavailable::Unavailable;
-use shopnode_gateway::{Call, Problem};
-use shopnode_images::accept;
+use shopnode_gateway::{Call, CommandResult, Problem};
+use shopnode_images::{accept, displayed_size};
 use storage::BlobHash;
 use tokio::sync::SemaphorePermit;
 use tokio::task::spawn_blocking;
@@ -41,15 +43,29 @@ pub async fn store_image(call: &Call, uploaded: Bytes, format: ImageType) -> Res
         return Err(Unavailable::DiskFull.into());
     }
     let (sent, length) = (uploaded.clone(), uploaded.len() as u64);
-    let accepted = spawn_blocking(move || accept(uploaded)).await;
-    let bytes = accepted
+    let accepted =
+        spawn_blocking(move || accept(uploaded).map(|bytes| (displayed_size(&bytes), bytes))).await;
+    let (size, bytes) = accepted
         .map_err(|_| Problem::new(Code::Internal, "the image could not be read"))?
         .map_err(|why| Problem::new(Code::InvalidValue, why))?;
     let is_as_sent = bytes == sent;
     let shown = call.app.images.keep(bytes).await?;
     // A client may make the address of its file itself, or compare the hash.
     let hash = if is_as_sent { shown } else { call.app.images.keep(sent).await? };
-    Ok(ImageView { url: image_url(shown), ..ImageView::of(hash, format, length) })
+    if let Some(size) = size.filter(|_| call.app.health.active_version() >= STOREFRONT_SINCE) {
+        record_size(call, shown, size).await?;
+    }
+    Ok(ImageView { url: image_url(shown), size, ..ImageView::of(hash, format, length) })
+}
+
+async fn record_size(call: &Call, hash: BlobHash, size: ImageSize) -> Result<(), Problem> {
+    if call.app.read_now(|view| Ok(image_size(view, &image_url(hash))?))?.value == Some(size) {
+        return Ok(());
+    }
+    // An import stores images long after the deadline of its request.
+    let (command, deadline) = (RecordImageSize { hash: hash.0, size }, Instant::now() + SUBMIT_TIMEOUT);
+    CommandResult::of(call.app.submit_as(call.principal.actor(), call.request, command, deadline).await?)
+        .map(drop)
 }
 
 /// Makes sure that a majority of the voters stores each image of this shop that a product names.
@@ -57,13 +73,26 @@ pub async fn store_image(call: &Call, uploaded: Bytes, format: ImageType) -> Res
 /// # Errors
 /// `invalid_value` with the position of each missing image; `no_quorum`.
 pub(crate) async fn confirm_images(call: &Call, content: &Content) -> Result<(), Problem> {
-    let named: Vec<(usize, BlobHash)> = content.own_images().collect();
+    let images = content.images.iter().enumerate().map(|(at, url)| (item("/images", at), url.as_str()));
+    let swatches = content
+        .details
+        .swatches
+        .iter()
+        .map(|(value, url)| (member("/details/swatches", value), url.as_str()));
+    let urls = images.chain(swatches).collect();
+    confirm_urls(call, urls).await
+}
+
+/// As [`confirm_images`], for URLs that each follow their JSON Pointer. It ignores those of other servers.
+pub(crate) async fn confirm_urls(call: &Call, urls: Vec<(String, &str)>) -> Result<(), Problem> {
+    let named: Vec<(String, BlobHash)> =
+        urls.into_iter().filter_map(|(at, url)| Some((at, image_in(url)?.ok()?))).collect();
     if named.is_empty() {
         return Ok(());
     }
     let hashes: BTreeSet<BlobHash> = named.iter().map(|(_, hash)| *hash).collect();
     let missing = call.app.images.confirm(hashes.into_iter().collect()).await?;
-    let errors = named.iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| image_not_found(*at));
+    let errors = named.into_iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| missing_at(at));
     match Rejection::of_all(Code::InvalidValue, "an image does not exist", errors.collect()) {
         Some(rejection) => Err(rejection.into()),
         None => Ok(()),
@@ -72,6 +101,9 @@ pub(crate) async fn confirm_images(call: &Call, content: &Content) -> Result<(),
 
 /// Returns the error for a product that names a missing image.
 pub(crate) fn image_not_found(at: usize) -> At {
-    let detail = "image not found: upload it first".to_owned();
-    At { pointer: item("/images", at), code: Code::InvalidValue, detail }
+    missing_at(item("/images", at))
+}
+
+fn missing_at(pointer: String) -> At {
+    At { pointer, code: Code::InvalidValue, detail: "image not found: upload it first".to_owned() }
 }

@@ -1,5 +1,6 @@
-//! Products and their images.
+//! Products, their images, and categories.
 
+pub mod categories;
 pub mod images;
 pub mod products;
 pub mod search;

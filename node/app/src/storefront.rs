@@ -1,0 +1,107 @@
+//! Changes the storefront's settings, its content pages and its redirects.
+
+use serde_json::Value;
+use shop::Code;
+use shop::catalog::Slug;
+use shop::storefront::{Access, PageContent, PutPage, page, storefront};
+use shopnode_api_types::IfMatch;
+use shopnode_api_types::storefront::{
+    ContentPageView, RedirectChanges, RedirectsPatch, StorefrontView, patch_storefront, read_page,
+    storefront_images,
+};
+use shopnode_gateway::{Call, CommandResult, Problem, expected_revision};
+
+use crate::catalog::images::confirm_urls;
+
+pub fn page_not_found() -> Problem {
+    Problem::new(Code::NotFound, "page not found")
+}
+
+/// Updates the settings with a merge patch, and returns them. The request must have `If-Match`.
+///
+/// # Errors
+/// `invalid_value`, `precondition_failed`, `no_quorum`, and as [`Call::execute`].
+pub async fn update_storefront(
+    call: &Call,
+    patch: Value,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, StorefrontView), Problem> {
+    let expected = expected_revision(&call.headers)?;
+    let current = call.read_records(|view| Ok(storefront(view)?)).await?.value;
+    let (keys, sets_access) = (&call.app.keys.storefront, patch.get("access").is_some());
+    let mut command = patch_storefront(&current, patch, |password| keys.hash(password))?;
+    if sets_access && command.settings.access != Access::Off && call.app.storefront.is_some() {
+        let detail = "your own storefront answers at this address: remove `edge.upstream.addresses` from the \
+                      configuration of every node to use the built-in one";
+        return Err(Problem::at(Code::InvalidValue, "/access", detail));
+    }
+    confirm_urls(call, storefront_images(&command.settings)).await?;
+    command.if_revision = Some(expected.revision(current.revision));
+    // The log keeps the fingerprint. Without a key in it, passwords could be tried against it.
+    let done = call.execute(command, keys.hash(&format!("{fingerprint:?}"))).await?;
+    let seen = call.read_after(done.index, |view| Ok(StorefrontView::from(storefront(view)?))).await?;
+    Ok((done, seen.value))
+}
+
+/// A page after it was saved.
+#[derive(Debug)]
+pub struct SavedPage {
+    pub done: CommandResult,
+    pub page: ContentPageView,
+    pub is_new: bool,
+}
+
+/// Creates or replaces a page. Replacing one needs `expected`.
+///
+/// # Errors
+/// `invalid_value`, `precondition_required`, `precondition_failed`, and as [`Call::execute`].
+pub async fn put_page(
+    call: &Call,
+    slug: Slug,
+    content: PageContent,
+    expected: Option<IfMatch>,
+    fingerprint: [u8; 32],
+) -> Result<SavedPage, Problem> {
+    let content = read_page(&slug, content)?;
+    let current = call.read_records(|view| Ok(page(view, &slug)?)).await?.value;
+    let if_revision = match (expected, &current) {
+        (None, None) => Some(0),
+        // The retry of a request that created the page.
+        (None, Some(current)) if current.content == content => Some(current.revision),
+        (None, Some(_)) => {
+            return Err(Problem::new(
+                Code::PreconditionRequired,
+                "the page exists: send its ETag as If-Match",
+            ));
+        }
+        (Some(_), None) => {
+            return Err(Problem::new(
+                Code::PreconditionFailed,
+                "the page does not exist: omit If-Match to create it",
+            ));
+        }
+        (Some(IfMatch::Any), Some(_)) => None,
+        (Some(expected), Some(current)) => Some(expected.revision(current.revision)),
+    };
+    let done = call.execute(PutPage { slug: slug.clone(), if_revision, content }, fingerprint).await?;
+    let seen = call.read_after(done.index, move |view| {
+        let saved = page(view, &slug)?.ok_or_else(page_not_found)?;
+        Ok(ContentPageView::of(slug, saved))
+    });
+    Ok(SavedPage { page: seen.await?.value, done, is_new: current.is_none() })
+}
+
+/// Creates, replaces and deletes redirects, all or none.
+///
+/// # Errors
+/// `invalid_value`, and as [`Call::execute`].
+pub async fn update_redirects(
+    call: &Call,
+    patch: RedirectsPatch,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, RedirectChanges), Problem> {
+    let base = call.app.public_base.clone();
+    let command = call.read(move |view| Ok(patch.command(view, &base)??)).await?.value;
+    let changes = RedirectChanges::of(&command);
+    Ok((call.execute(command, fingerprint).await?, changes))
+}
