@@ -202,8 +202,21 @@ impl Client {
 
     /// Changes the named settings, whatever their revision. It needs no key, because repeating it does no harm.
     pub async fn patch(&self, path: &[&str], payload: Payload) -> Result<Answer, Failure> {
-        let headers = HeaderMap::from_iter([(IF_MATCH, HeaderValue::from_static("*"))]);
-        self.change(Request { method: Method::PATCH, path, query: Vec::new(), payload, headers }, None).await
+        self.change_if(Method::PATCH, path, payload, None).await
+    }
+
+    /// Changes a resource if it still has this revision, or whatever its revision is for `None`.
+    pub async fn change_if(
+        &self,
+        method: Method,
+        path: &[&str],
+        payload: Payload,
+        revision: Option<u64>,
+    ) -> Result<Answer, Failure> {
+        let tag = HeaderValue::try_from(revision.map_or_else(|| "*".to_owned(), shopnode_api_types::etag));
+        let headers =
+            HeaderMap::from_iter([(IF_MATCH, tag.map_err(|error| Failure::Usage(error.to_string()))?)]);
+        self.change(Request { method, path, query: Vec::new(), payload, headers }, None).await
     }
 
     /// Revokes or deletes. It needs no key, because repeating it does no harm.

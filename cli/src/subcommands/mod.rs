@@ -15,6 +15,7 @@ mod export;
 mod gift_card;
 mod group;
 mod guard;
+mod input;
 mod job;
 mod leader;
 mod login;
@@ -22,11 +23,13 @@ mod member;
 mod node;
 mod notification;
 mod order;
+mod page;
 mod payment;
 mod pricing;
 mod product;
 mod profile;
 mod read_model;
+mod redirect;
 mod report;
 mod role;
 mod settings;
@@ -36,6 +39,7 @@ pub mod sql;
 mod staff;
 mod status;
 mod stock;
+mod storefront;
 mod telemetry;
 mod token;
 mod topic;
@@ -53,8 +57,14 @@ pub enum Noun {
     Status(status::Status),
     #[command(subcommand)]
     Product(product::Product),
-    #[command(subcommand)]
+    #[command(subcommand, visible_alias = "collection")]
     Category(category::Category),
+    #[command(subcommand)]
+    Storefront(storefront::Storefront),
+    #[command(subcommand)]
+    Page(page::Page),
+    #[command(subcommand)]
+    Redirect(redirect::Redirect),
     #[command(subcommand)]
     Stock(stock::Stock),
     #[command(subcommand)]
@@ -144,6 +154,9 @@ impl Noun {
             Self::Status(verb) => verb.run(context).await,
             Self::Product(verb) => verb.run(context).await,
             Self::Category(verb) => verb.run(context).await,
+            Self::Storefront(verb) => verb.run(context).await,
+            Self::Page(verb) => verb.run(context).await,
+            Self::Redirect(verb) => verb.run(context).await,
             Self::Stock(verb) => verb.run(context).await,
             Self::Price(verb) => verb.run(context).await,
             Self::GiftCard(verb) => verb.run(context).await,

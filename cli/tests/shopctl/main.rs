@@ -5,6 +5,7 @@
 
 mod bodies;
 mod changes;
+mod content;
 mod jobs;
 mod profiles;
 mod reads;

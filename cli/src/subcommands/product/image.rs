@@ -2,16 +2,18 @@
 
 use std::fs::File;
 use std::io::Read;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use shop::catalog::ImageType;
+use shop::catalog::{ImageType, image_in};
 use shopnode_api_types::catalog::ImageView;
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::table::{Cell, Table};
 
+const IMAGES: [&str; 3] = ["admin", "v1", "images"];
 /// The largest image that the shop accepts.
 const MAX_FILE_BYTES: u64 = 5 * 1024 * 1024;
 
@@ -26,21 +28,33 @@ pub struct Image {
 
 impl Image {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let shown = self.file.display();
-        let wrong = |error: std::io::Error| Failure::Usage(format!("cannot read {shown}: {error}"));
-        let mut bytes = Vec::new();
-        let file = File::open(&self.file).map_err(wrong)?;
-        file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes).map_err(wrong)?;
-        if bytes.len() as u64 > MAX_FILE_BYTES {
-            return Err(Failure::Usage(format!("{shown} is larger than {MAX_FILE_BYTES} bytes")));
-        }
-        let format = ImageType::of(&bytes)
-            .ok_or_else(|| Failure::Usage(format!("{shown} is not a PNG, JPEG, WebP, GIF or AVIF image")))?;
-        let payload = Payload::Image(format.as_str(), bytes.into());
-        let answer = context.client.post(&["admin", "v1", "images"], &(), payload).await?;
+        let answer = context.client.post(&IMAGES, &(), read(&self.file)?).await?;
         context.changed(&answer, |image: &ImageView| {
             let details = [("url", Cell::text(&image.url)), ("bytes", Cell::number(image.bytes))];
-            (format!("uploaded {shown}"), vec![Table::details(details)])
+            (format!("uploaded {}", self.file.display()), vec![Table::details(details)])
         })
     }
+}
+
+/// Uploads the file `named` in `directory`, and returns its URL. A URL or an empty text is returned as it is.
+pub async fn image_url(context: &Context, directory: &Path, named: &str) -> Result<String, Failure> {
+    if named.is_empty() || named.contains("://") || image_in(named).is_some() {
+        return Ok(named.to_owned());
+    }
+    let answer = context.client.post(&IMAGES, &(), read(&directory.join(named))?).await?;
+    Ok(output::read::<ImageView>(&answer.body)?.url)
+}
+
+fn read(path: &Path) -> Result<Payload, Failure> {
+    let shown = path.display();
+    let wrong = |error: std::io::Error| Failure::Usage(format!("cannot read {shown}: {error}"));
+    let mut bytes = Vec::new();
+    let file = File::open(path).map_err(wrong)?;
+    file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes).map_err(wrong)?;
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        return Err(Failure::Usage(format!("{shown} is larger than {MAX_FILE_BYTES} bytes")));
+    }
+    let format = ImageType::of(&bytes)
+        .ok_or_else(|| Failure::Usage(format!("{shown} is not a PNG, JPEG, WebP, GIF or AVIF image")))?;
+    Ok(Payload::Image(format.as_str(), bytes.into()))
 }

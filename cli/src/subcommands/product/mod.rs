@@ -1,8 +1,9 @@
-//! `shopctl product`: imports, lists and shows products.
+//! `shopctl product`: imports, lists, shows and changes products.
 
 mod filters;
 mod image;
 mod import;
+mod set;
 mod view;
 
 use shop::ids::ProductId;
@@ -10,15 +11,17 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::catalog::{ProductView, ProductsQuery};
 
 pub use self::filters::ProductFilters;
+pub use self::image::image_url;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Counting};
 
-/// Import, list and show products, and upload images
+/// Import, list, show and change products, and upload images
 #[derive(Debug, clap::Subcommand)]
 pub enum Product {
     Import(import::Import),
     Image(image::Image),
+    Set(Box<set::Set>),
     /// List, search or count products, newest first
     List {
         #[command(flatten)]
@@ -38,6 +41,7 @@ impl Product {
         match self {
             Self::Import(verb) => verb.run(context).await,
             Self::Image(verb) => verb.run(context).await,
+            Self::Set(verb) => verb.run(context).await,
             Self::List { filters, counting } => {
                 let filters = filters.query();
                 let query = |limit, cursor, count| ProductsQuery { limit, cursor, count, ..filters.clone() };

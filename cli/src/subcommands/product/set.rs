@@ -1,0 +1,135 @@
+//! `shopctl product set`: changes what the storefront shows of a product.
+
+use std::path::{Path, PathBuf};
+
+use reqwest::Method;
+use serde_json::{Value, json};
+use shop::catalog::{NetContent, Unit};
+use shop::ids::ProductId;
+use shopnode_api_types::Reference;
+use shopnode_api_types::catalog::ProductView;
+
+use super::{image_url, view};
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::subcommands::input::{Patch, pair};
+use crate::subcommands::words::word;
+
+/// Change a product's swatches, variant images, net content or safety data. An empty value removes an entry
+#[derive(Debug, clap::Args)]
+pub struct Set {
+    /// Product slug, SKU or id
+    id: Reference<ProductId>,
+    /// Colour or image file for an option value, e.g. 'Sage=#7b8b6f' or Oak=oak.jpg
+    #[arg(long, value_name = "VALUE=SWATCH", value_parser = pair)]
+    swatch: Vec<(String, String)>,
+    /// Show the Nth image only for the variants with these SKUs or option values, e.g. 2=Sage or 3=MUG-1,MUG-2
+    #[arg(long, value_name = "N=LIST", value_parser = pair)]
+    image_variants: Vec<(String, String)>,
+    /// Content of a variant, for its unit price, e.g. TEA-1=250g. Units: mg, g, kg, ml, l, mm, cm, m, cm2, m2, item
+    #[arg(long, value_name = "SKU=CONTENT", value_parser = pair)]
+    net_content: Vec<(String, String)>,
+    /// Manufacturer's name, postal address, and email address or website, separated by semicolons
+    #[arg(long, value_name = "NAME;ADDRESS;CONTACT", value_parser = company)]
+    manufacturer: Option<Value>,
+    /// Responsible person in the EU, if the manufacturer is outside it
+    #[arg(long, value_name = "NAME;ADDRESS;CONTACT", value_parser = company)]
+    responsible_person: Option<Value>,
+    /// Warnings and safety information
+    #[arg(long, value_name = "TEXT")]
+    warnings: Option<String>,
+    /// JSON merge patch of any fields of the product (`-` for stdin)
+    #[arg(long, conflicts_with_all = ["image_variants", "net_content"])]
+    file: Option<PathBuf>,
+}
+
+impl Set {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let mut patch = Patch::of(self.file.as_deref())?;
+        let answer = context.client.get(&["admin", "v1", "products", &self.id.to_string()], &()).await?;
+        let product: ProductView = output::read(&answer.body)?;
+        patch.set(&["details", "safety", "manufacturer"], self.manufacturer);
+        patch.set(&["details", "safety", "responsible_person"], self.responsible_person);
+        patch.set(&["details", "safety", "warnings"], self.warnings);
+        for (number, names) in &self.image_variants {
+            let (url, skus) = image_variants(&product, number, names).map_err(Failure::Usage)?;
+            patch.set(&["details", "image_variants", url], Some(skus));
+        }
+        if !self.net_content.is_empty() {
+            patch.set(&["variants"], Some(variants(&product, &self.net_content).map_err(Failure::Usage)?));
+        }
+        for (value, mut swatch) in self.swatch {
+            // No colour has a dot.
+            if swatch.contains('.') {
+                swatch = image_url(context, Path::new(""), &swatch).await?;
+            }
+            patch.set(&["details", "swatches", &value], Some(swatch));
+        }
+        let (id, body) = (product.id.to_string(), Payload::json(&patch.finish()?)?);
+        let path = ["admin", "v1", "products", &id];
+        let answer = context.client.change_if(Method::PATCH, &path, body, Some(product.revision)).await?;
+        context.changed(&answer, |product: &ProductView| {
+            (format!("updated the product {}", product.slug), view::one(product))
+        })
+    }
+}
+
+fn company(text: &str) -> Result<Value, String> {
+    match text.split(';').map(str::trim).collect::<Vec<_>>()[..] {
+        [""] => Ok(Value::Null),
+        [name, address, contact] => Ok(json!({"name": name, "address": address, "contact": contact})),
+        _ => Err("expected a name, an address and a contact, separated by semicolons".into()),
+    }
+}
+
+/// Returns the URL of an image, and the SKUs of the variants that `names` means.
+fn image_variants<'a>(
+    product: &'a ProductView,
+    number: &str,
+    names: &str,
+) -> Result<(&'a str, Vec<String>), String> {
+    let url = number.parse::<usize>().ok().and_then(|number| product.images.get(number.checked_sub(1)?));
+    let url = url.ok_or_else(|| {
+        format!("--image-variants {number}: the product has {} images, counted from 1", product.images.len())
+    })?;
+    let mut skus = Vec::new();
+    for name in names.split(',').map(str::trim).filter(|name| !name.is_empty()) {
+        let before = skus.len();
+        for variant in &product.variants {
+            if variant.sku.as_str() == name || variant.options.values().any(|value| value == name) {
+                skus.push(variant.sku.to_string());
+            }
+        }
+        if skus.len() == before {
+            return Err(format!("--image-variants: no variant has the SKU or option value {name}"));
+        }
+    }
+    skus.sort_unstable();
+    skus.dedup();
+    Ok((url, skus))
+}
+
+/// Returns all variants, because a patch replaces the list. Details that it omits keep their values.
+fn variants(product: &ProductView, contents: &[(String, String)]) -> Result<Vec<Value>, String> {
+    let mut variants: Vec<Value> = (product.variants.iter())
+        .map(|variant| json!({"sku": variant.sku, "options": variant.options, "prices": variant.prices, "backorder": variant.backorder}))
+        .collect();
+    for (sku, content) in contents {
+        let variant = variants.iter_mut().find(|variant| variant["sku"] == *sku);
+        let variant =
+            variant.ok_or_else(|| format!("--net-content: the product has no variant with SKU {sku}"))?;
+        let content = (!content.is_empty()).then(|| net_content(content)).transpose()?;
+        variant["details"] = json!({ "net_content": content });
+    }
+    Ok(variants)
+}
+
+fn net_content(text: &str) -> Result<NetContent, String> {
+    let (quantity, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
+    match (quantity.parse(), word::<Unit>(&unit.trim().to_lowercase())) {
+        (Ok(quantity), Ok(unit)) => Ok(NetContent { quantity, unit }),
+        _ => Err(format!("--net-content {text}: expected a whole number and a unit, such as 750ml")),
+    }
+}

@@ -1,0 +1,67 @@
+//! `shopctl redirect`: lists, sets and deletes the storefront's redirects.
+
+use serde_json::json;
+use shopnode_api_types::storefront::{ContentQuery, RedirectChanges, RedirectView};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::paging::{self, Paging};
+use crate::table::{Cell, Table};
+
+const REDIRECTS: [&str; 3] = ["admin", "v1", "redirects"];
+
+/// Send visitors from old URLs to new ones
+#[derive(Debug, clap::Subcommand)]
+pub enum Redirect {
+    /// List redirects by their old path
+    List(Paging),
+    /// Create or replace a redirect. It applies if the storefront has no page at the old path
+    Set {
+        /// Old path or URL, e.g. /about-us.html
+        from: String,
+        /// New path or URL, e.g. /pages/about
+        to: String,
+    },
+    /// Delete a redirect
+    Delete {
+        /// Old path or URL
+        from: String,
+    },
+}
+
+impl Redirect {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let patch = match self {
+            Self::List(paging) => {
+                return paging::list(
+                    context,
+                    &REDIRECTS,
+                    paging,
+                    |limit, cursor| ContentQuery { limit, cursor },
+                    list,
+                )
+                .await;
+            }
+            Self::Set { from, to } => json!({ from: to }),
+            Self::Delete { from } => json!({ from: null }),
+        };
+        let answer = context.client.patch(&REDIRECTS, Payload::json(&patch)?).await?;
+        context.changed(&answer, |changes: &RedirectChanges| {
+            let sentence = match (changes.set.first(), changes.deleted.first()) {
+                (Some(RedirectView { from, to }), _) => format!("{from} redirects to {to}"),
+                (_, Some(from)) => format!("deleted the redirect from {from}"),
+                (None, None) => "warning: there is no redirect from this path".to_owned(),
+            };
+            (sentence, Vec::new())
+        })
+    }
+}
+
+fn list(redirects: &[RedirectView]) -> Table {
+    let mut table = Table::new(&["FROM", "TO"]);
+    for redirect in redirects {
+        table.row(vec![Cell::text(&redirect.from), Cell::text(&redirect.to)]);
+    }
+    table
+}
