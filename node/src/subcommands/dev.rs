@@ -62,6 +62,7 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
         manual_payments: true,
         demo: !arguments.no_demo,
         owner: None,
+        protects_storefront: false,
     };
     // On a terminal, the nodes' logs would hide the shop's address. Logs that go to a file or a program stay complete.
     let quiet = !arguments.verbose && std::io::stderr().is_terminal();

@@ -35,6 +35,8 @@ pub struct Founding {
     pub demo: bool,
     /// The email address of the first owner, who is invited.
     pub owner: Option<String>,
+    /// Whether to switch the storefront on, behind a generated password.
+    pub protects_storefront: bool,
 }
 
 /// The secrets and the address that `init` prints.
@@ -49,6 +51,7 @@ pub struct Founded {
     pub invitation: Option<String>,
     /// Whether staff can sign in with this configuration.
     pub staff_sign_in: bool,
+    pub storefront_password: Option<String>,
 }
 
 /// Creates the directory and returns the admin's API key, which is shown only once.
@@ -61,9 +64,10 @@ pub fn init(arguments: &InitArguments) -> Result<String> {
     let root = &arguments.data;
     let store_name = arguments.name.clone().unwrap_or_else(|| "Shop".to_owned());
     let owner = arguments.owner.clone();
-    let founding = Founding { store_name, manual_payments: false, demo: false, owner };
+    let founding =
+        Founding { store_name, manual_payments: false, demo: false, owner, protects_storefront: true };
     let founded = runtime.block_on(found(root, &text, &founding))?;
-    let Founded { admin_key, join_token, address, invitation, staff_sign_in } = founded;
+    let Founded { admin_key, join_token, address, invitation, staff_sign_in, storefront_password } = founded;
     eprintln!("created {}; the admin API key is shown only once, on standard output", root.display());
     eprintln!("start the node with: shopnode run --data {}", root.display());
     let machine =
@@ -87,6 +91,9 @@ pub fn init(arguments: &InitArguments) -> Result<String> {
                 file.display()
             );
         }
+    }
+    if let Some(password) = storefront_password {
+        eprintln!("the storefront's password until `shopctl storefront open` (shown only once): {password}");
     }
     Ok(admin_key)
 }
@@ -140,11 +147,16 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
             Some(email) => Some(first_commands::invite_owner(&replica.proposer, email).await?),
             None => None,
         };
-        Ok::<_, anyhow::Error>((admin_key, established, token, secret))
+        // With `edge.upstream`, the merchant's own storefront has the paths.
+        let password = match founding.protects_storefront && config.edge.upstream.addresses.is_empty() {
+            true => Some(first_commands::protect_storefront(&replica.proposer, &seal).await?),
+            false => None,
+        };
+        Ok::<_, anyhow::Error>((admin_key, established, token, secret, password))
     };
     let begun = begin.await;
     replica.close().await;
-    let (admin_key, established, token, secret) = begun?;
+    let (admin_key, established, token, secret, storefront_password) = begun?;
 
     Identity { cluster: Some(established.cluster), ..identity }.store(root)?;
     // An existing config.toml stays as it is: it may be a link to this machine's managed configuration.
@@ -155,5 +167,12 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
     let address = config.cluster.advertised(None);
     let invitation = secret.map(|secret| secret.link(&config.http.public_base()));
     let staff_sign_in = config.staff_sign_in();
-    Ok(Founded { admin_key, join_token: token.text(), address, invitation, staff_sign_in })
+    Ok(Founded {
+        admin_key,
+        join_token: token.text(),
+        address,
+        invitation,
+        staff_sign_in,
+        storefront_password,
+    })
 }

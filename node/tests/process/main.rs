@@ -215,6 +215,9 @@ fn init_invites_the_first_owner() {
     let node = Running::spawn(in_public(&["run", "--data", path]));
     node.until_ready();
     let key = made.stdout.trim();
+    assert!(made.stderr.contains("the storefront's password"), "{}", made.stderr);
+    let (_, storefront) = request(node.http, "GET", "/admin/v1/storefront", key, "");
+    assert!(storefront.contains(r#""access":"password","has_password":true"#), "{storefront}");
     let (status, shown) = request(node.http, "POST", "/admin/v1/staff/invitation", key, &body);
     assert_eq!(status, 200, "{shown}");
     let shown: serde_json::Value = serde_json::from_str(&shown).unwrap();

@@ -9,10 +9,13 @@ use shop::inventory::{CreateLocation, SetStock};
 use shop::private::Private;
 use shop::settings::{Settings, UpdateSettings};
 use shop::staff::{InviteMember, OWNER, Personal};
+use shop::storefront::{Access, StorefrontSettings, UpdateStorefront};
 use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
 use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, Outcome};
+use shopnode_api_types::storefront::storefront_password;
 use shopnode_app::staff::invitation::Secret;
+use shopnode_auth::storefront::StorefrontKeys;
 use shopnode_auth::{ApiKeySecret, new_signing_key};
 use shopnode_base::clock::random;
 use shopnode_base::secrets::SealKey;
@@ -84,6 +87,15 @@ async fn create_admin_key(proposer: &Proposer) -> Result<String> {
         Outcome::User(user::Outcome::ApiKey { id }) => Ok(secret.text(id)),
         other => bail!("unexpected outcome: {other:?}"),
     }
+}
+
+/// Switches the storefront on behind a new password, and returns the password.
+pub(super) async fn protect_storefront(proposer: &Proposer, seal: &SealKey) -> Result<String> {
+    let password = storefront_password(random()?);
+    let settings = Box::new(StorefrontSettings { access: Access::Password, ..StorefrontSettings::default() });
+    let hash = StorefrontKeys::new(seal)?.hash(&password);
+    run(proposer, UpdateStorefront { if_revision: None, settings, password: Some(hash) }).await?;
+    Ok(password)
 }
 
 /// Invites the shop's owner. Returns the secret of the invitation.
