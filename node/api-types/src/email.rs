@@ -34,7 +34,8 @@ impl NotificationsQuery {
 pub struct NotificationView {
     /// The notification's id: the sequence number of the event that caused it.
     pub cause_seq: u64,
-    /// `order_confirmed`, `order_shipped`, `order_refunded`, `order_canceled` or `order_partly_canceled`.
+    /// `order_confirmed`, `order_shipped`, `order_refunded`, `order_canceled`, `order_partly_canceled`,
+    /// `payment_reminder`, `payment_under_way`, or `new_order` for the merchant.
     pub kind: String,
     pub order_id: OrderId,
     pub status: Status,

@@ -124,7 +124,9 @@ fn broker(event: &shop::broker::Event) -> Value {
 fn email(event: &shop::email::Event) -> Value {
     use shop::email::Event;
     match event {
-        Event::Sent { order, kind, seq } | Event::Retried { order, kind, seq } => {
+        Event::Sent { order, kind, seq }
+        | Event::Retried { order, kind, seq }
+        | Event::Queued { order, kind, seq } => {
             json!({"order_id": order, "kind": kind.as_str(), "cause_seq": seq})
         }
         Event::Failed { order, kind, seq, reason } => {

@@ -4,12 +4,14 @@ use serde_json::Value;
 use shop::catalog::Slug;
 use shop::money::Currency;
 use shop::payment::ManualPayers;
+use shop::payment::offline::OfflineMethod;
 use shop::rejection::Rejection;
 use shop::settings::{Settings, UpdateSettings};
 use shop::time::Timestamp;
 use utoipa::ToSchema;
 
 use crate::catalog::check_synonyms;
+use crate::payment::read_offline_methods;
 use crate::{Checks, from_value, merge_patch};
 
 /// The settings that a merge patch may change.
@@ -61,6 +63,11 @@ pub struct SettingsInput {
     #[schema(max_items = 1000)]
     #[serde(default)]
     pub search_synonyms: Vec<String>,
+    /// The named methods of the provider `manual`, in the order in which shoppers see them. They are offered while
+    /// `manual_payments` is true. Requires active version 9.
+    #[schema(max_items = 20)]
+    #[serde(default)]
+    pub offline_methods: Vec<OfflineMethod>,
 }
 
 impl SettingsInput {
@@ -80,11 +87,12 @@ impl SettingsInput {
             payment_instructions: settings.payment_instructions.clone(),
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
+            offline_methods: settings.offline_methods.clone(),
         }
     }
 
     /// Returns the command that sets all of them.
-    pub fn command(self, if_revision: Option<u64>) -> Result<UpdateSettings, Rejection> {
+    pub fn command(mut self, if_revision: Option<u64>) -> Result<UpdateSettings, Rejection> {
         let mut checks = Checks::new();
         checks.line("/store_name", &self.store_name, 1..=100);
         checks.length("/hold_minutes", self.hold_minutes as usize, 1..=10_080, "minutes");
@@ -117,6 +125,7 @@ impl SettingsInput {
             checks.fail("/time_zone", "the time zone must be an IANA name, such as `Europe/Berlin`");
         }
         check_synonyms(&self.search_synonyms, &mut checks);
+        read_offline_methods(&mut self.offline_methods, &mut checks);
         checks.finish()?;
         let settings = Settings {
             store_name: self.store_name,
@@ -133,6 +142,7 @@ impl SettingsInput {
             payment_instructions: (!instructions.is_empty()).then(|| instructions.to_owned()),
             time_zone: zone.flatten().and_then(|zone| zone.iana_name().map(str::to_owned)),
             search_synonyms: self.search_synonyms,
+            offline_methods: self.offline_methods,
             ..Settings::default()
         };
         Ok(UpdateSettings { if_revision, settings })
@@ -179,6 +189,8 @@ pub struct SettingsView {
     pub time_zone: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub search_synonyms: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub offline_methods: Vec<OfflineMethod>,
     pub updated_at: Timestamp,
     pub revision: u64,
 }
@@ -200,6 +212,7 @@ impl From<&Settings> for SettingsView {
             payment_instructions: settings.payment_instructions.clone(),
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
+            offline_methods: settings.offline_methods.clone(),
             updated_at: settings.updated_at,
             revision: settings.revision,
         }

@@ -296,6 +296,10 @@ fn version_of_fields(command: &Command) -> u32 {
         _ => None,
     };
     let has_gift_card = choice.is_some_and(|choice| choice.provider == Provider::GiftCard);
+    // Older releases can read an offline method, but would ignore its rules.
+    if choice.is_some_and(|choice| choice.provider == Provider::Manual && !choice.method.is_empty()) {
+        return storage::since::needed_version(command).max(payment::PAY_LATER_SINCE);
+    }
     storage::since::needed_version(command).max(if has_gift_card { EXTENDED_SINCE } else { 0 })
 }
 

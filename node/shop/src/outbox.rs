@@ -100,7 +100,7 @@ pub(crate) fn truncate_reason(reason: &str) -> String {
 }
 
 /// Stores a message that has no entries yet.
-fn store<R: Record>(ctx: &mut Ctx<'_, '_>, seq: u64, record: &R) -> Result<(), Fault> {
+pub(crate) fn store<R: Record>(ctx: &mut Ctx<'_, '_>, seq: u64, record: &R) -> Result<(), Fault> {
     ctx.tx.put::<R::ByStatus>(&(record.status_key(), seq), &Present)?;
     store_and_queue(ctx, seq, record)
 }

@@ -154,6 +154,7 @@ prefixes! {
     GUARD = 0x29;
     // notification, continued
     MAILED_FINDINGS = 0x7d;
+    PAYMENT_REMINDERS = 0x7e;
     // pricing
     RULES_CHANGED = 0xb8;
     PROMOTIONS = 0xb9;

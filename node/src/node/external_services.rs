@@ -7,7 +7,8 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use reqwest::Url;
 use shopnode_api_types::payment::Providers;
-use shopnode_base::config::{Acme, Config, Http, Mail, SecretFile};
+use shopnode_auth::GuestTokens;
+use shopnode_base::config::{Acme, Config, Http, SecretFile};
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::pem;
 use shopnode_base::secrets::SealKey;
@@ -34,14 +35,21 @@ pub fn configured(config: &Config) -> ExternalServices {
     }
 }
 
-/// Returns the email worker's connection, if a mail server is configured. Its emails link to the pages at `public_base`.
+/// Returns the email worker's connection, if a mail server is configured.
 ///
 /// # Errors
 /// When a secret cannot be read or the sender's address is invalid.
-pub fn mail(settings: &Mail, public_base: &str) -> Result<Option<shopnode_workers::Mail>> {
-    Ok(shopnode_integrations::configured::mailer(settings)?.map(|mailer| {
+pub fn mail(config: &Config, guests: &GuestTokens) -> Result<Option<shopnode_workers::Mail>> {
+    Ok(shopnode_integrations::configured::mailer(&config.mail)?.map(|mailer| {
         let domain = mailer.domain().to_owned();
-        shopnode_workers::Mail { mailer, domain, public_base: public_base.to_owned() }
+        shopnode_workers::Mail {
+            mailer,
+            domain,
+            public_base: config.http.public_base(),
+            is_public: config.http.public_url.is_some(),
+            guests: config.edge.upstream.addresses.is_empty().then(|| guests.clone()),
+            themes: Arc::default(),
+        }
     }))
 }
 

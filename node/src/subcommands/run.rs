@@ -260,7 +260,7 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         settings: node.config.workers.clone(),
         providers: app.payments.clone(),
         tax: app.tax.provider.clone(),
-        mail: external_services::mail(&node.config.mail, &app.public_base)?,
+        mail: external_services::mail(&node.config, &app.keys.guests)?,
         findings: finding_mails(&node.config, app.clone()),
         account_mails: app.keys.account_mails.clone(),
         sms: configured::sms(&node.config.sms)?,

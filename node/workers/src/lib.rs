@@ -24,7 +24,7 @@ mod tax;
 
 use std::sync::Arc;
 
-use shopnode_auth::AccountMailKeys;
+use shopnode_auth::{AccountMailKeys, GuestTokens};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Workers as Settings;
 use shopnode_cluster::replica::Replica;
@@ -32,6 +32,7 @@ use shopnode_integrations::email::Mailer;
 use shopnode_integrations::sms::Twilio;
 use shopnode_integrations::stripe::Stripe;
 use shopnode_telemetry::Metrics;
+use shopnode_theme::Themes;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -69,6 +70,11 @@ pub struct Mail {
     pub domain: String,
     /// The URL with which links begin.
     pub public_base: String,
+    /// Whether `public_base` is the configured `http.public_url`. If not, order emails have no links and no images.
+    pub is_public: bool,
+    /// Makes the links to orders' pages. `None`: the merchant's own storefront has those paths.
+    pub guests: Option<GuestTokens>,
+    pub themes: Arc<Themes>,
 }
 
 /// Running workers.

@@ -116,7 +116,7 @@ async fn a_note_of_each_refund_arrives() -> Result<()> {
     let refunds = format!("/admin/v1/payments/{payment}/refunds");
     // First a part of the payment is refunded, then the rest.
     let part = json!({"amount": {"amount": 250, "currency": "EUR"}});
-    for (body, amount) in [(part, "2.50 EUR"), (json!({}), "7.49 EUR")] {
+    for (body, amount) in [(part, "€2.50"), (json!({}), "€7.49")] {
         admin.post(&refunds, &body).await?.expect(201)?;
         let mail = sink.mail().with_context(|| dev.output())?;
         assert_eq!((&mail["to"], &mail["from"]), (&json!(["ada@example.com"]), &json!("shop@example.com")));

@@ -17,7 +17,7 @@ pub fn list(orders: &[OrderView]) -> Table {
             Cell::of(order.id),
             Cell::word(&order.status),
             Cell::word(&order.payment_status),
-            Cell::word(&order.fulfilment_status),
+            fulfilment(order),
             Cell::money(order.total),
             Cell::number(order.lines.len()),
             Cell::time(order.created_at),
@@ -29,12 +29,14 @@ pub fn list(orders: &[OrderView]) -> Table {
 /// Makes the tables of one order in full.
 pub fn one(order: &OrderView) -> Vec<Table> {
     let address = order.shipping_address.as_ref().map(|address| address_line(address.reveal()));
+    let offline = order.payment_attempt.as_ref().and_then(|attempt| attempt.offline.as_ref());
     let details = Table::details([
         ("number", Cell::number(order.number)),
         ("id", Cell::of(order.id)),
         ("status", Cell::word(&order.status)),
         ("payment", Cell::word(&order.payment_status)),
-        ("fulfilment", Cell::word(&order.fulfilment_status)),
+        ("payment method", Cell::maybe(offline.map(|method| &method.title))),
+        ("fulfilment", fulfilment(order)),
         ("return", Cell::word(&order.return_status)),
         ("cancel requested", Cell::text(if order.cancel_requested { "yes" } else { "no" })),
         ("subtotal", Cell::money(order.subtotal)),
@@ -71,6 +73,14 @@ pub fn changed(order: &OrderView) -> Vec<Table> {
 /// As [`changed`], with the order's lines.
 pub fn with_lines(order: &OrderView) -> Vec<Table> {
     vec![list(std::slice::from_ref(order)), lines(&order.lines)]
+}
+
+fn fulfilment(order: &OrderView) -> Cell {
+    if order.awaits_prepayment {
+        Cell::text("awaits_prepayment")
+    } else {
+        Cell::word(&order.fulfilment_status)
+    }
 }
 
 fn lines(lines: &[LineView]) -> Table {

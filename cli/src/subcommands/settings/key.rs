@@ -17,6 +17,7 @@ pub const KEYS: &[Key] = &[
     Key { name: "manual_payment_groups", kind: Kind::List(&[';', '\n', ',']) },
     Key { name: "manual_payment_days", kind: Kind::Number },
     Key { name: "payment_instructions", kind: Kind::Text },
+    Key { name: "offline_methods", kind: Kind::Objects },
     Key { name: "cart_days", kind: Kind::Number },
     Key { name: "event_days", kind: Kind::Number },
     // A rule has commas itself.
@@ -38,6 +39,8 @@ enum Kind {
     Truth,
     /// With the characters that separate its items.
     List(&'static [char]),
+    /// A list of JSON objects, each with an `id`.
+    Objects,
 }
 
 impl Key {
@@ -56,6 +59,10 @@ impl Key {
         })
     }
 
+    pub fn has_objects(self) -> bool {
+        matches!(self.kind, Kind::Objects)
+    }
+
     /// Returns the JSON of a value. The shop checks its range.
     fn read(self, text: &str) -> Result<Value, String> {
         let name = self.name;
@@ -69,6 +76,13 @@ impl Key {
             Kind::List(separators) => {
                 text.split(separators).map(str::trim).filter(|item| !item.is_empty()).collect()
             }
+            Kind::Objects if text.is_empty() => json!([]),
+            Kind::Objects => match serde_json::from_str::<Value>(text) {
+                Ok(object @ Value::Object(_)) => json!([object]),
+                Ok(list @ Value::Array(_)) => list,
+                Ok(_) => return Err("expected a JSON object, or an array of objects".to_owned()),
+                Err(error) => return Err(format!("expected a JSON object, or an array of objects: {error}")),
+            },
             _ if text.is_empty() && super::defaults()[name].is_null() => Value::Null,
             _ if text.is_empty() => {
                 return Err(format!(
@@ -115,7 +129,10 @@ impl Assignment {
             _ => (name, Operator::Set),
         };
         let key = Key::parse(name)?;
-        if operator != Operator::Set && !matches!(key.kind, Kind::List(_)) {
+        if operator == Operator::Remove && key.has_objects() {
+            return Ok(Assignment { key, operator, value: json!([{"id": text.trim()}]) });
+        }
+        if operator != Operator::Set && !matches!(key.kind, Kind::List(_) | Kind::Objects) {
             return Err(format!("{0} is not a list: use {0}=VALUE", key.name));
         }
         Ok(Assignment { key, operator, value: key.read(text.trim())? })

@@ -79,11 +79,13 @@ fn defaults() -> Value {
 /// Returns the merge patch (RFC 7396). It can only replace a list, so `+=` and `-=` start from `current`.
 fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Value>, String> {
     let mut patch = Map::new();
-    for Assignment { key: Key { name, .. }, operator, value } in assignments {
-        let (mut list, items) = (texts(patch.get(name).unwrap_or(&current[name])), texts(&value));
+    for Assignment { key, operator, value } in assignments {
+        let (name, before) = (key.name, patch.get(key.name).unwrap_or(&current[key.name]));
+        let (mut list, items) = (texts(before), texts(&value));
         let value = match operator {
             Operator::Set if patch.contains_key(name) => return Err(format!("{name} is given twice")),
             Operator::Set => value,
+            _ if key.has_objects() => change_objects(name, before, operator, &value)?,
             Operator::Add => {
                 for item in items {
                     if !list.contains(&item) {
@@ -103,6 +105,25 @@ fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Va
         patch.insert(name.to_owned(), value);
     }
     Ok(patch)
+}
+
+/// Adds, replaces or removes the objects of a list by their `id`.
+fn change_objects(name: &str, before: &Value, operator: Operator, objects: &Value) -> Result<Value, String> {
+    let mut list = before.as_array().cloned().unwrap_or_default();
+    for object in objects.as_array().into_iter().flatten() {
+        let id = &object["id"];
+        match (list.iter().position(|known| known["id"] == *id), operator) {
+            (Some(position), Operator::Remove) => _ = list.remove(position),
+            (None, Operator::Remove) => {
+                return Err(format!(
+                    "{name} has no item with the id {id}: see `shopctl settings show {name}`"
+                ));
+            }
+            (Some(position), _) => list[position] = object.clone(),
+            (None, _) => list.push(object.clone()),
+        }
+    }
+    Ok(list.into())
 }
 
 /// Returns the items of a list, or the one value of another setting.
@@ -166,6 +187,19 @@ mod tests {
             set(&["manual_payment_groups=trade, vip"]),
             Ok(json!({"manual_payment_groups": ["trade", "vip"]}))
         );
+    }
+
+    #[test]
+    fn an_offline_method_is_replaced_and_removed_by_its_id() {
+        let words = [
+            r#"offline_methods=[{"id": "a"}, {"id": "b"}]"#,
+            r#"offline_methods+={"id": "b", "title": "B"}"#,
+            r#"offline_methods+={"id": "c"}"#,
+            "offline_methods-=a",
+        ];
+        assert_eq!(set(&words), Ok(json!({"offline_methods": [{"id": "b", "title": "B"}, {"id": "c"}]})));
+        assert!(set(&["offline_methods-=a"]).unwrap_err().contains("no item with the id"));
+        assert!(set(&["offline_methods=invoice"]).unwrap_err().contains("JSON object"));
     }
 
     #[test]

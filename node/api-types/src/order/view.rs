@@ -58,6 +58,9 @@ pub struct OrderView {
     /// of which nothing has shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pay_by: Option<Timestamp>,
+    /// Whether the order must be paid before it can be fulfilled. Omitted if false.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub awaits_prepayment: bool,
     /// Reasons why the shop might not receive or keep the payment. Check them before you ship or refund,
     /// because warnings block neither.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -136,6 +139,7 @@ impl OrderView {
                 Hold::Active { .. } | Hold::Committed | Hold::Released | Hold::Expired => None,
             },
             pay_by: order.pay_by(),
+            awaits_prepayment: order.awaits_prepayment(),
             warnings: WarningView::all(id, order),
             client_id: order.owner,
             customer_id: order.customer,

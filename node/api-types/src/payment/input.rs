@@ -25,8 +25,8 @@ pub struct Providers {
 pub struct PaymentInput {
     pub provider: Provider,
     /// The provider's id of a payment method. Sandbox: `card_ok`, `card_declined`, `card_3ds`, `card_slow` or
-    /// `card_drop_response`. For `gift_card`, the gift card code: the card pays up to its balance. Not
-    /// allowed for `manual`.
+    /// `card_drop_response`. For `gift_card`, the gift card code: the card pays up to its balance. For
+    /// `manual`, optionally the `id` of one of the shop's `offline_methods`, which requires active version 9.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255, example = "card_ok")]
     pub method: Option<String>,
@@ -51,7 +51,6 @@ impl PaymentInput {
         let mut checks = Checks::new();
         let at = format!("{pointer}/method");
         match (&self.method, self.provider) {
-            (Some(_), Provider::Manual) => checks.fail(at, "`method` is not allowed for a manual payment"),
             (Some(method), _) => checks.line(&at, method, 1..=255),
             (None, Provider::Manual) => {}
             (None, _) => checks.fail(at, "a payment method is required"),
@@ -175,7 +174,7 @@ mod tests {
         check(r#"{"provider": "manual"}"#, Ok(()));
         check(r#"{"provider": "sandbox"}"#, Err("invalid_value /payment/method"));
         check(r#"{"provider": "sandbox", "method": "a\nb"}"#, Err("invalid_value /payment/method"));
-        check(r#"{"provider": "manual", "method": "x"}"#, Err("invalid_value /payment/method"));
+        check(r#"{"provider": "manual", "method": "transfer"}"#, Ok(()));
         check(r#"{"provider": "stripe", "method": "x"}"#, Err("provider_not_enabled /payment/provider"));
     }
 

@@ -2,7 +2,9 @@
 
 pub mod gift_card;
 mod input;
+mod offline;
 mod view;
 
 pub use input::*;
+pub(crate) use offline::read_offline_methods;
 pub use view::*;

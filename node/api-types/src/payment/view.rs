@@ -2,6 +2,7 @@ use serde::{Deserialize, Serialize};
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::money::{Currency, Money};
 use shop::order::{Order, payment_id};
+use shop::payment::offline::{BankAccount, OfflineKind, OfflineTerms};
 use shop::payment::{
     CaptureMode, Dispute, DisputeStatus, Mismatch, NextAction, Provider, Purpose, RefundCause, RefundState,
     RefundedLine, State, Unmatched, Warning,
@@ -45,6 +46,25 @@ pub struct AttemptView {
     pub waived: Option<Money>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disputes: Vec<DisputeView>,
+    /// The offline method that `method` names, as it was when it was chosen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offline: Option<OfflineView>,
+}
+
+/// The offline method of a payment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OfflineView {
+    pub kind: OfflineKind,
+    pub title: String,
+    pub instructions: Option<String>,
+    pub account: Option<BankAccount>,
+}
+
+impl From<&OfflineTerms> for OfflineView {
+    fn from(terms: &OfflineTerms) -> Self {
+        let OfflineTerms { kind, title, instructions, account } = terms.clone();
+        Self { kind, title, instructions, account }
+    }
 }
 
 /// A dispute of a payment.
@@ -149,6 +169,7 @@ impl AttemptView {
             capture_before: (attempt.state == State::Authorized).then(|| attempt.authorization_expires_at()),
             waived: (attempt.waived > 0).then(|| money(attempt.waived)),
             disputes: attempt.disputes.iter().cloned().map(DisputeView::from).collect(),
+            offline: attempt.offline.as_deref().map(OfflineView::from),
         })
     }
 

@@ -261,6 +261,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::FAILED_REFUNDS_INDEXED,
         tables::REFUNDS_TO_SEND,
         tables::PAYMENT_DEADLINES,
+        tables::PAYMENT_REMINDERS,
         tables::OPEN_DISPUTES,
         tables::GIFT_CARDS_ISSUED,
         tables::NOTIFICATIONS_DUE,

@@ -25,6 +25,12 @@ pub enum Event {
         kind: Kind,
         seq: u64,
     },
+    /// A notification that follows from no other event is due. `seq` is the number of this event.
+    Queued {
+        order: OrderId,
+        kind: Kind,
+        seq: u64,
+    },
 }
 
 impl Describe for Event {
@@ -33,6 +39,7 @@ impl Describe for Event {
             Self::Sent { .. } => "sent",
             Self::Failed { .. } => "failed",
             Self::Retried { .. } => "retried",
+            Self::Queued { .. } => "queued",
         };
         format!("shopnode.notification.{verb}.v1")
     }
@@ -43,9 +50,10 @@ impl Describe for Event {
 
     fn key(&self) -> String {
         match self {
-            Self::Sent { order, .. } | Self::Failed { order, .. } | Self::Retried { order, .. } => {
-                order.to_string()
-            }
+            Self::Sent { order, .. }
+            | Self::Failed { order, .. }
+            | Self::Retried { order, .. }
+            | Self::Queued { order, .. } => order.to_string(),
         }
     }
 }

@@ -5,6 +5,7 @@ mod commands;
 mod event;
 mod model;
 pub mod queries;
+mod queue;
 #[cfg(test)]
 mod tests;
 
@@ -12,8 +13,9 @@ pub use commands::*;
 pub use event::Event;
 pub use model::{
     Cursor, IndexProgress, Kind, MailedFindings, MailedFindingsTable, Notification, Notifications,
-    NotificationsByStatus, NotificationsDue, State, Status, StatusesIndexed,
+    NotificationsByStatus, NotificationsDue, PaymentReminders, State, Status, StatusesIndexed,
 };
+pub use queue::recipient_key;
 
 /// The queue whose lease the notification worker holds.
 pub const QUEUE: &str = "notifications";

@@ -30,6 +30,11 @@ table!(
 );
 
 table!(
+    /// Orders by the time at which their customers are reminded to pay. An entry stays until then, even if the order is paid.
+    PaymentReminders, PAYMENT_REMINDERS, (Timestamp, OrderId) => Present
+);
+
+table!(
     /// The last event from which notifications were derived.
     Cursor, NOTIFICATION_CURSOR, () => Position
 );
@@ -70,6 +75,12 @@ pub enum Kind {
     Canceled,
     /// Some, but not all, units of the order were canceled.
     PartlyCanceled,
+    /// A prepayment has not arrived yet.
+    PaymentReminder,
+    /// The customer has finished paying, and the money takes days to arrive.
+    PaymentUnderWay,
+    /// The order is confirmed. It goes to the merchant's address with this [`recipient_key`](super::recipient_key).
+    NewOrder(u32),
 }
 
 impl Kind {
@@ -80,6 +91,9 @@ impl Kind {
             Self::Refunded(_) => "order_refunded",
             Self::Canceled => "order_canceled",
             Self::PartlyCanceled => "order_partly_canceled",
+            Self::PaymentReminder => "payment_reminder",
+            Self::PaymentUnderWay => "payment_under_way",
+            Self::NewOrder(_) => "new_order",
         }
     }
 
@@ -89,6 +103,7 @@ impl Kind {
         match self {
             Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_VERSION,
             Self::Canceled | Self::PartlyCanceled => 8,
+            Self::PaymentReminder | Self::PaymentUnderWay | Self::NewOrder(_) => 9,
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::money::Money;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Event {
     Placed(Placed),
-    /// The order is paid, or needs no payment: it can be shipped.
+    /// The order is paid, needs no payment, or is paid later. It can be shipped, unless it awaits a prepayment.
     Confirmed(OrderChanged),
     /// The order is to be canceled, but a payment is in flight.
     CancelRequested(OrderChanged),

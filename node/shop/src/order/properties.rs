@@ -191,7 +191,7 @@ impl World {
                 let capture = if *manual_capture { CaptureMode::Manual } else { CaptureMode::Automatic };
                 let mut choice = card(capture);
                 if *by_hand {
-                    choice.provider = Provider::Manual;
+                    (choice.provider, choice.method) = (Provider::Manual, String::new());
                 }
                 command.payment = Some(choice);
                 let placed = self.run(command);

@@ -15,6 +15,7 @@ pub mod gift_card;
 pub mod gift_card_limit;
 mod manual_refunds;
 mod model;
+pub mod offline;
 pub(crate) mod pay_later;
 mod purpose;
 pub mod queries;

@@ -5,6 +5,7 @@ use storage::Since;
 
 use crate::ids::{PaymentId, UnmatchedId};
 use crate::money::Money;
+use crate::payment::offline::OfflineTerms;
 use crate::payment::{Dispute, Operation, Purpose};
 use crate::private::Private;
 use crate::table;
@@ -228,6 +229,9 @@ pub struct Attempt {
     pub waived: i64,
     #[serde(with = "Since::<9>")]
     pub disputes: Vec<Dispute>,
+    /// The terms of the offline method that `method` names.
+    #[serde(with = "Since::<9>")]
+    pub offline: Option<Box<OfflineTerms>>,
 }
 
 impl Attempt {
@@ -269,6 +273,7 @@ impl Attempt {
             capture_before: None,
             waived: 0,
             disputes: Vec::new(),
+            offline: None,
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::{Order, Status};
 use crate::payment::Provider;
+use crate::payment::offline::{OfflineKind, OfflineMethod};
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::table;
@@ -46,12 +47,40 @@ impl Order {
     }
 }
 
-/// Rejects the provider `manual` at `pointer`, unless the command's sender may pay later.
-pub(crate) fn check(ctx: &Ctx<'_, '_>, settings: &Settings, pointer: &str) -> Result<(), Halt> {
-    let detail = match (settings.manual_payments_for, ctx.actor) {
+/// Rejects the provider `manual`, unless the command's sender may use it with this `method`. Returns the offline method
+/// that it names. `pointer` is the place of the choice in the request.
+pub(crate) fn check<'a>(
+    ctx: &Ctx<'_, '_>,
+    settings: &'a Settings,
+    method: &str,
+    pointer: &str,
+) -> Result<Option<&'a OfflineMethod>, Halt> {
+    let found = settings.offline_methods.iter().find(|offline| offline.id.as_str() == method);
+    if found.is_none() && !method.is_empty() && ctx.active_version >= PAY_LATER_SINCE {
+        let detail = "this shop has no such offline method: use an `id` from the setting `offline_methods`";
+        return Err(Rejection::at(Code::InvalidValue, format!("{pointer}/method"), detail).into());
+    }
+    match refusal(&*ctx.tx, settings, ctx.actor, found.map(|offline| offline.kind))? {
+        Some(detail) => {
+            Err(Rejection::at(Code::ProviderNotEnabled, format!("{pointer}/provider"), detail).into())
+        }
+        None => Ok(found),
+    }
+}
+
+/// Returns why `actor` may not pay later with a method of this kind, or without a method.
+pub(super) fn refusal(
+    read: &impl Read,
+    settings: &Settings,
+    actor: Actor,
+    kind: Option<OfflineKind>,
+) -> Result<Option<&'static str>, Fault> {
+    Ok(Some(match (settings.manual_payments_for, actor) {
         _ if !settings.manual_payments => {
             "this shop does not accept manual payments: see the setting `manual_payments`"
         }
+        // Nothing ships before the money arrives, so the shop gives no credit.
+        _ if kind == Some(OfflineKind::Prepayment) => return Ok(None),
         (Some(ManualPayers::Clients), Actor::Guest | Actor::Customer(_)) => {
             "shoppers cannot choose to pay later in this shop: use another payment method"
         }
@@ -61,16 +90,15 @@ pub(crate) fn check(ctx: &Ctx<'_, '_>, settings: &Settings, pointer: &str) -> Re
         (Some(ManualPayers::Customers), Actor::Customer(id))
             if !settings.manual_payment_groups.is_empty() =>
         {
-            let personal = ctx.tx.get::<Customers>(&id)?.and_then(|customer| customer.personal);
+            let personal = read.get::<Customers>(&id)?.and_then(|customer| customer.personal);
             let group = personal.and_then(|personal| personal.into_inner().terms.group);
             if group.is_some_and(|group| settings.manual_payment_groups.contains(&group)) {
-                return Ok(());
+                return Ok(None);
             }
             "this account is not approved to pay later: contact the shop, or use another payment method"
         }
-        _ => return Ok(()),
-    };
-    Err(Rejection::at(Code::ProviderNotEnabled, pointer, detail).into())
+        _ => return Ok(None),
+    }))
 }
 
 /// Moves an order in the index of deadlines.

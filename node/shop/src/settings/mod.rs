@@ -8,6 +8,7 @@ use storage::{Fault, Read, Since};
 use crate::catalog::Slug;
 use crate::money::Currency;
 use crate::payment::ManualPayers;
+use crate::payment::offline::OfflineMethod;
 use crate::table;
 use crate::time::Timestamp;
 
@@ -58,6 +59,9 @@ pub struct Settings {
     /// Rules for the catalogue search, such as `sofa, couch` or `mac => macbook`.
     #[serde(with = "Since::<9>")]
     pub search_synonyms: Vec<String>,
+    /// The named methods of the provider `manual`.
+    #[serde(with = "Since::<9>")]
+    pub offline_methods: Vec<OfflineMethod>,
 }
 
 storage::versioned!(Settings, 1);
@@ -81,6 +85,7 @@ impl Default for Settings {
             manual_payment_days: None,
             time_zone: None,
             search_synonyms: Vec::new(),
+            offline_methods: Vec::new(),
         }
     }
 }

@@ -180,6 +180,7 @@ fn every_table_s_value_has_golden_bytes() {
         certificate::RequestedCertificate,
         shop::guard::GuardTable,
         email::MailedFindingsTable,
+        email::PaymentReminders,
         pricing::RulesChanged,
         pricing::promotion::Promotions,
         pricing::promotion::PromotionsByCode,

@@ -1,7 +1,7 @@
 use shop::Timestamp;
 use shop::email::{
-    Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings, Notification, Report,
-    RetryNotification, SetMailedFindings, State, TrimNotifications,
+    Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings, Notification,
+    QueueReminders, Report, RetryNotification, SetMailedFindings, State, TrimNotifications,
 };
 use shop::ids::OrderId;
 use shop::lease::Fence;
@@ -63,6 +63,11 @@ fn notification() {
         value("IndexProgress complete", &IndexProgress::Complete),
         value("MailedFindings", &findings),
         command(SetMailedFindings { fence: fence(), findings }),
+        command(QueueReminders { fence: fence(), sends_mail: true }),
+        event(told(Event::Queued { order: ORDER, kind: Kind::NewOrder(70_001), seq: SEQ })),
+        part("notification kind payment_reminder", &Kind::PaymentReminder),
+        part("notification kind payment_under_way", &Kind::PaymentUnderWay),
+        part("notification recipient", &shop::email::recipient_key("Ada@example.com")),
     ];
     check("notification", golden);
 }

@@ -4,6 +4,7 @@ use shop::lease::Fence;
 use shop::order::{Hold, Status};
 use shop::payment::gift_card::{GiftCard, GiftCode};
 use shop::payment::gift_card_limit::Issued;
+use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::payment::{
     Answer, Attempt, Call, CaptureMode, Choice, DisableGiftCard, Dispute, DisputeChanged, DisputeStatus,
     Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent, IssueGiftCard,
@@ -67,6 +68,7 @@ pub fn attempt() -> Attempt {
         capture_before: None,
         waived: 0,
         disputes: Vec::new(),
+        offline: None,
     }
 }
 
@@ -241,6 +243,17 @@ fn since_9() -> Vec<crate::Golden> {
         manual_payment_days: Some(14),
         ..Default::default()
     };
+    let offline = OfflineMethod {
+        id: "transfer".parse().expect("a slug"),
+        kind: OfflineKind::Prepayment,
+        title: "Bank transfer".into(),
+        instructions: Some("Thank you".into()),
+        account: Some(BankAccount { holder: "Tea".into(), iban: "DE02".into(), bic: Some("BYLA".into()) }),
+        countries: vec!["DE".into()],
+        max_total: Some(money()),
+        days: Some(7),
+        remind_after_days: Some(3),
+    };
     vec![
         command(ObserveDispute {
             provider: Provider::Stripe,
@@ -273,6 +286,15 @@ fn since_9() -> Vec<crate::Golden> {
         part("report of an expiry", &PaymentReport { capture_before: Some(AT), ..report }),
         part("manual payers", &[ManualPayers::Everyone, ManualPayers::Customers, ManualPayers::Clients]),
         part("settings for paying later", &settings),
+        part("offline kinds", &[OfflineKind::Prepayment, OfflineKind::Invoice, OfflineKind::CashOnDelivery]),
+        part(
+            "attempt with offline terms",
+            &Attempt { offline: Some(Box::new(offline.terms())), ..attempt() },
+        ),
+        part(
+            "settings with offline methods",
+            &shop::settings::Settings { offline_methods: vec![offline], ..Default::default() },
+        ),
         value("Issued", &Issued { since: AT, minor: 5_000 }),
     ]
 }

@@ -2,15 +2,19 @@
 
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
+use shop::email::{Enqueue, Item, Kind, QueueReminders};
 use shop::ids::{OrderId, PaymentId};
 use shop::inventory::SetStock;
+use shop::lease::{Fence, TakeLease};
 use shop::order::{CancelUnits, ExpireOrder, FulfilOrder, PlaceOrder};
 use shop::payment::gift_card::GiftCode;
+use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::payment::{
     Choice, Dispute, DisputeStatus, IssueGiftCard, ManualPayers, MarkPaid, ObserveDispute, Provider,
     RefundItems, RefundOrder,
 };
 use shop::settings::{Settings, UpdateSettings};
+use shop::storefront::{StorefrontSettings, UpdateStorefront};
 use shop::{Actor, Currency, Money};
 
 use crate::Entry;
@@ -71,7 +75,43 @@ pub fn play() -> Vec<Entry> {
     player.ok(gift_card("larger", 20_000));
     player.sender = Some((Actor::Guest, None));
     player.refused(buy("tea-1", Provider::Manual, ""), "provider_not_enabled");
+    player.sender = None;
+    prepay(&mut player);
     player.into_entries()
+}
+
+/// Three orders are to be paid in advance. One is paid, and the others get a reminder. The merchant gets a notice.
+fn prepay(player: &mut Player) {
+    let method = OfflineMethod {
+        id: "transfer".parse().expect("a slug"),
+        kind: OfflineKind::Prepayment,
+        title: "Bank transfer".into(),
+        instructions: None,
+        account: Some(BankAccount { holder: "Tea".into(), iban: "DE02120300000000202051".into(), bic: None }),
+        countries: Vec::new(),
+        max_total: None,
+        days: None,
+        remind_after_days: None,
+    };
+    let settings = Settings { manual_payments: true, offline_methods: vec![method], ..Settings::default() };
+    player.ok(UpdateSettings { if_revision: None, settings });
+    player.refused(buy("tea-1", Provider::Manual, "other"), "invalid_value");
+    let [unpaid, paid, _waiting] = [(); 3].map(|()| place(player, Provider::Manual, "transfer"));
+    let ship = || FulfilOrder { order: paid, lines: Vec::new(), tracking: None };
+    player.refused(ship(), "conflict");
+    player.ok(MarkPaid { order: paid });
+    player.ok(ship());
+
+    player.ok(TakeLease { queue: "notifications".into(), holder: 1, after_epoch: 0 });
+    let mails = || Fence { queue: "notifications".into(), epoch: 1 };
+    let settings = StorefrontSettings { order_emails: vec!["shop@example.com".into()], ..Default::default() };
+    player.ok(UpdateStorefront { if_revision: None, settings: Box::new(settings), password: None });
+    let items = vec![Item { seq: 1, kind: Kind::Confirmed, order: paid }];
+    player.ok(Enqueue { fence: mails(), up_to: 1, items });
+    player.now_ms += 3 * DAY_MILLIS;
+    player.ok(QueueReminders { fence: mails(), sends_mail: true });
+    player.now_ms += 4 * DAY_MILLIS;
+    player.ok(ExpireOrder { fence: fence(), order: unpaid });
 }
 
 /// Pays all but 0.30 by gift card, ships a unit, refunds an amount and cancels a unit.

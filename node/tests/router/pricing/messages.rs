@@ -156,7 +156,7 @@ async fn a_pickup_is_never_on_its_way() {
         &["when it is ready for pickup", "Tea House, 5 Market St", "!Shipping", "!Main St"],
     );
     shop.act(&order, "fulfilments", json!({})).await;
-    shop.says("1001 ready for pickup", &["Tea House, 5 Market St", "20.00 EUR is due", "!way", "!ship"]);
+    shop.says("1001 ready for pickup", &["Tea House, 5 Market St", "€20.00 is due", "!way", "!ship"]);
     let order = shop.placed(pickup).await;
     shop.act(&order, "fulfilments", units(0, 1)).await;
     shop.says("1002 partly ready for pickup", &["Still to come 1 x S0"]);
@@ -184,13 +184,13 @@ async fn what_needs_no_shipping_is_in_no_parcel() {
 async fn an_order_that_is_paid_later_says_what_is_due() {
     let shop = Shop::with(&[(1000, 3)]).await;
     let order = shop.placed(json!({})).await;
-    shop.says("confirmed", &["30.00 EUR is due", "order number 1001", "contact us"]);
+    shop.says("confirmed", &["€30.00 is due", "order number 1001", "contact us"]);
     let instructions = "Transfer it to\nIBAN DE02 1203 0000 0000 2020 51";
     shop.change("PATCH /admin/v1/settings", json!({"payment_instructions": instructions})).await;
-    shop.says("confirmed", &["30.00 EUR is due", "IBAN DE02 1203", "!contact us"]);
+    shop.says("confirmed", &["€30.00 is due", "IBAN DE02 1203", "!contact us"]);
     assert!(shop.emails()[0].text.contains(instructions), "its lines stay");
     shop.act(&order, "cancel", units(0, 1)).await;
-    shop.says("partly canceled", &["Canceled 1 x S0", "20.00 EUR is due", "IBAN", "!refund"]);
+    shop.says("partly canceled", &["Canceled 1 x S0", "€20.00 is due", "IBAN", "!refund"]);
     shop.act(&order, "cancel", json!({})).await;
     shop.says("1001 canceled", &["You do not need to pay", "!is due", "!refund", "!Main St"]);
     // An email that was delayed asks for no money that is no longer due.
@@ -204,7 +204,7 @@ async fn a_manual_refund_waits_until_staff_record_that_they_sent_it() {
     shop.act(&order, "mark-paid", json!({})).await;
     shop.act(&order, "cancel", json!({})).await;
     assert!(shop.emails().iter().all(|email| !email.text.contains("have refunded")));
-    shop.says("canceled", &["We will refund 30.00 EUR"]);
+    shop.says("canceled", &["We will refund €30.00"]);
     let waiting = async || each(&shop.get("/admin/v1/orders?refund=to_send").await["data"], "/number");
     let canceled = shop.get(&order).await;
     let refund = &canceled["refunds"][0];
@@ -224,7 +224,7 @@ async fn a_manual_refund_waits_until_staff_record_that_they_sent_it() {
     for _ in ["a member of staff", "and a colleague"] {
         assert_eq!(shop.send(&record, json!({})).await.expect(200)["status"], "succeeded");
     }
-    shop.says("30.00 EUR of order 1001 refunded", &["We have refunded 30.00 EUR to you."]);
+    shop.says("30.00 EUR of order 1001 refunded", &["We have refunded €30.00 to you."]);
     assert_eq!((waiting().await, shop.emails().len()), (json!([]), 3));
     assert_eq!(shop.get(&order).await["payment_status"], "refunded");
     assert_eq!(shop.backlog().refunds_to_send, 0);
@@ -238,7 +238,7 @@ async fn during_an_upgrade_no_email_says_that_a_manual_refund_was_sent() {
     shop.act(&order, "mark-paid", json!({})).await;
     shop.act(&order, "cancel", json!({})).await;
     assert_eq!(shop.get(&order).await["refunds"][0]["status"], "succeeded");
-    shop.says("30.00 EUR of order 1001 to be refunded", &["We will refund 30.00 EUR", "!have refunded"]);
+    shop.says("30.00 EUR of order 1001 to be refunded", &["We will refund €30.00", "!have refunded"]);
 }
 
 #[tokio::test]
@@ -246,16 +246,15 @@ async fn a_card_is_charged_and_refunded_by_the_amounts_of_each_step() {
     let shop = Shop::with(&[(1000, 3), (500, 1)]).await;
     let order = shop.placed(json!({"payment": card()})).await;
     shop.card_is(&order, PaymentStatus::Captured).await;
-    shop.says("confirmed", &["We have charged 35.00 EUR to your card.", "!is due"]);
+    shop.says("confirmed", &["We have charged €35.00 to your card.", "!is due"]);
     shop.act(&order, "cancel", units(1, 1)).await;
     shop.act(&order, "cancel", units(0, 1)).await;
-    let second =
-        ["Canceled 1 x S0 (S0) Your order now 2 x S0", "We will refund 10.00 EUR to your card.", "!S1"];
+    let second = ["Canceled 1 x S0 (S0) Your order now 2 x S0", "We will refund €10.00 to your card.", "!S1"];
     shop.says("partly canceled", &second);
     let refund = id(&shop.get(&order).await["refunds"][0]).to_owned();
     shop.send(&format!("POST /admin/v1/refunds/{refund}/mark-sent"), json!({})).await.expect(409);
     shop.refund_is(&order, 0, RefundStatus::Succeeded).await;
-    shop.says("5.00 EUR of order 1001 refunded", &["We have refunded 5.00 EUR to your card.", "!Total"]);
+    shop.says("5.00 EUR of order 1001 refunded", &["We have refunded €5.00 to your card.", "!Total"]);
 
     // What went back before the cancellation is not promised again.
     shop.act(&order, "refunds", json!({})).await;
@@ -269,12 +268,9 @@ async fn an_authorized_card_is_not_charged_yet() {
     shop.change("PATCH /admin/v1/settings", json!({"automatic_capture": false})).await;
     let order = shop.placed(json!({"payment": card()})).await;
     shop.card_is(&order, PaymentStatus::Authorized).await;
-    shop.says("confirmed", &["30.00 EUR is reserved on your card", "!is due", "!have charged"]);
+    shop.says("confirmed", &["€30.00 is reserved on your card", "!is due", "!have charged"]);
     shop.act(&order, "cancel", units(0, 1)).await;
-    shop.says(
-        "partly canceled",
-        &["30.00 EUR is reserved on your card", "We will charge 20.00 EUR", "!refund"],
-    );
+    shop.says("partly canceled", &["€30.00 is reserved on your card", "We will charge €20.00", "!refund"]);
     shop.act(&order, "cancel", json!({})).await;
     shop.says("1001 canceled", &["We have not charged your card", "!refund", "!will charge"]);
 }
@@ -289,13 +285,13 @@ async fn each_part_of_a_split_payment_is_named() {
     };
     let order = pay_rest(card()).await;
     shop.card_is(&order, PaymentStatus::Captured).await;
-    shop.says("confirmed", &["You paid 10.00 EUR with your gift card ending in", "charged 20.00 EUR"]);
+    shop.says("confirmed", &["You paid €10.00 with your gift card ending in", "charged €20.00"]);
     shop.act(&order, "cancel", json!({})).await;
-    shop.says("canceled", &["10.00 EUR is back on your gift card", "We will refund 20.00 EUR to your card."]);
+    shop.says("canceled", &["€10.00 is back on your gift card", "We will refund €20.00 to your card."]);
     shop.says("10.00 EUR of order 1001 refunded", &["back on your gift card", "!30.00", "!contact us"]);
 
     let order = pay_rest(json!({"provider": "manual"})).await;
-    shop.says("1002 confirmed", &["You paid 10.00 EUR with your gift card", "20.00 EUR is due"]);
+    shop.says("1002 confirmed", &["You paid €10.00 with your gift card", "€20.00 is due"]);
     let card = shop.get(&order).await["payment_attempts"][0]["method"].take();
     shop.change(&format!("POST /admin/v1/gift-cards/{}/disable", card.as_str().unwrap()), json!({})).await;
     shop.act(&order, "cancel", json!({})).await;
@@ -307,7 +303,7 @@ async fn a_refund_is_the_only_email_of_an_order_that_was_never_confirmed_and_say
     let shop = Shop::with(&[(1000, 3)]).await;
     let order = shop.placed(shop.gift_card(1000).await).await;
     shop.act(&order, "cancel", json!({})).await;
-    shop.says("refunded", &["Order 1001 is canceled.", "10.00 EUR is back on your gift card"]);
+    shop.says("refunded", &["Order 1001 is canceled.", "€10.00 is back on your gift card"]);
     assert_eq!(shop.emails().len(), 1);
 }
 
@@ -328,8 +324,8 @@ async fn the_deadline_for_paying_is_named_before_and_after_it() {
     let path = shop.placed(json!({})).await;
     shop.harness.core.behind_ms.store(0, Ordering::Relaxed);
     let order = shop.get(&path).await;
-    let minute = order["pay_by"].as_str().unwrap()[..16].replace('T', " ");
-    shop.says("confirmed", &["10.00 EUR is due", &format!("has not arrived by {minute} UTC")]);
+    let minute = &order["pay_by"].as_str().unwrap()[11..16];
+    shop.says("confirmed", &["€10.00 is due", "has not arrived by", &format!(", {minute} UTC")]);
     shop.harness.run(TakeLease { queue: "payments".into(), holder: 1, after_epoch: 0 });
     let fence = Fence { queue: "payments".into(), epoch: 1 };
     shop.harness.run(ExpireOrder { fence, order: id(&order).parse().unwrap() });
@@ -347,7 +343,7 @@ async fn a_refund_lists_what_it_is_for() {
     returned["shipping"] = eur(490);
     shop.act(&order, "refunds", returned).await;
     shop.refund_is(&order, 0, RefundStatus::Succeeded).await;
-    shop.says("24.90 EUR of order 1001 refunded", &["4.90 EUR for shipping", "in this refund 2 x S0", "!S1"]);
+    shop.says("24.90 EUR of order 1001 refunded", &["€4.90 for shipping", "in this refund 2 x S0", "!S1"]);
     shop.act(&order, "refunds", json!({"amount": eur(100)})).await;
     shop.refund_is(&order, 1, RefundStatus::Succeeded).await;
     shop.says("1.00 EUR of order 1001 refunded", &["!shipping", "!S0"]);
@@ -372,5 +368,28 @@ async fn no_refund_is_promised_during_a_chargeback() {
         },
     });
     shop.act(&order, "cancel", json!({})).await;
-    shop.says("canceled", &["We cannot refund 10.00 EUR to your card while you dispute", "!will refund"]);
+    shop.says("canceled", &["We cannot refund €10.00 to your card while you dispute", "!will refund"]);
+}
+
+#[tokio::test]
+async fn a_prepayment_names_its_account_and_ships_once_it_is_paid() {
+    let shop = Shop::with(&[(1000, 3)]).await;
+    let account = json!({"holder": "Tea House", "iban": "de02120300000000202051"});
+    let method =
+        json!({"id": "transfer", "kind": "prepayment", "title": "Bank transfer", "account": account});
+    shop.change("PATCH /admin/v1/settings", json!({"offline_methods": [method]})).await;
+    let order = shop.placed(json!({"payment": {"method": "transfer"}})).await;
+    shop.change("PATCH /admin/v1/settings", json!({"offline_methods": []})).await;
+    shop.says(
+        "confirmed",
+        &["€30.00 is due", "DE02 1203 0000 0000 2020 51", "Reference: 1001", "!contact us"],
+    );
+    let waiting = shop.get(&order).await;
+    assert_eq!(waiting["awaits_prepayment"], true);
+    assert_eq!(waiting["payment_attempt"]["offline"]["title"], "Bank transfer");
+    let refused = shop.send(&format!("POST {order}/fulfilments"), json!({})).await.expect(409);
+    assert!(refused["detail"].as_str().unwrap().contains("paid in advance"), "{refused}");
+    shop.act(&order, "mark-paid", json!({})).await;
+    shop.act(&order, "fulfilments", json!({})).await;
+    shop.says("1001 shipped", &["!is due", "!IBAN"]);
 }

@@ -1,26 +1,54 @@
-//! Composes the email of one notification.
+//! Composes the email of one notification, from the live theme's templates and texts.
 //!
 //! What happened comes from the events of the command that caused it. What is paid and due comes from the order as
 //! it is now, so that a delayed email asks for no money that has arrived since.
 
+mod kinds;
 mod money;
+mod page;
+mod parts;
+#[cfg(test)]
+mod tests;
 
+use shop::Money;
 use shop::broker::queries;
-use shop::email::{Kind, Notification};
+use shop::email::{Kind, Notification, recipient_key};
 use shop::event::Event;
 use shop::ids::{OrderId, RefundId};
-use shop::order::{Deliveries, Delivery, Order, Orders, Status};
+use shop::order::{Deliveries, Order, Orders, Personal, Status};
 use shop::settings::{Settings, settings};
-use shop::{Money, inventory, payment};
-use shopnode_integrations::email::templates::{Address, Line, OrderMail, Place, Totals, Tracking, render};
+use shop::storefront::{StorefrontSettings, storefront};
+use shopnode_base::language::Language;
+use shopnode_integrations::email::templates::{Rendered, harmless, one_line};
 use shopnode_integrations::email::{Mail, message_id};
+use shopnode_theme::{Frame, Locale, Theme, Themes, format};
 use storage::{Fault, Read, View};
+
+use self::page::Page;
+
+/// What an email needs besides the state.
+pub struct Site<'a> {
+    pub themes: &'a Themes,
+    /// The part of `Message-ID` after the `@`.
+    pub domain: &'a str,
+    /// The shop's public address. Without it, an email has no links and no images.
+    pub base: Option<&'a str>,
+    /// The token that opens the order's page. `None`: the node does not serve that page.
+    pub token: Option<&'a str>,
+}
+
+/// An email, or why there is none to send.
+type Composed<T> = Result<Result<T, &'static str>, Fault>;
 
 /// What an email may tell.
 struct Facts<'a> {
     view: &'a View<'a>,
+    site: &'a Site<'a>,
+    theme: &'a Theme,
+    frame: &'a Frame,
     id: OrderId,
     order: &'a Order,
+    personal: &'a Personal,
     deliveries: Deliveries,
     settings: Settings,
     /// The events of the command that caused the email; none once the feed has trimmed them.
@@ -28,222 +56,150 @@ struct Facts<'a> {
     at: shop::Timestamp,
 }
 
-/// Returns the mail, or `None` if the order's personal data was erased.
-pub fn mail(
-    view: &View<'_>,
-    seq: u64,
-    notification: &Notification,
-    domain: &str,
-) -> Result<Option<Mail>, Fault> {
-    let Some(order) = view.get::<Orders>(&notification.order)? else { return Ok(None) };
-    let Some(personal) = order.personal.as_ref().map(|personal| personal.reveal()) else { return Ok(None) };
-    let batch = queries::batches_after(view, seq.saturating_sub(1))?.next().transpose()?;
-    let facts = Facts {
-        view,
-        id: notification.order,
-        order: &order,
-        deliveries: Deliveries::of(view, &order)?,
-        settings: settings(view)?,
-        events: batch.filter(|(first, _)| *first <= seq).map(|(_, batch)| batch.events).unwrap_or_default(),
-        at: notification.created_at,
-    };
-    let content = match notification.kind {
-        Kind::Confirmed => Some(facts.confirmed()?),
-        Kind::Shipped(ordinal) => facts.fulfilled(ordinal),
-        Kind::Refunded(ordinal) => facts.refunded(RefundId::of(facts.id, ordinal))?,
-        Kind::Canceled => Some(facts.canceled()?),
-        Kind::PartlyCanceled => Some(facts.partly_canceled()?),
-    };
-    Ok(content.map(|content| Mail {
-        to: personal.email.clone(),
-        message_id: message_id(&format!("{}.{seq}", notification.order), domain),
-        date_s: notification.created_at.millis() / 1_000,
-        content: render(&content),
+/// An email before its templates are rendered.
+struct Draft {
+    to: String,
+    frame: Frame,
+    page: Page,
+}
+
+pub fn mail(view: &View<'_>, seq: u64, notification: &Notification, site: &Site<'_>) -> Composed<Mail> {
+    let theme = site.themes.live(view)?;
+    Ok(draft(view, seq, notification, site, &theme)?.and_then(|Draft { to, frame, page }| {
+        let render = |template| {
+            theme.render(template, &frame, &page).map_err(|error| {
+                tracing::error!(%error, "an email's template failed");
+                "the email's template failed"
+            })
+        };
+        let (text, html) = (render("emails/order.txt")?, render("emails/order.html")?);
+        Ok(Mail {
+            to,
+            message_id: message_id(&format!("{}.{seq}", notification.order), site.domain),
+            date_s: notification.created_at.millis() / 1_000,
+            content: Rendered { subject: page.subject, text, html },
+        })
     }))
 }
 
-impl Facts<'_> {
-    fn confirmed(&self) -> Result<OrderMail, Fault> {
-        let delivery = self.deliveries.of_order();
-        let mut lead = "Thank you for your order. We have received it.".to_owned();
-        if delivery == Delivery::Pickup {
-            lead.push_str(" We will email you when it is ready for pickup.");
-        }
-        let mut mail = self.begin("confirmed", lead);
-        mail.paragraphs.extend(self.paid()?);
-        mail.paragraphs.extend(self.reserved());
-        self.ask_for_payment(&mut mail);
-        self.add_bill(&mut mail, "Items");
-        mail.place = self.place(delivery);
-        Ok(mail)
-    }
-
-    fn fulfilled(&self, ordinal: u8) -> Option<OrderMail> {
-        let so_far = self.order.fulfilments.get(..usize::from(ordinal))?;
-        let fulfilment = so_far.last()?;
-        let delivery = self.deliveries.of_fulfilment(fulfilment);
-        let to_come = self.lines(|position, line| {
-            let fulfilled = so_far.iter().map(|earlier| earlier.units(position)).sum();
-            self.order.priced_units(line).saturating_sub(fulfilled)
-        });
-        let (partly, what) = match (to_come.is_empty(), ordinal) {
-            (false, _) => ("partly ", "Part of your order"),
-            (true, 1) => ("", "Your order"),
-            (true, _) => ("", "The rest of your order"),
-        };
-        let (event, lead, heading) = match delivery {
-            Delivery::Shipping => ("shipped", format!("{what} is on its way."), "In this shipment"),
-            Delivery::Pickup => {
-                ("ready for pickup", format!("{what} is ready for pickup."), "Ready for pickup")
-            }
-            Delivery::Nothing => {
-                ("fulfilled", format!("We have fulfilled {}.", what.to_lowercase()), "Fulfilled")
-            }
-        };
-        let mut mail = self.begin(&format!("{partly}{event}"), lead);
-        self.ask_for_payment(&mut mail);
-        let [these, others] = [true, false].map(|is_wanted| {
-            self.lines(|position, _| {
-                let goes_so = self.deliveries.of_line(position) == delivery;
-                if goes_so == is_wanted { fulfilment.units(position) } else { 0 }
-            })
-        });
-        mail.lists =
-            vec![(heading, these), ("Fulfilled without shipping", others), ("Still to come", to_come)];
-        mail.tracking = fulfilment.tracking.as_ref().map(|tracking| Tracking {
-            carrier: tracking.carrier.clone(),
-            number: tracking.number.clone(),
-            url: tracking.url.clone(),
-        });
-        mail.place = self.place(delivery);
-        Some(mail)
-    }
-
-    fn refunded(&self, id: RefundId) -> Result<Option<OrderMail>, Fault> {
-        let Some(refund) = payment::queries::refund(self.order, id) else { return Ok(None) };
-        let (is_sent, sentence) = self.refund(id, refund)?;
-        let mut mail = self.begin(if is_sent { "refunded" } else { "to be refunded" }, sentence);
-        mail.subject = format!("{} of {}", self.money(refund.amount), mail.subject);
-        mail.paragraphs.push(money::reason(refund, self.order.number));
-        if let Some(purpose) = &refund.purpose {
-            if purpose.shipping > 0 {
-                mail.paragraphs
-                    .push(format!("The refund includes {} for shipping.", self.money(purpose.shipping)));
-            }
-            let units = self.lines(|position, _| {
-                purpose.lines.iter().filter(|line| line.line == position).map(|line| line.quantity).sum()
-            });
-            mail.lists = vec![("Items in this refund", units)];
-        }
-        Ok(Some(mail))
-    }
-
-    fn canceled(&self) -> Result<OrderMail, Fault> {
-        let why = if self.is_overdue() { ", because your payment did not arrive in time" } else { "" };
-        let mut mail = self.begin("canceled", format!("Your order is canceled{why}."));
-        mail.paragraphs.extend(self.new_refunds()?);
-        mail.paragraphs.extend(self.not_collected());
-        mail.lists = vec![("Canceled", self.released())];
-        Ok(mail)
-    }
-
-    fn partly_canceled(&self) -> Result<OrderMail, Fault> {
-        let mut mail = self.begin("partly canceled", "Part of your order is canceled.".to_owned());
-        mail.paragraphs.extend(self.new_refunds()?);
-        mail.paragraphs.extend(self.reserved());
-        self.ask_for_payment(&mut mail);
-        mail.lists = vec![("Canceled", self.released())];
-        if matches!(self.order.status, Status::Open | Status::Completed) {
-            self.add_bill(&mut mail, "Your order now");
-        }
-        Ok(mail)
-    }
-
-    fn begin(&self, event: &str, lead: String) -> OrderMail {
-        OrderMail {
-            shop_name: self.settings.store_name.clone(),
-            order_number: self.order.number.to_string(),
-            subject: format!("order {} {event}", self.order.number),
-            paragraphs: vec![lead],
-            ..OrderMail::default()
-        }
-    }
-
-    /// Adds the units that the order charges for, with their prices and the totals.
-    fn add_bill(&self, mail: &mut OrderMail, heading: &'static str) {
-        let priced = |line: &shop::order::Line| {
-            Some(Line {
-                total: Some(self.money(line.subtotal)),
-                ..listed(line, self.order.priced_units(line))?
-            })
-        };
-        mail.lists.push((heading, self.order.lines.iter().filter_map(priced).collect()));
-        let delivery = match self.deliveries.of_order() {
-            Delivery::Shipping => Some("Shipping"),
-            Delivery::Pickup => Some("Pickup"),
-            Delivery::Nothing => None,
-        };
-        mail.totals = Some(Totals { currency: self.order.currency, amounts: self.order.totals, delivery });
-    }
-
-    /// Lists the order's lines with so many units of each, without prices.
-    fn lines(&self, mut units: impl FnMut(u8, &shop::order::Line) -> u32) -> Vec<Line> {
-        (0..)
-            .zip(&self.order.lines)
-            .filter_map(|(position, line)| listed(line, units(position, line)))
-            .collect()
-    }
-
-    /// Lists the units whose stock the command has released. The order itself has only the sum of all cancellations.
-    fn released(&self) -> Vec<Line> {
-        let mut movements = Vec::from_iter(self.events.iter().filter_map(|event| match event {
-            Event::Inventory(inventory::Event::Moved(moved)) if moved.order_id == Some(self.id) => {
-                Some(moved)
-            }
-            _ => None,
-        }));
-        // Two lines may have the same SKU: the first one gets the units of both.
-        self.lines(|_, line| {
-            let units: i64 = movements
-                .extract_if(.., |moved| moved.sku == line.sku)
-                .map(|moved| -moved.change.committed)
-                .sum();
-            u32::try_from(units).unwrap_or(0)
-        })
-    }
-
-    fn place(&self, delivery: Delivery) -> Option<Place> {
-        match delivery {
-            Delivery::Nothing => None,
-            Delivery::Pickup => self.order.pickup().map(Place::Pickup),
-            Delivery::Shipping => {
-                let address = self.order.personal.as_ref()?.reveal().shipping_address.clone()?;
-                Some(Place::Address(Box::new(Address {
-                    name: address.name,
-                    line1: address.line1,
-                    line2: address.line2,
-                    city: address.city,
-                    region: address.region,
-                    postal_code: address.postal_code.unwrap_or_default(),
-                    country: address.country,
-                    company: address.company,
-                    district: address.district,
-                })))
+fn draft(
+    view: &View<'_>,
+    seq: u64,
+    notification: &Notification,
+    site: &Site<'_>,
+    theme: &Theme,
+) -> Composed<Draft> {
+    const ERASED: &str = "the order's personal data was erased";
+    let Some(order) = view.get::<Orders>(&notification.order)? else { return Ok(Err(ERASED)) };
+    let Some(personal) = order.personal.as_ref().map(|personal| personal.reveal()) else {
+        return Ok(Err(ERASED));
+    };
+    let (settings, storefront) = (settings(view)?, storefront(view)?.settings);
+    let (to, language) = match notification.kind {
+        Kind::NewOrder(key) => {
+            match storefront.order_emails.iter().find(|address| recipient_key(address) == key) {
+                Some(address) => (address.clone(), None),
+                None => return Ok(Err("the recipient was removed from `order_emails`")),
             }
         }
-    }
-
-    fn money(&self, minor: i64) -> Money {
-        Money::new(minor, self.order.currency)
-    }
+        _ => (personal.email.clone(), personal.details.language.as_deref()),
+    };
+    let frame = frame(view, &settings, storefront, language, site.base.unwrap_or_default())?;
+    let batch = queries::batches_after(view, seq.saturating_sub(1))?.next().transpose()?;
+    let facts = Facts {
+        view,
+        site,
+        theme,
+        frame: &frame,
+        id: notification.order,
+        order: &order,
+        personal,
+        deliveries: Deliveries::of(view, &order)?,
+        settings,
+        events: batch.filter(|(first, _)| *first <= seq).map(|(_, batch)| batch.events).unwrap_or_default(),
+        at: notification.created_at,
+    };
+    let has_ended = matches!(order.status, Status::Canceled | Status::Expired);
+    let page = match notification.kind {
+        Kind::Confirmed => Some(facts.confirmed()?),
+        Kind::Shipped(ordinal) => facts.fulfilled(ordinal)?,
+        Kind::Refunded(ordinal) => facts.refunded(RefundId::of(facts.id, ordinal))?,
+        Kind::Canceled => Some(facts.canceled()?),
+        Kind::PartlyCanceled => Some(facts.partly_canceled()?),
+        Kind::PaymentReminder if order.awaits_prepayment() => Some(facts.reminder()?),
+        Kind::PaymentUnderWay if !has_ended => Some(facts.under_way()?),
+        Kind::PaymentReminder | Kind::PaymentUnderWay => None,
+        Kind::NewOrder(_) => Some(facts.new_order()?),
+    };
+    let Some(page) = page else { return Ok(Err("the email no longer applies to the order")) };
+    Ok(Ok(Draft { to, frame, page: Page { kind: notification.kind.as_str(), ..page } }))
 }
 
-/// Returns units of a line as an email lists them; `None` for no units.
-fn listed(line: &shop::order::Line, quantity: u32) -> Option<Line> {
-    let title = if line.options.is_empty() {
-        line.title.clone()
-    } else {
-        format!("{} ({})", line.title, line.options)
-    };
-    (quantity > 0).then(|| Line { title, sku: line.sku.to_string(), quantity, total: None })
+/// Reads the frame in the language with this tag, or else in the shop's default language.
+fn frame(
+    view: &View<'_>,
+    settings: &Settings,
+    mut storefront: StorefrontSettings,
+    tag: Option<&str>,
+    base: &str,
+) -> Result<Frame, Fault> {
+    let primary = tag.and_then(|tag| tag.split('-').next()).unwrap_or_default();
+    let language = Language::ALL.into_iter().find(|language| language.tag().eq_ignore_ascii_case(primary));
+    // An order from the API may have a language that the storefront lacks. Its email links to the default language.
+    let missing = language.filter(|language| !storefront.languages.iter().any(|tag| tag == language.tag()));
+    if let Some(language) = missing {
+        storefront.languages = vec![language.tag().to_owned()];
+    }
+    let mut frame = Frame::read(view, settings, &storefront, Locale { language, currency: None }, base)?;
+    let details = [&mut frame.email, &mut frame.phone, &mut frame.vat_id].into_iter().flatten();
+    for text in details.chain(&mut frame.address).chain([&mut frame.name]) {
+        *text = harmless(text);
+    }
+    Ok(frame)
+}
+
+impl Facts<'_> {
+    /// Begins the email with the texts `subject_EVENT` and `heading_EVENT`. The subject may name `amount`.
+    fn begin(&self, event: &str, amount: i64, lead: String) -> Page {
+        // Mail filters match English subjects, so their amounts keep the form `24.90 EUR`.
+        let amount = match self.frame.language {
+            Language::English => Money::new(amount, self.order.currency).to_string(),
+            Language::German => self.money(amount),
+        };
+        let subject = harmless(&self.say(&format!("subject_{event}"), &[("amount", &amount)]));
+        let link = self.site.base.zip(self.site.token).filter(|_| self.frame.has_storefront);
+        let url = link.map(|(base, token)| format!("{base}{}", self.frame.order_path(self.id, token)));
+        Page {
+            number: self.order.number,
+            subject: format!("{}: {subject}", self.frame.name),
+            heading: self.say(&format!("heading_{event}"), &[]),
+            logo: self.logo(),
+            paragraphs: vec![lead],
+            button: url.map(|url| self.row("view_order", url)),
+            ..Page::default()
+        }
+    }
+
+    /// Returns a text of the section `[email]` with its `{names}` filled in. Values are not searched for further names.
+    fn say(&self, name: &str, values: &[(&str, &str)]) -> String {
+        let find = |theme: &Theme| theme.text(self.frame.language, "email", name);
+        let text = find(self.theme).or_else(|| find(&Theme::built_in())).unwrap_or_else(|| name.to_owned());
+        let number = self.order.number.to_string();
+        let value = |name: &str| match name {
+            "number" => Some(number.as_str()),
+            _ => values.iter().find(|(known, _)| *known == name).map(|(_, value)| *value),
+        };
+        let mut parts = text.split('{');
+        let mut filled = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let found = part.split_once('}').and_then(|(name, rest)| Some([value(name)?, rest]));
+            filled.extend(found.unwrap_or(["{", part]));
+        }
+        // An amount has a no-break space, which stays.
+        filled.split('\u{a0}').map(one_line).collect::<Vec<_>>().join("\u{a0}")
+    }
+
+    fn money(&self, minor: i64) -> String {
+        format::money(Money::new(minor, self.order.currency), self.frame.language)
+    }
 }

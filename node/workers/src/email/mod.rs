@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use shop::email::{Delivery, Enqueue, Notification, QUEUE, Report};
+use shop::email::{Delivery, Enqueue, Notification, QUEUE, QueueReminders, Report};
 use shop::lease::Fence;
 use storage::View;
 use tokio_util::task::AbortOnDropHandle;
@@ -31,6 +31,7 @@ use tracing::field::Empty;
 use tracing::{Instrument, debug, info_span, warn};
 
 use self::account::PutOff;
+use self::compose::Site;
 pub use self::findings::FindingMails;
 use shopnode_auth::AccountMailKeys;
 use shopnode_cluster::peers::ExternalService;
@@ -133,6 +134,17 @@ impl Notifications {
         Ok(more)
     }
 
+    /// Queues the payment reminders that are due.
+    async fn remind(&self, context: &WorkerContext, fence: &Fence) -> Result<(), WorkerError> {
+        let now = context.now();
+        if !context.read(move |view| shop::email::queries::due_reminders(view, now)).await?.is_empty() {
+            context
+                .submit(QueueReminders { fence: fence.clone(), sends_mail: self.mail.is_some() }, None)
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Sends due mails. Returns whether more may wait.
     async fn send_due(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
         let Some(mail) = &self.mail else { return Ok(false) };
@@ -217,6 +229,7 @@ impl Reconciler for Notifications {
                 None => false,
             };
             let more_events = self.derive(context, fence).await?;
+            self.remind(context, fence).await?;
             let more_mails = self.send_due(context, fence).await?;
             Ok(if more_account_mails || more_events || more_mails { Pass::More } else { Pass::Idle })
         })
@@ -232,15 +245,22 @@ async fn send(
     unanswered: u32,
 ) -> Result<Try, WorkerError> {
     let composing = notification.clone();
-    let domain = mail.domain.clone();
+    let sender = mail.clone();
     let query = move |view: &View<'_>| {
         let index = shop::broker::queries::event_at(view, seq)?.map(|cause| cause.index);
-        Ok((compose::mail(view, seq, &composing, &domain)?, trace_of_order(view, composing.order)?, index))
+        let token = sender.guests.as_ref().map(|guests| guests.for_order(composing.order));
+        let site = Site {
+            themes: &sender.themes,
+            domain: &sender.domain,
+            base: sender.is_public.then_some(sender.public_base.as_str()),
+            token: token.as_deref(),
+        };
+        Ok((compose::mail(view, seq, &composing, &site)?, trace_of_order(view, composing.order)?, index))
     };
     let (composed, trace, index) = context.read(query).await?;
-    let Some(letter) = composed else {
-        let reason = "the order's personal data was erased".to_owned();
-        return Ok(Try::of(Delivery::Failed { reason }, Health::Unknown));
+    let letter = match composed {
+        Ok(letter) => letter,
+        Err(reason) => return Ok(Try::of(Delivery::Failed { reason: reason.to_owned() }, Health::Unknown)),
     };
     let kind = notification.kind.as_str();
     let span = info_span!("notification", kind, order = %notification.order, seq, index, trace_id = Empty);

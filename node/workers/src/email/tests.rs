@@ -11,9 +11,11 @@ use shop::inventory::{CreateLocation, SetStock};
 use shop::lease::{Fence, TakeLease};
 use shop::order::{self, CancelOrder};
 use shop::payment::{
-    IndexFailedRefunds, Observe, PaymentReport, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
-    RequestRefund, Source,
+    Choice, IndexFailedRefunds, Observe, PaymentReport, PaymentStatus, Provider, RefundReport, RefundStatus,
+    Report, RequestRefund, Source,
 };
+use shop::settings::{Settings, UpdateSettings};
+use shop::storefront::{StorefrontSettings, UpdateStorefront};
 use shop::user::{self, RequestSignInCode};
 use shop::{Actor, Command, Currency, Money, Outcome};
 use shopnode_auth::{AccountMail, AccountMailKeys, Message};
@@ -122,7 +124,14 @@ impl Harness {
         let config = MailerConfig::new("127.0.0.1", self.server.port, Security::Plain, from);
         let mailer = Arc::new(Mailer::new(&config).unwrap());
         Notifications::new(
-            Some(Mail { mailer, domain: "shop.example".into(), public_base: "https://shop.example".into() }),
+            Some(Mail {
+                mailer,
+                domain: "shop.example".into(),
+                public_base: "https://shop.example".into(),
+                is_public: true,
+                guests: None,
+                themes: Arc::default(),
+            }),
             self.keys.clone(),
         )
     }
@@ -342,6 +351,41 @@ async fn the_customer_hears_that_a_confirmed_order_is_canceled_once_every_progra
     end(worker).await;
     let is_subject = |line: &&String| line.starts_with("Subject:") && line.ends_with("canceled");
     assert_eq!(harness.server.said().iter().filter(is_subject).count(), 1, "{:?}", harness.server.said());
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_prepayment_brings_one_reminder_and_one_notice_for_each_address() {
+    let mut harness = Harness::new(0, Vec::new()).await;
+    for to in 4..=9 {
+        harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
+    }
+    let mut content = free_sample();
+    (content.title, content.slug) = ("Tea".into(), "tea".parse().unwrap());
+    content.variants[0].sku = "TEA-1".parse().unwrap();
+    content.variants[0].prices = vec![Money::new(999, Currency::EUR)];
+    content.variants[0].backorder = Backorder::Allow;
+    harness.run(CreateProduct { content }).await;
+    let method = serde_json::json!([{"id": "transfer", "kind": "prepayment", "title": "Transfer"}]);
+    let offline_methods = serde_json::from_value(method).unwrap();
+    let settings = Settings { manual_payments: true, offline_methods, ..Settings::default() };
+    harness.run(UpdateSettings { if_revision: None, settings }).await;
+    let order_emails = vec!["a@shop.example".into(), "b@shop.example".into()];
+    let settings = Box::new(StorefrontSettings { order_emails, ..Default::default() });
+    harness.run(UpdateStorefront { if_revision: None, settings, password: None }).await;
+    let payment = Some(Choice { provider: Provider::Manual, method: "transfer".into(), capture: None });
+    harness.run(order::PlaceOrder { payment, ..order_by_card() }).await;
+
+    let worker = harness.work();
+    until("the mails are not sent", || harness.count(Status::Sent) == 3).await;
+    end(worker).await;
+    harness.away(4 * 24 * HOUR).await;
+    let worker = harness.work();
+    until("the reminder is not sent", || harness.count(Status::Sent) == 4).await;
+    end(worker).await;
+    let said = harness.server.said();
+    let count = |start: &str| said.iter().filter(|line| line.starts_with(start)).count();
+    assert_eq!(["To: a@", "To: b@", "To: ada@", "Subject: Shop: payment reminder"].map(count), [1, 1, 2, 1]);
     harness.cluster.close().await;
 }
 

@@ -184,7 +184,7 @@ async fn new_orders_are_looked_at_unless_they_are_certain_from_the_beginning() {
     let settings = shop::settings::Settings { manual_payments: true, ..Default::default() };
     harness.run(shop::settings::UpdateSettings { if_revision: None, settings }).await;
     let mut by_hand = order_by_card();
-    by_hand.payment = Some(Choice { provider: Provider::Manual, method: "invoice".into(), capture: None });
+    by_hand.payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     harness.run(by_hand).await;
     let by_card = harness.place().await;
     let view = harness.replica().store.view().in_scope(STORE);

@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::command::Execute;
+use crate::email::queue::queue_notices;
 use crate::email::{Cursor, Kind, Notification, State};
 use crate::ids::OrderId;
 use crate::lease::Fence;
@@ -29,11 +30,17 @@ impl Execute for Enqueue {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
         let now = ctx.now;
+        let done = outbox::cursor::<Cursor>(&*ctx.tx)?.unwrap_or(0);
         let records = self.items.iter().map(|&Item { seq, kind, order }| {
             let state = State::Pending { next_at: now };
             (seq, Notification { kind, order, created_at: now, tries: 0, state })
         });
         outbox::enqueue::<Cursor>(ctx, self.up_to, records)?;
+        let is_new_order =
+            |item: &&Item| item.kind == Kind::Confirmed && item.seq > done && item.seq <= self.up_to;
+        let orders: Vec<OrderId> = self.items.iter().filter(is_new_order).map(|item| item.order).collect();
+        // There are no recipients below active version 9.
+        queue_notices(ctx, &orders)?;
         Ok(Outcome::Done)
     }
 }

@@ -1,5 +1,6 @@
 mod enqueue;
 mod index_statuses;
+mod queue_reminders;
 mod report;
 mod retry;
 mod set_mailed_findings;
@@ -13,6 +14,7 @@ crate::commands! {
     "retry" => retry::RetryNotification { adds_data: false, audited: true },
     "index_statuses" => index_statuses::IndexStatuses { adds_data: false, audited: false },
     "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, since: 8 },
+    "queue_reminders" => queue_reminders::QueueReminders { adds_data: false, audited: false, since: 9 },
 }
 
 pub use enqueue::Item;

@@ -55,6 +55,13 @@ impl FulfilOrder {
             let detail = format!("order {} is {}{wish}", self.order, order.status.as_str());
             return Err(Rejection::new(Code::Conflict, detail));
         }
+        if order.awaits_prepayment() {
+            let detail = format!(
+                "order {0} must be paid in advance: when the money has arrived, run `shopctl order mark-paid {0}`",
+                self.order
+            );
+            return Err(Rejection::new(Code::Conflict, detail));
+        }
         if order.all_shipped() {
             let detail = format!("all of order {} has shipped", self.order);
             return Err(Rejection::new(Code::Conflict, detail));

@@ -19,7 +19,7 @@ use crate::order::{
     Personal, Placed, Status,
 };
 use crate::outcome::Outcome;
-use crate::payment::{self, Choice, Provider, gift_card, pay_later};
+use crate::payment::{self, Choice, Provider, gift_card, offline, pay_later};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::pricing::{self, Area, Checkout, Occasion, Priced, PricedLine, Proof, Rules, Shopper};
@@ -85,9 +85,12 @@ impl Execute for PlaceOrder {
         let occasion = Occasion { now: ctx.now, active_version: ctx.active_version, actor: ctx.actor };
         let shopper = self.shopper(&*ctx.tx, occasion)?;
         let settings = settings(&*ctx.tx)?;
-        if self.is_by_hand() {
-            pay_later::check(ctx, &settings, "/payment/provider")?;
-        }
+        let offline_method = match &self.payment {
+            Some(choice) if self.is_by_hand() => {
+                pay_later::check(ctx, &settings, &choice.method, "/payment")?
+            }
+            _ => None,
+        };
 
         let records = read_skus(&*ctx.tx, &ordered.lines)?;
         let (known, rules) = (ordered.known(&records), ctx.rules.get(&*ctx.tx)?);
@@ -129,6 +132,9 @@ impl Execute for PlaceOrder {
         let by_gift_card = choice.filter(|choice| choice.provider == Provider::GiftCard);
         if let Some(choice) = choice.filter(|_| by_gift_card.is_none()) {
             payment::open(ctx, &settings, &mut order, choice, "/payment/provider")?;
+            if let Some(method) = offline_method {
+                offline::begin(ctx, id, &mut order, method, "/payment/method")?;
+            }
         }
         emit_placed(ctx, id, &order, certain);
         if let Some((cart_id, cart)) = ordered.cart {

@@ -9,7 +9,7 @@ use crate::order::record::Draft;
 use crate::order::{Status, lifecycle, payment_id};
 use crate::outcome::Outcome;
 use crate::payment::settle::in_progress;
-use crate::payment::{self, Choice, MAX_ATTEMPTS, Provider, gift_card, pay_later};
+use crate::payment::{self, Choice, MAX_ATTEMPTS, Provider, gift_card, offline, pay_later};
 use crate::rejection::{Halt, Rejection};
 use crate::settings::settings;
 
@@ -37,9 +37,10 @@ impl Execute for OpenAttempt {
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         let settings = settings(&*ctx.tx)?;
-        if self.choice.provider == Provider::Manual {
-            pay_later::check(ctx, &settings, "/provider")?;
-        }
+        let offline_method = match self.choice.provider {
+            Provider::Manual => pay_later::check(ctx, &settings, &self.choice.method, "")?,
+            _ => None,
+        };
         if draft.order.attempts.len() >= MAX_ATTEMPTS {
             let detail = format!("an order can have at most {MAX_ATTEMPTS} payment attempts");
             return Err(Rejection::new(Code::LimitReached, detail).into());
@@ -48,6 +49,9 @@ impl Execute for OpenAttempt {
             Provider::GiftCard => gift_card::pay(ctx, &mut draft, &self.choice.method, "/method")?,
             _ => payment::open(ctx, &settings, &mut draft.order, &self.choice, "/provider")?,
         };
+        if let Some(method) = offline_method {
+            offline::begin(ctx, self.order, &mut draft.order, method, "/method")?;
+        }
         if self.choice.provider == Provider::Manual && draft.order.status == Status::PendingPayment {
             lifecycle::confirm(ctx, &mut draft)?;
         }

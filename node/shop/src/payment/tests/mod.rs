@@ -7,6 +7,7 @@ mod failed_refunds;
 mod kept_error;
 mod late_money;
 mod observe;
+mod offline;
 mod once;
 mod refund;
 mod unknown;

@@ -3,28 +3,31 @@
 use shop::event::Event;
 use shop::ids::RefundId;
 use shop::payment::gift_card::{GiftCard, GiftCards};
+use shop::payment::offline::OfflineKind;
 use shop::payment::{
     self, Attempt, DisputeStatus, Intent, Provider, Refund, RefundCause, RefundState, State, queries,
 };
-use shopnode_integrations::email::templates::OrderMail;
+use shopnode_integrations::email::templates::{harmless, one_line};
+use shopnode_theme::{PaymentDue, format};
 use storage::{Fault, Read};
 
 use super::Facts;
+use super::page::{Page, Payment};
 
 impl Facts<'_> {
     /// Says what the customer has paid.
     pub(super) fn paid(&self) -> Result<Vec<String>, Fault> {
         if self.order.totals.total == 0 {
-            return Ok(vec!["There is nothing to pay.".to_owned()]);
+            return Ok(vec![self.say("free", &[])]);
         }
         let sentence = |attempt: &Attempt| {
             let amount = self.money(attempt.captured);
             Ok(match attempt.provider {
-                Provider::Sandbox | Provider::Stripe => format!("We have charged {amount} to your card."),
-                Provider::Manual => format!("We have received your payment of {amount}."),
                 Provider::GiftCard => {
-                    format!("You paid {amount} with {}.", name(self.gift_card(attempt)?.as_ref()))
+                    let card = self.name(self.gift_card(attempt)?.as_ref());
+                    self.say("paid_by_gift_card", &[("amount", &amount), ("card", &card)])
                 }
+                _ => self.say(if is_card(attempt) { "charged" } else { "paid" }, &[("amount", &amount)]),
             })
         };
         // A reopened order may have payments that went back when it ended.
@@ -45,33 +48,40 @@ impl Facts<'_> {
             (State::Authorized | State::Capturing, None) => attempt.authorized.min(self.order.due()),
             _ => return None,
         };
-        let part = if charge == attempt.authorized {
-            "it".to_owned()
-        } else {
-            format!("{} of it", self.money(charge))
-        };
-        Some(format!(
-            "{} is reserved on your card. We will charge {part} later.",
-            self.money(attempt.authorized)
-        ))
+        let name = if charge == attempt.authorized { "reserved" } else { "reserved_part" };
+        Some(self.say(name, &[("amount", &self.money(attempt.authorized)), ("part", &self.money(charge))]))
     }
 
     /// Adds what is due by a manual payment, and how to pay it.
-    pub(super) fn ask_for_payment(&self, mail: &mut OrderMail) {
-        let Some(due) = self.order.manual_payment_due() else { return };
-        let mut sentence =
-            format!("{due} is due. Please quote order number {} when you pay.", self.order.number);
-        if let Some(deadline) = self.order.pay_by() {
-            let minute = deadline.to_string().chars().take(16).collect::<String>().replace('T', " ");
-            sentence.push_str(&format!(
-                " We will cancel the order if your payment has not arrived by {minute} UTC."
-            ));
+    pub(super) fn ask_for_payment(&self, page: &mut Page) {
+        let Some(due) = PaymentDue::of(self.frame, &self.settings, self.order) else { return };
+        let amount = self.money(due.amount.amount);
+        let name = if due.kind == Some(OfflineKind::CashOnDelivery) { "due_on_delivery" } else { "due" };
+        let mut sentences = vec![self.say(name, &[("amount", &amount)])];
+        if due.kind == Some(OfflineKind::Prepayment) {
+            sentences.push(self.say("due_first", &[]));
         }
-        mail.instructions.clone_from(&self.settings.payment_instructions);
-        if mail.instructions.is_none() {
-            sentence.push_str(" If we have not agreed on how you pay, please contact us.");
+        if let Some(deadline) = due.pay_by.map(|deadline| deadline.to_string()) {
+            let (day, time) = (format::date(&deadline, self.frame.language), deadline.get(11..16));
+            sentences.push(self.say("due_by", &[("day", &day), ("time", time.unwrap_or_default())]));
         }
-        mail.paragraphs.push(sentence);
+        if due.instructions.is_none() && due.kind.is_none() {
+            sentences.push(self.say("due_how", &[]));
+        }
+        page.paragraphs.push(sentences.join(" "));
+
+        let mut rows = Vec::new();
+        if let Some(account) = due.account {
+            rows.extend([self.row("holder", harmless(&account.holder)), self.row("iban", account.iban)]);
+            rows.extend(account.bic.map(|bic| self.row("bic", bic)));
+            rows.extend([self.row("amount", amount), self.row("reference", due.reference)]);
+        }
+        page.payment = (due.title.is_some() || due.instructions.is_some()).then(|| Payment {
+            title: due.title.as_deref().map_or_else(|| self.say("how_to_pay", &[]), harmless),
+            rows,
+            instructions: due.instructions.iter().flat_map(|text| text.lines()).map(one_line).collect(),
+            has_qr_code: due.qr.is_some() && page.button.is_some(),
+        });
     }
 
     /// Returns whether the order was canceled because its manual payment was late.
@@ -85,16 +95,12 @@ impl Facts<'_> {
     /// Says what becomes of a payment that was still open when the order was canceled.
     pub(super) fn not_collected(&self) -> Option<String> {
         let attempt = self.order.attempts.last().filter(|attempt| attempt.captured == 0)?;
-        let sentence = match attempt.provider {
-            Provider::Manual => {
-                "You do not need to pay. If you have already sent the money, please contact us."
-            }
-            _ if attempt.authorized > 0 => {
-                "We have not charged your card, and we release the amount reserved on it."
-            }
+        let name = match attempt.provider {
+            Provider::Manual => "no_need_to_pay",
+            _ if attempt.authorized > 0 => "not_charged",
             _ => return None,
         };
-        Some(sentence.to_owned())
+        Some(self.say(name, &[]))
     }
 
     /// Says what the refunds of this command return, and where to.
@@ -106,36 +112,40 @@ impl Facts<'_> {
     /// Returns whether the money of a refund is known to have left the shop, and the sentence about it.
     pub(super) fn refund(&self, id: RefundId, refund: &Refund) -> Result<(bool, String), Fault> {
         let amount = self.money(refund.amount);
-        let (to, is_sent) = match queries::attempt(self.order, refund.payment) {
+        let attempt = queries::attempt(self.order, refund.payment);
+        let (to, is_sent) = match attempt {
             Some(attempt) if attempt.provider == Provider::GiftCard => {
                 let card = self.gift_card(attempt)?;
-                let advice = match card.as_ref().and_then(|card| card.obstacle(self.at)) {
-                    Some(_) if card.as_ref().is_some_and(|card| card.balance.amount > 0) => {
-                        "The card is no longer valid: please contact us to renew it."
-                    }
-                    _ => "Keep its code.",
-                };
-                return Ok((true, format!("{amount} is back on {}. {advice}", name(card.as_ref()))));
+                let is_invalid = card
+                    .as_ref()
+                    .is_some_and(|card| card.obstacle(self.at).is_some() && card.balance.amount > 0);
+                let name = if is_invalid { "back_on_invalid_gift_card" } else { "back_on_gift_card" };
+                return Ok((
+                    true,
+                    self.say(name, &[("amount", &amount), ("card", &self.name(card.as_ref()))]),
+                ));
             }
             // Below active version 9, such a refund succeeds in the command that creates it, before anybody sends it.
             Some(attempt) if attempt.provider == Provider::Manual => {
-                ("you", !self.events.is_empty() && self.created_refunds().all(|created| created != id))
+                ("to_you", !self.events.is_empty() && self.created_refunds().all(|created| created != id))
             }
-            Some(attempt) if refund.state != RefundState::Succeeded && is_charged_back(attempt) => {
-                let sentence = format!(
-                    "We cannot refund {amount} to your card while you dispute the payment with your bank."
-                );
-                return Ok((false, sentence));
-            }
-            _ => ("your card", true),
+            Some(attempt) if !is_card(attempt) => ("to_method", true),
+            _ => ("to_card", true),
         };
-        Ok(match refund.state {
-            RefundState::Succeeded if is_sent => (true, format!("We have refunded {amount} to {to}.")),
-            RefundState::Failed => {
-                (false, format!("Our refund of {amount} to {to} has failed. Please contact us."))
-            }
-            _ => (false, format!("We will refund {amount} to {to}.")),
-        })
+        let (is_sent, name) = match refund.state {
+            RefundState::Succeeded if is_sent => (true, "refunded"),
+            _ if attempt.is_some_and(is_charged_back) => (false, "refund_disputed"),
+            RefundState::Failed => (false, "refund_failed"),
+            _ => (false, "will_refund"),
+        };
+        Ok((is_sent, self.say(name, &[("amount", &amount), ("to", &self.say(to, &[]))])))
+    }
+
+    fn name(&self, card: Option<&GiftCard>) -> String {
+        match card {
+            Some(card) => self.say("gift_card_ending", &[("ending", &card.code.ending)]),
+            None => self.say("gift_card", &[]),
+        }
     }
 
     fn created_refunds(&self) -> impl Iterator<Item = RefundId> {
@@ -162,25 +172,19 @@ fn is_charged_back(attempt: &Attempt) -> bool {
         .any(|dispute| matches!(dispute.status, DisputeStatus::NeedsResponse | DisputeStatus::UnderReview))
 }
 
-fn name(card: Option<&GiftCard>) -> String {
-    card.map_or_else(
-        || "your gift card".to_owned(),
-        |card| format!("your gift card ending in {}", card.code.ending),
-    )
+/// On a hosted page the customer may have chosen a wallet or a bank account instead.
+fn is_card(attempt: &Attempt) -> bool {
+    matches!(attempt.provider, Provider::Sandbox | Provider::Stripe) && attempt.method != "checkout"
 }
 
-/// Says why money goes back. For an order that was never confirmed, no other email does.
-pub(super) fn reason(refund: &Refund, number: u64) -> String {
+/// Names the text that says why money goes back. For an order that was never confirmed, no other email does.
+pub(super) fn reason(refund: &Refund) -> &'static str {
     match refund.cause {
-        RefundCause::Requested => format!("This refund is for order {number}."),
-        RefundCause::OrderCanceled => format!("Order {number} is canceled."),
-        RefundCause::UnitsCanceled => format!("This refund is for the canceled part of order {number}."),
-        RefundCause::PaidTwice => format!("We received more than the total of order {number}."),
-        RefundCause::OrderExpired => {
-            format!("Order {number} has expired, because it was not paid in full in time.")
-        }
-        RefundCause::LateMoney => {
-            format!("Your payment arrived after order {number} had ended, so we cannot fulfill it.")
-        }
+        RefundCause::Requested => "cause_requested",
+        RefundCause::OrderCanceled => "cause_canceled",
+        RefundCause::UnitsCanceled => "cause_partly_canceled",
+        RefundCause::PaidTwice => "cause_paid_twice",
+        RefundCause::OrderExpired => "cause_expired",
+        RefundCause::LateMoney => "cause_late",
     }
 }

@@ -1,0 +1,32 @@
+use serde::{Deserialize, Serialize};
+use storage::Read;
+
+use crate::command::Execute;
+use crate::email::queue::queue;
+use crate::email::{Kind, PaymentReminders, queries};
+use crate::lease::Fence;
+use crate::order::Orders;
+use crate::{Ctx, Halt, Outcome};
+
+/// Takes some of the payment reminders that are due, and queues an email for each order that is still unpaid.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueueReminders {
+    pub fence: Fence,
+    /// False in a shop without a mail server: the reminders are dropped.
+    pub sends_mail: bool,
+}
+
+impl Execute for QueueReminders {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        self.fence.check(ctx.tx)?;
+        for (at, id) in queries::due_reminders(&*ctx.tx, ctx.now)? {
+            ctx.tx.delete::<PaymentReminders>(&(at, id))?;
+            let order = ctx.tx.get::<Orders>(&id)?.filter(|order| order.personal.is_some());
+            let can_be_paid = order.and_then(|order| order.pay_by()).is_some_and(|end| ctx.now < end);
+            if self.sends_mail && can_be_paid {
+                queue(ctx, id, Kind::PaymentReminder)?;
+            }
+        }
+        Ok(Outcome::Done)
+    }
+}

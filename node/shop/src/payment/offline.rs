@@ -1,0 +1,156 @@
+//! Named ways to pay outside the shop, on top of the provider `manual`. Types are stored by position: append only.
+
+use serde::{Deserialize, Serialize};
+use storage::{Fault, Read};
+use utoipa::ToSchema;
+
+use crate::actor::Actor;
+use crate::catalog::Slug;
+use crate::codes::Code;
+use crate::ctx::Ctx;
+use crate::email::PaymentReminders;
+use crate::ids::OrderId;
+use crate::money::Money;
+use crate::order::{Order, Status};
+use crate::payment::{Provider, pay_later};
+use crate::rejection::{Halt, Rejection};
+use crate::settings::Settings;
+use crate::tables::Present;
+
+/// The days that a prepayment may take, unless its method says otherwise.
+pub const DEFAULT_DAYS: u32 = 7;
+const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+
+/// A way to pay outside the shop. An order chooses it with the provider `manual`, and its `id` as `method`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OfflineMethod {
+    pub id: Slug,
+    pub kind: OfflineKind,
+    /// The name that shoppers see.
+    #[schema(min_length = 1, max_length = 100, example = "Bank transfer")]
+    pub title: String,
+    /// Plain text about how to pay.
+    #[serde(default)]
+    #[schema(max_length = 2000)]
+    pub instructions: Option<String>,
+    /// The account to transfer the money to. Required for `prepayment`, and not allowed for `cash_on_delivery`.
+    #[serde(default)]
+    pub account: Option<BankAccount>,
+    /// The countries of the shipping address, or else the billing address, for which it is offered. Empty means all.
+    #[serde(default)]
+    pub countries: Vec<String>,
+    /// The highest order total. With a maximum, the method is offered only in this currency.
+    #[serde(default)]
+    pub max_total: Option<Money>,
+    /// For `prepayment`: the days after which an unpaid order is canceled. Defaults to 7.
+    #[serde(default)]
+    #[schema(minimum = 1, maximum = 365)]
+    pub days: Option<u32>,
+    /// For `prepayment`: the days after which the customer gets one reminder. Defaults to half of `days`, rounded down.
+    /// 0 means no reminder.
+    #[serde(default)]
+    pub remind_after_days: Option<u32>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum OfflineKind {
+    /// A bank transfer in advance. The order cannot be fulfilled until it is paid.
+    Prepayment,
+    Invoice,
+    CashOnDelivery,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BankAccount {
+    #[schema(min_length = 1, max_length = 70)]
+    pub holder: String,
+    #[schema(example = "DE02120300000000202051")]
+    pub iban: String,
+    #[serde(default)]
+    pub bic: Option<String>,
+}
+
+/// What a payment attempt keeps of its method, which may be changed or deleted later.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OfflineTerms {
+    pub kind: OfflineKind,
+    pub title: String,
+    pub instructions: Option<String>,
+    pub account: Option<BankAccount>,
+}
+
+impl OfflineMethod {
+    pub fn terms(&self) -> OfflineTerms {
+        let Self { kind, title, instructions, account, .. } = self.clone();
+        OfflineTerms { kind, title, instructions, account }
+    }
+
+    /// Returns why an order cannot use this method.
+    fn obstacle(&self, country: Option<&str>, total: Money) -> Option<String> {
+        let is_served = self.countries.iter().any(|served| Some(served.as_str()) == country);
+        if !self.countries.is_empty() && !is_served {
+            return Some(format!("is offered only for addresses in {}", self.countries.join(", ")));
+        }
+        let most =
+            self.max_total.filter(|most| most.currency != total.currency || most.amount < total.amount);
+        most.map(|most| format!("is offered only for orders in {} of up to {most}", most.currency))
+    }
+}
+
+impl Order {
+    /// Returns whether the order must be paid before it can be fulfilled.
+    pub fn awaits_prepayment(&self) -> bool {
+        let latest = self.attempts.iter().rfind(|attempt| attempt.provider == Provider::Manual);
+        let kind = latest.and_then(|attempt| attempt.offline.as_ref()).map(|terms| terms.kind);
+        kind == Some(OfflineKind::Prepayment) && self.status == Status::Open && !self.is_paid()
+    }
+}
+
+/// Returns the methods with which `actor` can pay an order, in the merchant's order.
+pub fn offered(
+    read: &impl Read,
+    settings: &Settings,
+    actor: Actor,
+    country: Option<&str>,
+    total: Money,
+) -> Result<Vec<OfflineMethod>, Fault> {
+    let mut offered = Vec::new();
+    for method in settings.offline_methods.iter().filter(|method| method.obstacle(country, total).is_none()) {
+        if pay_later::refusal(read, settings, actor, Some(method.kind))?.is_none() {
+            offered.push(method.clone());
+        }
+    }
+    Ok(offered)
+}
+
+/// Gives the order's newest attempt the terms of its method, or rejects the method at `pointer`.
+pub(crate) fn begin(
+    ctx: &mut Ctx<'_, '_>,
+    id: OrderId,
+    order: &mut Order,
+    method: &OfflineMethod,
+    pointer: &str,
+) -> Result<(), Halt> {
+    let personal = order.personal.as_ref().map(|personal| personal.reveal());
+    let address = personal
+        .and_then(|personal| personal.shipping_address.as_ref().or(personal.billing_address.as_ref()));
+    if let Some(why) = method.obstacle(address.map(|address| address.country.as_str()), order.total()) {
+        let detail = format!("`{}` {why}: use another payment method", method.id);
+        return Err(Rejection::at(Code::ProviderNotEnabled, pointer, detail).into());
+    }
+    let now = ctx.now;
+    let after = |days: u32| now.plus_millis(u64::from(days) * DAY_MILLIS);
+    let days = (method.kind == OfflineKind::Prepayment).then(|| method.days.unwrap_or(DEFAULT_DAYS));
+    if let Some(attempt) = order.attempts.last_mut() {
+        attempt.offline = Some(Box::new(method.terms()));
+        attempt.act_until = days.map(after);
+    }
+    let reminder = days.map(|days| method.remind_after_days.unwrap_or(days / 2));
+    if let Some(days) = reminder.filter(|days| *days > 0) {
+        ctx.tx.put::<PaymentReminders>(&(after(days), id), &Present)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,141 @@
+//! Tests the named offline methods, and the emails that are queued for them.
+
+use super::next;
+use crate::actor::{Actor, Caller};
+use crate::codes::Code;
+use crate::email::{self, Enqueue, Item, Kind, QueueReminders, recipient_key};
+use crate::ids::OrderId;
+use crate::lease::Fence;
+use crate::money::{Currency, Money};
+use crate::order::testing::{Desk, fence, lines};
+use crate::order::{ExpireOrder, FulfilOrder, PlaceOrder, Status};
+use crate::payment::offline::{OfflineKind, OfflineMethod, offered};
+use crate::payment::{Choice, ManualPayers, MarkPaid, OpenAttempt, Provider};
+use crate::settings::Settings;
+use crate::storefront::{StorefrontSettings, UpdateStorefront};
+
+const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+
+fn settings() -> Settings {
+    let method = |id: &str, kind| OfflineMethod {
+        id: id.parse().unwrap(),
+        kind,
+        title: id.into(),
+        instructions: None,
+        account: None,
+        countries: Vec::new(),
+        max_total: None,
+        days: None,
+        remind_after_days: None,
+    };
+    let offline_methods = vec![
+        method("transfer", OfflineKind::Prepayment),
+        OfflineMethod {
+            max_total: Some(Money::new(999, Currency::EUR)),
+            ..method("invoice", OfflineKind::Invoice)
+        },
+        OfflineMethod { countries: vec!["DE".into()], ..method("cash", OfflineKind::CashOnDelivery) },
+    ];
+    Settings { manual_payments: true, manual_payment_days: Some(1), offline_methods, ..Settings::default() }
+}
+
+fn desk() -> Desk {
+    let mut desk = Desk::new();
+    desk.harness.active_version = crate::VERSIONS.most;
+    desk.settings(|all| *all = settings());
+    desk.harness.lease(email::QUEUE);
+    desk
+}
+
+fn choice(method: &str) -> Choice {
+    Choice { provider: Provider::Manual, method: method.into(), capture: None }
+}
+
+fn tea(units: u32, method: &str) -> PlaceOrder {
+    PlaceOrder { payment: Some(choice(method)), ..lines(&[("TEA-1", units)]) }
+}
+
+fn ship(order: OrderId) -> FulfilOrder {
+    FulfilOrder { order, lines: Vec::new(), tracking: None }
+}
+
+fn mail_fence() -> Fence {
+    Fence { queue: email::QUEUE.into(), epoch: 1 }
+}
+
+fn emails(desk: &Desk) -> Vec<(Kind, OrderId)> {
+    let found = email::queries::list(&desk.harness.view(), None, None, 100).unwrap();
+    found.items.iter().map(|(_, email)| (email.kind, email.order)).collect()
+}
+
+#[test]
+fn a_method_is_offered_and_accepted_within_its_limits() {
+    let mut desk = desk();
+    let ids = |settings: &Settings, country, amount, currency: &str| {
+        let total = Money::new(amount, currency.parse().unwrap());
+        let methods = offered(&desk.harness.view(), settings, Actor::Guest, country, total).unwrap();
+        methods.iter().map(|method| method.id.to_string()).collect::<Vec<_>>()
+    };
+    assert_eq!(ids(&settings(), Some("DE"), 999, "EUR"), ["transfer", "invoice", "cash"]);
+    assert_eq!(ids(&settings(), Some("FR"), 1_000, "EUR"), ["transfer"]);
+    assert_eq!(ids(&settings(), None, 1, "USD"), ["transfer"]);
+    let no_credit = Settings { manual_payments_for: Some(ManualPayers::Customers), ..settings() };
+    assert_eq!(ids(&no_credit, Some("DE"), 999, "EUR"), ["transfer"]);
+    assert!(ids(&Settings { manual_payments: false, ..settings() }, Some("DE"), 999, "EUR").is_empty());
+
+    for (method, code) in [
+        ("other", Code::InvalidValue),
+        ("invoice", Code::ProviderNotEnabled),
+        ("cash", Code::ProviderNotEnabled),
+    ] {
+        let refused = desk.harness.refused(tea(2, method));
+        assert_eq!((refused.code, refused.errors[0].pointer.as_str()), (code, "/payment/method"));
+    }
+    let order = desk.place(tea(1, "invoice"));
+    assert_eq!(desk.order(order).pay_by(), None);
+    desk.harness.ok(ship(order));
+    assert!(crate::apply::not_to_be_proposed(&tea(1, "invoice").into(), 8).is_some());
+}
+
+#[test]
+fn a_prepayment_ships_when_it_is_paid_or_gets_one_reminder_and_expires() {
+    let mut desk = desk();
+    let paid = desk.place(tea(1, "transfer"));
+    let unpaid = desk.place(PlaceOrder { payment: None, ..tea(2, "") });
+    desk.harness.ok(OpenAttempt { order: unpaid, caller: Caller::Staff, choice: choice("transfer") });
+    desk.settings(|settings| settings.offline_methods.clear());
+    for order in [paid, unpaid] {
+        assert_eq!(desk.harness.refused(ship(order)).code, Code::Conflict);
+    }
+    desk.harness.ok(MarkPaid { order: paid });
+    desk.harness.ok(ship(paid));
+
+    for (days, reminders) in [(2, 0), (1, 1), (1, 1)] {
+        desk.harness.pass_millis(days * DAY_MILLIS);
+        desk.harness.ok(QueueReminders { fence: mail_fence(), sends_mail: true });
+        assert_eq!(emails(&desk), vec![(Kind::PaymentReminder, unpaid); reminders]);
+    }
+    assert_eq!(next(&desk, unpaid), "wait");
+    desk.harness.pass_millis(3 * DAY_MILLIS);
+    assert_eq!(next(&desk, unpaid), "expire");
+    desk.harness.ok(ExpireOrder { fence: fence(), order: unpaid });
+    assert_eq!((desk.order(unpaid).status, desk.levels("TEA-1").committed), (Status::Canceled, 0));
+}
+
+#[test]
+fn each_address_of_the_merchant_gets_one_notice_of_an_order() {
+    let mut desk = desk();
+    let order_emails = ["a@example.com", "b@example.com", "A@example.com"].map(String::from).to_vec();
+    let settings = Box::new(StorefrontSettings { order_emails, ..Default::default() });
+    desk.harness.ok(UpdateStorefront { if_revision: None, settings, password: None });
+    let order = desk.place(tea(1, "invoice"));
+    for _ in ["a worker", "and the one that takes over"] {
+        let items = vec![Item { seq: 1, kind: Kind::Confirmed, order }];
+        desk.harness.ok(Enqueue { fence: mail_fence(), up_to: 1, items });
+    }
+    let queued = emails(&desk);
+    assert_eq!(queued.len(), 3);
+    for address in ["a@example.com", "b@example.com"] {
+        assert!(queued.contains(&(Kind::NewOrder(recipient_key(address)), order)), "{address}");
+    }
+}

@@ -1,0 +1,157 @@
+//! What each kind of email says.
+
+use shop::ids::RefundId;
+use shop::order::{Delivery, Status};
+use shop::payment::{self, State};
+use shopnode_integrations::email::templates::harmless;
+use storage::Fault;
+
+use super::page::{Page, Tracking};
+use super::{Facts, money};
+
+const MAX_URL_BYTES: usize = 2_048;
+
+impl Facts<'_> {
+    pub(super) fn confirmed(&self) -> Result<Page, Fault> {
+        let mut lead = self.say("received", &[]);
+        if self.deliveries.of_order() == Delivery::Pickup {
+            lead = format!("{lead} {}", self.say("pickup_later", &[]));
+        }
+        let mut page = self.begin("confirmed", self.order.totals.total, lead);
+        page.paragraphs.extend(self.paid()?);
+        page.paragraphs.extend(self.reserved());
+        self.ask_for_payment(&mut page);
+        page.legal = self.legal_texts()?;
+        self.with_order(page)
+    }
+
+    pub(super) fn under_way(&self) -> Result<Page, Fault> {
+        self.with_order(self.begin("under_way", self.order.totals.total, self.say("under_way", &[])))
+    }
+
+    pub(super) fn reminder(&self) -> Result<Page, Fault> {
+        let mut page = self.begin("reminder", self.order.due(), self.say("reminder", &[]));
+        self.ask_for_payment(&mut page);
+        self.with_order(page)
+    }
+
+    /// The merchant's notice. It links to the console, so that it can be forwarded without the customer's token.
+    pub(super) fn new_order(&self) -> Result<Page, Fault> {
+        let lead = self.say("notice_customer", &[("email", &self.personal.email)]);
+        let mut page = self.begin("new_order", self.order.totals.total, lead);
+        let mut add = |name, values: &[(&str, &str)]| page.paragraphs.push(self.say(name, values));
+        if self.order.captured() > 0 {
+            add("notice_paid", &[("amount", &self.money(self.order.captured()))]);
+        }
+        match (self.order.open_attempt(), self.order.manual_payment_due()) {
+            (Some((_, attempt)), Some(due)) => {
+                let title = attempt.offline.as_ref().map(|terms| self.frame.translate(&terms.title));
+                let method = title.unwrap_or_else(|| self.say("notice_manual", &[]));
+                add("notice_due", &[("amount", &self.money(due.amount)), ("method", &method)]);
+            }
+            (Some((_, attempt)), None) if attempt.state == State::Authorized => {
+                add("notice_authorized", &[("amount", &self.money(attempt.authorized))]);
+            }
+            _ => {}
+        }
+        if self.order.awaits_prepayment() {
+            add("notice_wait", &[]);
+        }
+        if let Some(note) = &self.personal.details.note {
+            add("notice_note", &[("note", note)]);
+        }
+        let url = self.site.base.map(|base| format!("{base}/console/orders/{}", self.id));
+        page.button = url.map(|url| self.row("open_console", url));
+        self.with_order(page)
+    }
+
+    pub(super) fn fulfilled(&self, ordinal: u8) -> Result<Option<Page>, Fault> {
+        let so_far = self.order.fulfilments.get(..usize::from(ordinal)).unwrap_or_default();
+        let Some(fulfilment) = so_far.last() else { return Ok(None) };
+        let delivery = self.deliveries.of_fulfilment(fulfilment);
+        let to_come = self.units(|position, line| {
+            let fulfilled = so_far.iter().map(|earlier| earlier.units(position)).sum();
+            self.order.priced_units(line).saturating_sub(fulfilled)
+        });
+        let (partly, share) = match (to_come.iter().all(|units| *units == 0), ordinal) {
+            (false, _) => ("partly_", "part"),
+            (true, 1) => ("", "all"),
+            (true, _) => ("", "rest"),
+        };
+        let event = match delivery {
+            Delivery::Shipping => "shipped",
+            Delivery::Pickup => "ready",
+            Delivery::Nothing => "fulfilled",
+        };
+        let lead = self.say(&format!("{event}_{share}"), &[]);
+        let mut page = self.begin(&format!("{partly}{event}"), self.order.totals.total, lead);
+        self.ask_for_payment(&mut page);
+        let [these, others] = [true, false].map(|is_wanted| {
+            self.units(|position, _| {
+                let goes_so = self.deliveries.of_line(position) == delivery;
+                if goes_so == is_wanted { fulfilment.units(position) } else { 0 }
+            })
+        });
+        self.add_list(&mut page, &format!("list_{event}"), &these)?;
+        self.add_list(&mut page, "list_unshipped", &others)?;
+        self.add_list(&mut page, "list_to_come", &to_come)?;
+        let is_link = |url: &String| {
+            url.len() <= MAX_URL_BYTES
+                && url.starts_with("https://")
+                && url.bytes().all(|byte| byte.is_ascii_graphic())
+        };
+        page.tracking = fulfilment.tracking.as_ref().map(|tracking| Tracking {
+            carrier: harmless(&tracking.carrier),
+            number: harmless(&tracking.number),
+            url: tracking.url.clone().filter(is_link),
+        });
+        page.place = self.place(delivery);
+        Ok(Some(page))
+    }
+
+    pub(super) fn refunded(&self, id: RefundId) -> Result<Option<Page>, Fault> {
+        let Some(refund) = payment::queries::refund(self.order, id) else { return Ok(None) };
+        let (is_sent, sentence) = self.refund(id, refund)?;
+        let mut page = self.begin(if is_sent { "refunded" } else { "to_refund" }, refund.amount, sentence);
+        page.paragraphs.push(self.say(money::reason(refund), &[]));
+        if let Some(purpose) = &refund.purpose {
+            if purpose.shipping > 0 {
+                page.paragraphs
+                    .push(self.say("refund_shipping", &[("amount", &self.money(purpose.shipping))]));
+            }
+            let units = self.units(|position, _| {
+                purpose.lines.iter().filter(|line| line.line == position).map(|line| line.quantity).sum()
+            });
+            self.add_list(&mut page, "list_refunded", &units)?;
+        }
+        Ok(Some(page))
+    }
+
+    pub(super) fn canceled(&self) -> Result<Page, Fault> {
+        let lead = self.say(if self.is_overdue() { "canceled_overdue" } else { "canceled" }, &[]);
+        let mut page = self.begin("canceled", self.order.totals.total, lead);
+        page.paragraphs.extend(self.new_refunds()?);
+        page.paragraphs.extend(self.not_collected());
+        self.add_list(&mut page, "list_canceled", &self.released())?;
+        Ok(page)
+    }
+
+    pub(super) fn partly_canceled(&self) -> Result<Page, Fault> {
+        let mut page =
+            self.begin("partly_canceled", self.order.totals.total, self.say("partly_canceled", &[]));
+        page.paragraphs.extend(self.new_refunds()?);
+        page.paragraphs.extend(self.reserved());
+        self.ask_for_payment(&mut page);
+        self.add_list(&mut page, "list_canceled", &self.released())?;
+        if matches!(self.order.status, Status::Open | Status::Completed) {
+            self.add_bill(&mut page, "list_remaining")?;
+        }
+        Ok(page)
+    }
+
+    fn with_order(&self, mut page: Page) -> Result<Page, Fault> {
+        self.add_bill(&mut page, "list_items")?;
+        page.place = self.place(self.deliveries.of_order());
+        Ok(page)
+    }
+}

@@ -1,0 +1,160 @@
+//! The parts that several emails share: items, totals, the address, the logo and the legal texts.
+
+use shop::catalog::{image_in, product};
+use shop::event::Event;
+use shop::order::{Delivery, Line};
+use shop::{inventory, storefront};
+use shopnode_integrations::email::templates::{harmless, one_line};
+use shopnode_theme::{address, plain_lines};
+use storage::Fault;
+
+use super::Facts;
+use super::page::{Block, Item, Logo, Page, Row};
+
+/// The pages that a confirmation must carry as text (Directive 2011/83/EU, Article 8(7)).
+const LEGAL_PAGES: [&str; 2] = ["refund-policy", "terms-of-service"];
+/// The box into which the logo is fitted, in CSS pixels.
+const LOGO_WIDTH: u32 = 240;
+const LOGO_HEIGHT: u32 = 44;
+
+impl Facts<'_> {
+    /// Returns so many units of each of the order's lines.
+    pub(super) fn units(&self, mut units: impl FnMut(u8, &Line) -> u32) -> Vec<u32> {
+        (0..).zip(&self.order.lines).map(|(position, line)| units(position, line)).collect()
+    }
+
+    /// Adds a list of these units without prices, unless there are none.
+    pub(super) fn add_list(&self, page: &mut Page, heading: &str, units: &[u32]) -> Result<(), Fault> {
+        page.lists.extend(self.list(heading, units, false)?);
+        Ok(())
+    }
+
+    /// Adds the units that the order charges for, with their prices and the totals.
+    pub(super) fn add_bill(&self, page: &mut Page, heading: &str) -> Result<(), Fault> {
+        page.lists.extend(self.list(heading, &self.units(|_, line| self.order.priced_units(line)), true)?);
+        let amounts = &self.order.totals;
+        let mut rows = vec![("subtotal", amounts.subtotal)];
+        if amounts.discount != 0 {
+            rows.push(("discount", -amounts.discount));
+        }
+        match self.deliveries.of_order() {
+            Delivery::Pickup => rows.push(("pickup", amounts.shipping)),
+            Delivery::Nothing if amounts.shipping == 0 => {}
+            Delivery::Shipping | Delivery::Nothing => rows.push(("shipping", amounts.shipping)),
+        }
+        let in_prices = amounts.tax_in_prices();
+        let is_included = in_prices > 0 && in_prices == amounts.tax;
+        if in_prices > 0 && !is_included {
+            rows.push(("tax_in_prices", -in_prices));
+        }
+        rows.push((if is_included { "included_tax" } else { "tax" }, amounts.tax));
+        rows.push(("total", amounts.total));
+        page.totals = rows.into_iter().map(|(label, minor)| self.row(label, self.money(minor))).collect();
+        Ok(())
+    }
+
+    pub(super) fn row(&self, label: &str, value: String) -> Row {
+        Row { label: self.say(label, &[]), value }
+    }
+
+    fn list(&self, heading: &str, units: &[u32], is_priced: bool) -> Result<Option<Block<Item>>, Fault> {
+        let listed = self.order.lines.iter().zip(units).filter(|(_, units)| **units > 0);
+        let lines: Vec<Item> =
+            listed.map(|(line, units)| self.item(line, *units, is_priced)).collect::<Result<_, _>>()?;
+        Ok((!lines.is_empty()).then(|| Block { heading: self.say(heading, &[]), lines }))
+    }
+
+    fn item(&self, line: &Line, quantity: u32, is_priced: bool) -> Result<Item, Fault> {
+        let product = product(self.view, line.product)?;
+        let image = product.as_ref().and_then(|product| {
+            let skus = |url: &String| product.details.image_variants.get(url);
+            let mut images = product.images.iter();
+            let own = images.clone().find(|url| skus(url).is_some_and(|skus| skus.contains(&line.sku)));
+            self.image(own.or_else(|| images.find(|url| skus(url).is_none()))?, 160)
+        });
+        // The translation of a product that was renamed since would not name what was ordered.
+        let translation = (product.as_ref().filter(|product| product.title == line.title))
+            .and_then(|product| self.frame.translation(&product.details.translations));
+        let options = line.options.split(" / ").map(|value| {
+            translation.and_then(|translation| translation.texts.get(value)).map_or(value, String::as_str)
+        });
+        Ok(Item {
+            title: harmless(
+                translation.and_then(|translation| translation.title.as_ref()).unwrap_or(&line.title),
+            ),
+            options: harmless(&options.collect::<Vec<_>>().join(" / ")),
+            sku: harmless(&line.sku.to_string()),
+            image,
+            quantity,
+            total: is_priced.then(|| shop::Money::new(line.subtotal, self.order.currency)),
+        })
+    }
+
+    /// Returns the absolute URL of an image that the shop stores. Another host would learn who reads the email.
+    fn image(&self, url: &str, width: u32) -> Option<String> {
+        let hash = image_in(url)?.ok()?;
+        Some(format!("{}{}?width={width}", self.site.base?, shop::catalog::image_url(hash)))
+    }
+
+    pub(super) fn logo(&self) -> Option<Logo> {
+        let logo = self.frame.logo.as_ref()?;
+        let fitted = logo
+            .width
+            .zip(logo.height)
+            .and_then(|(width, height)| LOGO_WIDTH.saturating_mul(height).checked_div(width));
+        Some(Logo {
+            url: self.image(&logo.url, 640)?,
+            height: fitted.unwrap_or(LOGO_HEIGHT).clamp(1, LOGO_HEIGHT),
+        })
+    }
+
+    /// Returns the units whose stock the command has released. The order itself has only the sum of all cancellations.
+    pub(super) fn released(&self) -> Vec<u32> {
+        let mut movements = Vec::from_iter(self.events.iter().filter_map(|event| match event {
+            Event::Inventory(inventory::Event::Moved(moved)) if moved.order_id == Some(self.id) => {
+                Some(moved)
+            }
+            _ => None,
+        }));
+        // Two lines may have the same SKU: the first one gets the units of both.
+        self.units(|_, line| {
+            let units: i64 = movements
+                .extract_if(.., |moved| moved.sku == line.sku)
+                .map(|moved| -moved.change.committed)
+                .sum();
+            u32::try_from(units).unwrap_or(0)
+        })
+    }
+
+    pub(super) fn place(&self, delivery: Delivery) -> Option<Block<String>> {
+        let (heading, lines) = match delivery {
+            Delivery::Nothing => return None,
+            Delivery::Pickup => ("pickup_location", vec![self.frame.translate(&self.order.pickup()?)]),
+            Delivery::Shipping => (
+                "shipping_address",
+                address::lines(self.personal.shipping_address.as_ref()?, self.frame.language),
+            ),
+        };
+        Some(Block {
+            heading: self.say(heading, &[]),
+            lines: lines.iter().map(|line| harmless(line)).collect(),
+        })
+    }
+
+    pub(super) fn legal_texts(&self) -> Result<Vec<Block<String>>, Fault> {
+        let mut texts = Vec::new();
+        for slug in LEGAL_PAGES.iter().filter_map(|slug| slug.parse().ok()) {
+            let Some(storefront::Page { content, .. }) = storefront::page(self.view, &slug)? else {
+                continue;
+            };
+            let translation = self.frame.translation(&content.translations);
+            let title = translation.and_then(|translation| translation.title.as_ref());
+            let body = translation.and_then(|translation| translation.description.as_ref());
+            texts.push(Block {
+                heading: harmless(title.unwrap_or(&content.title)),
+                lines: plain_lines(body.unwrap_or(&content.body)).iter().map(|line| one_line(line)).collect(),
+            });
+        }
+        Ok(texts)
+    }
+}

@@ -1,0 +1,222 @@
+//! Tests every kind of email against golden texts and the theme's examples, and with hostile text.
+
+use std::collections::BTreeSet;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use shop::actor::Caller;
+use shop::catalog::{CreateProduct, image_url};
+use shop::email::{Item, Kind, Notification, State, recipient_key};
+use shop::inventory::SetStock;
+use shop::order::testing::{Desk, lines};
+use shop::order::{CancelOrder, CancelUnits, FulfilOrder, PlaceOrder, Tracking};
+use shop::payment::{Choice, MarkPaid, MarkRefundSent, Provider};
+use shop::storefront::{PutPage, UpdateStorefront};
+use shop::{Currency, Money};
+use shopnode_integrations::email::Mail;
+use shopnode_theme::files::BUILT_IN;
+use shopnode_theme::{Theme, Themes};
+use storage::BlobHash;
+
+use super::{Site, draft, mail};
+use crate::email::derive;
+use crate::fixtures::free_sample;
+
+const MERCHANT: &str = "orders@shop.example";
+
+fn from<T: DeserializeOwned>(value: Value) -> T {
+    serde_json::from_value(value).unwrap()
+}
+
+fn site(themes: &Themes) -> Site<'_> {
+    Site { themes, domain: "shop.example", base: Some("https://shop.example"), token: Some("TOKEN") }
+}
+
+/// Opens a shop in which every text ends with `tail`.
+fn open(tail: &str) -> Desk {
+    let text = |text: &str| format!("{text}{tail}");
+    let mut desk = Desk::new();
+    desk.harness.active_version = shop::VERSIONS.most;
+    let account =
+        json!({"holder": text("Tea House GmbH"), "iban": "DE02120300000000202051", "bic": "BYLADEM1001"});
+    desk.settings(|settings| {
+        (settings.store_name, settings.manual_payments) = (text("Tea & Co"), true);
+        settings.offline_methods = from(json!([
+            {"id": "transfer", "kind": "prepayment", "title": text("Bank transfer"), "account": account},
+            {"id": "cash", "kind": "cash_on_delivery", "title": text("Cash on delivery"), "instructions": format!("Please have the exact amount ready.{}", tail.replace('\n', ""))},
+        ]));
+    });
+    let image = image_url(BlobHash([7; 32]));
+    let seller = json!({"name": text("Tea House GmbH"), "line1": text("5 Market St"), "city": text("Hamburg"), "postal_code": "20095", "country": "DE"});
+    let identity = json!({"logo": image, "address": seller, "email": text("hello@shop.example"), "phone": text("+49 40 123456"), "vat_id": text("DE123456789")});
+    let settings = from(json!({
+        "access": "open", "languages": ["en", "de"], "identity": identity, "order_emails": [MERCHANT],
+        "translations": {"de": {"Cash on delivery": "Nachnahme"}},
+    }));
+    desk.harness.ok(UpdateStorefront { if_revision: None, settings, password: None });
+    let german =
+        json!({"title": text("Widerrufsbelehrung"), "description": "Sie können binnen 14 Tagen widerrufen."});
+    let body =
+        "<p>You can withdraw within <b>14 days</b>.</p><ol><li>Tell us.</li><li>Return the goods.</li></ol>";
+    let content =
+        from(json!({"title": text("Right of withdrawal"), "body": body, "translations": {"de": german}}));
+    desk.harness.ok(PutPage { slug: "refund-policy".parse().unwrap(), if_revision: None, content });
+
+    let mut content = free_sample();
+    (content.title, content.images) = (text("Sencha"), vec![image]);
+    content.details.translations =
+        from(json!({"de": {"title": text("Grüner Tee"), "texts": {"Tin": "Dose"}}}));
+    content.variants[0].options = vec![text("Tin")];
+    content.variants[0].prices = vec![Money::new(1_250, Currency::EUR)];
+    desk.harness.ok(CreateProduct { content });
+    desk.harness.ok(SetStock {
+        sku: "sample-1".parse().unwrap(),
+        location: None,
+        on_hand: 10,
+        if_on_hand: None,
+    });
+    desk
+}
+
+fn order(method: &str, language: &str, tail: &str) -> PlaceOrder {
+    let text = |text: &str| format!("{text}{tail}");
+    let mut order = lines(&[("sample-1", 3), ("POT-1", 1)]);
+    order.payment = Some(Choice { provider: Provider::Manual, method: method.into(), capture: None });
+    let personal = &mut order.personal.0;
+    personal.shipping_address = from(
+        json!({"name": text("Ada Lovelace"), "line1": text("1 Main St"), "city": text("Berlin"), "postal_code": "10115", "country": "DE"}),
+    );
+    (personal.details.language, personal.details.note) = (Some(language.into()), Some(text("Ring twice.")));
+    order
+}
+
+/// Takes orders through every kind of email, and calls `each` when the email would be sent.
+fn play(tail: &str, mut each: impl FnMut(&Desk, u64, &Notification)) {
+    let (mut desk, mut seen) = (open(tail), 0);
+    let mut send = |desk: &Desk, more: &[Kind]| {
+        let now = desk.harness.now();
+        let items =
+            derive::after(&desk.harness.view(), seen, now, shop::VERSIONS.most, usize::MAX).unwrap().0.items;
+        let last = items.last().unwrap().clone();
+        seen = last.seq;
+        for Item { seq, kind, order } in
+            items.into_iter().chain(more.iter().map(|kind| Item { kind: *kind, ..last }))
+        {
+            each(
+                desk,
+                seq,
+                &Notification {
+                    kind,
+                    order,
+                    created_at: now,
+                    tries: 0,
+                    state: State::Pending { next_at: now },
+                },
+            );
+        }
+    };
+    let prepaid = desk.place(order("transfer", "fr", tail));
+    send(&desk, &[Kind::NewOrder(recipient_key(MERCHANT)), Kind::PaymentReminder, Kind::PaymentUnderWay]);
+    desk.harness.ok(MarkPaid { order: prepaid });
+    desk.harness.ok(CancelUnits { order: prepaid, lines: vec![(0, 1)] });
+    desk.harness.ok(MarkRefundSent { refund: shop::ids::RefundId::of(prepaid, 1) });
+    let url =
+        Some(if tail.is_empty() { "https://dhl.example/?a=1&b=2" } else { "javascript:alert(1)" }.to_owned());
+    let tracking = Some(Tracking { carrier: format!("DHL{tail}"), number: format!("JD0123{tail}"), url });
+    desk.harness.ok(FulfilOrder { order: prepaid, lines: vec![(0, 2)], tracking });
+    send(&desk, &[]);
+    let cash = desk.place(order("cash", "de-AT", tail));
+    send(&desk, &[]);
+    desk.harness.ok(CancelOrder { order: cash, caller: Caller::Staff });
+    send(&desk, &[]);
+}
+
+fn mails(tail: &str) -> Vec<Mail> {
+    let (themes, mut mails) = (Themes::default(), Vec::new());
+    play(tail, |desk, seq, due| {
+        mails.push(mail(&desk.harness.view(), seq, due, &site(&themes)).unwrap().unwrap())
+    });
+    mails
+}
+
+/// To accept a deliberate change, run the tests with `GOLDEN=write` and read the diff.
+fn golden(file: &str, content: &str) {
+    let path = format!("{}/{file}", env!("CARGO_MANIFEST_DIR"));
+    if std::env::var_os("GOLDEN").is_some_and(|value| value == "write") {
+        std::fs::write(&path, content).unwrap();
+    }
+    assert_eq!(content, std::fs::read_to_string(&path).unwrap(), "{path}");
+}
+
+#[test]
+fn the_emails_read_as_they_should() {
+    let mails = mails("");
+    let shown =
+        |mail: &Mail| format!("To: {}\nSubject: {}\n\n{}", mail.to, mail.content.subject, mail.content.text);
+    golden(
+        "src/email/compose/golden.txt",
+        &mails.iter().map(shown).collect::<Vec<_>>().join("\n==========\n\n"),
+    );
+    golden("src/email/compose/golden.html", &mails[0].content.html);
+}
+
+#[test]
+fn the_examples_of_the_theme_are_what_the_worker_makes() {
+    let (themes, mut pages, mut kinds) = (Themes::default(), Vec::new(), BTreeSet::new());
+    play("", |desk, seq, due| {
+        let page =
+            draft(&desk.harness.view(), seq, due, &site(&themes), &Theme::built_in()).unwrap().unwrap().page;
+        kinds.insert(page.kind);
+        pages.push(serde_json::to_string(&page).unwrap());
+    });
+    assert_eq!(kinds.len(), 8, "{kinds:?}");
+    for template in ["order.html", "order.txt"] {
+        golden(
+            &format!("../theme/examples/emails/{template}.json"),
+            &format!("[\n{}\n]\n", pages.join(",\n")),
+        );
+    }
+}
+
+#[test]
+fn hostile_text_stays_text() {
+    for mail in mails("\r\nBcc: eve@example.com\n\n\"><script>alert('{number}')</script>\u{202e}{{ 7 }}") {
+        let content = mail.content;
+        assert!(!content.subject.chars().any(char::is_control), "{:?}", content.subject);
+        assert!(!content.text.lines().any(|line| line.starts_with("Bcc:")), "{}", content.text);
+        assert!(content.text.contains("\"><script>alert('{number}')</script> {{ 7 }}"), "{}", content.text);
+        assert!(content.html.contains("&quot;&gt;&lt;script&gt;"), "{}", content.html);
+        assert!(
+            !content.html.contains("<script") && !content.html.contains("javascript"),
+            "{}",
+            content.html
+        );
+        for part in [&content.subject, &content.text, &content.html] {
+            assert!(!part.contains(['\u{202e}', '\r']), "{part}");
+        }
+    }
+}
+
+#[test]
+fn an_email_links_only_to_what_the_node_serves() {
+    let themes = Themes::default();
+    play("", |desk, seq, due| {
+        let html =
+            |site: Site<'_>| mail(&desk.harness.view(), seq, due, &site).unwrap().unwrap().content.html;
+        assert!(!html(Site { base: None, ..site(&themes) }).contains("https://shop.example"));
+        assert!(!html(Site { token: None, ..site(&themes) }).contains("example/orders/"));
+        assert_eq!(html(site(&themes)).contains("/TOKEN"), !matches!(due.kind, Kind::NewOrder(_)));
+    });
+}
+
+#[test]
+fn both_languages_have_the_same_texts_with_the_same_names_in_them() {
+    let texts = |language: &str| {
+        let (_, bytes) =
+            BUILT_IN.iter().find(|(path, _)| *path == format!("locales/{language}.emails.toml")).unwrap();
+        let texts = str::from_utf8(bytes).unwrap().lines().filter_map(|line| line.split_once(" = "));
+        let names = |text: &'static str| text.split(['{', '}']).skip(1).step_by(2).collect::<BTreeSet<_>>();
+        texts.map(|(key, text)| (key, names(text))).collect::<Vec<_>>()
+    };
+    assert_eq!(texts("en"), texts("de"));
+}
