@@ -74,3 +74,18 @@ async fn synonyms_are_checked_and_apply_at_once() {
     set(json!(["sofa, couch"])).await.expect(200);
     assert_eq!(search(&harness, "q=couch").await["count"], 1);
 }
+
+#[tokio::test]
+async fn a_collection_must_exist() {
+    let harness = harness();
+    sell(&harness, "Sofa", "Nord", "allow").await;
+    let answer = harness.call("GET /store/v1/products?collection=nordic", &[], "").await;
+    assert_eq!(answer.verdict(), (404, "not_found".to_owned()));
+    let details = serde_json::from_value(json!({"conditions": [{"vendor": "nord"}]})).unwrap();
+    harness.run(shop::catalog::CreateCategory {
+        slug: "nordic".parse().unwrap(),
+        title: "Nordic".into(),
+        details,
+    });
+    assert_eq!(search(&harness, "collection=nordic&page=1").await["data"][0]["title"], "Sofa");
+}

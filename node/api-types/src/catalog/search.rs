@@ -24,6 +24,12 @@ pub const MAX_CHOICES: usize = 50;
 pub struct SearchQuery {
     pub limit: Option<Limit>,
     pub cursor: Option<Cursor>,
+    /// The number of the page, from 1. Use it instead of `cursor` for numbered links.
+    #[param(minimum = 1)]
+    pub page: Option<u32>,
+    /// The slug of a category. Finds the products that name it, were picked for it or match its conditions, and those of its
+    /// subcategories.
+    pub collection: Option<Slug>,
     /// The words to search for, or a SKU or barcode. At most 32 words.
     #[param(max_length = 255)]
     pub q: Option<String>,
@@ -46,7 +52,7 @@ pub struct SearchQuery {
     pub currency: Option<Currency>,
     /// `true` for products that can be ordered now, `false` for those that are sold out.
     pub in_stock: Option<bool>,
-    /// Defaults to `relevance` with `q`, and to `-created_at` without it.
+    /// Defaults to `relevance` with `q`. Without it, defaults to the order of the collection, or else to `-created_at`.
     #[param(inline)]
     pub sort: Option<SearchSort>,
     /// Whether to return `facets`.
@@ -69,6 +75,9 @@ pub enum SearchSort {
     NewestFirst,
     #[serde(rename = "best_selling")]
     BestSelling,
+    /// The products that were picked for the collection in their order, then the newest first.
+    #[serde(rename = "manual")]
+    Manual,
 }
 
 impl FromStr for SearchSort {
@@ -108,6 +117,9 @@ impl SearchQuery {
         if query.min_price.zip(query.max_price).is_some_and(|(min, max)| min > max) {
             return Err(invalid("price[gte]: must not be greater than price[lte]".into()));
         }
+        if query.page.is_some() && query.cursor.is_some() {
+            return Err(invalid("page: use either page or cursor".into()));
+        }
         Ok(query)
     }
 
@@ -123,6 +135,11 @@ impl SearchQuery {
                 self.limit = Some(limit.ok_or("must be between 1 and 100")?);
             }
             "cursor" => self.cursor = Some(Cursor::from_text(value)),
+            "page" => {
+                let page = value.parse().ok().filter(|page: &u32| *page > 0);
+                self.page = Some(page.ok_or("expected a number from 1")?);
+            }
+            "collection" => self.collection = Some(parse(value)?),
             "q" if value.chars().count() > MAX_QUERY_CHARS
                 || value.split_whitespace().count() > MAX_QUERY_WORDS =>
             {
@@ -230,7 +247,7 @@ mod tests {
         for query in ["", "limit=5&cursor=x&category=tea&sort=created_at", "sort=-created_at"] {
             assert!(!SearchQuery::is_search(&pairs(query)), "{query}");
         }
-        for query in ["q=", "sort=price", "category=a&category=b", "facets=true"] {
+        for query in ["q=", "sort=price", "category=a&category=b", "facets=true", "collection=a", "page=1"] {
             assert!(SearchQuery::is_search(&pairs(query)), "{query}");
         }
     }
@@ -240,7 +257,7 @@ mod tests {
         assert_eq!(SearchQuery::parse(&pairs("q= &price[gte]=")), Ok(SearchQuery::default()));
         let long = [format!("q={}", "é".repeat(256)), format!("q={}", "a ".repeat(33))];
         let wrong = "q=a&q=b limit=0 option=M option=Size: price[lte]=19.99 price[gte]=-1 price[gte]=2&price[lte]=1 \
-                     currency=XYZ in_stock=yes sort=title category=?";
+                     currency=XYZ in_stock=yes sort=title category=? collection=? page=0 page=2&cursor=x";
         for query in wrong.split(' ').chain(long.iter().map(String::as_str)) {
             let detail = SearchQuery::parse(&pairs(query)).unwrap_err().detail;
             assert_eq!(detail.split(':').next(), query.split('=').next(), "{detail}");

@@ -30,7 +30,7 @@ pub fn routes(routes: Routes) -> Routes {
 #[utoipa::path(
     get, path = "/store/v1/products", tag = "store", operation_id = "list_store_products",
     params(SearchQuery),
-    responses((status = 200, description = "Products", body = SearchResults), (status = 304, description = "Not modified"))
+    responses((status = 200, description = "Products", body = SearchResults), (status = 304, description = "Not modified"), (status = 404, description = "There is no such collection"))
 )]
 async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
     let parameters = form_pairs(uri.query().unwrap_or_default());

@@ -1,23 +1,40 @@
 //! Searches and browses the published catalogue.
 
+use shop::Code;
 use shop::catalog::{Product, Status, product};
 use shop::inventory::queries::availability;
 use shop::settings::settings;
 use shopnode_api_types::catalog::{ProductView, SearchQuery, SearchResults};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::Lane;
-use shopnode_sql::search::search;
+use shopnode_sql::search::{Collection, Found, search};
 use storage::{Fault, View};
+
+/// Returns the ids of one page of products, with their count and facets.
+///
+/// # Errors
+/// `not_found` for an unknown collection, `invalid_parameter` for the cursor of another list, and as [`Call::query`].
+pub async fn find_products(call: &Call, query: SearchQuery) -> Result<ReadResult<Found>, Problem> {
+    let now = call.app.clock.now();
+    let settings = call.read_records(|view| Ok(settings(view)?)).await?.value;
+    let mut collection = None;
+    if let Some(slug) = query.collection.clone() {
+        let found = call.app.read_local(move |view| {
+            let missing = || Problem::new(Code::NotFound, format!("there is no collection {slug}"));
+            Collection::read(view, &slug)?.ok_or_else(missing)
+        });
+        collection = Some(found.await?.value);
+    }
+    call.query(Lane::Quick, move |db| search(db, &query, collection.as_ref(), &settings, now)).await
+}
 
 /// Returns one page of products. The read model selects and orders them. It may lag, so they are read from the state.
 ///
 /// # Errors
-/// `invalid_parameter` for the cursor of another list, and as [`Call::query`].
+/// As [`find_products`].
 pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResult<SearchResults>, Problem> {
     let now = call.app.clock.now();
-    let settings = call.read_records(|view| Ok(settings(view)?)).await?.value;
-    let ReadResult { value: found, index } =
-        call.query(Lane::Quick, move |db| search(db, &query, &settings, now)).await?;
+    let ReadResult { value: found, index } = find_products(call, query).await?;
     let ids = found.products;
     let shown = call.app.read_local(move |view| {
         let mut data = Vec::new();

@@ -12,12 +12,13 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::derived::sales_key;
 use super::text::words;
+use crate::words::fold;
 
 /// The facets of a whole product. The facet of an option is a hash of its name.
 pub(super) const CATEGORY: u32 = 0;
 pub(super) const VENDOR: u32 = 1;
-/// The currency, the time from which the price applies, and the amount.
-const PRICE_BYTES: usize = 3 + 8 + 8;
+/// The currency, the time from which the price applies, the amount, and whether it is reduced.
+const PRICE_BYTES: usize = 3 + 8 + 8 + 1;
 
 /// A value of a facet, whatever its case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,6 +41,15 @@ impl Choice {
     pub fn is_option(self) -> bool {
         self.facet > VENDOR
     }
+}
+
+/// Returns the key by which a collection's conditions find a tag. Unlike a facet's, it ignores accents.
+pub(super) fn tag_key(tag: &str) -> u64 {
+    xxh3_64(format!("tag:{}", fold(tag.trim())).as_bytes())
+}
+
+pub(super) fn vendor_key(vendor: &str) -> u64 {
+    xxh3_64(format!("vendor:{}", fold(vendor.trim())).as_bytes())
 }
 
 pub(crate) fn encode(id: ProductId, product: &Product) -> Vec<u8> {
@@ -71,6 +81,11 @@ pub(crate) fn encode(id: ProductId, product: &Product) -> Vec<u8> {
     let mut card = id.0.to_vec();
     card.extend(sales_key(&id.to_string()).to_le_bytes());
     card.push(u8::try_from(words(&product.title).len()).unwrap_or(u8::MAX));
+    let keys = product.tags.iter().map(|tag| tag_key(tag)).chain(product.vendor.as_deref().map(vendor_key));
+    for part in [keys.flat_map(u64::to_le_bytes).collect(), fold(&product.title).into_bytes()] {
+        card.extend((part.len() as u32).to_le_bytes());
+        card.extend(part);
+    }
     card.extend((choices.len() as u16).to_le_bytes());
     let mut choices: Vec<_> = choices.into_iter().collect();
     choices.sort_by_key(|(_, (position, _))| *position);
@@ -90,7 +105,9 @@ fn prices(id: ProductId, product: &Product, variant: &Variant) -> Vec<u8> {
     let changes = variant.details.price_rules.iter().flat_map(|rule| [rule.from, rule.until]).flatten();
     let times: BTreeSet<_> = changes.chain([Timestamp::default()]).collect();
     let mut bytes = Vec::new();
-    for currency in variant.prices.iter().map(|price| price.currency) {
+    for base in &variant.prices {
+        let currency = base.currency;
+        let usual = variant.details.compare_at_in(currency).unwrap_or(0).max(base.amount);
         let mut steps: Vec<_> =
             times.iter().filter_map(|at| Some((at, public_price(&record, currency, *at)?))).collect();
         steps.dedup_by_key(|(_, amount)| *amount);
@@ -98,6 +115,7 @@ fn prices(id: ProductId, product: &Product, variant: &Variant) -> Vec<u8> {
             bytes.extend(currency.as_str().bytes());
             bytes.extend(from.millis().to_le_bytes());
             bytes.extend(amount.to_le_bytes());
+            bytes.push(u8::from(amount < usual));
         }
     }
     bytes
@@ -111,6 +129,9 @@ pub(super) struct Card {
     pub id: [u8; 16],
     pub sales_key: i64,
     pub title_words: u8,
+    /// Where the card's bytes have the keys of the tags and the vendor, and the folded title.
+    keys: Range<usize>,
+    title: Range<usize>,
     /// Each choice, and where the card's bytes have its text.
     pub choices: Vec<(Choice, Range<usize>)>,
     pub offers: Vec<Offer>,
@@ -121,6 +142,7 @@ pub(super) struct Offer {
     options: [u16; MAX_OPTIONS],
     option_count: u8,
     pub price: Option<i64>,
+    pub is_on_sale: bool,
     pub is_in_stock: bool,
 }
 
@@ -136,12 +158,33 @@ impl Card {
         Card { currency: currency.as_str().as_bytes().try_into().unwrap_or_default(), now, ..Card::default() }
     }
 
+    pub fn is_in(&self, currency: Currency) -> bool {
+        self.currency == currency.as_str().as_bytes()
+    }
+
+    /// Returns the keys of the tags, the vendor and the categories. `bytes` are those that the card was read from.
+    pub fn keys(&self, bytes: &[u8]) -> impl Iterator<Item = u64> {
+        let categories = self.choices.iter().filter(|(choice, _)| choice.facet == CATEGORY);
+        let (keys, _) = bytes[self.keys.clone()].as_chunks::<8>();
+        keys.iter().map(|key| u64::from_le_bytes(*key)).chain(categories.map(|(choice, _)| choice.key))
+    }
+
+    pub fn title<'a>(&self, bytes: &'a [u8]) -> &'a str {
+        str::from_utf8(&bytes[self.title.clone()]).unwrap_or_default()
+    }
+
     /// `in_stock` has `1` or `0` for each variant. Returns `None` if the bytes are no card.
     pub fn read(&mut self, bytes: &[u8], in_stock: &[u8]) -> Option<()> {
         let mut rest = bytes;
         self.id = take(&mut rest)?;
         self.sales_key = i64::from_le_bytes(take(&mut rest)?);
         self.title_words = u8::from_le_bytes(take(&mut rest)?);
+        for part in [&mut self.keys, &mut self.title] {
+            let length = u32::from_le_bytes(take(&mut rest)?) as usize;
+            let start = bytes.len() - rest.len();
+            rest = rest.get(length..)?;
+            *part = start..start + length;
+        }
         self.choices.clear();
         for _ in 0..u16::from_le_bytes(take(&mut rest)?) {
             let facet = u32::from_le_bytes(take(&mut rest)?);
@@ -158,14 +201,15 @@ impl Card {
                 *option = u16::from_le_bytes(take(&mut rest)?);
                 self.choices.get(usize::from(*option))?;
             }
-            let mut price = None;
+            let (mut price, mut is_on_sale) = (None, false);
             for _ in 0..u32::from_le_bytes(take(&mut rest)?) as usize / PRICE_BYTES {
                 let (currency, from, amount) = (take::<3>(&mut rest)?, take(&mut rest)?, take(&mut rest)?);
+                let [is_reduced] = take(&mut rest)?;
                 if self.currency == currency && u64::from_le_bytes(from) <= self.now.millis() {
-                    price = Some(i64::from_le_bytes(amount));
+                    (price, is_on_sale) = (Some(i64::from_le_bytes(amount)), is_reduced == 1);
                 }
             }
-            self.offers.push(Offer { options, option_count, price, is_in_stock: *flag == b'1' });
+            self.offers.push(Offer { options, option_count, price, is_on_sale, is_in_stock: *flag == b'1' });
         }
         rest.is_empty().then_some(())
     }

@@ -4,6 +4,7 @@
 //! A result depends only on the state, the query and the time. It never depends on a `rowid`, which differs between nodes.
 
 pub(crate) mod card;
+mod collection;
 pub(crate) mod derived;
 mod facets;
 mod matching;
@@ -24,6 +25,8 @@ use shopnode_api_types::Cursor;
 use shopnode_api_types::catalog::{Facets, SearchQuery, SearchSort};
 
 use self::card::Card;
+pub use self::collection::Collection;
+use self::collection::UNPLACED;
 use self::facets::{Passed, Sieve};
 use self::matching::Hits;
 use crate::Error;
@@ -43,18 +46,22 @@ pub struct Found {
     pub facets: Option<Facets>,
 }
 
-/// Searches the published products, with the prices that a guest pays at `now`.
+/// Searches the published products, with the prices that a guest pays at `now`. `collection` is the one that the query
+/// names.
 ///
 /// # Errors
 /// `invalid_parameter` for the cursor of another list.
 pub fn search(
     db: &Connection,
     query: &SearchQuery,
+    collection: Option<&Collection>,
     settings: &Settings,
     now: Timestamp,
 ) -> Result<Found, Error> {
     let sort = match query.sort.unwrap_or(SearchSort::Relevance) {
-        SearchSort::Relevance if query.q.is_none() => SearchSort::NewestFirst,
+        SearchSort::Relevance if query.q.is_none() => {
+            collection.map_or(SearchSort::NewestFirst, |collection| collection.sort)
+        }
         sort => sort,
     };
     let sales =
@@ -66,17 +73,27 @@ pub fn search(
     let (currency, limit) =
         (query.currency.unwrap_or(settings.currency), query.limit.unwrap_or_default().get());
     let (mut card, mut sieve) = (Card::new(currency, now), Sieve::new(query));
+    let further = collection.iter().flat_map(|collection| &collection.currencies);
+    let mut others: Vec<_> =
+        further.filter(|other| **other != currency).map(|other| Card::new(*other, now)).collect();
+    let skipped = limit.saturating_mul(query.page.unwrap_or(1).saturating_sub(1) as usize);
+    let end = skipped.saturating_add(limit);
     let (mut count, mut best) = (0, BinaryHeap::new());
     each_listing(db, hits.as_ref(), |bytes, in_stock, score| {
-        card.read(bytes, in_stock).ok_or_else(|| io::Error::other("a card of the search is damaged"))?;
+        for card in others.iter_mut().chain([&mut card]) {
+            card.read(bytes, in_stock).ok_or_else(|| io::Error::other("a card of the search is damaged"))?;
+        }
+        let position =
+            collection.map_or(Some(UNPLACED), |collection| collection.position(&card, &others, bytes));
+        let Some(position) = position else { return Ok(()) };
         let Some(passed) = sieve.sift(&card, bytes) else { return Ok(()) };
         count += 1;
-        let rank = order.rank(&card, passed, score);
+        let rank = order.rank(&card, passed, score, position);
         // One more than the page tells whether there is a next one.
-        let has_place = best.len() <= limit || best.peek().is_some_and(|last| rank < *last);
+        let has_place = best.len() <= end || best.peek().is_some_and(|last| rank < *last);
         if has_place && after.is_none_or(|after| after < rank) {
             best.push(rank);
-            if best.len() > limit + 1 {
+            if best.len() - 1 > end {
                 best.pop();
             }
         }
@@ -85,8 +102,8 @@ pub fn search(
 
     let ranks = best.into_sorted_vec();
     Ok(Found {
-        products: ranks.iter().take(limit).map(|rank| order.product(*rank)).collect(),
-        next_cursor: (ranks.len() > limit).then(|| order.cursor(ranks[limit - 1])),
+        products: ranks.iter().skip(skipped).take(limit).map(|rank| order.product(*rank)).collect(),
+        next_cursor: (ranks.len() > end).then(|| order.cursor(ranks[end - 1])),
         count,
         is_partial: hits.is_some_and(|hits| hits.is_partial),
         facets: sieve.facets(db, currency)?,
@@ -145,7 +162,7 @@ struct Order {
 }
 
 impl Order {
-    fn rank(&self, card: &Card, passed: Passed, score: i64) -> Rank {
+    fn rank(&self, card: &Card, passed: Passed, score: i64, position: i64) -> Rank {
         let is_code = self.sort == SearchSort::Relevance && score >= matching::CODE;
         let value = match self.sort {
             // Of two equal matches, the shorter title is more about the query.
@@ -154,6 +171,7 @@ impl Order {
             SearchSort::DearestFirst => passed.lowest_price.map_or(i64::MAX, |price| -price),
             SearchSort::OldestFirst | SearchSort::NewestFirst => 0,
             SearchSort::BestSelling => -self.sold(card.sales_key),
+            SearchSort::Manual => position,
         };
         let tier = if is_code { 0 } else { 1 + u8::from(!passed.is_in_stock) };
         Rank { tier, value, id: self.directed(u128::from_be_bytes(card.id)) }
@@ -164,7 +182,7 @@ impl Order {
     }
 
     fn directed(&self, id: u128) -> u128 {
-        if self.sort == SearchSort::NewestFirst { !id } else { id }
+        if matches!(self.sort, SearchSort::NewestFirst | SearchSort::Manual) { !id } else { id }
     }
 
     fn product(&self, rank: Rank) -> ProductId {

@@ -1,7 +1,9 @@
 use serde_json::{Value, json};
 use shop::actor::Caller;
 use shop::catalog::fixtures::create;
-use shop::catalog::{DeleteProduct, Slug, Status, UpdateProduct, product, product_by_slug};
+use shop::catalog::{
+    CreateCategory, DeleteProduct, Slug, Status, UpdateCategory, UpdateProduct, product, product_by_slug,
+};
 use shop::inventory::SetStock;
 use shop::order::testing::{fence, lines, sku};
 use shop::order::{CancelOrder, CancelUnits, ExpireOrder, FulfilOrder, PlaceOrder};
@@ -9,7 +11,7 @@ use shop::settings::settings;
 use shop::{Code, VERSIONS};
 use shopnode_api_types::catalog::{FacetValue, ProductInput, SearchQuery};
 
-use super::{Found, search};
+use super::{Collection, Found, search};
 use crate::Error;
 use crate::testing::{Bench, patience};
 
@@ -57,7 +59,11 @@ async fn try_find(bench: &Bench, query: &str) -> Result<Found, Error> {
     let pairs: Vec<_> = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let (query, now) = (SearchQuery::parse(&pairs).unwrap(), bench.desk.harness.now());
     let settings = settings(&bench.desk.harness.view()).unwrap();
-    bench.read(move |db| search(db, &query, &settings, now)).await
+    let collection = query
+        .collection
+        .as_ref()
+        .map(|slug| Collection::read(&bench.desk.harness.view(), slug).unwrap().unwrap());
+    bench.read(move |db| search(db, &query, collection.as_ref(), &settings, now)).await
 }
 
 fn titles(bench: &Bench, found: &Found) -> Vec<String> {
@@ -373,13 +379,14 @@ async fn pages_fit_although_rowids_differ() {
     let mut bench = shop((0..11).map(product).collect());
     let order = bench.desk.place(lines(&[("S3", 2), ("S6", 1), ("S7", 2), ("S10", 1)]));
     bench.desk.pay(order);
-    for sort in ["relevance", "price", "-price", "created_at", "-created_at", "best_selling"] {
+    for sort in ["relevance", "price", "-price", "created_at", "-created_at", "best_selling", "manual"] {
         let query = format!("q=t&sort={sort}&facets=true");
         let whole = try_find(&bench, &query).await.unwrap();
         let (mut seen, mut cursor) = (Vec::new(), String::new());
-        for _ in 0..4 {
+        for number in 1..=4 {
             let page = try_find(&bench, &format!("{query}&limit=3&cursor={cursor}")).await.unwrap();
             assert_eq!((page.count, &page.facets), (11, &whole.facets));
+            assert_eq!(try_find(&bench, &format!("{query}&limit=3&page={number}")).await.unwrap(), page);
             seen.extend(page.products);
             cursor = page.next_cursor.map(|cursor| cursor.as_str().to_owned()).unwrap_or_default();
             // Another node has the products in another order.
@@ -396,9 +403,80 @@ async fn pages_fit_although_rowids_differ() {
         }
         assert_eq!((seen, cursor.as_str()), (whole.products, ""), "{sort}");
     }
+    let beyond = try_find(&bench, &format!("page={}", u32::MAX)).await.unwrap();
+    assert_eq!((beyond.products.len(), beyond.next_cursor, beyond.count), (0, None, 11));
     let cursor = try_find(&bench, "sort=price&limit=1").await.unwrap().next_cursor.unwrap();
     for query in [format!("sort=-price&cursor={}", cursor.as_str()), "cursor=1AAAA".to_owned()] {
         let error = try_find(&bench, &query).await.unwrap_err();
         assert!(matches!(error, Error::Rejected(rejection) if rejection.code == Code::InvalidParameter));
     }
+}
+
+/// Creates a category. `products` are given by their slugs.
+fn collect(bench: &mut Bench, slug: &str, mut details: Value) {
+    for name in details.get_mut("products").and_then(Value::as_array_mut).into_iter().flatten() {
+        let slug = name.as_str().unwrap().parse().unwrap();
+        *name = json!(product_by_slug(&bench.desk.harness.view(), &slug).unwrap().unwrap().0);
+    }
+    let details = serde_json::from_value(details).unwrap();
+    bench.desk.harness.ok(CreateCategory { slug: slug.parse().unwrap(), title: slug.into(), details });
+}
+
+#[tokio::test]
+async fn a_collection_has_its_own_products_and_those_of_its_descendants() {
+    let mut bench = clothes();
+    collect(&mut bench, "wear", json!({"products": ["jeans", "shirt"]}));
+    collect(&mut bench, "upper", json!({"parent": "wear", "sort": "price_ascending"}));
+    collect(&mut bench, "gifts", json!({"parent": "wear", "products": ["voucher"]}));
+    collect(&mut bench, "empty", json!({}));
+    let details = Some(serde_json::from_value(json!({"parent": "upper"})).unwrap());
+    bench.desk.harness.ok(UpdateCategory {
+        slug: "tops".parse().unwrap(),
+        if_revision: None,
+        title: "Tops".into(),
+        details,
+    });
+    check(
+        &bench,
+        &[
+            ("collection=wear", "Shirt, Voucher, Coat, Jeans"),
+            ("collection=wear&sort=-price", "Coat, Shirt, Voucher, Jeans"),
+            ("collection=wear&vendor=nord", "Coat, Jeans"),
+            ("collection=upper", "Shirt, Coat"),
+            ("collection=upper&sort=manual", "Coat, Shirt"),
+            ("collection=upper&q=nord", "Coat"),
+            ("collection=empty", ""),
+        ],
+    )
+    .await;
+    let first = try_find(&bench, "collection=wear&limit=1").await.unwrap();
+    let rest = format!("collection=wear&cursor={}", first.next_cursor.unwrap().as_str());
+    assert_eq!(titles(&bench, &try_find(&bench, &rest).await.unwrap()), ["Voucher", "Coat", "Jeans"]);
+    let facets = try_find(&bench, "collection=upper&facets=true").await.unwrap().facets.unwrap();
+    assert_eq!((facets.category.len(), facets.in_stock, facets.sold_out), (1, 2, 0));
+}
+
+#[tokio::test]
+async fn conditions_select_the_products_of_a_collection() {
+    let money = |amount: i64, currency: &str| json!({"amount": amount, "currency": currency});
+    let mut bench = shop(json!([
+        {"title": "Crème pot", "tags": ["Été", "new"], "vendor": "Müller", "category": "Pots"},
+        {"title": "Hat", "tags": ["ete"], "variants": [{"sku": "H", "details": {"compare_at": [money(1001, "EUR")]}}]},
+        {"title": "Scarf", "tags": ["muller"], "variants": [{"sku": "S", "stock": 0, "prices": [money(3000, "EUR"), money(5, "USD")]}]},
+    ]));
+    let cases = [
+        (json!([{"tag": "ETE"}]), false, "Hat, Crème pot"),
+        (json!([{"tag": "ete"}, {"not_tag": "new"}]), false, "Hat"),
+        (json!([{"vendor": "muller"}]), false, "Crème pot"),
+        (json!([{"title_contains": "CREME P"}, {"in_stock": false}]), true, "Crème pot, Scarf"),
+        (json!([{"category": "pots"}, {"on_sale": true}]), true, "Hat, Crème pot"),
+        (json!([{"category": "pots"}, {"on_sale": true}]), false, ""),
+        (json!([{"price_below": money(3000, "EUR")}]), false, "Hat, Crème pot"),
+        (json!([{"price_from": money(3000, "EUR")}, {"price_below": money(6, "USD")}]), false, "Scarf"),
+    ];
+    for (number, (conditions, match_any, expected)) in cases.into_iter().enumerate() {
+        collect(&mut bench, &format!("c{number}"), json!({"conditions": conditions, "match_any": match_any}));
+        check(&bench, &[(&format!("collection=c{number}"), expected)]).await;
+    }
+    check(&bench, &[("collection=c6&currency=USD", "Hat, Crème pot")]).await;
 }

@@ -155,5 +155,9 @@ table! {
         title TEXT = &category.title,
         created_at TEXT = category.created_at,
         updated_at TEXT = category.updated_at,
+        /// The slug of the category that this one is a subcategory of
+        parent TEXT = category.details.parent.as_ref(),
+        /// HTML or plain text
+        description TEXT = &category.details.description,
     }
 }
