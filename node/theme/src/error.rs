@@ -1,3 +1,6 @@
+/// A detail can quote a value of any size.
+const MAX_DETAIL_CHARS: usize = 300;
+
 /// What is wrong with a theme, and where.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{file}{}: {detail}", line.map(|line| format!(":{line}")).unwrap_or_default())]
@@ -9,7 +12,7 @@ pub struct ThemeError {
 
 impl ThemeError {
     pub(crate) fn new(file: &str, line: Option<usize>, detail: impl Into<String>) -> Self {
-        Self { file: file.to_owned(), line, detail: detail.into() }
+        Self { file: file.to_owned(), line, detail: detail.into().chars().take(MAX_DETAIL_CHARS).collect() }
     }
 
     /// Describes the innermost cause, because the outer ones only say which template included which.

@@ -15,7 +15,10 @@ pub mod format;
 mod frame;
 mod payment_due;
 mod plain_text;
+mod guards;
 mod sandbox;
+#[cfg(test)]
+mod tests;
 mod theme;
 mod themes;
 

@@ -1,12 +1,14 @@
-//! Lets a template take only so many steps and so much memory.
+//! Lets a template take only so many steps, so much memory and so much time.
 //!
-//! MiniJinja counts steps, but not bytes: `~`, `+`, `*` and filters such as `replace` can double a text in one step. So
-//! templates get none of them. They get filters that count what they make instead.
+//! MiniJinja counts steps, and 64 bytes of text as one step. Templates get only filters that cannot make much more than they
+//! are given, or that count what they make. [`guards`] covers what MiniJinja does not count.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::{Duration, Instant};
 
-use minijinja::machinery::{Token, tokenize};
 use minijinja::value::{Kwargs, Serde, Value, ValueKind};
 use minijinja::{
     AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, filters, functions, tests,
@@ -14,33 +16,44 @@ use minijinja::{
 use shop::Money;
 use shopnode_base::language::Language;
 
-use crate::{ThemeError, format};
+use crate::{ThemeError, format, guards};
 
 /// A product with 2,048 values of one option takes about a quarter of these steps.
 const MAX_STEPS: u64 = 400_000;
-/// The most text that one rendering makes from values, and by repeating the templates' own text.
+/// The most text that one rendering makes from values.
 const MAX_VALUE_BYTES: usize = 16 << 20;
-const MAX_LITERAL_BYTES: u64 = 128 << 20;
-/// The fewest steps of one pass through a loop that writes text.
-const STEPS_OF_A_PASS: u64 = 3;
+/// What one item of a list or an object counts as.
+const ITEM_BYTES: usize = 32;
+const MAX_VALUE_DEPTH: usize = 16;
+const MAX_TIME: Duration = Duration::from_secs(1);
 /// An `include` counts as ten levels, and a macro as about five.
 const MAX_DEPTH: usize = 80;
 
 thread_local! {
     /// The bytes that the current rendering has made.
     static MADE: Cell<usize> = const { Cell::new(0) };
+    static STARTED: Cell<Instant> = Cell::new(Instant::now());
 }
 
-/// Compiles templates, which are given by path and source.
-pub(crate) fn compile(templates: Vec<(String, String)>) -> Result<Environment<'static>, ThemeError> {
-    let (mut environment, mut longest_text) = (environment(), 1);
-    for (path, source) in templates {
-        longest_text = longest_text.max(inspect(&path, &source)?);
-        environment
-            .add_template_owned(path.clone(), source)
-            .map_err(|error| ThemeError::of(&path, &error))?;
+/// A template's source.
+pub(crate) struct Source {
+    pub text: String,
+    /// Built-in templates need no guards, so they render faster and never run out of time.
+    pub is_built_in: bool,
+}
+
+/// Compiles templates, which are given by path.
+pub(crate) fn compile(templates: BTreeMap<String, Source>) -> Result<Environment<'static>, ThemeError> {
+    let (mut environment, mut tokens) = (environment(), 0);
+    for (path, Source { text, is_built_in }) in templates {
+        let guarded = (!is_built_in).then(|| guards::add(&path, &text, &mut tokens)).transpose()?;
+        // The original comes first, so that a syntax error describes what the developer wrote.
+        for text in [text].into_iter().chain(guarded) {
+            environment
+                .add_template_owned(path.clone(), text)
+                .map_err(|error| ThemeError::of(&path, &error))?;
+        }
     }
-    environment.set_fuel(Some(MAX_STEPS.min(STEPS_OF_A_PASS * MAX_LITERAL_BYTES / longest_text as u64)));
     Ok(environment)
 }
 
@@ -50,35 +63,18 @@ pub(crate) fn render(
     values: Value,
 ) -> Result<String, ThemeError> {
     MADE.set(0);
-    let rendered = environment.get_template(template).and_then(|found| found.render(values));
+    STARTED.set(Instant::now());
+    // MiniJinja panics on some extreme numbers, such as the step of a range.
+    let rendered = catch_unwind(AssertUnwindSafe(|| environment.get_template(template)?.render(values)));
+    let rendered = rendered
+        .map_err(|_| ThemeError::new(template, None, "the template cannot be rendered: check its numbers"))?;
     rendered.map_err(|error| ThemeError::of(template, &error))
-}
-
-/// Rejects operators that could exhaust the memory, and returns the length of the longest literal text. It runs before the
-/// compiler, which evaluates constant expressions.
-fn inspect(path: &str, source: &str) -> Result<usize, ThemeError> {
-    let mut longest_text = 0;
-    // The compiler reports syntax errors.
-    for (token, span) in tokenize(source, false, Default::default()).map_while(Result::ok) {
-        let (operator, filter) = match token {
-            Token::TemplateData(text) => {
-                longest_text = longest_text.max(text.len());
-                continue;
-            }
-            Token::Tilde => ("~", "append"),
-            Token::Plus => ("+", "plus"),
-            Token::Mul => ("*", "times"),
-            _ => continue,
-        };
-        let detail = format!("themes cannot use `{operator}`: write `a|{filter}(b)` instead");
-        return Err(ThemeError::new(path, Some(span.start_line as usize), detail));
-    }
-    Ok(longest_text)
 }
 
 fn environment() -> Environment<'static> {
     let mut environment = Environment::empty();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
+    environment.set_fuel(Some(MAX_STEPS));
     environment.set_recursion_limit(MAX_DEPTH);
     environment.set_auto_escape_callback(minijinja::default_auto_escape_callback);
     environment.set_formatter(write_value);
@@ -96,6 +92,8 @@ fn environment() -> Environment<'static> {
     environment.add_filter("append", |text: Value, more: Value| made(scalar(&text)? + &scalar(&more)?));
     environment.add_filter("plus", |number: i64, other: i64| number.saturating_add(other));
     environment.add_filter("times", |number: i64, other: i64| number.saturating_mul(other));
+    environment.add_filter("_copy", |value: &Value| copy(value, MAX_VALUE_DEPTH));
+    environment.add_filter("_in_time", |_: &Value| in_time());
     environment.add_filter("with", with);
     environment.add_filter("json", json);
     environment
@@ -119,6 +117,32 @@ fn count(bytes: usize) -> Result<(), Error> {
 
 fn made(text: String) -> Result<String, Error> {
     count(text.len()).map(|()| text)
+}
+
+/// Copies and counts a value. The copy shares no list or object, so it is no larger than it was counted.
+fn copy(value: &Value, depth: usize) -> Result<Value, Error> {
+    count(ITEM_BYTES + value.as_str().map_or(0, str::len))?;
+    let inner = |item: &Value| match depth.checked_sub(1) {
+        Some(depth) => copy(item, depth),
+        None => Err(Error::new(ErrorKind::InvalidOperation, "lists and objects are nested too deeply")),
+    };
+    match value.kind() {
+        ValueKind::Seq | ValueKind::Iterable => {
+            value.try_iter()?.map(|item| inner(&item)).collect::<Result<Vec<_>, _>>().map(Value::from)
+        }
+        ValueKind::Map => {
+            let pairs = value.try_iter()?.map(|key| Ok((inner(&key)?, inner(&value.get_item(&key)?)?)));
+            pairs.collect::<Result<Vec<_>, Error>>().map(Value::from_pairs)
+        }
+        _ => Ok(value.clone()),
+    }
+}
+
+fn in_time() -> Result<&'static str, Error> {
+    match STARTED.get().elapsed() < MAX_TIME {
+        true => Ok(""),
+        false => Err(Error::new(ErrorKind::InvalidOperation, "the template takes too long: check its loops")),
+    }
 }
 
 /// Returns a value as text. Null is empty.

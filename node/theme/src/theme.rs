@@ -11,11 +11,15 @@ use sha2::{Digest, Sha256};
 use shopnode_base::language::Language;
 
 use crate::files::{BUILT_IN, EXAMPLES, Kind, MAX_FILE_BYTES, MAX_FILES, MAX_THEME_BYTES};
+use crate::sandbox::Source;
 use crate::{Accent, Frame, ThemeError, sandbox};
 
 /// The style sheet of every page. It is served with the accent colour and with [`CUSTOM_STYLES`] appended.
 const STYLES: &str = "assets/shop.css";
 const CUSTOM_STYLES: &str = "assets/custom.css";
+/// The parsers of templates and of TOML are recursive, and their own limits allow more than a usual stack holds.
+const COMPILER_STACK_BYTES: usize = 128 << 20;
+const MAX_TEXT_DEPTH: usize = 8;
 
 static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
     Arc::new(Theme::compile(0, BTreeMap::new()).unwrap_or_else(|error| {
@@ -54,12 +58,23 @@ impl Theme {
     /// The first file that is invalid.
     pub fn compile(number: u32, own: BTreeMap<String, Vec<u8>>) -> Result<Theme, ThemeError> {
         check_sizes(&own)?;
+        let thread = std::thread::Builder::new().name("theme".into()).stack_size(COMPILER_STACK_BYTES);
+        let compiled =
+            thread.spawn(move || Theme::compile_here(number, own)).ok().and_then(|thread| thread.join().ok());
+        compiled.unwrap_or_else(|| Err(ThemeError::new("theme", None, "the compiler stopped unexpectedly")))
+    }
+
+    fn compile_here(number: u32, own: BTreeMap<String, Vec<u8>>) -> Result<Theme, ThemeError> {
         let built_in = BUILT_IN.iter().map(|(path, bytes)| ((*path).to_owned(), Cow::Borrowed(*bytes)));
         let (mut templates, mut assets) = (BTreeMap::new(), BTreeMap::new());
         let mut texts = Language::ALL.map(|language| (language, toml::Table::new()));
         for (path, bytes) in built_in.chain(own.into_iter().map(|(path, bytes)| (path, Cow::Owned(bytes)))) {
             match Kind::of(&path)? {
-                Kind::Template => _ = templates.insert(path.clone(), text(&path, &bytes)?.to_owned()),
+                Kind::Template => {
+                    let is_built_in = matches!(bytes, Cow::Borrowed(_));
+                    templates
+                        .insert(path.clone(), Source { text: text(&path, &bytes)?.to_owned(), is_built_in });
+                }
                 Kind::Texts => add_texts(&mut texts, &path, text(&path, &bytes)?)?,
                 Kind::Asset(media) => _ = assets.insert(path, (media, bytes)),
             }
@@ -71,7 +86,7 @@ impl Theme {
             });
         Ok(Theme {
             number,
-            environment: sandbox::compile(templates.into_iter().collect())?,
+            environment: sandbox::compile(templates)?,
             texts: texts.into_iter().map(|(language, texts)| (language, Value::from(Serde(texts)))).collect(),
             assets,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
@@ -214,15 +229,30 @@ fn add_texts(texts: &mut [(Language, toml::Table)], path: &str, source: &str) ->
             "the name of a file of texts must start with `en.` or `de.`",
         ));
     };
-    let added = toml::from_str(source).map_err(|error: toml::de::Error| {
+    let added: toml::Table = toml::from_str(source).map_err(|error: toml::de::Error| {
         ThemeError::new(
             path,
             error.span().map(|span| line_at(source.as_bytes(), span.start)),
             error.message(),
         )
-    });
-    merge(known, added?);
+    })?;
+    if !added.values().all(|value| fits(value, MAX_TEXT_DEPTH)) {
+        return Err(ThemeError::new(
+            path,
+            None,
+            format!("tables can be nested at most {MAX_TEXT_DEPTH} deep"),
+        ));
+    }
+    merge(known, added);
     Ok(())
+}
+
+fn fits(value: &toml::Value, depth: usize) -> bool {
+    match value {
+        toml::Value::Table(table) => depth > 0 && table.values().all(|value| fits(value, depth - 1)),
+        toml::Value::Array(items) => depth > 0 && items.iter().all(|value| fits(value, depth - 1)),
+        _ => true,
+    }
 }
 
 fn merge(known: &mut toml::Table, added: toml::Table) {
