@@ -41,6 +41,7 @@ pub mod spreadsheet;
 pub mod sql;
 pub mod staff;
 pub mod storefront;
+pub mod theme;
 pub mod user;
 
 pub use body::{from_body, from_value, misread, without_content};

@@ -33,6 +33,7 @@ mod storefront;
 mod telemetry;
 #[cfg(test)]
 mod testing;
+mod themes;
 mod users;
 mod waiting_room;
 
@@ -48,6 +49,7 @@ fn all(app: &App) -> Routes {
     let routes = oauth::routes(routes);
     let routes = catalog::routes(routes);
     let routes = storefront::routes(routes);
+    let routes = themes::routes(routes);
     let routes = imports::routes(routes);
     let routes = exports::routes(routes);
     let routes = users::routes(routes);

@@ -29,4 +29,5 @@ pub mod sql;
 pub mod staff;
 pub mod storefront;
 pub mod telemetry;
+pub mod themes;
 pub mod upgrade;

@@ -34,6 +34,7 @@ mod sql;
 mod staff;
 mod staff_ways;
 mod storefront;
+mod themes;
 mod tls;
 mod typed;
 

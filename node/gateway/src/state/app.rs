@@ -135,6 +135,8 @@ pub struct Shared {
     pub reads: Arc<Semaphore>,
     /// Limits the images that are uploaded at once.
     pub uploads: Semaphore,
+    /// Has one place, because a pushed theme can keep a thread busy.
+    pub theme_checks: Arc<Semaphore>,
     pub csv_exports: Arc<Semaphore>,
     /// Has one place, because each copy of the read model takes disk space.
     pub sqlite_exports: Arc<Semaphore>,
@@ -175,6 +177,7 @@ impl App {
             origins: Origins::default(),
             reads: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
             uploads: Semaphore::new(MAX_CONCURRENT_UPLOADS),
+            theme_checks: Arc::new(Semaphore::new(1)),
             csv_exports: Arc::new(Semaphore::new(MAX_CONCURRENT_EXPORTS)),
             sqlite_exports: Arc::new(Semaphore::new(1)),
             unknown_callers: Semaphore::new(UNKNOWN_CALLERS_AT_ONCE),
