@@ -41,6 +41,7 @@ mod status;
 mod stock;
 mod storefront;
 mod telemetry;
+mod theme;
 mod token;
 mod topic;
 mod upgrade;
@@ -91,6 +92,8 @@ pub enum Noun {
     Sms(sms::Sms),
     #[command(subcommand)]
     Settings(settings::Settings),
+    #[command(subcommand)]
+    Theme(theme::Theme),
     #[command(subcommand)]
     Client(client::Client),
     #[command(subcommand)]
@@ -170,6 +173,7 @@ impl Noun {
             Self::Notification(verb) => verb.run(context).await,
             Self::Sms(verb) => verb.run(context).await,
             Self::Settings(verb) => verb.run(context).await,
+            Self::Theme(verb) => verb.run(context).await,
             Self::Client(verb) => verb.run(context).await,
             Self::SigningKey(verb) => verb.run(context).await,
             Self::Staff(verb) => verb.run(context).await,

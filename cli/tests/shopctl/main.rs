@@ -14,4 +14,5 @@ mod sheets;
 mod sql;
 mod support;
 mod tail;
+mod themes;
 mod upgrade;
