@@ -13,9 +13,9 @@ mod error;
 pub mod files;
 pub mod format;
 mod frame;
+mod guards;
 mod payment_due;
 mod plain_text;
-mod guards;
 mod sandbox;
 #[cfg(test)]
 mod tests;
