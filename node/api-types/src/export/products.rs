@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use shop::catalog::{self, Backorder, Product, Slug, Status, Variant};
+use shop::catalog::{self, Backorder, Company, Product, Slug, Status, Variant};
 use shop::ids::ProductId;
 use shop::inventory::{Stock, StockRow, queries};
 use shop::money::{Currency, Money};
@@ -12,7 +12,7 @@ use storage::{Fault, Read, View};
 use super::sheet::{Rows, columns, json, plain, text, truth};
 use super::stock::on_hand;
 use super::{Cell, Context, Sheet};
-use crate::import::{EXEMPT, TITLE_OPTION};
+use crate::import::{EXEMPT, TITLE_OPTION, images_by_sku};
 
 pub const PRODUCTS: Sheet<ProductId> = Sheet { name: "products", header: PRODUCT, rows };
 
@@ -23,6 +23,8 @@ struct Shown<'a> {
     /// The `Type` of the product.
     kind: Option<&'a str>,
     category_titles: &'a BTreeMap<&'a Slug, String>,
+    /// The images that show the variant.
+    variant_images: &'a [&'a String],
     /// The variant's stock at the default location, if it is tracked.
     stock: Option<StockRow>,
 }
@@ -39,6 +41,7 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
         _ => slug.to_string(),
     });
     let location = queries::locations(view)?.default_location();
+    let images = images_by_sku(&product.images, &product.details.image_variants);
     let mut rows = Vec::new();
     for at in 0..product.variants.len().max(product.images.len()) {
         let stock = match (product.variants.get(at).filter(|variant| variant.details.tracks_stock), location)
@@ -48,7 +51,16 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
             }
             _ => None,
         };
-        let shown = Shown { product: &product, at, kind: kind.as_deref(), category_titles: &titles, stock };
+        let variant_images = product.variants.get(at).and_then(|variant| images.get(&variant.sku));
+        let variant_images = variant_images.map(Vec::as_slice).unwrap_or_default();
+        let shown = Shown {
+            product: &product,
+            at,
+            kind: kind.as_deref(),
+            category_titles: &titles,
+            variant_images,
+            stock,
+        };
         rows.push(row(&shown, context.currency));
     }
     Ok(rows)
@@ -62,6 +74,9 @@ columns! {
         let each = |cell: &dyn Fn(&Variant) -> Cell| variant.map(cell).unwrap_or_default();
         let name = |option: usize| first(&|| text(product.options.get(option)));
         let value = |option: usize| text(variant.and_then(|variant| variant.options.get(option)));
+        let content = variant.and_then(|variant| variant.details.net_content);
+        let safety = &product.details.safety;
+        let company = |company: &Option<Company>, part: fn(&Company) -> &String| first(&|| text(company.as_ref().map(part)));
     }
     "Handle" => Cell::text(product.slug.as_str()),
     "Title" => first(&|| Cell::text(&product.title)),
@@ -113,6 +128,18 @@ columns! {
     "Shopnode Translations" => first(&|| json(&product.details.translations)),
     "Shopnode Metadata" => first(&|| json(&product.details.metadata)),
     "Shopnode Exported Qty" [StockRead] => plain(shown.stock.as_ref().map(|stock| stock.levels.on_hand)),
+    "Variant Image" => text(shown.variant_images.first()),
+    "Shopnode More Variant Images" => json(&shown.variant_images.get(1..)),
+    "Unit Price Total Measure" => plain(content.map(|content| content.quantity)),
+    "Unit Price Total Measure Unit" => plain(content.map(|content| content.unit.as_str())),
+    "Shopnode Swatches" => first(&|| json(&product.details.swatches)),
+    "Shopnode Manufacturer" => company(&safety.manufacturer, |company| &company.name),
+    "Shopnode Manufacturer Address" => company(&safety.manufacturer, |company| &company.address),
+    "Shopnode Manufacturer Contact" => company(&safety.manufacturer, |company| &company.contact),
+    "Shopnode Responsible Person" => company(&safety.responsible_person, |company| &company.name),
+    "Shopnode Responsible Person Address" => company(&safety.responsible_person, |company| &company.address),
+    "Shopnode Responsible Person Contact" => company(&safety.responsible_person, |company| &company.contact),
+    "Shopnode Warnings" => first(&|| text(safety.warnings.as_ref())),
 }
 
 /// In Shopify's format, the option `Title` with the value `Default Title` stands for no options.

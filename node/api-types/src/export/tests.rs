@@ -98,7 +98,7 @@ fn edit(file: &str, row: usize, column: &str, text: &str) -> String {
 
 fn empty_shop() -> Harness {
     let mut shop = Harness::new();
-    shop.active_version = shop::extended::EXTENDED_SINCE;
+    shop.active_version = shop::storefront::STOREFRONT_SINCE;
     for name in ["Main", "007"] {
         shop.ok(CreateLocation { name: name.into() });
     }
@@ -140,6 +140,13 @@ fn full_shop() -> Harness {
             "details": {
                 "categories": ["sale"], "seo_title": "@tea", "seo_description": "Buy tea",
                 "image_texts": {"https://x.example/3.jpg": "A pot"}, "metadata": {"erp": 7, "organic": true, "code": "07"},
+                "image_variants": {"https://x.example/1.jpg": ["007"], "https://x.example/2.jpg": ["007", "1E+5"]},
+                "swatches": {"S": "#7b8b6f"},
+                "safety": {
+                    "manufacturer": {"name": "=Cha", "address": "1 Uji, Kyoto", "contact": "https://cha.example"},
+                    "responsible_person": {"name": "Tee GmbH", "address": "Weg 1, Berlin", "contact": "eu@cha.example"},
+                    "warnings": "- Hot\n- Caffeine",
+                },
                 "translations": {"de": {"title": "Tee", "description": "<b>Frisch</b>\n", "texts": {"a": "Größe"}}},
             },
             "variants": [
@@ -147,6 +154,7 @@ fn full_shop() -> Harness {
                  "details": {
                     "weight_grams": 100, "barcode": "0401234567890", "cost": money(450, "EUR"), "tax_category": "reduced",
                     "compare_at": [money(1_299, "EUR"), money(1_500, "JPY")], "origin": "JP", "hs_code": "0902.10",
+                    "net_content": {"quantity": 1_000, "unit": "g"},
                     "price_rules": [{"price": money(899, "EUR"), "list": "trade", "group": "trade", "from": "2020-01-01T00:00:00.123Z"}],
                  }},
                 {"sku": "1E+5", "options": options("M"), "prices": [money(5, "USD")],
@@ -215,13 +223,14 @@ fn exports_restore_an_empty_shop() {
     let files = [export_products(&shop), export_stock(&shop)];
     assert_eq!([import(&mut copy, &files[0]), import(&mut copy, &files[1])], [[], []]);
     assert_eq!(products(&copy).1, products(&shop).1);
+    assert_eq!(Survey::of(Cursor::new(&files[0]), Hints::default()).unwrap().unused(), [""; 0]);
     assert_eq!([export_products(&copy), export_stock(&copy)], files);
 }
 
 #[test]
 fn an_edit_of_one_cell_changes_just_that() {
     type Change = fn(&mut Content);
-    let edits: [(usize, &str, &str, Change); 10] = [
+    let edits: [(usize, &str, &str, Change); 13] = [
         (1, "Variant Price", "8,50", |tea| tea.variants[0].prices[0].amount = 850),
         (1, "Variant Barcode", "", |tea| tea.variants[0].details.barcode = None),
         (1, "Cost per item", "", |tea| tea.variants[0].details.cost = None),
@@ -229,6 +238,9 @@ fn an_edit_of_one_cell_changes_just_that() {
             tea.variants[0].prices.retain(|price| price.amount != 1_234)
         }),
         (1, "Shopnode Translations", "", |tea| tea.details.translations.clear()),
+        (1, "Shopnode Warnings", "", |tea| tea.details.safety.warnings = None),
+        (1, "Unit Price Total Measure", "", |tea| tea.variants[0].details.net_content = None),
+        (1, "Variant Image", "", |tea| drop(tea.details.image_variants.remove("https://x.example/1.jpg"))),
         (1, "Status", "draft", |tea| tea.status = catalog::Status::Draft),
         (2, "Variant Taxable", "TRUE", |tea| tea.variants[1].details.tax_category = None),
         (2, "Variant Inventory Tracker", "shopify", |tea| tea.variants[1].details.tracks_stock = true),
@@ -243,12 +255,43 @@ fn an_edit_of_one_cell_changes_just_that() {
         assert_eq!(products(&shop).1, expected, "{column}");
     }
     let mut shop = full_shop();
-    for (column, text) in
-        [("Shopnode Metadata", "{"), ("Variant Barcode", "4.01E+11"), ("Shopnode Origin", "Atlantis")]
-    {
+    for (column, text) in [
+        ("Shopnode Metadata", "{"),
+        ("Variant Barcode", "4.01E+11"),
+        ("Shopnode Origin", "Atlantis"),
+        ("Shopnode Manufacturer Contact", ""),
+        ("Unit Price Total Measure Unit", "oz"),
+    ] {
         let (file, before) = (edit(&export_products(&shop), 1, column, text), products(&shop));
         assert_eq!(import(&mut shop, &file), [(2, column.to_owned())]);
         assert_eq!(products(&shop), before, "{column}");
+    }
+}
+
+#[test]
+fn shopify_columns_for_the_storefront_are_read_and_empty_cells_keep_them() {
+    let header = "Handle,Title,Option1 Name,Option1 Value,SKU,Image Src,Image Alt Text,Variant image URL,SEO Title,Collection\n";
+    let rows = "oil,Oil,Size,S,S,https://x.example/1.jpg,A bottle,https://x.example/2.jpg,Buy oil,Gifts & More\n\
+                oil,,,L,L,,,https://x.example/1.jpg,,Sale\n";
+    let mut shop = empty_shop();
+    assert_eq!(import(&mut shop, &format!("{header}{rows}")), []);
+    let before = products(&shop);
+    let (oil, details) = (&before.1[0], json!(before.1[0].details));
+    assert_eq!(oil.images, ["https://x.example/1.jpg", "https://x.example/2.jpg"]);
+    assert_eq!(
+        details["image_variants"],
+        json!({"https://x.example/1.jpg": ["L"], "https://x.example/2.jpg": ["S"]})
+    );
+    assert_eq!(details["image_texts"], json!({"https://x.example/1.jpg": "A bottle"}));
+    assert_eq!(
+        (&details["seo_title"], &details["categories"]),
+        (&json!("Buy oil"), &json!(["gifts-more", "sale"]))
+    );
+    let emptied = "oil,Oil,Size,S,S,https://x.example/1.jpg,,,,\noil,,,L,L,https://x.example/2.jpg,,,,\n";
+    for file in
+        [format!("{header}{rows}"), format!("{header}{emptied}"), "Handle,Title,SKU\noil,Oil,L\n".to_owned()]
+    {
+        assert_eq!((import(&mut shop, &file), products(&shop)), (vec![], before.clone()), "{file}");
     }
 }
 

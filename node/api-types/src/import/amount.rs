@@ -84,7 +84,7 @@ pub(super) const ROUNDED: &str =
     "a spreadsheet has rounded this number: format the column as Text, and export again";
 
 /// Returns whole units and decimals of a number that has up to `decimals` of them.
-fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, String), String> {
+pub(super) fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, String), String> {
     if is_rounded(text) {
         return Err(ROUNDED.to_owned());
     }

@@ -62,6 +62,20 @@ columns! {
     ImageAltText: "Image Alt Text";
     SeoTitle: "SEO Title";
     SeoDescription: "SEO Description";
+    VariantImage: "Variant Image", "Variant image URL";
+    Measure: "Unit Price Total Measure";
+    MeasureUnit: "Unit Price Total Measure Unit";
+    Collection: "Collection";
+    Fulfillment: "Variant Fulfillment Service";
+    MoreVariantImages: "Shopnode More Variant Images";
+    Swatches: "Shopnode Swatches";
+    Manufacturer: "Shopnode Manufacturer";
+    ManufacturerAddress: "Shopnode Manufacturer Address";
+    ManufacturerContact: "Shopnode Manufacturer Contact";
+    Responsible: "Shopnode Responsible Person";
+    ResponsibleAddress: "Shopnode Responsible Person Address";
+    ResponsibleContact: "Shopnode Responsible Person Contact";
+    Warnings: "Shopnode Warnings";
     OwnCurrency: "Shopnode Currency";
     OtherPrices: "Shopnode Other Prices";
     OtherCompareAt: "Shopnode Other Compare At Prices";
@@ -80,8 +94,17 @@ columns! {
     ListUnits: "Stock", "Quantity", "Qty", "On_hand";
 }
 
-/// Shopify's columns that are read only from this shop's exports.
-const OWN_ONLY: [Column; 3] = [Column::ImageAltText, Column::SeoTitle, Column::SeoDescription];
+/// The column that this shop's exports have only because Shopify requires it.
+const OWN_ONLY: [Column; 1] = [Column::Fulfillment];
+
+/// The columns with the name, the address and the contact of a company.
+pub(super) const MANUFACTURER: [Column; 3] =
+    [Column::Manufacturer, Column::ManufacturerAddress, Column::ManufacturerContact];
+pub(super) const RESPONSIBLE: [Column; 3] =
+    [Column::Responsible, Column::ResponsibleAddress, Column::ResponsibleContact];
+
+/// Columns that make up one value. They are read only if the file has all of them.
+const TOGETHER: [&[Column]; 3] = [&MANUFACTURER, &RESPONSIBLE, &[Column::Measure, Column::MeasureUnit]];
 
 /// The columns that are read only from lists of SKUs.
 const LIST_ONLY: [Column; 4] = [Column::Currency, Column::ListCompareAt, Column::ListCost, Column::ListUnits];
@@ -159,6 +182,11 @@ impl Columns {
                 false => !LIST_ONLY.contains(column) && (columns.is_own || !OWN_ONLY.contains(column)),
             };
             columns.places[*column as usize].take_if(|_| !is_read);
+        }
+        for together in TOGETHER {
+            if !together.iter().all(|column| columns.has(*column)) {
+                together.iter().for_each(|column| columns.places[*column as usize] = None);
+            }
         }
 
         let is_option = |column: &Column| OPTIONS.iter().any(|(name, value)| [name, value].contains(&column));

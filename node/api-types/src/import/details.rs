@@ -1,7 +1,7 @@
-//! The columns with details of a variant. An unreadable cell causes a warning, and the product is still
+//! Shopify's columns with details. An unreadable cell causes a warning, and the product is still
 //! imported.
 
-use shop::catalog::VariantDetails;
+use shop::catalog::{ProductDetails, Slug, VariantDetails};
 use shop::money::{Currency, Money};
 
 use super::amount::{ROUNDED, is_rounded, minor_units, whole_part};
@@ -69,8 +69,8 @@ pub(super) fn merge_amounts(
     amounts
 }
 
-/// Returns the shop's details with what the file says. An empty cell ends a compare-at price, and keeps weight, barcode
-/// and cost.
+/// Returns the shop's details with what the file says. An empty cell ends a compare-at price, and keeps weight, barcode,
+/// cost and net content.
 pub(super) fn merge(
     columns: &Columns,
     known: &VariantDetails,
@@ -80,6 +80,7 @@ pub(super) fn merge(
     let mut merged = known.clone();
     merged.weight_grams = said.weight_grams.or(known.weight_grams);
     merged.barcode = said.barcode.clone().or(merged.barcode);
+    merged.net_content = said.net_content.or(known.net_content);
     merged.cost = said.cost.or(known.cost);
     if columns.has(Column::CompareAt) && said.compare_at_in(currency) != known.compare_at_in(currency) {
         merged.compare_at.retain(|price| price.currency != currency);
@@ -96,4 +97,18 @@ pub(super) fn merge(
             said.tax_category.clone().or(merged.tax_category.filter(|category| category.as_str() != EXEMPT));
     }
     merged
+}
+
+/// Replaces the file's details by the shop's with what the file says. An empty cell keeps its value.
+pub(super) fn merge_product(details: &mut ProductDetails, known: &ProductDetails) {
+    let said = std::mem::replace(details, known.clone());
+    details.seo_title = said.seo_title.or(details.seo_title.take());
+    details.seo_description = said.seo_description.or(details.seo_description.take());
+    details.image_texts.extend(said.image_texts);
+    details.categories = joined(&known.categories, said.categories);
+}
+
+/// Returns the shop's categories, then the file's new ones.
+pub(super) fn joined(known: &[Slug], said: Vec<Slug>) -> Vec<Slug> {
+    known.iter().cloned().chain(said.into_iter().filter(|slug| !known.contains(slug))).collect()
 }

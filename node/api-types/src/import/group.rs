@@ -2,8 +2,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use shop::catalog::{
-    Backorder, Content, MAX_IMAGES, MAX_SKU_LEN, MAX_VARIANTS, Sku, Slug, Status, VariantContent,
-    VariantDetails,
+    Backorder, Content, MAX_IMAGES, MAX_SKU_LEN, MAX_VARIANTS, NetContent, Sku, Slug, Status, VariantContent,
+    VariantDetails, image_in,
 };
 use shop::input::code;
 use shop::money::{Currency, Money};
@@ -20,7 +20,7 @@ use super::places::Places;
 use super::rows::hashed;
 use super::sku::{derive_sku, read_sku, unique_sku};
 use super::stock::count;
-use super::{Counted, Found, Inventory, Origin, Part, details, truth};
+use super::{Counted, Found, Inventory, Origin, Part, details, net_content, truth};
 use crate::Checks;
 use crate::catalog::check_content;
 
@@ -66,6 +66,8 @@ struct VariantRow {
     policy: String,
     is_tracked: bool,
     details: Vec<(Column, String)>,
+    image: Option<String>,
+    net_content: Option<NetContent>,
     /// The quantity at the time of the export.
     exported: Option<i64>,
     /// In place of `details`, if the file is an export of this shop.
@@ -138,14 +140,19 @@ impl Group {
             self.images.push(image.to_owned());
             self.own.add_image_text(row, &mut self.notes);
         }
+        self.own.add_collection(row, &mut self.notes);
         let speaks = [Column::Option1Value, Column::VariantSku, Column::VariantPrice];
         let has_variant = row.line == self.line || speaks.iter().any(|column| !row.text(*column).is_empty());
         if has_variant && self.variants.len() <= MAX_VARIANTS {
             let value = |(_, value): &(Column, Column)| row.text(*value).to_owned();
             let tracker = Column::VariantInventoryTracker;
             let (numbers, is_own) = (self.numbers, self.columns.is_own);
+            let image = self.lenient(row, variant_image(row));
+            let net_content = self.lenient(row, net_content::read(row, numbers.decimal));
             self.variants.push(VariantRow {
                 line: row.line,
+                image,
+                net_content,
                 sku: row.sku().to_owned(),
                 is_sku_rounded: row.is_rounded(Column::VariantSku),
                 exported: row.read(Column::ExportedQty, &mut self.notes, |text| count(text, numbers.decimal)),
@@ -162,6 +169,19 @@ impl Group {
                 is_tracked: !self.columns.has(tracker) || !row.text(tracker).is_empty(),
             });
         }
+    }
+
+    /// Returns the value of a cell. An unreadable one is an error in this shop's exports, and a warning in other files.
+    fn lenient<T>(&mut self, row: &Row<'_>, read: Result<Option<T>, (Column, String)>) -> Option<T> {
+        read.unwrap_or_else(|(column, reason)| {
+            let column = self.columns.name(column);
+            if self.columns.is_own {
+                self.notes.fail(row.line, column, reason);
+            } else {
+                self.notes.warn(row.line, column, format!("this cell is treated as empty: {reason}"));
+            }
+            None
+        })
     }
 
     /// Leaves the product out, because its rows are too far apart to be kept in memory.
@@ -223,6 +243,8 @@ impl Group {
                 is_given: !row.sku.is_empty(),
                 is_shared,
                 currency: row.own.as_ref().map(|own| own.currency),
+                image: row.image.clone(),
+                more_images: row.own.as_ref().map(|own| own.more_images.clone()).unwrap_or_default(),
             });
             if is_taken {
                 variant.sku = unique_sku(&variant.sku, &self.handle, &variant.options);
@@ -237,6 +259,12 @@ impl Group {
                 });
             }
             variants.push(variant);
+        }
+        // As in Shopify, the image of a variant need not be listed in `Image Src`.
+        for url in skus.iter().flat_map(|row| row.image.iter().chain(&row.more_images)) {
+            if self.images.len() <= MAX_IMAGES && !self.images.contains(url) {
+                self.images.push(url.clone());
+            }
         }
         let is_gift_card = self.is_gift_card();
         let status = match self.status() {
@@ -322,7 +350,8 @@ impl Group {
         };
         let sku = sku.filter(|_| self.notes.error_count == before)?;
         let own = row.own.as_ref().map(|own| own.details.clone()).unwrap_or_default();
-        let mut details = VariantDetails { tracks_stock: row.is_tracked, ..own };
+        let mut details =
+            VariantDetails { tracks_stock: row.is_tracked, net_content: row.net_content, ..own };
         for (column, text) in &row.details {
             if let Err(reason) = details::read(&mut details, *column, text, numbers) {
                 self.notes.warn(
@@ -436,5 +465,18 @@ impl Group {
             let (line, column) = places.at(&at.pointer);
             self.notes.fail(line, column, at.detail);
         }
+    }
+}
+
+fn variant_image(row: &Row<'_>) -> Result<Option<String>, (Column, String)> {
+    let url = row.text(Column::VariantImage);
+    let is_url = ["https://", "http://"].iter().any(|scheme| url.starts_with(scheme))
+        || matches!(image_in(url), Some(Ok(_)));
+    match url {
+        "" => Ok(None),
+        _ if is_url && url.chars().count() <= 2_048 && !url.contains(char::is_control) => {
+            Ok(Some(url.to_owned()))
+        }
+        _ => Err((Column::VariantImage, "expected the URL of an image".to_owned())),
     }
 }

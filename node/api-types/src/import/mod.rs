@@ -20,6 +20,7 @@ mod group;
 mod handle;
 mod inventory;
 mod list;
+mod net_content;
 mod notes;
 mod origin;
 mod own;
@@ -32,6 +33,7 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod unsaid;
+mod variant_images;
 
 pub use amount::Decimal;
 pub(crate) use details::EXEMPT;
@@ -45,6 +47,7 @@ pub use products::{Part, Products};
 use shop::catalog::Content;
 pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
+pub(crate) use variant_images::images_by_sku;
 
 /// The largest file: 256 MiB.
 pub const MAX_FILE_BYTES: u64 = 256 * 1024 * 1024;

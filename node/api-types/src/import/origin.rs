@@ -31,6 +31,9 @@ pub(super) struct RowSku {
     pub is_shared: bool,
     /// The currency of the row's amounts, if the file can name one.
     pub currency: Option<Currency>,
+    /// The first image that shows the variant, and the others.
+    pub image: Option<String>,
+    pub more_images: Vec<String>,
 }
 
 impl Found {
@@ -70,6 +73,9 @@ impl Found {
             None => {}
         }
         self.settle_skus(read, known.as_ref(), notes)?;
+        if known.is_none() {
+            self.assign_images(None);
+        }
         Ok(known)
     }
 

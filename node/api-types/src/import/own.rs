@@ -1,21 +1,25 @@
 //! Reads what this shop's product export has beyond Shopify's format. Such a file says everything about a product, so an
-//! empty cell removes a value and an unreadable one is an error.
+//! empty cell removes a value and an unreadable one is an error. The SEO texts, alt texts and collections of Shopify's
+//! files are read here too, but they only cause warnings.
 
 use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
-use shop::catalog::{Content, ProductDetails, Slug, VariantContent, VariantDetails};
+use shop::catalog::{Company, Content, ProductDetails, Safety, Slug, VariantContent, VariantDetails};
 use shop::input::{self, code};
 use shop::money::{Currency, Money};
 
 use super::amount::{ROUNDED, minor_units};
-use super::columns::{Column, Columns, Row};
+use super::columns::{Column, Columns, MANUFACTURER, RESPONSIBLE, Row};
 use super::details::{self, EXEMPT};
 use super::fit::Cell;
 use super::group::Numbers;
 use super::notes::Notes;
 use crate::Checks;
 use crate::catalog::{clean_description, read_product_details, read_variant_details};
+
+/// The most further categories of a product.
+const MAX_CATEGORIES: usize = 50;
 
 /// The further data of a product.
 #[derive(Debug, Default)]
@@ -31,6 +35,7 @@ pub(super) struct OwnVariant {
     /// The currency of the amounts in Shopify's columns.
     pub currency: Currency,
     pub other_prices: Vec<Money>,
+    pub more_images: Vec<String>,
     pub details: VariantDetails,
 }
 
@@ -40,12 +45,18 @@ impl OwnProduct {
             |text: &str| text.split(',').map(str::trim).filter(|slug| !slug.is_empty()).map(parse).collect();
         let details = ProductDetails {
             categories: row.read(Column::Categories, notes, slugs).unwrap_or_default(),
-            seo_title: row.read(Column::SeoTitle, notes, parse),
-            seo_description: row.read(Column::SeoDescription, notes, parse),
+            seo_title: line(row, Column::SeoTitle, 255, notes),
+            seo_description: line(row, Column::SeoDescription, 1_000, notes),
             image_texts: BTreeMap::new(),
             translations: row.read(Column::Translations, notes, json).unwrap_or_default(),
             metadata: row.read(Column::Metadata, notes, json).unwrap_or_default(),
-            ..ProductDetails::default()
+            image_variants: BTreeMap::new(),
+            swatches: row.read(Column::Swatches, notes, json).unwrap_or_default(),
+            safety: Safety {
+                manufacturer: company(row, MANUFACTURER, notes),
+                responsible_person: company(row, RESPONSIBLE, notes),
+                warnings: row.read(Column::Warnings, notes, parse),
+            },
         };
         let category_titles: BTreeMap<Slug, String> =
             row.read(Column::CategoryTitles, notes, json).unwrap_or_default();
@@ -58,14 +69,57 @@ impl OwnProduct {
 
     /// Adds the alt text of a row's image.
     pub(super) fn add_image_text(&mut self, row: &Row<'_>, notes: &mut Notes) {
-        let (url, text) = (row.text(Column::ImageSrc), row.text(Column::ImageAltText));
-        if !url.is_empty() && !text.is_empty() {
+        if let Some(text) = line(row, Column::ImageAltText, 512, notes) {
             let mut checks = Checks::new();
-            checks.line("/image_texts", text, 0..=512);
+            checks.line("/image_texts", &text, 0..=512);
             report(checks, row, notes);
-            self.details.image_texts.insert(url.to_owned(), text.to_owned());
+            self.details.image_texts.insert(row.text(Column::ImageSrc).to_owned(), text);
         }
     }
+
+    /// Adds the collection that a row names by its title.
+    pub(super) fn add_collection(&mut self, row: &Row<'_>, notes: &mut Notes) {
+        let title = Cell::at(notes, row.columns, row.line, Column::Collection)
+            .line(row.text(Column::Collection), 100);
+        let mut skip = |why| {
+            notes.warn(
+                row.line,
+                row.columns.name(Column::Collection),
+                format!("this cell is treated as empty: {why}"),
+            )
+        };
+        match Slug::derive(&title) {
+            None if title.is_empty() => {}
+            None => skip("the title of a collection needs a letter or a digit".to_owned()),
+            Some(slug) if self.details.categories.contains(&slug) => {}
+            Some(_) if self.details.categories.len() >= MAX_CATEGORIES => {
+                skip(format!("a product can be in at most {MAX_CATEGORIES} further categories"));
+            }
+            Some(slug) => {
+                self.category_titles.entry(slug.clone()).or_insert(title);
+                self.details.categories.push(slug);
+            }
+        }
+    }
+}
+
+/// Reads a line of text. In Shopify's files it is adjusted to the shop's limits.
+fn line(row: &Row<'_>, column: Column, max_chars: usize, notes: &mut Notes) -> Option<String> {
+    let text = match row.columns.is_own {
+        true => row.text(column).to_owned(),
+        false => Cell::at(notes, row.columns, row.line, column).line(row.text(column), max_chars),
+    };
+    Some(text).filter(|text| !text.is_empty())
+}
+
+fn company(row: &Row<'_>, columns: [Column; 3], notes: &mut Notes) -> Option<Company> {
+    let [name, address, contact] = columns.map(|column| row.text(column).to_owned());
+    let empty: Vec<Column> = columns.into_iter().filter(|column| row.text(*column).is_empty()).collect();
+    if let Some(column) = empty.first().filter(|_| empty.len() < columns.len()) {
+        let detail = "a company needs a name, an address and a contact: fill in all three cells, or none";
+        notes.fail(row.line, row.columns.name(*column), detail);
+    }
+    empty.is_empty().then_some(Company { name, address, contact })
 }
 
 impl OwnVariant {
@@ -94,6 +148,7 @@ impl OwnVariant {
         Self {
             currency,
             other_prices: row.read(Column::OtherPrices, notes, amounts).unwrap_or_default(),
+            more_images: row.read(Column::MoreVariantImages, notes, json).unwrap_or_default(),
             details,
         }
     }
@@ -130,7 +185,21 @@ pub(super) fn cost(text: &str, numbers: Numbers) -> Result<Money, String> {
 /// Notes each error at the column of its field.
 fn report(checks: Checks, row: &Row<'_>, notes: &mut Notes) {
     for at in checks.finish().err().into_iter().flat_map(|rejection| rejection.errors) {
-        let column = match at.pointer.trim_start_matches("/details").split('/').nth(1) {
+        let mut path = at.pointer.trim_start_matches("/details").split('/').skip(1);
+        let column = match path.next() {
+            Some("swatches") => Column::Swatches,
+            Some("safety") => {
+                let company = path.next();
+                let part = ["name", "address", "contact"]
+                    .map(Some)
+                    .into_iter()
+                    .position(|part| path.clone().next() == part);
+                match company {
+                    Some("manufacturer") => MANUFACTURER[part.unwrap_or(0)],
+                    Some("responsible_person") => RESPONSIBLE[part.unwrap_or(0)],
+                    _ => Column::Warnings,
+                }
+            }
             Some("categories") => Column::Categories,
             Some("category_titles") => Column::CategoryTitles,
             Some("seo_title") => Column::SeoTitle,
@@ -162,6 +231,13 @@ fn is_same(said: &Option<String>, known: &Option<String>) -> bool {
     said.as_deref().unwrap_or_default().trim() == known.as_deref().unwrap_or_default().trim()
 }
 
+fn is_same_company(said: &Option<Company>, known: &Option<Company>) -> bool {
+    let cells = |company: &Company| {
+        [&company.name, &company.address, &company.contact].map(|text| text.trim().to_owned())
+    };
+    said.as_ref().map(cells) == known.as_ref().map(cells)
+}
+
 fn are_same(said: &[String], known: &[String]) -> bool {
     said.iter().map(|text| text.trim()).eq(known.iter().map(|text| text.trim()))
 }
@@ -190,7 +266,20 @@ pub(super) fn merge_product(columns: &Columns, said: &mut Content, known: &Conte
     });
 
     let (images, said, known) = (&said.images, &mut said.details, &known.details);
-    keep(&mut said.categories, &known.categories, |_, _| lacks(Column::Categories));
+    if lacks(Column::Categories) {
+        said.categories = details::joined(&known.categories, std::mem::take(&mut said.categories));
+    }
+    keep(&mut said.swatches, &known.swatches, |_, _| lacks(Column::Swatches));
+    keep(&mut said.safety.manufacturer, &known.safety.manufacturer, |said, known| {
+        lacks(Column::Manufacturer) || is_same_company(said, known)
+    });
+    keep(&mut said.safety.responsible_person, &known.safety.responsible_person, |said, known| {
+        lacks(Column::Responsible) || is_same_company(said, known)
+    });
+    keep(&mut said.safety.warnings, &known.safety.warnings, |said, known| {
+        let plain = |text: &Option<String>| text.as_ref().map(|text| text.replace('\r', ""));
+        lacks(Column::Warnings) || is_same(&plain(said), &plain(known))
+    });
     keep(&mut said.metadata, &known.metadata, |_, _| lacks(Column::Metadata));
     keep(&mut said.seo_title, &known.seo_title, |said, known| {
         lacks(Column::SeoTitle) || is_same(said, known)
@@ -228,6 +317,7 @@ pub(super) fn merge_variant(
     let said = &mut variant.details;
     keep(&mut said.weight_grams, &stored.weight_grams, |_, _| lacks(Column::Grams));
     keep(&mut said.barcode, &stored.barcode, |said, known| lacks(Column::Barcode) || is_same(said, known));
+    keep(&mut said.net_content, &stored.net_content, |_, _| lacks(Column::Measure));
     keep(&mut said.cost, &stored.cost, |_, _| lacks(Column::Cost));
     keep(&mut said.origin, &stored.origin, |_, _| lacks(Column::Origin));
     keep(&mut said.hs_code, &stored.hs_code, |said, known| lacks(Column::HsCode) || is_same(said, known));

@@ -416,3 +416,29 @@ fn a_weight_keeps_its_thousands() {
         );
     }
 }
+
+#[test]
+fn a_net_content_is_converted_exactly_or_refused() {
+    for (cells, expected) in [
+        ("0.75,l", Ok("750 ml")),
+        ("75,CL", Ok("750 ml")),
+        ("2.0,kg", Ok("2 kg")),
+        ("1.5,m²", Ok("15000 cm2")),
+        ("0.0,", Ok("")),
+        ("12,oz", Err("Unit Price Total Measure Unit")),
+        ("12,", Err("Unit Price Total Measure Unit")),
+        ("2.5,ml", Err("Unit Price Total Measure")),
+        ("1.500,l", Err("Unit Price Total Measure")),
+    ] {
+        let file =
+            format!("Handle,Title,Unit Price Total Measure,Unit Price Total Measure Unit\noil,Oil,{cells}\n");
+        let import = parse(file.as_bytes(), Currency::EUR);
+        let content = import.products[0].variants[0].details.net_content;
+        let content = content
+            .map(|content| format!("{} {}", content.quantity, content.unit.as_str()))
+            .unwrap_or_default();
+        let found =
+            import.warnings.first().map_or(Ok(content.as_str()), |warning| Err(warning.column.as_str()));
+        assert_eq!(found, expected, "{cells}");
+    }
+}

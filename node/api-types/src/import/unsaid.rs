@@ -18,7 +18,7 @@ impl Survey {
         if columns.is_own {
             own::merge_product(columns, content, product);
         } else {
-            content.details.clone_from(&product.details);
+            super::details::merge_product(&mut content.details, &product.details);
         }
         if lacks(Column::Body) {
             content.description.clone_from(&product.description);
@@ -71,6 +71,7 @@ impl Survey {
                 counted.sku = variant.sku.clone();
             }
         }
+        found.assign_images(Some(product));
         if lacks_options {
             keep_variants(found, product);
         }

@@ -12,6 +12,7 @@ use shop::ids::ProductId;
 use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
+use shop::storefront::STOREFRONT_SINCE;
 use shop::{Code, Rejection};
 use shopnode_api_types::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
 use shopnode_base::terms::Consistency;
@@ -252,8 +253,8 @@ impl Run {
         about: &About,
     ) -> Result<Vec<Found>, Problem> {
         let (survey, currency) = (Arc::clone(survey), about.currency);
-        let mut products = products;
-        if self.job.app.health.active_version() < shop::extended::EXTENDED_SINCE {
+        let (mut products, version) = (products, self.job.app.health.active_version());
+        if version < shop::extended::EXTENDED_SINCE {
             // Until the upgrade is finalized, a file is imported as the previous release imported it.
             for found in &mut products {
                 found.content.details = Default::default();
@@ -265,7 +266,10 @@ impl Run {
             Ok((merge::products(view, &survey, currency, products, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
-        let Merged { products, refused, mut notes, uncounted, gone, categories } = merged;
+        let Merged { mut products, refused, mut notes, uncounted, gone, categories } = merged;
+        for found in products.iter_mut().filter(|_| version < STOREFRONT_SINCE) {
+            self.summary.needs_upgrade |= merge::drop_storefront_data(&mut found.content);
+        }
         self.claimed = claimed;
         self.summary.gone += gone;
         if !self.dry_run {

@@ -22,6 +22,8 @@ pub struct Summary {
     pub uncounted: usize,
     /// Counts that are older than the shop's, and that nobody has edited.
     pub outdated: u32,
+    /// Whether the file has data that the active version cannot store.
+    pub needs_upgrade: bool,
     /// The file's locations that the shop lacks.
     unknown_locations: BTreeSet<String>,
     /// Variants whose stock differs from the file, and their units in all.
@@ -87,6 +89,9 @@ impl Summary {
         if !self.unknown_locations.is_empty() {
             let names = list(self.unknown_locations.iter());
             words.push(format!("unknown locations count towards the default location: {names}"));
+        }
+        if self.needs_upgrade {
+            words.push("variant images, unit prices, swatches and safety data are skipped until the upgrade is finished".to_owned());
         }
         if self.warnings > 0 {
             words.push(some(self.warnings.into(), "warning", "warnings"));
