@@ -34,6 +34,7 @@ use shopnode_cluster::replica::images::Image;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
 use shopnode_cluster::view::{ClocksView, ClusterView};
 use shopnode_images::ScaledImages;
+use shopnode_integrations::guarded::GuardedClient;
 use shopnode_integrations::stripe::webhook::{SigningSecrets, WebhookSecrets};
 use shopnode_telemetry::Metrics;
 use shopnode_telemetry::store::Query;
@@ -403,6 +404,7 @@ impl<S: Site> Harness<S> {
             staff_provider,
             staff_passwords: !config.staff_sign_in.only,
             webhooks: WebhookSecrets { stripe: Some(signing()), sandbox: None },
+            outbound: GuardedClient::with_hosts(config.outbound, BTreeMap::new()),
             spool: Spool::within(directory.path()),
             routes: S::routes,
             error_page: S::error_page,

@@ -10,6 +10,7 @@
 pub mod acme;
 pub mod configured;
 pub mod email;
+pub mod guarded;
 pub mod openid;
 pub mod payment;
 pub mod sms;

@@ -23,6 +23,7 @@ use shopnode_gateway::App;
 use shopnode_gateway::state::spool::Spool;
 use shopnode_images::ScaledImages;
 use shopnode_integrations::configured;
+use shopnode_integrations::guarded::GuardedClient;
 use shopnode_telemetry::store::Store;
 use shopnode_telemetry::{Metrics, OfNode};
 use shopnode_workers::Workers;
@@ -218,6 +219,7 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
         staff_provider: configured::staff_open_id(&node.config)?,
         staff_passwords: !node.config.staff_sign_in.only,
         webhooks: configured::webhooks(&node.config)?,
+        outbound: GuardedClient::new(node.config.outbound.clone()),
         spool: Spool::within(node.directory.root()),
         tax: configured::tax(&node.config)?,
         routes: crate::router,

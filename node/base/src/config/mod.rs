@@ -18,6 +18,7 @@ mod engine;
 mod environment;
 mod error;
 pub mod nearest;
+mod outbound;
 mod problems;
 mod rate_limit;
 mod secret_file;
@@ -46,6 +47,7 @@ pub use cidr::Cidr;
 pub use commerce::{Mail, MailOAuth, Payments, ProviderAccount, Sandbox, Sms, SmtpTls};
 pub use engine::{Raft, RaftProfile, Storage, Workers};
 pub use error::ConfigError;
+pub use outbound::Outbound;
 pub use rate_limit::{RateLimit, RateLimitClass};
 pub use secret_file::{SecretFile, SecretFileError};
 pub use server::{Cluster, Http, Node, is_loopback};
@@ -83,6 +85,7 @@ pub struct Config {
     pub telemetry: Telemetry,
     pub workers: Workers,
     pub cache: Cache,
+    pub outbound: Outbound,
     pub edge: Edge,
 }
 

@@ -19,6 +19,7 @@ use shopnode_base::terms::STORE;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
 use shopnode_images::ScaledImages;
+use shopnode_integrations::guarded::GuardedClient;
 use shopnode_integrations::openid::OpenId;
 use shopnode_integrations::stripe::webhook::WebhookSecrets;
 use shopnode_integrations::tax::TaxServices;
@@ -100,6 +101,8 @@ pub struct Resources {
     pub staff_passwords: bool,
     /// The secrets that webhooks are signed with.
     pub webhooks: WebhookSecrets,
+    /// The client for URLs that users supply.
+    pub outbound: GuardedClient,
     /// The files of running imports.
     pub spool: Spool,
     /// Makes all routes and their OpenAPI document.
