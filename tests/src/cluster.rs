@@ -281,6 +281,8 @@ impl Cluster {
         let log = OpenOptions::new().append(true).create(true).open(&member.log)?;
         let mut command = member.machine.command(member.program.binary()?);
         command.args(["run", "--data"]).arg(&member.data).args(arguments);
+        // The earlier program rejects a key that it does not know.
+        command.envs((member.program == Program::Current).then_some(crate::NO_OUTBOUND));
         let environment = self.environment.iter().chain(&member.environment);
         command.envs(environment.map(|(key, value)| (key, value)));
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);

@@ -31,3 +31,6 @@ pub use cluster::{Cluster, Program};
 pub use collector::Collector;
 pub use dev::Dev;
 pub use node::Node;
+
+/// Keeps a node from resolving or requesting the URLs of imported images.
+const NO_OUTBOUND: (&str, &str) = ("SHOPNODE_OUTBOUND__ENABLED", "false");

@@ -9,6 +9,7 @@ mod size;
 mod tests;
 mod uploaded;
 
+pub use scale::shrink;
 pub use scaled::{Rendition, ScaledImages};
 pub use size::displayed_size;
 pub use uploaded::accept;

@@ -31,6 +31,21 @@ pub enum Unscaled {
     Resize(#[from] fast_image_resize::ResizeError),
 }
 
+/// Returns a copy of the image that has at most `max_bytes`, in the largest of a few widths.
+///
+/// # Errors
+/// The reason why there is none.
+pub fn shrink(file: &[u8], max_bytes: usize) -> Result<Vec<u8>, String> {
+    for width in [2_560, 1_920, 1_280, 960] {
+        match scale(file, width) {
+            Ok(scaled) if scaled.len() <= max_bytes => return Ok(scaled),
+            Ok(_) | Err(Unscaled::Small) => {}
+            Err(why) => return Err(why.to_string()),
+        }
+    }
+    Err("scaling does not make it small enough".to_owned())
+}
+
 /// Returns the image in a width, in pixels.
 ///
 /// # Errors

@@ -265,6 +265,7 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         mail: external_services::mail(&node.config, &app.keys.guests)?,
         findings: finding_mails(&node.config, app.clone()),
         account_mails: app.keys.account_mails.clone(),
+        copy_images: shopnode_app::imports::image_copier(app.clone()),
         sms: configured::sms(&node.config.sms)?,
         certificate: external_services::certificate(&node.config.http, &node.seal)?,
     }))

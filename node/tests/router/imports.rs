@@ -122,6 +122,7 @@ fn keep(spool: &Spool, job: JobId) {
         currency: Currency::EUR,
         hints: Hints::default(),
         keep_stock: false,
+        copy_images: None,
     };
     spool.keep(&arriving, job, &about).unwrap();
 }

@@ -14,6 +14,7 @@ mod errors;
 mod exports;
 mod guard;
 mod idempotency;
+mod image_copies;
 mod images;
 mod import_files;
 mod imports;

@@ -15,6 +15,7 @@ mod context;
 pub mod email;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
+mod image_copies;
 mod outbox;
 pub mod payments;
 mod retention;
@@ -37,6 +38,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 pub use context::{WorkerContext, trace_of_order};
+pub use image_copies::CopyImages;
 
 /// Holds what the workers need.
 pub struct Resources {
@@ -56,6 +58,7 @@ pub struct Resources {
     pub account_mails: AccountMailKeys,
     /// `None`: the worker sends no text messages and queues none.
     pub sms: Option<Arc<Twilio>>,
+    pub copy_images: CopyImages,
     /// `None`: no tax is recorded at Stripe.
     pub tax: Option<Arc<Stripe>>,
     /// `None`: the certificate for clients comes from files, or there is none.
@@ -110,6 +113,7 @@ impl Workers {
             supervise(Box::new(notifications.with_findings(resources.findings)));
             supervise(Box::new(sms::Sms::new(resources.sms)));
             supervise(Box::<retention::Retention>::default());
+            supervise(Box::new(image_copies::ImageCopies::new(resources.copy_images)));
             if let Some(stripe) = resources.tax {
                 supervise(Box::new(tax::TaxTransactions::new(stripe)));
             }

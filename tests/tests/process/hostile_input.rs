@@ -724,6 +724,7 @@ const WANT_NONE: &[&str] = &[
     "commit_offsets",
     "compact_node",
     "confirm_clock",
+    "copy_images",
     "create_api_key",
     "create_backup",
     "create_cart",

@@ -1,7 +1,7 @@
 //! Jobs as tables.
 
-use shop::job::{JobError, JobKind, JobStatus};
-use shopnode_api_types::job::JobView;
+use shop::job::{JobError, JobStatus};
+use shopnode_api_types::job::{JobType, JobView};
 
 use crate::table::{Cell, Table, Tone, format_time};
 
@@ -29,7 +29,7 @@ pub fn one(job: &JobView) -> Vec<Table> {
     let mut lines =
         vec![("job", Cell::of(job.id)), ("kind", Cell::word(&job.kind)), ("status", Cell::word(&job.status))];
     match job.kind {
-        JobKind::ProductImport => lines.extend([
+        JobType::ProductImport => lines.extend([
             ("dry run", Cell::text(if job.dry_run { "yes: nothing was written" } else { "no" })),
             ("done", counted("products and rows of stock")),
             (if job.dry_run { "to create" } else { "created" }, Cell::number(progress.created)),
@@ -37,7 +37,12 @@ pub fn one(job: &JobView) -> Vec<Table> {
             ("unchanged", Cell::number(progress.unchanged)),
             ("errors", errors_told(progress.failed)),
         ]),
-        JobKind::Backup | JobKind::BackupVerification => lines.push(("done", counted("records"))),
+        JobType::ImageCopy => lines.extend([
+            ("done", counted("products, collections and pages")),
+            ("copied", Cell::number(progress.created)),
+            ("errors", errors_told(progress.failed)),
+        ]),
+        JobType::Backup | JobType::BackupVerification => lines.push(("done", counted("records"))),
     }
     let detail = if job.status == JobStatus::Completed { "result" } else { "why" };
     lines.extend([
@@ -46,7 +51,11 @@ pub fn one(job: &JobView) -> Vec<Table> {
         ("finished", Cell::maybe(job.finished_at.map(format_time))),
     ]);
     let details = Table::details(lines);
-    let told = [places("WHAT IS WRONG", &job.errors), places("WARNING", &job.warnings)];
+    let errors = match job.kind {
+        JobType::ImageCopy => not_copied(&job.errors),
+        _ => places("WHAT IS WRONG", &job.errors),
+    };
+    let told = [errors, places("WARNING", &job.warnings)];
     std::iter::once(details).chain(told.into_iter().filter(|table| !table.is_empty())).collect()
 }
 
@@ -57,6 +66,14 @@ fn places(what: &'static str, told: &[JobError]) -> Table {
         let row = if *row == 0 { Cell::text("-") } else { Cell::number(*row) };
         let column = if column.is_empty() { "(the whole row)" } else { column };
         table.row(vec![row, Cell::text(column), Cell::text(detail)]);
+    }
+    table
+}
+
+fn not_copied(errors: &[JobError]) -> Table {
+    let mut table = Table::new(&["NOT COPIED"]);
+    for error in errors {
+        table.row(vec![Cell::text(&error.detail)]);
     }
     table
 }

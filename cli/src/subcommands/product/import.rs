@@ -38,6 +38,10 @@ pub struct Import {
     #[arg(long)]
     keep_stock: bool,
 
+    /// Whether to copy images from other hosts into the shop afterwards (default: true, unless the storefront is off)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    copy_images: Option<bool>,
+
     /// File encoding, e.g. windows-1250 (default: detected)
     #[arg(long, value_name = "NAME")]
     encoding: Option<Encoding>,
@@ -60,6 +64,7 @@ struct ImportQuery {
     keep_stock: bool,
     encoding: Option<Encoding>,
     decimal: Option<Decimal>,
+    copy_images: Option<bool>,
 }
 
 impl Import {
@@ -70,6 +75,7 @@ impl Import {
             keep_stock: self.keep_stock,
             encoding: self.encoding,
             decimal: self.decimal,
+            copy_images: self.copy_images,
         };
         let answer = context.client.post(&["admin", "v1", "imports"], &query, payload).await?;
         let JobAccepted { id } = output::read(&answer.body)?;

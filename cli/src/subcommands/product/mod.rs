@@ -1,5 +1,6 @@
 //! `shopctl product`: imports, lists, shows and changes products.
 
+mod copy_images;
 mod filters;
 mod image;
 mod import;
@@ -22,6 +23,7 @@ pub enum Product {
     Import(import::Import),
     Image(image::Image),
     Set(Box<set::Set>),
+    CopyImages(copy_images::CopyImages),
     /// List, search or count products, newest first
     List {
         #[command(flatten)]
@@ -42,6 +44,7 @@ impl Product {
             Self::Import(verb) => verb.run(context).await,
             Self::Image(verb) => verb.run(context).await,
             Self::Set(verb) => verb.run(context).await,
+            Self::CopyImages(verb) => verb.run(context).await,
             Self::List { filters, counting } => {
                 let filters = filters.query();
                 let query = |limit, cursor, count| ProductsQuery { limit, cursor, count, ..filters.clone() };

@@ -15,7 +15,7 @@ use shop::user::{Scope, Scopes};
 
 use super::{Cell, Context, Csv, ORDER_LINES, ORDERS, PRODUCTS, STOCK, Sheet};
 use crate::catalog::ProductInput;
-use crate::import::{Hints, Notes, Products, StockChange, Survey};
+use crate::import::{Copies, HasImages, Hints, Notes, Products, StockChange, Survey};
 
 fn export<K>(shop: &Harness, sheet: &Sheet<K>, keys: &[K], scopes: Scopes) -> String {
     let context = Context { scopes, zone: jiff::tz::TimeZone::UTC, currency: Currency::EUR };
@@ -293,6 +293,36 @@ fn shopify_columns_for_the_storefront_are_read_and_empty_cells_keep_them() {
     {
         assert_eq!((import(&mut shop, &file), products(&shop)), (vec![], before.clone()), "{file}");
     }
+}
+
+#[test]
+fn copies_replace_every_url_and_survive_the_next_import() {
+    let file = "Handle,Title,Body (HTML),SKU,Image Src,Image Alt Text,Variant Image\n\
+        oil,Oil,\"<p><img alt='src' src='//x.example/3?a&b'> src=\"\"//x.example/4\"\"</p>\",S,https://x.example/1,Front,https://x.example/2\n\
+        oil,,,,https://x.example/same,,\n";
+    let mut shop = empty_shop();
+    assert_eq!(import(&mut shop, file), []);
+    let mut oil = products(&shop).1.remove(0);
+    let own = |byte| catalog::image_url(storage::BlobHash([byte; 32]));
+    let copies: Copies = oil.foreign_images().into_iter().zip([3, 1, 2, 1].map(own)).collect();
+    assert_eq!(
+        Vec::from_iter(copies.keys()),
+        ["//x.example/3?a&b", "https://x.example/1", "https://x.example/2", "https://x.example/same"]
+    );
+    oil.use_copies(&copies);
+    assert_eq!(oil.images, [own(1), own(2)]);
+    assert_eq!(
+        json!([oil.details.image_texts, oil.details.image_variants]),
+        json!([{own(1): "Front"}, {own(2): ["S"]}])
+    );
+    assert_eq!(oil.description, format!("<p><img alt=\"src\" src=\"{}\"> src=\"//x.example/4\"</p>", own(3)));
+    UpsertProducts::chunks(vec![oil.clone()]).into_iter().for_each(|chunk| drop(shop.ok(chunk)));
+
+    for file in [file.to_owned(), export_products(&shop)] {
+        assert_eq!((import(&mut shop, &file), products(&shop).1), (vec![], vec![oil.clone()]));
+    }
+    assert_eq!(import(&mut shop, &file.replace("example/2", "example/new")), []);
+    assert_eq!(products(&shop).1[0].images, [own(1), "https://x.example/new".to_owned()]);
 }
 
 #[test]

@@ -14,6 +14,7 @@
 
 pub(crate) mod amount;
 mod columns;
+mod copies;
 mod details;
 mod fit;
 mod group;
@@ -36,6 +37,7 @@ mod unsaid;
 mod variant_images;
 
 pub use amount::Decimal;
+pub use copies::{Copies, HasImages};
 pub(crate) use details::EXEMPT;
 pub(crate) use group::TITLE_OPTION;
 pub use inventory::Inventory;

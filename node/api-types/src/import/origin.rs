@@ -79,6 +79,22 @@ impl Found {
         Ok(known)
     }
 
+    /// Removes the swatches of option values that no variant has, because the API would reject the product with them.
+    pub fn drop_unused_swatches(&mut self, known: Option<&Content>, notes: &mut Notes) {
+        let Content { details, variants, .. } = &mut self.content;
+        details.swatches.retain(|value, _| {
+            let is_used = variants.iter().any(|variant| variant.options.contains(value));
+            if !is_used && known.is_none_or(|known| !known.details.swatches.contains_key(value)) {
+                let detail = shop::input::refused(
+                    value,
+                    "this swatch is skipped, because no variant has the option value",
+                );
+                notes.warn(self.places.line, self.places.columns.name(Column::Swatches), detail);
+            }
+            is_used
+        });
+    }
+
     /// A variant of the shop keeps its SKU, and so its stock, in whatever order the rows that share a SKU come.
     fn settle_skus(
         &mut self,

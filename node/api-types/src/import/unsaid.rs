@@ -13,6 +13,7 @@ impl Survey {
     /// Copies into the found product what the file does not say. Its prices are in `currency`, unless it names
     /// another one. Prices in the remaining currencies stay.
     pub fn keep_unsaid(&self, found: &mut Found, product: &Content, currency: Currency) {
+        found.keep_copies(product);
         let (columns, content) = (&*self.columns, &mut found.content);
         let lacks = |column| !columns.has(column);
         if columns.is_own {

@@ -43,6 +43,7 @@ pub fn products(
             let stays = |sku: &catalog::Sku| found.content.variants.iter().any(|variant| variant.sku == *sku);
             merged.gone += known.variants.iter().filter(|known| !stays(&known.sku)).count() as u32;
         }
+        found.drop_unused_swatches(known.as_ref(), &mut merged.notes);
         if survey.lacks_options() {
             let mut checks = Checks::new();
             check_content(&found.content, &mut checks);

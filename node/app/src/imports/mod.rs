@@ -4,6 +4,7 @@
 //! loses no finished batch. A client may upload the same file again: the products stay the same, and the stock is set
 //! to the file's quantities.
 
+mod images;
 mod merge;
 mod read;
 mod run;
@@ -28,6 +29,7 @@ use tokio::task::spawn_blocking;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::jobs::{RunningJob, StartedJob, start_job};
+pub use images::{image_copier, start_image_copy};
 use run::Work;
 
 /// The query of `POST /admin/v1/imports`.
@@ -46,6 +48,9 @@ pub struct ImportQuery {
     /// `1.234` is more than a thousand.
     #[param(inline)]
     pub decimal: Option<Decimal>,
+    /// Whether a job copies the shop's images from other hosts into the shop after the import. Default: true, unless the
+    /// storefront's `access` is `off`.
+    pub copy_images: Option<bool>,
 }
 
 impl ImportQuery {
@@ -67,6 +72,9 @@ fn charset(headers: &HeaderMap) -> Option<Encoding> {
 /// # Errors
 /// `not_ready` if this node cannot store the file, and as [`Call::execute`].
 pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Result<StartedJob, Problem> {
+    if query.copy_images == Some(true) {
+        images::check_possible(&call.app)?;
+    }
     let place = call.app.jobs.begin_import().await?;
     let (arriving, file) = call.app.spool.begin(call.request).map_err(store_failed)?;
     let mut file = tokio::fs::File::from_std(file);
@@ -77,6 +85,9 @@ pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Re
     if hints != Hints::default() {
         digest.update(format!("{hints:?}"));
     }
+    if let Some(copy_images) = query.copy_images {
+        digest.update([u8::from(copy_images)]);
+    }
     let mut file = file.into_std().await;
     let survey = spawn_blocking(move || {
         file.rewind()?;
@@ -85,7 +96,13 @@ pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Re
     let surveyed = survey.await.map_err(io::Error::other).and_then(|survey| survey);
     let survey = surveyed.map_err(store_failed)?;
     let currency = call.read(|view| Ok(settings(view)?.currency)).await?.value;
-    let about = About { actor: call.principal.actor(), currency, hints, keep_stock: query.keep_stock };
+    let about = About {
+        actor: call.principal.actor(),
+        currency,
+        hints,
+        keep_stock: query.keep_stock,
+        copy_images: query.copy_images,
+    };
     let (dry_run, total) = (query.dry_run, survey.items);
     let command = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
     start_job(call, place, digest.finalize().into(), command, |job| async move {

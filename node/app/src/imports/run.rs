@@ -14,12 +14,15 @@ use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::storefront::STOREFRONT_SINCE;
 use shop::{Code, Rejection};
-use shopnode_api_types::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
+use shopnode_api_types::import::{
+    Counted, Edits, Found, HasImages, Inventory, Listed, Notes, Place, Places, Survey,
+};
 use shopnode_base::terms::Consistency;
 use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
 use storage::{BlobHash, View};
 
+use super::images::copy_after;
 use super::merge::{self, Compared, Matched, Merged};
 use super::read::{Batch, batches};
 use super::summary::Summary;
@@ -56,6 +59,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
         refused: BTreeSet::new(),
         gave_up: BTreeSet::new(),
         claimed: BTreeSet::new(),
+        has_foreign_images: false,
         summary: Summary::default(),
     };
     run.all(work).await.unwrap_or_else(|problem| {
@@ -79,6 +83,7 @@ struct Run {
     gave_up: BTreeSet<ProductId>,
     /// Products of the shop that a handle of the file has taken, although it would get another slug today.
     claimed: BTreeSet<Slug>,
+    has_foreign_images: bool,
     summary: Summary,
 }
 
@@ -108,6 +113,7 @@ impl Run {
                 self.summary.count(
                     batch.products.iter().flat_map(|found| &found.stock).map(|counted| counted.on_hand),
                 );
+                self.note_images(&batch.products);
                 self.progress = before;
                 continue;
             }
@@ -128,6 +134,9 @@ impl Run {
                 "the file contains no products"
             };
             return Ok(Err(survey.read_as().map_or(why.to_owned(), |read_as| format!("{why}; {read_as}"))));
+        }
+        if self.has_foreign_images {
+            self.summary.images = copy_after(&self.job, about.copy_images, self.dry_run).await?;
         }
         Ok(Ok(self.summary.words(self.dry_run, &survey)))
     }
@@ -238,6 +247,11 @@ impl Run {
         Ok(rows)
     }
 
+    fn note_images(&mut self, products: &[Found]) {
+        self.has_foreign_images = self.has_foreign_images
+            || products.iter().any(|found| !found.content.foreign_images().is_empty());
+    }
+
     fn note(&mut self, notes: Notes) {
         let room = self.summary.note(&notes);
         self.progress.failed += notes.error_count;
@@ -289,6 +303,7 @@ impl Run {
         }
         self.summary.uncounted += uncounted.len();
         self.note(notes);
+        self.note_images(&products);
         Ok(products)
     }
 

@@ -24,6 +24,8 @@ pub struct Summary {
     pub outdated: u32,
     /// Whether the file has data that the active version cannot store.
     pub needs_upgrade: bool,
+    /// What happens to the images on other hosts.
+    pub images: Option<String>,
     /// The file's locations that the shop lacks.
     unknown_locations: BTreeSet<String>,
     /// Variants whose stock differs from the file, and their units in all.
@@ -90,6 +92,7 @@ impl Summary {
             let names = list(self.unknown_locations.iter());
             words.push(format!("unknown locations count towards the default location: {names}"));
         }
+        words.extend(self.images.clone());
         if self.needs_upgrade {
             words.push("variant images, unit prices, swatches and safety data are skipped until the upgrade is finished".to_owned());
         }

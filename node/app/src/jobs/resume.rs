@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use shop::Actor;
 use shop::ids::JobId;
 use shop::job::{FinishJob, Job, JobKind, JobStatus};
+use shopnode_api_types::job::JobType;
 use shopnode_gateway::{App, Problem};
 
 const SEND_AGAIN: &str =
@@ -58,7 +59,7 @@ async fn try_all(app: &App, resumed: &mut BTreeSet<JobId>) -> Result<usize, Prob
         let node = app.node;
         let found = app.read_local(move |view| Ok(shop::job::jobs(view, after, 100)?)).await?.value;
         for (id, job) in &found.items {
-            let writes = job.kind == JobKind::ProductImport && !job.dry_run;
+            let writes = JobType::of(job) == JobType::ProductImport && !job.dry_run;
             let is_left = job.status == JobStatus::Running && job.node == node;
             if is_left && !resumed.contains(id) {
                 if writes && is_replaced {

@@ -26,6 +26,9 @@ pub struct About {
     /// Whether the import leaves stock that the shop has already counted unchanged.
     #[serde(default)]
     pub keep_stock: bool,
+    /// Whether images are copied afterwards. `None` leaves it to the storefront's settings.
+    #[serde(default)]
+    pub copy_images: Option<bool>,
 }
 
 /// A file that belongs to no job yet. It is removed when this value is dropped.

@@ -1,0 +1,73 @@
+//! Copies images from other hosts into the shop, because the storefront's pages load only its own.
+//!
+//! A request or an import creates a job, and a worker runs it. The job needs no input: it checks every product, collection
+//! and page, so any node can continue it.
+
+mod download;
+mod record;
+mod run;
+
+pub use run::image_copier;
+
+use shop::Code;
+use shop::broker::Outcome;
+use shop::ids::JobId;
+use shop::job::{CreateJob, JobKind};
+use shop::storefront::{Access, STOREFRONT_SINCE, storefront};
+use shopnode_api_types::job::ANY_NODE;
+use shopnode_gateway::{App, Call, Problem, unexpected};
+
+use crate::jobs::{RunningJob, StartedJob};
+
+const CREATE: CreateJob =
+    CreateJob { kind: JobKind::ProductImport, node: ANY_NODE, dry_run: false, total: 0 };
+
+/// Starts the job that copies images.
+///
+/// # Errors
+/// `level_too_low`, `conflict` if the configuration forbids downloads, and as [`Call::execute`].
+pub async fn start_image_copy(call: &Call) -> Result<StartedJob, Problem> {
+    check_possible(&call.app)?;
+    let done = call.execute(CREATE, call.no_body()).await?;
+    Ok(StartedJob { id: job_id(&done.outcome)?, done })
+}
+
+pub(super) fn check_possible(app: &App) -> Result<(), Problem> {
+    if app.health.active_version() < STOREFRONT_SINCE {
+        let detail =
+            format!("copying images needs active version {STOREFRONT_SINCE}: finish the upgrade first");
+        return Err(Problem::new(Code::LevelTooLow, detail));
+    }
+    if !app.outbound.is_enabled() {
+        let detail = "images cannot be copied, because outbound.enabled is false in the node's configuration";
+        return Err(Problem::new(Code::Conflict, detail));
+    }
+    Ok(())
+}
+
+/// Starts the job after an import that has images on other hosts. Returns a note for the import's summary.
+pub(super) async fn copy_after(
+    import: &RunningJob,
+    wanted: Option<bool>,
+    dry_run: bool,
+) -> Result<Option<String>, Problem> {
+    // A shop without the built-in storefront keeps the URLs of its CDN.
+    let access = import.app.read_local(|view| Ok(storefront(view)?.settings.access)).await?.value;
+    if !wanted.unwrap_or(access != Access::Off) {
+        return Ok(None);
+    }
+    Ok(Some(if check_possible(&import.app).is_err() {
+        "images are not copied, because outbound.enabled is false".to_owned()
+    } else if dry_run {
+        "images would be copied into the shop".to_owned()
+    } else {
+        format!("job {} copies the images into the shop", job_id(&import.submit(CREATE).await??)?)
+    }))
+}
+
+fn job_id(outcome: &shop::Outcome) -> Result<JobId, Problem> {
+    match outcome {
+        shop::Outcome::Broker(Outcome::Job { id }) => Ok(*id),
+        other => Err(unexpected(other)),
+    }
+}
