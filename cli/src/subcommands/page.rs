@@ -5,10 +5,12 @@ use std::path::PathBuf;
 use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
+use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::merge_patch;
 use shopnode_api_types::storefront::{ContentPageSummary, ContentPageView, ContentQuery};
 
 use super::input::{self, Patch};
+use super::product::ImportContent;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -41,6 +43,8 @@ pub enum Page {
         /// Page slug, e.g. about
         slug: Slug,
     },
+    /// Import pages from a file with Matrixify's columns, such as Handle, Title and Body HTML
+    Import(ImportContent),
 }
 
 #[derive(Debug, clap::Args)]
@@ -70,6 +74,7 @@ pub struct Set {
 impl Page {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Import(verb) => verb.run(context, ContentKind::Pages).await,
             Self::List(paging) => {
                 paging::list(context, &PAGES, paging, |limit, cursor| ContentQuery { limit, cursor }, list)
                     .await

@@ -1,8 +1,10 @@
 //! `shopctl redirect`: lists, sets and deletes the storefront's redirects.
 
 use serde_json::json;
+use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::storefront::{ContentQuery, RedirectChanges, RedirectView};
 
+use super::product::ImportContent;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -28,11 +30,14 @@ pub enum Redirect {
         /// Old path or URL
         from: String,
     },
+    /// Import redirects from a file with the columns `Redirect from` and `Redirect to`, as Shopify exports it
+    Import(ImportContent),
 }
 
 impl Redirect {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let patch = match self {
+            Self::Import(verb) => return verb.run(context, ContentKind::Redirects).await,
             Self::List(paging) => {
                 return paging::list(
                     context,

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use shop::storefront::{Access, MenuItem};
+use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::storefront::{StorefrontView, storefront_password};
 
 use super::input::{self, Patch, items};
-use super::product::image_url;
+use super::product::{ImportContent, image_url};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -40,6 +41,8 @@ pub enum Storefront {
         #[arg(long)]
         remove: bool,
     },
+    /// Replace the main menu and the footer by those in a file with Matrixify's columns
+    ImportMenus(ImportContent),
 }
 
 #[derive(Debug, clap::Args)]
@@ -103,6 +106,7 @@ pub struct Set {
 impl Storefront {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let (patch, sentence) = match self {
+            Self::ImportMenus(verb) => return verb.run(context, ContentKind::Menus).await,
             Self::Show => {
                 return context.output.answer(&context.client.get(&STOREFRONT, &()).await?.body, tables);
             }

@@ -273,3 +273,26 @@ async fn stock_is_what_the_file_says_unless_it_is_kept() {
     let job = import_of(file, &harness, "", "idempotency-key: c").await;
     assert_eq!(job["detail"], Value::Null, "{job:#}");
 }
+
+#[tokio::test]
+async fn redirects_are_imported_after_a_dry_run_and_menus_need_their_scope() {
+    let harness = Harness::new();
+    harness
+        .core
+        .active_version
+        .store(shop::storefront::STOREFRONT_SINCE, std::sync::atomic::Ordering::Relaxed);
+    let csv = "Redirect from,Redirect to,Note\n/old,/pages/new,\n/,/x,\n";
+    for (query, key, stored) in [
+        ("?kind=redirects&dry_run=true", "idempotency-key: a", 0),
+        ("?kind=redirects", "idempotency-key: b", 1),
+    ] {
+        let job = import_of(csv, &harness, query, key).await;
+        let told = json!([job["progress"]["created"], job["errors"][0]["row"], job["detail"]]);
+        assert_eq!(told, json!([1, 3, "unused columns: Note"]), "{job:#}");
+        let listed = harness.admin("GET /admin/v1/redirects", &[], "").await.expect(200);
+        assert_eq!(listed["data"].as_array().unwrap().len(), stored);
+    }
+    let authorization = format!("authorization: Bearer {}", harness.client("catalog:write").1);
+    let fields = [authorization.as_str(), "content-type: text/csv", "idempotency-key: c"];
+    assert_eq!(harness.call("POST /admin/v1/imports?kind=menus", &fields, csv).await.status, 403);
+}

@@ -6,10 +6,12 @@ use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, description_text};
+use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::merge_patch;
 
 use self::details::{Details, product_ids};
 use super::input::Patch;
+use super::product::ImportContent;
 use crate::client::{Answer, Payload};
 use crate::context::Context;
 use crate::failure::Failure;
@@ -62,6 +64,8 @@ pub enum Category {
         /// Category slug, e.g. green-tea
         slug: Slug,
     },
+    /// Import collections from a file with Matrixify's columns, such as Handle, Title and Product: Handle
+    Import(ImportContent),
 }
 
 #[derive(Debug, clap::Args)]
@@ -76,6 +80,7 @@ pub struct Picks {
 impl Category {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let (verb, answer) = match self {
+            Self::Import(verb) => return verb.run(context, ContentKind::Collections).await,
             Self::List(paging) => {
                 let query = |limit, cursor| CategoriesQuery { limit, cursor };
                 return paging::list(context, &CATEGORIES, paging, query, list).await;

@@ -31,7 +31,7 @@ pub fn one(job: &JobView) -> Vec<Table> {
     match job.kind {
         JobType::ProductImport => lines.extend([
             ("dry run", Cell::text(if job.dry_run { "yes: nothing was written" } else { "no" })),
-            ("done", counted("products and rows of stock")),
+            ("done", counted("items")),
             (if job.dry_run { "to create" } else { "created" }, Cell::number(progress.created)),
             (if job.dry_run { "to update" } else { "updated" }, Cell::number(progress.updated)),
             ("unchanged", Cell::number(progress.unchanged)),

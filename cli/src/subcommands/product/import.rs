@@ -1,4 +1,4 @@
-//! `shopctl product import`: imports products from a CSV file, as a job of the shop.
+//! `shopctl product import`, and the verbs that import other content: they send a file, and follow its job.
 
 use std::fs::File;
 use std::io::Read;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use shop::job::JobStatus;
-use shopnode_api_types::import::{Decimal, MAX_FILE_BYTES};
+use shopnode_api_types::import::{ContentKind, Decimal, MAX_FILE_BYTES};
 use shopnode_api_types::job::{JobAccepted, JobView};
 use shopnode_api_types::spreadsheet::Encoding;
 
@@ -30,13 +30,29 @@ pub struct Import {
     /// CSV or .xlsx file with columns such as Handle, Title, SKU, Price (`-` for stdin)
     file: PathBuf,
 
-    /// Change nothing. Report what would be created or updated, any errors, and unused columns
-    #[arg(long)]
-    dry_run: bool,
-
     /// Keep the stock of variants that already have a stock count. Use this if the file predates recent sales
     #[arg(long)]
     keep_stock: bool,
+
+    #[command(flatten)]
+    options: Options,
+}
+
+// The arguments of the verbs that import redirects, pages, collections and menus.
+#[derive(Debug, clap::Args)]
+pub struct ImportContent {
+    /// CSV or .xlsx file (`-` for stdin)
+    file: PathBuf,
+
+    #[command(flatten)]
+    options: Options,
+}
+
+#[derive(Debug, clap::Args)]
+struct Options {
+    /// Change nothing. Report what would be created or updated, any errors, and unused columns
+    #[arg(long)]
+    dry_run: bool,
 
     /// Whether to copy images from other hosts into the shop afterwards (default: true, unless the storefront is off)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
@@ -58,6 +74,7 @@ pub struct Import {
 /// The query of `POST /admin/v1/imports`.
 #[derive(Serialize)]
 struct ImportQuery {
+    kind: Option<ContentKind>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     dry_run: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -69,10 +86,29 @@ struct ImportQuery {
 
 impl Import {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let payload = payload(&self.file)?;
+        self.options.run(context, &self.file, None, self.keep_stock).await
+    }
+}
+
+impl ImportContent {
+    pub async fn run(self, context: &Context, kind: ContentKind) -> Result<(), Failure> {
+        self.options.run(context, &self.file, Some(kind), false).await
+    }
+}
+
+impl Options {
+    async fn run(
+        self,
+        context: &Context,
+        file: &Path,
+        kind: Option<ContentKind>,
+        keep_stock: bool,
+    ) -> Result<(), Failure> {
+        let payload = payload(file)?;
         let query = ImportQuery {
+            kind,
             dry_run: self.dry_run,
-            keep_stock: self.keep_stock,
+            keep_stock,
             encoding: self.encoding,
             decimal: self.decimal,
             copy_images: self.copy_images,
@@ -86,7 +122,8 @@ impl Import {
         }
         let later = format!("the import is still running: `shopctl job get {id}`");
         context.interrupt.means(Meaning::GoesOn(later.clone()));
-        let answer = match watch(context, id, "products", Duration::from_secs(self.wait)).await? {
+        let items = if kind.is_some() { "items" } else { "products" };
+        let answer = match watch(context, id, items, Duration::from_secs(self.wait)).await? {
             Some(answer) => answer,
             None => {
                 return Err(Failure::Failed(format!(

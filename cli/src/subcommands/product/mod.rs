@@ -13,6 +13,7 @@ use shopnode_api_types::catalog::{ProductView, ProductsQuery};
 
 pub use self::filters::ProductFilters;
 pub use self::image::image_url;
+pub use self::import::ImportContent;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Counting};

@@ -14,6 +14,7 @@
 
 pub(crate) mod amount;
 mod columns;
+mod content;
 mod copies;
 mod details;
 mod fit;
@@ -37,6 +38,7 @@ mod unsaid;
 mod variant_images;
 
 pub use amount::Decimal;
+pub use content::{ContentFile, ContentKind, MAX_CONTENT_BYTES, Plan, Shop, Step};
 pub use copies::{Copies, HasImages};
 pub(crate) use details::EXEMPT;
 pub(crate) use group::TITLE_OPTION;

@@ -1,9 +1,10 @@
-//! Product imports: a client uploads a CSV file and gets a job.
+//! Imports: a client uploads a CSV file and gets a job.
 //!
 //! The node stores the file on disk until the job finishes. It imports the file in batches through the log, so a crash
 //! loses no finished batch. A client may upload the same file again: the products stay the same, and the stock is set
 //! to the file's quantities.
 
+mod content;
 mod images;
 mod merge;
 mod read;
@@ -21,7 +22,7 @@ use shop::Code;
 use shop::ids::JobId;
 use shop::job::{CreateJob, Job, JobKind, Progress};
 use shop::settings::settings;
-use shopnode_api_types::import::{Decimal, Hints, Survey};
+use shopnode_api_types::import::{ContentKind, Decimal, Hints, Survey};
 use shopnode_api_types::spreadsheet::Encoding;
 use shopnode_gateway::state::spool::About;
 use shopnode_gateway::{App, Call, Problem, Upload};
@@ -37,6 +38,9 @@ use run::Work;
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct ImportQuery {
+    /// What the file contains. Default: products or stock.
+    #[param(inline)]
+    pub kind: Option<ContentKind>,
     /// Only validate the file: report errors and how many products would change, without writing anything.
     pub dry_run: bool,
     /// The encoding of the file, such as `windows-1250`. Default: the `charset` of the media type, or else auto-detected.
@@ -72,6 +76,9 @@ fn charset(headers: &HeaderMap) -> Option<Encoding> {
 /// # Errors
 /// `not_ready` if this node cannot store the file, and as [`Call::execute`].
 pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Result<StartedJob, Problem> {
+    if let Some(kind) = query.kind {
+        content::check(call, kind)?;
+    }
     if query.copy_images == Some(true) {
         images::check_possible(&call.app)?;
     }
@@ -89,6 +96,16 @@ pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Re
         digest.update([u8::from(copy_images)]);
     }
     let mut file = file.into_std().await;
+    if let Some(kind) = query.kind {
+        digest.update(format!("{kind:?}"));
+        let file = content::read(file, kind, hints).await?;
+        let (dry_run, total) = (query.dry_run, file.count() as u32);
+        let command = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
+        return start_job(call, place, digest.finalize().into(), command, |job| {
+            content::run(job, file, query)
+        })
+        .await;
+    }
     let survey = spawn_blocking(move || {
         file.rewind()?;
         Survey::of(file, hints)

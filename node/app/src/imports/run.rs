@@ -25,7 +25,7 @@ use storage::{BlobHash, View};
 use super::images::copy_after;
 use super::merge::{self, Compared, Matched, Merged};
 use super::read::{Batch, batches};
-use super::summary::Summary;
+use super::summary::{Source, Summary};
 use crate::catalog::images::image_not_found;
 use crate::jobs::{JobResult, RunningJob};
 
@@ -138,7 +138,8 @@ impl Run {
         if self.has_foreign_images {
             self.summary.images = copy_after(&self.job, about.copy_images, self.dry_run).await?;
         }
-        Ok(Ok(self.summary.words(self.dry_run, &survey)))
+        let source = Source { read_as: survey.read_as(), is_list: survey.is_list(), unused: survey.unused() };
+        Ok(Ok(self.summary.words(self.dry_run, source)))
     }
 
     async fn batch(&mut self, batch: Batch, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use shopnode_api_types::import::{Notes, Survey};
+use shopnode_api_types::import::Notes;
 
 /// The number of warnings that are reported, so that there is room for errors.
 const MAX_WARNINGS: usize = 30;
@@ -34,6 +34,15 @@ pub struct Summary {
     warnings: u32,
 }
 
+/// What the summary says about the file itself.
+#[derive(Clone, Copy)]
+pub struct Source<'a> {
+    pub read_as: Option<&'a str>,
+    pub is_list: bool,
+    /// The columns that the import does not read.
+    pub unused: &'a [String],
+}
+
 impl Summary {
     /// Counts warnings. Returns how many of them to report.
     pub fn note(&mut self, notes: &Notes) -> usize {
@@ -56,13 +65,13 @@ impl Summary {
     }
 
     /// Returns the summary as text.
-    pub fn words(&self, dry_run: bool, survey: &Survey) -> Option<String> {
-        let mut words: Vec<String> = survey.read_as().map(str::to_owned).into_iter().collect();
+    pub fn words(&self, dry_run: bool, source: Source<'_>) -> Option<String> {
+        let mut words: Vec<String> = source.read_as.map(str::to_owned).into_iter().collect();
         let some =
             |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
         if self.refused > 0 {
             let (one, many) =
-                if survey.is_list() { ("row is", "rows are") } else { ("product is", "products are") };
+                if source.is_list { ("row is", "rows are") } else { ("product is", "products are") };
             words.push(format!("{} skipped", some(self.refused.into(), one, many)));
         }
         if self.gone > 0 {
@@ -99,8 +108,8 @@ impl Summary {
         if self.warnings > 0 {
             words.push(some(self.warnings.into(), "warning", "warnings"));
         }
-        if !survey.unused().is_empty() {
-            words.push(format!("unused columns: {}", list(survey.unused().iter())));
+        if !source.unused.is_empty() {
+            words.push(format!("unused columns: {}", list(source.unused.iter())));
         }
         (!words.is_empty()).then(|| words.join("; "))
     }

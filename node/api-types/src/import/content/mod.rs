@@ -1,0 +1,123 @@
+//! Reads files with redirects, pages, collections or menus: Shopify's redirect export, and the sheets of Matrixify
+//! (<https://matrixify.app/documentation/smart-collections/>).
+//!
+//! An item is a redirect, or all rows with one handle. An item with an error is left out whole. Data without a column in
+//! the file stays as it is.
+
+mod collections;
+mod menus;
+mod pages;
+mod redirects;
+mod table;
+#[cfg(test)]
+mod tests;
+
+use serde::{Deserialize, Serialize};
+use shop::Command;
+use shop::job::JobError;
+use shop::money::Currency;
+use storage::{Fault, View};
+use utoipa::ToSchema;
+
+use self::table::Column;
+pub use self::table::ContentFile;
+use super::Notes;
+
+/// The largest file. It is read into memory.
+pub const MAX_CONTENT_BYTES: u64 = 32 << 20;
+
+/// What a file contains, if not products.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ContentKind {
+    Redirects,
+    Pages,
+    Collections,
+    Menus,
+}
+
+impl ContentKind {
+    /// Returns the columns that are read, and how many of the first ones a file must have.
+    fn columns(self) -> (&'static [Column], usize) {
+        match self {
+            Self::Redirects => (&redirects::COLUMNS, 2),
+            Self::Pages => (&pages::COLUMNS, 2),
+            Self::Collections => (&collections::COLUMNS, 1),
+            Self::Menus => (&menus::COLUMNS, 2),
+        }
+    }
+}
+
+/// What reading a file depends on besides the state.
+#[derive(Debug, Clone)]
+pub struct Shop {
+    pub currency: Currency,
+    /// The shop's own URL.
+    pub base: String,
+}
+
+/// What importing some items does.
+#[derive(Debug, Default)]
+pub struct Plan {
+    pub steps: Vec<Step>,
+    pub unchanged: u32,
+    pub has_foreign_images: bool,
+    pub notes: Notes,
+}
+
+#[derive(Debug)]
+pub struct Step {
+    pub command: Command,
+    /// The first row of its items.
+    pub row: u32,
+    /// The number of items that it creates, and that it updates.
+    pub created: u32,
+    pub updated: u32,
+}
+
+impl Plan {
+    /// Adds the command for one item, unless the shop has the item already.
+    fn add<T: PartialEq>(&mut self, row: u32, known: Option<T>, said: T, command: impl Into<Command>) {
+        if known.as_ref() == Some(&said) {
+            self.unchanged += 1;
+        } else {
+            let (created, updated) = (u32::from(known.is_none()), u32::from(known.is_some()));
+            self.steps.push(Step { command: command.into(), row, created, updated });
+        }
+    }
+}
+
+impl ContentFile {
+    /// Returns the number of items in a batch.
+    pub fn batch_size(&self) -> usize {
+        match self.kind {
+            ContentKind::Redirects => shop::storefront::MAX_REDIRECTS_AT_ONCE,
+            ContentKind::Pages | ContentKind::Collections => 20,
+            // All menus are in one record.
+            ContentKind::Menus => 1,
+        }
+    }
+
+    /// Compares the batch that begins with the item `first` with the shop.
+    pub fn plan(&self, view: &View<'_>, shop: &Shop, first: usize) -> Result<Plan, Fault> {
+        let mut plan = Plan::default();
+        let mut items = self.items.iter().skip(first).take(self.batch_size()).collect::<Vec<_>>();
+        items.retain(|item| self.is_readable(item, &mut plan.notes));
+        if self.kind == ContentKind::Redirects {
+            redirects::plan(self, view, shop, &items, &mut plan)?;
+        }
+        for item in items {
+            match self.kind {
+                ContentKind::Redirects => {}
+                ContentKind::Pages => pages::plan(self, view, item, &mut plan)?,
+                ContentKind::Collections => collections::plan(self, view, shop, item, &mut plan)?,
+                ContentKind::Menus => menus::plan(self, view, item, &mut plan)?,
+            }
+        }
+        Ok(plan)
+    }
+}
+
+fn error(row: u32, column: &str, detail: impl Into<String>) -> JobError {
+    JobError { row, column: column.to_owned(), detail: detail.into() }
+}

@@ -1,0 +1,99 @@
+//! Imports redirects, pages, collections and menus. Such a file is small, so the job keeps it in memory, and does not
+//! continue after a restart.
+
+use std::fs::File;
+use std::io::{self, Seek};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use shop::Code;
+use shop::job::{JobError, Progress};
+use shop::settings::settings;
+use shop::storefront::STOREFRONT_SINCE;
+use shop::user::Scope;
+use shopnode_api_types::import::{ContentFile, ContentKind, Hints, MAX_CONTENT_BYTES, Plan, Shop, Step};
+use shopnode_base::terms::Consistency;
+use shopnode_gateway::{Call, Problem};
+use tokio::task::spawn_blocking;
+
+use super::images::copy_after;
+use super::summary::{Source, Summary};
+use super::{ImportQuery, store_failed};
+use crate::jobs::{JobResult, RunningJob};
+
+const LATEST_WITHIN: Duration = Duration::from_secs(10);
+
+/// Checks that the caller may import such a file now.
+pub(super) fn check(call: &Call, kind: ContentKind) -> Result<(), Problem> {
+    if kind == ContentKind::Menus && !call.principal.has(Scope::SettingsWrite) {
+        return Err(Problem::new(Code::Forbidden, "importing menus requires the scope settings:write"));
+    }
+    if call.app.health.active_version() < STOREFRONT_SINCE {
+        let detail = format!("this import needs active version {STOREFRONT_SINCE}: finish the upgrade first");
+        return Err(Problem::new(Code::LevelTooLow, detail));
+    }
+    Ok(())
+}
+
+pub(super) async fn read(mut file: File, kind: ContentKind, hints: Hints) -> Result<ContentFile, Problem> {
+    if file.metadata().map_err(store_failed)?.len() > MAX_CONTENT_BYTES {
+        let detail = format!("the file is larger than {} MiB: split it", MAX_CONTENT_BYTES >> 20);
+        return Err(Problem::new(Code::InvalidValue, detail));
+    }
+    let read = spawn_blocking(move || {
+        file.rewind()?;
+        ContentFile::of(file, kind, hints)
+    });
+    read.await.map_err(io::Error::other).and_then(|read| read).map_err(store_failed)
+}
+
+pub(super) async fn run(job: RunningJob, file: ContentFile, query: ImportQuery) -> JobResult {
+    import(&job, Arc::new(file), query).await.unwrap_or_else(|problem| {
+        tracing::error!(code = problem.code().as_str(), "import failed");
+        Err(format!("{}: upload the file again to continue", problem.code()))
+    })
+}
+
+async fn import(job: &RunningJob, file: Arc<ContentFile>, query: ImportQuery) -> Result<JobResult, Problem> {
+    if !file.errors.is_empty() {
+        let progress =
+            Progress { total: 1, done: 1, failed: file.errors.len() as u32, ..Progress::default() };
+        job.report(progress, file.errors.clone()).await?;
+        return Ok(Err("the file cannot be read: nothing was imported".to_owned()));
+    }
+    let mut progress = Progress { total: file.count() as u32, ..Progress::default() };
+    let (mut summary, mut has_foreign_images) = (Summary::default(), false);
+    for first in (0..file.count()).step_by(file.batch_size()) {
+        // Without a majority, the import cannot write either.
+        let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
+        let (read, base) = (Arc::clone(&file), job.app.public_base.clone());
+        let plan = job.app.read_local(move |view| {
+            Ok(read.plan(view, &Shop { currency: settings(view)?.currency, base }, first)?)
+        });
+        let Plan { steps, unchanged, has_foreign_images: has_more, mut notes } = plan.await?.value;
+        has_foreign_images |= has_more;
+        for Step { command, row, created, updated } in steps {
+            if !query.dry_run
+                && let Err(rejection) = job.submit(command).await?
+            {
+                notes.fail(row, "", rejection.detail.to_string());
+                continue;
+            }
+            progress.created += created;
+            progress.updated += updated;
+        }
+        progress.unchanged += unchanged;
+        progress.failed += notes.error_count;
+        progress.done = progress.total.min((first + file.batch_size()) as u32);
+        let room = summary.note(&notes);
+        notes.errors.extend(notes.warnings.into_iter().take(room).map(JobError::into_warning));
+        job.report(progress, notes.errors).await?;
+    }
+    if has_foreign_images {
+        summary.images = copy_after(job, query.copy_images, query.dry_run).await?;
+    }
+    Ok(Ok(summary.words(
+        query.dry_run,
+        Source { read_as: file.read_as.as_deref(), is_list: false, unused: &file.unused() },
+    )))
+}
