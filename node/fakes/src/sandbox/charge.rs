@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::ledger::{Kind, Origin};
 use super::method::Method;
 use super::objects;
-use super::store::{CardError, Charge, Intent, IntentStatus, Store};
+use super::store::{App, CardError, Charge, Intent, IntentStatus, Store};
 use super::webhooks::Notice;
 
 /// The context of a request.
@@ -22,6 +22,17 @@ pub(super) struct RequestContext<'a> {
 }
 
 impl<'a> RequestContext<'a> {
+    /// Returns the context of what happens on a page or after some time.
+    pub(super) fn without_request(app: &'a App) -> Self {
+        Self {
+            base_url: &app.base_url,
+            now_s: app.now_s(),
+            idempotency_key: None,
+            expand: false,
+            decline: false,
+        }
+    }
+
     pub(super) fn origin(&self) -> Origin<'a> {
         Origin { idempotency_key: self.idempotency_key, now_s: self.now_s }
     }
@@ -60,7 +71,7 @@ pub(super) fn render(store: &Store, id: &str, base_url: &str, expand: bool) -> V
     store.intents.get(id).map_or(Value::Null, |intent| objects::intent(store, intent, base_url, expand))
 }
 
-const REFUSED: CardError = CardError {
+pub(super) const REFUSED: CardError = CardError {
     code: "card_declined",
     decline_code: Some("generic_decline"),
     message: "Your card was declined.",

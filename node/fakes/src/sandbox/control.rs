@@ -6,7 +6,9 @@
 //!  "webhooks": {"mode": "deliver|hold|off", "order": "in_order|reversed", "copies": 2, "delay_ms": 500, "concurrency": 1},
 //!  "slow_delay_ms": 25000,
 //!  "refunds": {"outcome": "succeeded|failed", "settle_after_ms": 1000},
+//!  "clearing": {"settle_after_s": 5},
 //!  "search": false,
+//!  "settle_clearing": true,
 //!  "settle_refunds": "succeeded|failed",
 //!  "dispute": {"payment_intent": "pi_…", "status": "needs_response|under_review|won|lost|warning_needs_response|…"},
 //!  "clear_faults": true,
@@ -31,6 +33,7 @@ pub(super) struct Settings {
     pub webhooks: Webhooks,
     pub slow_delay_ms: u64,
     pub refunds: Refunds,
+    pub clearing: Clearing,
     /// Whether the sandbox can search payments by metadata. Not every provider of this protocol can.
     pub search: bool,
 }
@@ -48,6 +51,7 @@ impl Settings {
             },
             slow_delay_ms: SLOW_DELAY_MS,
             refunds: Refunds { outcome: Outcome::Succeeded, settle_after_ms: None },
+            clearing: Clearing { settle_after_s: Some(5) },
             search: true,
         }
     }
@@ -91,6 +95,14 @@ pub(super) struct Refunds {
     pub settle_after_ms: Option<u64>,
 }
 
+/// The payments of the buttons "Pay later" and "Fail later".
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Clearing {
+    /// How long such a payment is processing; until `settle_clearing` when null.
+    pub settle_after_s: Option<u32>,
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Outcome {
@@ -110,7 +122,11 @@ pub(super) struct Control {
     pub webhooks: Option<WebhooksPatch>,
     pub slow_delay_ms: Option<u64>,
     pub refunds: Option<Refunds>,
+    pub clearing: Option<Clearing>,
     pub search: Option<bool>,
+    /// Settles all clearing payments now, each as its shopper chose.
+    #[serde(default)]
+    pub settle_clearing: bool,
     /// Settles all pending refunds now.
     pub settle_refunds: Option<Outcome>,
     /// Opens the dispute of a payment, or gives it another status.
@@ -161,6 +177,7 @@ impl Settings {
             self.slow_delay_ms = delay_ms.min(MAX_DELAY_MS);
         }
         self.refunds = control.refunds.unwrap_or(self.refunds);
+        self.clearing = control.clearing.unwrap_or(self.clearing);
         self.search = control.search.unwrap_or(self.search);
         Ok(())
     }

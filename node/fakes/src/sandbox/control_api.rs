@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::control::Control;
 use super::idempotency::Answers;
 use super::store::App;
-use super::{disputes, refunds};
+use super::{checkout, disputes, refunds};
 
 pub(super) async fn control(State(app): State<App>, body: Result<Json<Control>, JsonRejection>) -> Response {
     let Json(control) = match body {
@@ -29,6 +29,9 @@ pub(super) async fn control(State(app): State<App>, body: Result<Json<Control>, 
         if let Err(message) = store.settings.change(&control) {
             return refuse(message);
         }
+    }
+    if control.settle_clearing {
+        checkout::settle_all(&app);
     }
     if let Some(outcome) = control.settle_refunds {
         refunds::settle_all(&app, outcome);
@@ -65,6 +68,7 @@ fn view(app: &App) -> Value {
         "settings": store.settings,
         "faults": store.faults.waiting(),
         "payment_intents": store.intents.len(),
+        "checkout_sessions": store.sessions.all.len(),
         "refunds": store.refunds.len(),
         "webhooks": app.outbox.counts(),
     })

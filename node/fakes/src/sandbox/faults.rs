@@ -11,12 +11,13 @@ const MAX_WAITING: usize = 1000;
 #[serde(rename_all = "snake_case")]
 pub(super) enum Target {
     Any,
-    /// Requests that create a payment without confirming it.
+    /// Requests that create a payment without confirming it, or a Checkout Session.
     Make,
     /// Requests that charge a card: they create and confirm a payment, or only confirm it.
     Create,
     Confirm,
     Capture,
+    /// Requests that cancel a payment or expire a Checkout Session.
     Cancel,
     Refund,
     /// Requests that calculate, record or reverse tax.

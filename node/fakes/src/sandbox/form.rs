@@ -67,23 +67,23 @@ impl Form {
     }
 
     pub(super) fn take_metadata(&mut self) -> Result<Metadata, Refusal> {
-        let names: Vec<String> = self
-            .0
-            .iter()
-            .map(|(name, _)| name)
-            .filter(|name| name.starts_with("metadata["))
-            .cloned()
-            .collect();
+        self.take_metadata_in("metadata")
+    }
+
+    pub(super) fn take_metadata_in(&mut self, field: &str) -> Result<Metadata, Refusal> {
+        let prefix = format!("{field}[");
+        let names: Vec<String> =
+            self.0.iter().map(|(name, _)| name).filter(|name| name.starts_with(&prefix)).cloned().collect();
         let mut metadata = Metadata::new();
         for name in names {
-            let key = name.strip_prefix("metadata[").and_then(|rest| rest.strip_suffix(']'));
+            let key = name.strip_prefix(&prefix).and_then(|rest| rest.strip_suffix(']'));
             let value = self.take(&name).unwrap_or_default();
             let fits = value.chars().count() <= MAX_METADATA_CHARS && metadata.len() < MAX_METADATA;
             match key {
                 Some(key) if fits && !key.is_empty() && key.len() <= 40 && !key.contains('[') => {
                     metadata.insert(key.to_owned(), value);
                 }
-                _ => return Err(Refusal::parameter("metadata", "parameter_invalid")),
+                _ => return Err(Refusal::parameter(field, "parameter_invalid")),
             }
         }
         Ok(metadata)

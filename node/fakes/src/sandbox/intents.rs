@@ -29,11 +29,7 @@ pub(super) fn create(
     let currency =
         form.take("currency").ok_or_else(|| Refusal::parameter("currency", "parameter_missing"))?;
     let method = form.take("payment_method");
-    let manual_capture = match form.take("capture_method").as_deref() {
-        None | Some("automatic" | "automatic_async") => false,
-        Some("manual") => true,
-        Some(_) => return Err(Refusal::parameter("capture_method", "parameter_invalid")),
-    };
+    let manual_capture = manual_capture(&mut form, "capture_method")?;
     let confirm = form.take_bool("confirm")?.unwrap_or(false);
     let metadata = form.take_metadata()?;
     let (return_url, library) = (form.take("return_url"), form.take_bool("use_stripe_sdk")?.unwrap_or(false));
@@ -42,19 +38,7 @@ pub(super) fn create(
         form.take(name);
     }
     form.finish()?;
-    let known = currency.to_ascii_uppercase().parse::<Currency>().is_ok();
-    if !known || currency.bytes().any(|byte| byte.is_ascii_uppercase()) {
-        return Err(Refusal::parameter("currency", "parameter_invalid"));
-    }
-    if amount < 1 {
-        return Err(Refusal::parameter("amount", "parameter_invalid_integer"));
-    }
-    if amount < minimum(&currency) {
-        return Err(Refusal::parameter("amount", "amount_too_small"));
-    }
-    if amount > maximum(&currency) {
-        return Err(Refusal::parameter("amount", "amount_too_large"));
-    }
+    check_amount(amount, &currency)?;
     if !cards_only {
         return Err(Refusal::parameter("payment_method_types", "parameter_invalid"));
     }
@@ -79,6 +63,7 @@ pub(super) fn create(
         metadata,
         return_url,
         library,
+        of_session: false,
         status,
         charge: None,
         error: None,
@@ -111,7 +96,7 @@ pub(super) fn confirm(
         IntentStatus::RequiresPaymentMethod => method.is_some(),
         _ => false,
     };
-    if !possible {
+    if !possible || intent.of_session {
         return Err(Refusal::unexpected_state(render(store, id, context.base_url, context.expand)));
     }
     let intent = store.intent_mut(id)?;
@@ -159,7 +144,8 @@ pub(super) fn cancel(
     form.take("cancellation_reason");
     form.finish()?;
     let intent = store.intent(id)?;
-    if matches!(intent.status, IntentStatus::Succeeded | IntentStatus::Canceled) {
+    let is_left_to_session = intent.of_session && intent.status != IntentStatus::RequiresCapture;
+    if is_left_to_session || matches!(intent.status, IntentStatus::Succeeded | IntentStatus::Canceled) {
         return Err(Refusal::unexpected_state(render(store, id, context.base_url, context.expand)));
     }
     if let Some(intent) = store.intents.get_mut(id) {
@@ -169,6 +155,32 @@ pub(super) fn cancel(
     }
     let notices = vec![notice(store, id, "payment_intent.canceled", context.base_url)];
     Ok(Executed::with_intent(store, id, context, notices))
+}
+
+/// Reads the capture method in the field `name`, and returns whether it is manual.
+pub(super) fn manual_capture(form: &mut Form, name: &str) -> Result<bool, Refusal> {
+    match form.take(name).as_deref() {
+        None | Some("automatic" | "automatic_async") => Ok(false),
+        Some("manual") => Ok(true),
+        Some(_) => Err(Refusal::parameter(name, "parameter_invalid")),
+    }
+}
+
+pub(super) fn check_amount(amount: i64, currency: &str) -> Result<(), Refusal> {
+    let known = currency.to_ascii_uppercase().parse::<Currency>().is_ok();
+    if !known || currency.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        return Err(Refusal::parameter("currency", "parameter_invalid"));
+    }
+    if amount < 1 {
+        return Err(Refusal::parameter("amount", "parameter_invalid_integer"));
+    }
+    if amount < minimum(currency) {
+        return Err(Refusal::parameter("amount", "amount_too_small"));
+    }
+    if amount > maximum(currency) {
+        return Err(Refusal::parameter("amount", "amount_too_large"));
+    }
+    Ok(())
 }
 
 /// Returns the minimum amount for an account that settles in this currency. Source:

@@ -2,6 +2,7 @@
 //! card, and fails on demand as real processors do.
 //!
 //! Its cards are `card_ok`, `card_declined`, `card_3ds`, `card_slow` and `card_drop_response` (see `method`).
+//! A Checkout Session has a page on which the shopper chooses the result (see `checkout_page`).
 //! `POST /sandbox/control` sets faults, refunds, disputes and the delivery of webhooks (see `control`).
 //!
 //! `GET /sandbox/ledger` lists every movement of money. Tests use it to detect double charges, so an entry is
@@ -16,6 +17,8 @@
 
 mod authentication;
 mod charge;
+mod checkout;
+mod checkout_page;
 mod control;
 mod control_api;
 mod disputes;
@@ -98,6 +101,7 @@ pub fn serve(listener: TcpListener, options: Options) -> io::Result<Handle> {
     let app = store::App::new(format!("http://{address}"), options)?;
     let (tasks, stop) = (TaskTracker::new(), CancellationToken::new());
     tasks.spawn(webhooks::deliver(app.clone(), stop.clone()));
+    tasks.spawn(checkout::run_timers(app.clone(), stop.clone()));
     tasks.spawn(server::accept(listener, routes::router(app), stop.clone()));
     tasks.close();
     Ok(Handle { address, tasks, _stop_on_drop: stop.clone().drop_guard(), stop })

@@ -16,7 +16,7 @@ use super::idempotency::{Answer, fingerprint};
 use super::refusal::Refusal;
 use super::server::Disconnect;
 use super::store::{App, Store};
-use super::{authentication, intents, refunds, tax};
+use super::{authentication, checkout, intents, refunds, tax};
 
 /// The requested operation.
 pub(super) enum Action {
@@ -25,6 +25,8 @@ pub(super) enum Action {
     Capture(String),
     Cancel(String),
     Refund,
+    CreateSession,
+    ExpireSession(String),
     Tax(tax::Operation),
 }
 
@@ -35,7 +37,8 @@ impl Action {
             Action::Create => Target::Create,
             Action::Confirm(_) => Target::Confirm,
             Action::Capture(_) => Target::Capture,
-            Action::Cancel(_) => Target::Cancel,
+            Action::Cancel(_) | Action::ExpireSession(_) => Target::Cancel,
+            Action::CreateSession => Target::Make,
             Action::Refund => Target::Refund,
             Action::Tax(_) => Target::Tax,
         }
@@ -48,6 +51,8 @@ impl Action {
             Action::Capture(id) => format!("/v1/payment_intents/{id}/capture"),
             Action::Cancel(id) => format!("/v1/payment_intents/{id}/cancel"),
             Action::Refund => "/v1/refunds".to_owned(),
+            Action::CreateSession => "/v1/checkout/sessions".to_owned(),
+            Action::ExpireSession(id) => format!("/v1/checkout/sessions/{id}/expire"),
             Action::Tax(operation) => operation.path().to_owned(),
         }
     }
@@ -67,6 +72,8 @@ impl Action {
             Action::Capture(id) => intents::capture(store, id, form, context),
             Action::Cancel(id) => intents::cancel(store, id, form, context),
             Action::Refund => refunds::create(store, form, context),
+            Action::CreateSession => checkout::create(store, form, context),
+            Action::ExpireSession(id) => form.finish().and_then(|()| checkout::expire(store, id, context)),
             Action::Tax(operation) => operation.execute(store, form, context.now_s),
         }
     }
@@ -146,7 +153,11 @@ fn execute(
         Action::Tax(_) => Form::parse_within(body, tax::MAX_FIELDS)?,
         _ => Form::parse(body)?,
     };
-    let expand = form.take_all("expand[]").iter().any(|path| path.starts_with("latest_charge"));
+    let expandable = match action {
+        Action::CreateSession | Action::ExpireSession(_) => "payment_intent",
+        _ => "latest_charge",
+    };
+    let expand = form.take_all("expand[]").iter().any(|path| path.starts_with(expandable));
     let (outgoing, notices, pending_refund) = {
         let mut store = app.store();
         let slow = Duration::from_millis(

@@ -12,7 +12,7 @@ use super::pipeline::{apply_before, refused};
 use super::refusal::Refusal;
 use super::server::Disconnect;
 use super::store::{App, Intent, Store};
-use super::{authentication, objects};
+use super::{authentication, checkout, objects};
 
 type ReadResult = Result<Value, Refusal>;
 
@@ -70,6 +70,47 @@ pub(super) async fn intents(
         let older = store.intent_order[..place].iter().rev().filter_map(|id| store.intents.get(id));
         let in_window = older.filter(|intent| (from_s..=to_s).contains(&intent.created_s));
         Ok(page(store, &app.base_url, in_window, limit, expand))
+    })
+    .await
+}
+
+pub(super) async fn session(
+    State(app): State<App>,
+    Extension(disconnect): Extension<Disconnect>,
+    Path(id): Path<String>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Response {
+    answer_read(&app, &disconnect, &headers, query, |store, mut form| {
+        let expand = form.take_all("expand[]").iter().any(|path| path.starts_with("payment_intent"));
+        form.finish()?;
+        Ok(checkout::render(store, store.sessions.get(&id)?, &app.base_url, expand))
+    })
+    .await
+}
+
+pub(super) async fn sessions(
+    State(app): State<App>,
+    Extension(disconnect): Extension<Disconnect>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Response {
+    answer_read(&app, &disconnect, &headers, query, |store, mut form| {
+        let from_s = form.take_i64("created[gte]")?.unwrap_or(i64::MIN);
+        let to_s = form.take_i64("created[lte]")?.unwrap_or(i64::MAX);
+        let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
+        form.finish()?;
+        let older = match after {
+            Some(id) => {
+                store.sessions.get(&id)?;
+                store.sessions.all.range(..id)
+            }
+            None => store.sessions.all.range::<String, _>(..),
+        };
+        let mut found = older.rev().map(|(_, it)| it).filter(|it| (from_s..=to_s).contains(&it.created_s));
+        let shown =
+            found.by_ref().take(limit).map(|it| checkout::render(store, it, &app.base_url, false)).collect();
+        Ok(objects::list("/v1/checkout/sessions", shown, found.next().is_some()))
     })
     .await
 }

@@ -11,7 +11,7 @@ use super::pipeline::{Action, run};
 use super::server::Disconnect;
 use super::store::App;
 use super::tax::Operation;
-use super::{control_api, reads, three_ds};
+use super::{checkout_page, control_api, reads, three_ds};
 
 const MAX_BODY_BYTES: usize = 64 * 1024;
 
@@ -31,6 +31,9 @@ pub(super) fn router(app: App) -> Router {
         .route("/v1/payment_intents/search", get(reads::search))
         .route("/v1/payment_intents/{id}", get(reads::intent))
         .route("/v1/payment_intents/{id}/{action}", post(change))
+        .route("/v1/checkout/sessions", post(create_session).get(reads::sessions))
+        .route("/v1/checkout/sessions/{id}", get(reads::session))
+        .route("/v1/checkout/sessions/{id}/expire", post(expire_session))
         .route("/v1/refunds", post(refund).get(reads::refunds))
         .route("/v1/refunds/{id}", get(reads::refund))
         .route(Operation::Calculate.path(), tax(Operation::Calculate))
@@ -40,6 +43,7 @@ pub(super) fn router(app: App) -> Router {
         .route("/v1/tax/transactions/{id}/line_items", get(reads::tax_lines))
         .route("/sandbox/tax", get(control_api::tax))
         .route("/sandbox/3ds/{id}", get(three_ds::page).post(three_ds::decide))
+        .route("/sandbox/checkout/{id}", get(checkout_page::show).post(checkout_page::submit))
         .route("/sandbox/control", post(control_api::control).get(control_api::settings))
         .route("/sandbox/ledger", get(control_api::ledger))
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
@@ -53,6 +57,25 @@ async fn create(
     body: Bytes,
 ) -> Response {
     run(&app, &disconnect, &headers, &body, Action::Create).await
+}
+
+async fn create_session(
+    State(app): State<App>,
+    Extension(disconnect): Extension<Disconnect>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    run(&app, &disconnect, &headers, &body, Action::CreateSession).await
+}
+
+async fn expire_session(
+    State(app): State<App>,
+    Extension(disconnect): Extension<Disconnect>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    run(&app, &disconnect, &headers, &body, Action::ExpireSession(id)).await
 }
 
 async fn refund(

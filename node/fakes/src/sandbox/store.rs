@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use secrecy::SecretString;
 
 use super::Options;
+use super::checkout::Sessions;
 use super::control::Settings;
 use super::disputes::Dispute;
 use super::faults::Faults;
@@ -96,6 +97,7 @@ pub(super) struct Store {
     /// Ids in the order of their creation.
     pub intent_order: Vec<String>,
     pub refunds: HashMap<String, Refund>,
+    pub sessions: Sessions,
     pub ledger: Ledger,
     pub tax: Tax,
     pub answers: Answers,
@@ -111,6 +113,7 @@ impl Store {
             intents: HashMap::new(),
             intent_order: Vec::new(),
             refunds: HashMap::new(),
+            sessions: Sessions::default(),
             ledger: Ledger::default(),
             tax: Tax::default(),
             answers: Answers::default(),
@@ -146,6 +149,7 @@ pub(super) enum IntentStatus {
     RequiresPaymentMethod,
     RequiresConfirmation,
     RequiresAction,
+    Processing,
     RequiresCapture,
     Succeeded,
     Canceled,
@@ -157,6 +161,7 @@ impl IntentStatus {
             IntentStatus::RequiresPaymentMethod => "requires_payment_method",
             IntentStatus::RequiresConfirmation => "requires_confirmation",
             IntentStatus::RequiresAction => "requires_action",
+            IntentStatus::Processing => "processing",
             IntentStatus::RequiresCapture => "requires_capture",
             IntentStatus::Succeeded => "succeeded",
             IntentStatus::Canceled => "canceled",
@@ -178,6 +183,8 @@ pub(super) struct Intent {
     pub return_url: Option<String>,
     /// Whether the shop's pages use the provider's library, which then handles the bank's questions.
     pub library: bool,
+    /// Whether a Checkout Session made the payment. The API cannot confirm it, and can cancel only its authorization.
+    pub of_session: bool,
     pub status: IntentStatus,
     pub charge: Option<Charge>,
     pub error: Option<CardError>,

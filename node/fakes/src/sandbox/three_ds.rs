@@ -38,13 +38,7 @@ pub(super) async fn decide(
 }
 
 fn answer(app: &App, id: &str, outcome: &str) -> Response {
-    let context = RequestContext {
-        base_url: &app.base_url,
-        now_s: app.now_s(),
-        idempotency_key: None,
-        expand: false,
-        decline: false,
-    };
+    let context = RequestContext::without_request(app);
     let executed = {
         let mut store = app.store();
         match (store.intents.get(id).map(|intent| intent.status), outcome) {
