@@ -300,7 +300,8 @@ fn version_of_fields(command: &Command) -> u32 {
     if choice.is_some_and(|choice| choice.provider == Provider::Manual && !choice.method.is_empty()) {
         return storage::since::needed_version(command).max(payment::PAY_LATER_SINCE);
     }
-    storage::since::needed_version(command).max(if has_gift_card { EXTENDED_SINCE } else { 0 })
+    let hosted = if choice.is_some_and(payment::Choice::is_hosted) { payment::HOSTED_SINCE } else { 0 };
+    storage::since::needed_version(command).max(if has_gift_card { EXTENDED_SINCE } else { 0 }).max(hosted)
 }
 
 /// Turns a record that is too large into a rejection. The size follows from the command and the state, so as

@@ -16,7 +16,7 @@ use crate::event::Event;
 use crate::ids::{LocationId, OrderId, PaymentId, RefundId};
 use crate::inventory::{self, AdjustStock, CreateLocation, Levels, SetStock, Stock, TransferStock};
 use crate::money::{Currency, Money};
-use crate::order::testing::{Desk, card, fence, lines, refund_report, report, sku};
+use crate::order::testing::{Desk, card, fence, hosted, lines, refund_report, report, session, sku};
 use crate::order::{
     self, CancelOrder, CancelUnits, ExpireOrder, FulfilOrder, Hold, Order, Orders, OrdersByStatus,
     PlaceOrder, Status,
@@ -68,6 +68,9 @@ enum Action {
     },
     Cancel(usize),
     Pay(usize),
+    /// Pays an order on the provider's page, or places one that is paid there.
+    PayHosted(Option<usize>),
+    GiveUp(usize),
     PayByHand(usize),
     /// Issues a gift card with this amount.
     Issue(i64),
@@ -125,6 +128,8 @@ fn action() -> impl Strategy<Value = Action> {
             .prop_map(|(order, refund, status)| Action::HearRefund { order, refund, status }),
         2 => order().prop_map(Action::Cancel),
         2 => order().prop_map(Action::Pay),
+        3 => proptest::option::of(order()).prop_map(Action::PayHosted),
+        1 => order().prop_map(Action::GiveUp),
         1 => order().prop_map(Action::PayByHand),
         1 => (order(), some()).prop_map(|(order, amount)| Action::Capture(order, amount)),
         1 => order().prop_map(Action::Void),
@@ -250,6 +255,15 @@ impl World {
                     self.run(OpenAttempt { order, caller: Caller::Staff, choice });
                 }
             }
+            Action::PayHosted(at) => {
+                let order = at.and_then(|at| order_at(&self.orders, at));
+                self.pay(order, hosted(CaptureMode::Automatic));
+            }
+            Action::GiveUp(at) => {
+                if let Some(order) = order_at(&self.orders, *at) {
+                    self.run(payment::CancelAttempt { order, caller: Caller::Staff });
+                }
+            }
             Action::PayByHand(at) => {
                 if let Some(order) = order_at(&self.orders, *at) {
                     self.run(MarkPaid { order });
@@ -301,6 +315,10 @@ impl World {
     fn pay_by_gift_card(&mut self, order: Option<OrderId>) {
         let choice =
             Choice { provider: Provider::GiftCard, method: self.gift_cards.to_string(), capture: None };
+        self.pay(order, choice);
+    }
+
+    fn pay(&mut self, order: Option<OrderId>, choice: Choice) {
         let outcome = match order {
             Some(order) => self.run(OpenAttempt { order, caller: Caller::Staff, choice }),
             None => self.run(PlaceOrder { payment: Some(choice), ..lines(&[(SKUS[0], 2)]) }),
@@ -392,8 +410,20 @@ impl World {
         if attempt.provider == Provider::Manual {
             return;
         }
+        if attempt.in_session().is_some() && source != Source::Webhook {
+            self.run(session(payment, status, attempt.amount, source));
+            return;
+        }
         let report = report(payment, status, attempt.amount);
         self.run(Observe { fence: None, provider: Provider::Sandbox, source, report });
+        let is_unpaid = !matches!(status, PaymentStatus::Authorized | PaymentStatus::Captured);
+        if attempt.in_session().is_some() && !attempt.is_clearing() && is_unpaid {
+            assert_eq!(
+                self.desk.order(payment.order()),
+                order,
+                "a payment without money changed its session"
+            );
+        }
     }
 
     fn hear_refund(&mut self, refund: RefundId, status: RefundStatus) {

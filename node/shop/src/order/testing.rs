@@ -193,6 +193,25 @@ pub fn report(payment: PaymentId, status: PaymentStatus, amount: i64) -> Report 
     })
 }
 
+pub fn hosted(capture: CaptureMode) -> Choice {
+    Choice { method: payment::HOSTED_METHOD.into(), ..card(capture) }
+}
+
+/// Makes the sandbox's report about a session. Its id is `cs_` and the payment's id.
+pub fn session(
+    payment: PaymentId,
+    status: PaymentStatus,
+    amount: i64,
+    source: Source,
+) -> payment::ObserveSession {
+    let session = format!("cs_{payment}");
+    let Report::Payment(mut report) = report(payment, status, amount) else { unreachable!() };
+    if matches!(status, PaymentStatus::RequiresAction | PaymentStatus::Canceled) {
+        report.object = session.clone();
+    }
+    payment::ObserveSession { fence: None, provider: Provider::Sandbox, source, session, report }
+}
+
 /// Makes the sandbox's report about a refund.
 pub fn refund_report(refund: crate::ids::RefundId, status: RefundStatus, amount: i64) -> Report {
     Report::Refund(RefundReport {

@@ -83,6 +83,21 @@ pub enum Event {
     /// The dispute has another status, and is still open.
     DisputeUpdated(DisputeChanged),
     DisputeClosed(DisputeChanged),
+    /// The customer has finished on the provider's page, and the money takes days to arrive.
+    Clearing {
+        order_id: OrderId,
+        payment_id: PaymentId,
+    },
+    /// A hosted attempt was added to an existing order. The event wakes the worker, for which the customer waits.
+    CheckoutRequested {
+        order_id: OrderId,
+        payment_id: PaymentId,
+    },
+    /// A hosted attempt was given up. It stays open until the provider confirms that.
+    CancelRequested {
+        order_id: OrderId,
+        payment_id: PaymentId,
+    },
 }
 
 /// The new state of a dispute.
@@ -106,6 +121,9 @@ impl Event {
             | Self::Voided { order_id, .. }
             | Self::Canceled { order_id, .. }
             | Self::Unknown { order_id, .. }
+            | Self::Clearing { order_id, .. }
+            | Self::CheckoutRequested { order_id, .. }
+            | Self::CancelRequested { order_id, .. }
             | Self::RefundCreated { order_id, .. }
             | Self::RefundSucceeded { order_id, .. }
             | Self::RefundFailed { order_id, .. } => Some(*order_id),
@@ -135,6 +153,9 @@ impl Describe for Event {
             Self::DisputeOpened(_) => "shopnode.dispute.opened.v1",
             Self::DisputeUpdated(_) => "shopnode.dispute.updated.v1",
             Self::DisputeClosed(_) => "shopnode.dispute.closed.v1",
+            Self::Clearing { .. } => "shopnode.payment.clearing.v1",
+            Self::CheckoutRequested { .. } => "shopnode.payment.checkout_requested.v1",
+            Self::CancelRequested { .. } => "shopnode.payment.cancel_requested.v1",
         };
         kind.to_owned()
     }

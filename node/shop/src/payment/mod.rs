@@ -13,6 +13,7 @@ mod event;
 pub(crate) mod failed_refunds;
 pub mod gift_card;
 pub mod gift_card_limit;
+mod hosted;
 mod manual_refunds;
 mod model;
 pub mod offline;
@@ -38,6 +39,8 @@ pub use commands::*;
 pub use dispute::{Dispute, DisputeStatus, OpenDisputes};
 pub use event::{DisputeChanged, Event};
 pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed, has_failed_refund, not_given_back};
+pub(crate) use hosted::HOSTED_SINCE;
+pub use hosted::{HOSTED_METHOD, Hosted};
 pub use manual_refunds::{RefundsToSend, is_to_send};
 pub use model::{
     Answer, Attempt, CaptureMode, Intent, MAX_ATTEMPTS, MAX_REFUNDS, Mismatch, NextAction, PaymentWork,

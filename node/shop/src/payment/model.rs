@@ -6,7 +6,7 @@ use storage::Since;
 use crate::ids::{PaymentId, UnmatchedId};
 use crate::money::Money;
 use crate::payment::offline::OfflineTerms;
-use crate::payment::{Dispute, Operation, Purpose};
+use crate::payment::{Dispute, Hosted, Operation, Purpose};
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
@@ -232,6 +232,9 @@ pub struct Attempt {
     /// The terms of the offline method that `method` names.
     #[serde(with = "Since::<9>")]
     pub offline: Option<Box<OfflineTerms>>,
+    /// Set if the customer pays on the provider's page.
+    #[serde(with = "Since::<9>")]
+    pub hosted: Option<Hosted>,
 }
 
 impl Attempt {
@@ -274,6 +277,7 @@ impl Attempt {
             waived: 0,
             disputes: Vec::new(),
             offline: None,
+            hosted: None,
         }
     }
 }

@@ -274,6 +274,9 @@ pub(crate) fn open(
         attempt.amount = limits.round_down(due);
         attempt.waived = due - attempt.amount;
     }
+    if choice.is_hosted() && ctx.active_version >= payment::HOSTED_SINCE {
+        attempt.hosted = Some(payment::Hosted::default());
+    }
     if choice.provider == Provider::Manual {
         attempt.act_until =
             settings.manual_payment_days.map(|days| ctx.now.plus_millis(u64::from(days) * DAY_MILLIS));

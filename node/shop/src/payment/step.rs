@@ -24,6 +24,10 @@ pub const MAX_KEYS: u16 = 3;
 pub const BACKOFF_MILLIS: u64 = 1_000;
 /// The longest pause between two tries.
 pub const MAX_BACKOFF_MILLIS: u64 = 10 * 60 * 1_000;
+/// The longest pause between two look-ups of a payment that is clearing. A webhook usually brings its result.
+const CLEARING_BACKOFF_MILLIS: u64 = 3 * 60 * 60 * 1_000;
+/// How long a payment may be clearing before it needs a person.
+const CLEARING_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
 
 /// A step of a payment worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -148,19 +152,19 @@ fn expiry(order: &Order) -> Option<Timestamp> {
 fn due(sent: &Sent) -> Timestamp {
     match sent.answer {
         Answer::Awaited => sent.sent_at,
-        Answer::Missing | Answer::Refused | Answer::Pending => after_pause(sent),
+        Answer::Missing | Answer::Refused | Answer::Pending => after_pause(sent, MAX_BACKOFF_MILLIS),
         Answer::KeptError => {
             // A customer waits, so the look-up is due no later than the time at which its result is certain.
             let certain = sent.sent_at.plus_millis(ABSENT_CERTAIN_MILLIS);
-            let next = after_pause(sent);
+            let next = after_pause(sent, MAX_BACKOFF_MILLIS);
             if sent.touched_at < certain { next.min(certain) } else { next }
         }
     }
 }
 
-fn after_pause(sent: &Sent) -> Timestamp {
+fn after_pause(sent: &Sent, longest_millis: u64) -> Timestamp {
     let doublings = u32::from(sent.tries.saturating_sub(1).min(16));
-    sent.touched_at.plus_millis((BACKOFF_MILLIS << doublings).min(MAX_BACKOFF_MILLIS))
+    sent.touched_at.plus_millis((BACKOFF_MILLIS << doublings).min(longest_millis))
 }
 
 /// Returns the next step for an attempt, and when it is due.
@@ -249,7 +253,13 @@ fn sending(order: &Order, attempt: &Attempt, call: Call, amount_minor: i64) -> S
 fn look_up(payment: PaymentId, attempt: &Attempt, sent: &Sent, now: Timestamp) -> (Timestamp, Step) {
     let call = Call { payment, operation: sent.operation, sequence: sent.sequence };
     let (provider, object) = (attempt.provider, attempt.object.clone());
-    (due(sent), Step::LookUp { call, refund: None, provider, object, alarm: is_too_old(sent, now) })
+    let (due, alarm) = if attempt.is_clearing() {
+        (after_pause(sent, CLEARING_BACKOFF_MILLIS), now.since(sent.first_at) >= CLEARING_MILLIS)
+    } else {
+        let is_on_page = attempt.hosted.is_some() && attempt.state == State::RequiresAction;
+        (due(sent), is_too_old(sent, now) && !is_on_page)
+    };
+    (due, Step::LookUp { call, refund: None, provider, object, alarm })
 }
 
 fn of_refund(

@@ -69,6 +69,7 @@ pub fn attempt() -> Attempt {
         waived: 0,
         disputes: Vec::new(),
         offline: None,
+        hosted: None,
     }
 }
 
@@ -216,6 +217,7 @@ fn payments() {
     ));
     golden.extend(states());
     golden.extend(since_9());
+    golden.extend(hosted());
     check("payment", golden);
 }
 
@@ -296,6 +298,28 @@ fn since_9() -> Vec<crate::Golden> {
             &shop::settings::Settings { offline_methods: vec![offline], ..Default::default() },
         ),
         value("Issued", &Issued { since: AT, minor: 5_000 }),
+    ]
+}
+
+/// Returns the formats of hosted Checkout.
+fn hosted() -> Vec<crate::Golden> {
+    use shop::payment::{CancelAttempt, Hosted, ObserveSession};
+    let (order_id, payment_id, session) = (ORDER, payment(), "cs_1".to_owned());
+    let Report::Payment(report) = payment_report(PaymentStatus::Processing) else { unreachable!() };
+    let hosted = Some(Hosted { session: Some(session.clone()), is_delayed: true });
+    vec![
+        command(ObserveSession {
+            fence: Some(fence()),
+            provider: Provider::Stripe,
+            source: Source::Poll,
+            session,
+            report,
+        }),
+        command(CancelAttempt { order: ORDER, caller: Caller::Shopper(None) }),
+        event(shop::Event::Payment(Event::Clearing { order_id, payment_id })),
+        event(shop::Event::Payment(Event::CheckoutRequested { order_id, payment_id })),
+        event(shop::Event::Payment(Event::CancelRequested { order_id, payment_id })),
+        part("hosted attempt", &Attempt { hosted, ..attempt() }),
     ]
 }
 

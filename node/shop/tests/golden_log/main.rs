@@ -19,6 +19,7 @@ mod failed_refunds;
 mod findings;
 mod gift_cards;
 mod guard;
+mod hosted;
 mod indexes;
 mod kept_errors;
 mod keys;
@@ -61,7 +62,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 29] = [
+const LOGS: [(&str, Script); 30] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -89,6 +90,7 @@ const LOGS: [(&str, Script); 29] = [
     ("from7_places", places::play),
     ("from7_copied_keys", copied_keys::play),
     ("from7_gift_cards", gift_cards::play),
+    ("from7_hosted", hosted::play),
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_payments", payments::play),
 ];

@@ -1,5 +1,6 @@
 //! The commands of payments: first those of shoppers and staff, then those of workers and webhooks.
 
+mod cancel_attempt;
 mod disable_gift_card;
 mod give_back_within_limit;
 mod index_failed_refunds;
@@ -10,6 +11,7 @@ mod mark_refund_sent;
 mod mark_sending;
 mod observe;
 mod observe_dispute;
+mod observe_session;
 mod of_call;
 mod open_attempt;
 mod quarantine;
@@ -47,6 +49,8 @@ crate::commands! {
     "refund_order" => refund_order::RefundOrder { adds_data: false, audited: true, since: 8 },
     "mark_refund_sent" => mark_refund_sent::MarkRefundSent { adds_data: false, audited: true, since: 9 },
     "observe_dispute" => observe_dispute::ObserveDispute { adds_data: false, audited: false, since: 9 },
+    "observe_session" => observe_session::ObserveSession { adds_data: false, audited: false, since: 9 },
+    "cancel_attempt" => cancel_attempt::CancelAttempt { adds_data: false, audited: false, since: 9 },
 }
 
 pub use give_back_within_limit::LimitedCommand;

@@ -10,6 +10,7 @@ use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
+use crate::payment::hosted;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
 use crate::payment::{
@@ -37,15 +38,28 @@ impl Execute for Observe {
         if let Some(fence) = &self.fence {
             fence.check(&*ctx.tx)?;
         }
+        let observer = Observer { provider: self.provider, source: self.source };
         match &self.report {
-            Report::Payment(report) => self.observe_payment(ctx, report),
-            Report::Refund(report) => self.observe_refund(ctx, report),
+            Report::Payment(report) => observer.observe_payment(ctx, None, report),
+            Report::Refund(report) => observer.observe_refund(ctx, report),
         }
     }
 }
 
-impl Observe {
-    fn observe_payment(&self, ctx: &mut Ctx<'_, '_>, report: &PaymentReport) -> Result<Outcome, Halt> {
+/// Merges reports from one source into their orders.
+pub(super) struct Observer {
+    pub provider: Provider,
+    pub source: Source,
+}
+
+impl Observer {
+    /// `session` is set if the report is that of a Checkout Session.
+    pub(super) fn observe_payment(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        session: Option<&str>,
+        report: &PaymentReport,
+    ) -> Result<Outcome, Halt> {
         let stranger = Stranger {
             provider: self.provider,
             object: &report.object,
@@ -59,15 +73,34 @@ impl Observe {
         let position = usize::from(payment.ordinal()).wrapping_sub(1);
         let found = Draft::find(ctx, payment.order())?;
         let Some(mut draft) = found.filter(|draft| draft.order.attempts.get(position).is_some()) else {
+            // A session that nobody has paid needs no attention.
+            if session == Some(report.object.as_str()) {
+                return Ok(Outcome::Payment(payment::Outcome::NothingNew));
+            }
             return quarantine(ctx, Mismatch::NoSuchPayment, &stranger);
         };
         let under_way = draft.order.open_attempt().map(|(open, _)| open);
         let currency = draft.order.currency;
         let attempt = &mut draft.order.attempts[position];
+        if !hosted::counts(attempt, session, report) {
+            if self.source != Source::Webhook && !attempt.state.is_final() {
+                touch(&mut attempt.sent, ctx.now, |sent| {
+                    if sent.answer == Answer::Awaited {
+                        sent.answer = Answer::Missing;
+                    }
+                });
+                draft.save_quietly(ctx)?;
+            }
+            return Ok(Outcome::Payment(payment::Outcome::NothingNew));
+        }
         if let Some(why) = mismatch(self.provider, attempt, currency, report) {
             return quarantine(ctx, why, &stranger);
         }
-        let next = merge(attempt.state, report.status, doubted(attempt.sent.as_ref(), self.source, ctx.now));
+        let next = if session.is_some_and(|session| hosted::note_session(attempt, session, report.status)) {
+            Some(State::Sending)
+        } else {
+            merge(attempt.state, report.status, doubted(attempt.sent.as_ref(), self.source, ctx.now))
+        };
         let revives = attempt.state.is_final() && next.is_some_and(|next| !next.is_final());
         if revives && under_way.is_some() {
             return quarantine(ctx, Mismatch::Contradiction, &stranger);
@@ -180,7 +213,7 @@ fn mismatch(
     currency: Currency,
     report: &PaymentReport,
 ) -> Option<Mismatch> {
-    let other_object = attempt.object.as_ref().is_some_and(|object| *object != report.object);
+    let other_object = attempt.payment_object().is_some_and(|object| object != report.object);
     if attempt.provider != provider || other_object {
         return Some(Mismatch::OtherObject);
     }
@@ -243,7 +276,10 @@ fn change(
     match attempt.state {
         State::RequiresAction => {
             attempt.next_action = report.next_action.clone();
-            attempt.act_until = attempt.act_until.or(Some(act_until));
+            let session_ends =
+                attempt.hosted.as_ref().and(attempt.sent).map(|sent| sent.session_expires_at());
+            attempt.act_until =
+                attempt.act_until.or(Some(session_ends.map_or(act_until, |at| at.min(act_until))));
         }
         // The decision to capture stays: the provider had an internal error, and gets the call again.
         State::Authorized if before == State::Capturing && failed => {}
@@ -265,6 +301,7 @@ fn emit_change(
 ) {
     let order_id = payment_id.order();
     let event = match attempt.state {
+        State::Sending if attempt.is_clearing() => payment::Event::Clearing { order_id, payment_id },
         State::RequiresAction => payment::Event::ActionRequired { order_id, payment_id },
         State::Authorized => {
             let amount = Money::new(attempt.authorized, currency);

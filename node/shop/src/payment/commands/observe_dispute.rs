@@ -50,7 +50,7 @@ impl Execute for ObserveDispute {
         let attempt = &mut draft.order.attempts[position];
         let known = attempt.disputes.iter().position(|known| known.object == dispute.object);
         if attempt.provider != *provider
-            || attempt.object.as_ref().is_some_and(|object| *object != self.payment_object)
+            || attempt.payment_object().is_some_and(|object| object != self.payment_object)
             || (known.is_none() && attempt.disputes.len() >= MAX_DISPUTES)
         {
             return quarantine(ctx, Mismatch::OtherObject, &stranger);

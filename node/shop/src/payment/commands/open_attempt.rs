@@ -4,6 +4,7 @@ use crate::actor::Caller;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::event::Event;
 use crate::ids::OrderId;
 use crate::order::record::Draft;
 use crate::order::{Status, lifecycle, payment_id};
@@ -54,6 +55,10 @@ impl Execute for OpenAttempt {
         }
         if self.choice.provider == Provider::Manual && draft.order.status == Status::PendingPayment {
             lifecycle::confirm(ctx, &mut draft)?;
+        }
+        if draft.order.attempts[position].hosted.is_some() {
+            let (order_id, payment_id) = (self.order, payment_id(self.order, position));
+            ctx.emit(Event::Payment(payment::Event::CheckoutRequested { order_id, payment_id }));
         }
         let (id, order) = draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Attempt(payment_id(id, position), order)))

@@ -45,7 +45,7 @@ impl Execute for ReportAbsent {
         match Target::of_sent(&mut draft, self.call)? {
             Target::Attempt(attempt) => {
                 let unknown = matches!(attempt.state, State::Sending | State::Unknown);
-                if !unknown || self.call.operation != Operation::Authorize {
+                if !unknown || attempt.is_clearing() || self.call.operation != Operation::Authorize {
                     return Ok(Outcome::Payment(payment::Outcome::NothingNew));
                 }
                 let failed = attempt.sent.is_some_and(|sent| is_settled_error(&sent, now));

@@ -31,7 +31,9 @@ impl Execute for ReportRefused {
         let currency = draft.order.currency;
         let now = ctx.now;
         let done = match Target::of_sent(&mut draft, self.call)? {
-            Target::Attempt(attempt) => !is_waiting_for(attempt.state, self.call.operation),
+            Target::Attempt(attempt) => {
+                attempt.is_clearing() || !is_waiting_for(attempt.state, self.call.operation)
+            }
             Target::Refund(refund) => refund.state.is_final(),
         };
         if done {

@@ -4,6 +4,7 @@ mod by_state;
 mod cancel;
 mod deadline;
 mod failed_refunds;
+mod hosted;
 mod kept_error;
 mod late_money;
 mod observe;

@@ -1,0 +1,54 @@
+use serde::{Deserialize, Serialize};
+
+use crate::actor::Caller;
+use crate::command::Execute;
+use crate::ctx::Ctx;
+use crate::event::Event;
+use crate::ids::OrderId;
+use crate::order::record::Draft;
+use crate::order::{self, Hold, payment_id};
+use crate::outcome::Outcome;
+use crate::payment::settle::{drop_unsent, in_progress};
+use crate::payment::{self, State};
+use crate::rejection::Halt;
+
+/// How long the order keeps its stock at least, so that the customer can choose another way to pay.
+const TIME_TO_CHOOSE_MILLIS: u64 = 10 * 60 * 1_000;
+
+/// Gives up the order's open hosted attempt. The attempt ends when the provider confirms that its session has expired;
+/// if the customer has paid by then, the payment counts. Rejected with `payment_in_progress` if the open attempt is
+/// not hosted, or the customer has finished it. Without an open attempt, it changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CancelAttempt {
+    pub order: OrderId,
+    pub caller: Caller,
+}
+
+impl Execute for CancelAttempt {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let mut draft = Draft::load_for(ctx, self.order, self.caller)?;
+        let Some((position, attempt)) = draft.order.open_attempt() else {
+            return Ok(order::Outcome::of(draft.unchanged()));
+        };
+        let (order_id, payment_id, now) = (self.order, payment_id(self.order, position), ctx.now);
+        if attempt.in_session().is_none() || attempt.is_clearing() {
+            return Err(in_progress(payment_id, attempt.state).into());
+        }
+        if attempt.act_until.is_some_and(|until| until <= now) {
+            return Ok(order::Outcome::of(draft.unchanged()));
+        }
+        if attempt.state == State::Created {
+            drop_unsent(ctx, &mut draft);
+        } else {
+            let attempt = &mut draft.order.attempts[position];
+            attempt.act_until = Some(now);
+            attempt.next_action = None;
+            attempt.updated_at = now;
+            ctx.emit(Event::Payment(payment::Event::CancelRequested { order_id, payment_id }));
+        }
+        if let Hold::Active { expires_at } = &mut draft.order.hold {
+            *expires_at = now.plus_millis(TIME_TO_CHOOSE_MILLIS).max(*expires_at);
+        }
+        Ok(order::Outcome::of(draft.save(ctx)?))
+    }
+}

@@ -1,0 +1,100 @@
+//! Attempts that the customer pays on the provider's own page, in a Checkout Session.
+//!
+//! The session decides whether the attempt is still open. A payment exists only once the customer tries to pay, and
+//! after a decline they can try again on the same page. So a report about the payment alone can bring money, but
+//! cannot end an attempt whose session may still be paid.
+//!
+//! | the session is | the attempt is |
+//! | --- | --- |
+//! | open | `requires_action`; at the deadline, or on request, the worker expires the session |
+//! | expired | `canceled` |
+//! | complete, and the money takes days | `sending`, and [clearing](Attempt::is_clearing); it has no deadline |
+//! | complete, and the payment has a result | `authorized`, `captured` or `declined` |
+
+use serde::{Deserialize, Serialize};
+
+use crate::payment::{Attempt, Choice, PaymentReport, PaymentStatus, Provider, RESEND_MILLIS, Sent, State};
+use crate::time::Timestamp;
+
+/// The payment method that stands for the provider's hosted page.
+pub const HOSTED_METHOD: &str = "checkout";
+/// The active version from which [`HOSTED_METHOD`] has this meaning.
+pub(crate) const HOSTED_SINCE: u32 = 9;
+
+/// How long after its first call a session expires by itself. Stripe accepts 30 minutes to 24 hours from the moment of
+/// a call. This is within both bounds for as long as the call is repeated, even if the clocks differ by 15 minutes.
+const SESSION_MILLIS: u64 = RESEND_MILLIS + 45 * 60 * 1_000;
+
+/// The part of an attempt that concerns its session.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hosted {
+    /// The provider's id of the session. It is also the attempt's `object` until the payment is known.
+    pub session: Option<String>,
+    /// Whether the session was completed before its payment had a result.
+    pub is_delayed: bool,
+}
+
+impl Choice {
+    /// Returns whether the customer pays on the provider's page.
+    pub fn is_hosted(&self) -> bool {
+        matches!(self.provider, Provider::Stripe | Provider::Sandbox) && self.method == HOSTED_METHOD
+    }
+}
+
+impl Attempt {
+    /// Returns whether the customer has finished on the provider's page, and the money takes days to arrive.
+    pub fn is_clearing(&self) -> bool {
+        self.state == State::Sending && self.hosted.as_ref().is_some_and(|hosted| hosted.is_delayed)
+    }
+
+    /// Returns the hosted part while calls go to the session. Afterwards they go to its payment, as for any card.
+    pub fn in_session(&self) -> Option<&Hosted> {
+        self.hosted.as_ref().filter(|_| self.payment_object().is_none() || self.is_clearing())
+    }
+
+    /// Returns the provider's id of the payment, and never that of a session.
+    pub(crate) fn payment_object(&self) -> Option<&str> {
+        let session = self.hosted.as_ref().and_then(|hosted| hosted.session.as_deref());
+        self.object.as_deref().filter(|object| Some(*object) != session)
+    }
+}
+
+impl Sent {
+    /// Returns when the session that this call creates expires. It is the same for every repetition of the call.
+    pub fn session_expires_at(&self) -> Timestamp {
+        self.first_at.plus_millis(SESSION_MILLIS)
+    }
+}
+
+/// Returns whether a report says anything about the attempt. `session` is set if it is the report of a session.
+pub(super) fn counts(attempt: &Attempt, session: Option<&str>, report: &PaymentReport) -> bool {
+    if matches!(report.status, PaymentStatus::Authorized | PaymentStatus::Captured) {
+        return true;
+    }
+    let payment = attempt.payment_object();
+    match (&attempt.hosted, session) {
+        (None, session) => session.is_none(),
+        // A decline may be an old one, from before the customer chose another method on the same page.
+        (Some(_), None) => {
+            report.status == PaymentStatus::Canceled && payment == Some(report.object.as_str())
+        }
+        // A failed call may have left another session behind. Nobody has its URL.
+        (Some(hosted), Some(session)) => {
+            hosted.session.as_deref().is_none_or(|known| known == session)
+                && payment.is_none_or(|known| known == report.object)
+        }
+    }
+}
+
+/// Records the report of a session. Returns whether the attempt begins to clear.
+pub(super) fn note_session(attempt: &mut Attempt, session: &str, status: PaymentStatus) -> bool {
+    let is_open = matches!(
+        attempt.state,
+        State::Created | State::Sending | State::Unknown | State::RequiresAction | State::Canceling
+    );
+    let Some(hosted) = &mut attempt.hosted else { return false };
+    hosted.session.get_or_insert_with(|| session.to_owned());
+    let begins = is_open && !hosted.is_delayed && status == PaymentStatus::Processing;
+    hosted.is_delayed |= begins;
+    begins
+}
