@@ -68,3 +68,13 @@ pub async fn pay_after_all(dev: &Dev, attempt: &Value) -> Result<()> {
     let path = format!("/v1/payment_intents/{object}/confirm");
     call(dev, &path, &[("payment_method", "card_ok")]).await.map(|_| ())
 }
+
+/// Presses a button on the hosted page of an attempt, as its customer does.
+pub async fn press(attempt: &Value, outcome: &str) -> Result<()> {
+    let url = attempt["next_action"]["url"].as_str().context("the URL of the hosted page")?;
+    let browser = reqwest::Client::builder().tls_certs_only([]).no_proxy().timeout(Duration::from_secs(20));
+    let browser = browser.redirect(reqwest::redirect::Policy::none()).build()?;
+    let answer = api::answer(browser.post(url).form(&[("outcome", outcome)])).await?;
+    anyhow::ensure!(matches!(answer.status, 200 | 303), "{outcome}: {} {}", answer.status, answer.text);
+    Ok(())
+}

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use secrecy::SecretString;
 use shop::payment::Dispute;
-use shop::{Money, Timestamp};
+use shop::{Money, Private, Timestamp};
 
 /// The future of one call. It always ends within the provider's deadline.
 pub type Call<'a, T> = BoxFuture<'a, Result<T, CallError>>;
@@ -38,6 +38,15 @@ pub trait PaymentProvider: Send + Sync + 'static {
     fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund>;
     /// Returns the refund as it is now.
     fn retrieve_refund<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedRefund>;
+    /// Creates a Checkout Session: a page of the provider on which the shopper pays.
+    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession>;
+    /// Expires a session. One that is no longer open is returned as it is.
+    fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession>;
+    /// Returns the session as it is now.
+    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession>;
+    /// Returns the attempt's session, or of several the one that has come furthest. `None` proves that the window has
+    /// none.
+    fn find_session<'a>(&'a self, request: &'a Find) -> Call<'a, Option<ObservedSession>>;
     /// Returns the secret with which the provider's library in the shopper's browser continues this payment.
     /// Only the paying shopper may have it. No command, state or log holds it, so it is fetched each time.
     fn client_secret<'a>(&'a self, request: &'a Retrieve) -> Call<'a, SecretString>;
@@ -139,6 +148,36 @@ pub struct Authorize {
     pub return_path: Option<String>,
     /// The order's W3C Trace Context, which the request carries.
     pub traceparent: Option<String>,
+}
+
+/// Creates a Checkout Session with one line, so that the provider computes nothing.
+#[derive(Debug, Clone)]
+pub struct CreateSession {
+    pub key: IdempotencyKey,
+    pub attempt_id: String,
+    pub order_id: String,
+    /// Above zero.
+    pub amount: Money,
+    pub capture: CaptureMode,
+    /// The name of the line, such as `Order 1001`.
+    pub title: String,
+    pub email: Option<Private<String>>,
+    /// A language tag. The page is in the browser's language if the provider does not have this one.
+    pub language: Option<String>,
+    /// Where the shopper goes after paying, and by the link back. It may contain the order's token.
+    pub return_url: Private<String>,
+    /// Seconds since 1970.
+    pub expires_at_s: i64,
+    pub traceparent: Option<String>,
+}
+
+/// A Checkout Session at the provider.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ObservedSession {
+    pub session_id: String,
+    /// An open session is `RequiresAction` and an expired one `Canceled`, each under the session's id. Otherwise this
+    /// is the session's payment: `Processing` while it clears, and `Declined` only if it has failed for good.
+    pub payment: Observed,
 }
 
 /// Confirms this payment.

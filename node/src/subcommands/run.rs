@@ -261,6 +261,11 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         node: node.identity.node,
         settings: node.config.workers.clone(),
         providers: app.payments.clone(),
+        return_urls: shopnode_workers::payments::ReturnUrls {
+            public_base: app.public_base.clone(),
+            has_upstream: !node.config.edge.upstream.addresses.is_empty(),
+            guests: app.keys.guests.clone(),
+        },
         tax: app.tax.provider.clone(),
         mail: external_services::mail(&node.config, &app.keys.guests)?,
         findings: finding_mails(&node.config, app.clone()),

@@ -50,6 +50,7 @@ pub struct Resources {
     pub settings: Settings,
     /// Payment providers by the name that orders carry.
     pub providers: payments::Providers,
+    pub return_urls: payments::ReturnUrls,
     /// `None`: the worker sends no mail and queues none.
     pub mail: Option<Mail>,
     /// `None`: nobody wants mails about findings.
@@ -106,9 +107,8 @@ impl Workers {
                 };
                 tasks.spawn(supervisor.run(reconciler));
             };
-            supervise(
-                Box::new(payments::Payments::new(resources.providers)) as Box<dyn supervisor::Reconciler>
-            );
+            supervise(Box::new(payments::Payments::new(resources.providers, resources.return_urls))
+                as Box<dyn supervisor::Reconciler>);
             let notifications = email::Notifications::new(resources.mail, resources.account_mails);
             supervise(Box::new(notifications.with_findings(resources.findings)));
             supervise(Box::new(sms::Sms::new(resources.sms)));

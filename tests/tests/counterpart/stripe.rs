@@ -4,11 +4,12 @@
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use shopnode_tests::node::{Peer, counterpart, python};
-use shopnode_tests::{Node, orders, ports};
+use shopnode_tests::{Dev, Node, orders, ports, processor, wait};
 
 fn sdk(base: &str, arguments: &[&str]) -> Result<String> {
     let output =
@@ -60,5 +61,38 @@ async fn an_order_is_charged_and_refunded_over_the_real_protocol() -> Result<()>
     let refunded = admin.post(&format!("/admin/v1/payments/{payment}/refunds"), &refund).await?;
     anyhow::ensure!(matches!(refunded.status, 201 | 202), "{}", refunded.text);
     orders::settled(admin, id, "open", "refunded").await.with_context(|| node.output())?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_sdk_reads_the_checkout_sessions_of_the_sandbox() -> Result<()> {
+    let dev = Dev::empty().await?;
+    let admin = dev.admin();
+    orders::sell(&admin, "TEA-1", 5).await?;
+    let mut attempts = Vec::new();
+    for _ in 0..2 {
+        let body = orders::order("TEA-1", 2, "sandbox", "checkout");
+        let order = admin.post("/store/v1/orders", &body).await?.expect(201)?;
+        let path = format!("/admin/v1/orders/{}", order["id"].as_str().context("id")?);
+        let attempt = wait::until("the hosted page", Duration::from_secs(30), || async {
+            let attempt = admin.get(&path).await.ok()?.json()["payment_attempt"].take();
+            (attempt["status"] == "requires_action").then_some(attempt)
+        });
+        attempts.push(attempt.await?);
+    }
+    processor::press(&attempts[0], "pay").await?;
+
+    let page = attempts[0]["next_action"]["url"].as_str().context("url")?;
+    let (base, _) = page.split_once("/sandbox/").context("a page of the sandbox")?;
+    let mut key = tempfile::NamedTempFile::new()?;
+    key.write_all(dev.secret("sandbox-key")?.as_bytes())?;
+    let sessions: Vec<Value> =
+        serde_json::from_str(&sdk(base, &["sessions", &key.path().to_string_lossy()])?)?;
+    let [open, paid] = &sessions[..] else { anyhow::bail!("{sessions:#?}") };
+    assert_eq!((&open["url"], &open["payment_intent"]), (&attempts[1]["next_action"]["url"], &Value::Null));
+    assert_eq!((&paid["status"], &paid["payment_status"]), (&json!("complete"), &json!("paid")));
+    assert_eq!((&paid["amount_total"], &paid["customer_email"]), (&json!(1998), &json!("ada@example.com")));
+    let metadata = json!({"attempt": attempts[0]["id"], "order": attempts[0]["order_id"]});
+    assert_eq!((&paid["metadata"], &paid["payment_intent"]["metadata"]), (&metadata, &metadata));
     Ok(())
 }

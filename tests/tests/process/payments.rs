@@ -473,3 +473,49 @@ async fn after_a_declined_card_another_one_pays() -> Result<()> {
     orders::settled(&admin, id(&order)?, "open", "paid").await?;
     did(&dev, id(&order)?, &["decline 1998", "charge 1998"]).await
 }
+
+/// Presses a button on the hosted page of the order's open attempt.
+async fn press(admin: &Api, order: &str, outcome: &str) -> Result<()> {
+    processor::press(&attempt_is(admin, order, "requires_action").await?["payment_attempt"], outcome).await
+}
+
+#[tokio::test]
+async fn hosted_checkout_survives_lost_responses_and_repeated_reordered_webhooks() -> Result<()> {
+    let (dev, admin) = shop(&[]).await?;
+    let webhooks = json!({"mode": "hold", "copies": 3, "concurrency": 1});
+    let faults = json!([{"fault": "drop_after", "on": "make"}, {"fault": "drop_after", "on": "cancel"}]);
+    control(&dev, &json!({"webhooks": webhooks, "faults": faults, "clearing": {"settle_after_s": null}}))
+        .await?;
+    let mut placed = Vec::new();
+    for outcomes in [&["decline", "pay"][..], &["decline", "pay_later"], &["fail_later"], &["decline"]] {
+        let order = id(&place(&admin, "checkout").await?)?.to_owned();
+        for outcome in outcomes {
+            press(&admin, &order, outcome).await?;
+        }
+        placed.push(order);
+    }
+    let [paid, cleared, failed, abandoned] = &placed[..] else { anyhow::bail!("{placed:?}") };
+    cancel(&admin, abandoned).await?;
+    attempt_is(&admin, abandoned, "canceled").await?;
+    let released = control(&dev, &json!({"release": "reversed"})).await?;
+    assert_eq!(released["checkout_sessions"], 4);
+    processor::told_all(&dev).await?;
+    orders::settled(&admin, paid, "open", "paid").await?;
+    for order in [cleared, failed] {
+        assert_eq!(attempt_is(&admin, order, "sending").await?["payment_attempt"]["clearing"], true);
+    }
+    assert_eq!(held(&admin).await?, (Some(4), Some(2)));
+
+    control(&dev, &json!({"settle_clearing": true, "release": "reversed"})).await?;
+    orders::settled(&admin, cleared, "open", "paid").await?;
+    attempt_is(&admin, failed, "declined").await?;
+    processor::told_all(&dev).await?;
+    let events = orders::told(&admin, cleared).await?;
+    for once in ["shopnode.payment.clearing.v1", "shopnode.payment.captured.v1"] {
+        assert_eq!(events.iter().filter(|kind| *kind == once).count(), 1, "{events:?}");
+    }
+    cancel(&admin, cleared).await?;
+    has_done(&dev, cleared, "refund").await?;
+    did(&dev, cleared, &["decline 1998", "charge 1998", "refund 1998"]).await?;
+    did(&dev, paid, &["decline 1998", "charge 1998"]).await
+}

@@ -27,6 +27,8 @@ pub struct PaymentInput {
     /// The provider's id of a payment method. Sandbox: `card_ok`, `card_declined`, `card_3ds`, `card_slow` or
     /// `card_drop_response`. For `gift_card`, the gift card code: the card pays up to its balance. For
     /// `manual`, optionally the `id` of one of the shop's `offline_methods`, which requires active version 9.
+    /// With `stripe` or `sandbox`, `checkout` lets the customer pay on the provider's hosted page, which also
+    /// requires active version 9.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255, example = "card_ok")]
     pub method: Option<String>,

@@ -33,7 +33,7 @@ pub struct AttemptView {
     pub refund_failed: Option<Money>,
     /// The provider's code for the last failure.
     pub failure: Option<String>,
-    /// The provider's id of the payment.
+    /// The provider's id of the payment, or of the Checkout Session until the customer has completed it.
     pub provider_object: Option<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
@@ -49,6 +49,10 @@ pub struct AttemptView {
     /// The offline method that `method` names, as it was when it was chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offline: Option<OfflineView>,
+    /// Whether the customer has finished on the provider's page with a method that takes days, such as SEPA Direct
+    /// Debit. The status is `sending` meanwhile.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clearing: bool,
 }
 
 /// The offline method of a payment.
@@ -170,6 +174,7 @@ impl AttemptView {
             waived: (attempt.waived > 0).then(|| money(attempt.waived)),
             disputes: attempt.disputes.iter().cloned().map(DisputeView::from).collect(),
             offline: attempt.offline.as_deref().map(OfflineView::from),
+            clearing: attempt.is_clearing(),
         })
     }
 

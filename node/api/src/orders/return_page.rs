@@ -69,6 +69,7 @@ async fn show(call: Call, PathId(id): PathId<String>) -> Result<Response, Proble
 enum PageStatus {
     Confirmed,
     Waiting,
+    Clearing,
     NotPaid,
     PartlyPaid,
     Over,
@@ -81,6 +82,7 @@ impl PageStatus {
             Status::Canceled | Status::Expired => PageStatus::Over,
             Status::PendingPayment => match order.attempts.last() {
                 Some(attempt) if attempt.provider == Provider::GiftCard => PageStatus::PartlyPaid,
+                Some(attempt) if attempt.is_clearing() => PageStatus::Clearing,
                 Some(attempt) if !attempt.state.is_final() || attempt.state == State::Captured => {
                     PageStatus::Waiting
                 }
@@ -98,6 +100,10 @@ impl PageStatus {
             PageStatus::Waiting => (
                 "your payment is being checked",
                 "This takes a moment, and the page refreshes automatically. You can also close it: your payment will still be processed.",
+            ),
+            PageStatus::Clearing => (
+                "your payment is on its way",
+                "This can take several days. Your items are reserved, and your order is confirmed when the payment arrives.",
             ),
             PageStatus::NotPaid => (
                 "not paid",

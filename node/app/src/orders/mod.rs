@@ -6,7 +6,7 @@ use serde_json::Value;
 use shop::actor::Caller;
 use shop::ids::OrderId;
 use shop::order::{self, CancelOrder, EraseOrders, Order, queries};
-use shop::payment::{LimitedCommand, OpenAttempt};
+use shop::payment::{CancelAttempt, LimitedCommand, OpenAttempt};
 use shop::private::Private;
 use shop::user::Scope;
 use shop::{Code, Outcome};
@@ -127,6 +127,16 @@ pub async fn pay_order(
     let caller = caller(call, order, Scope::OrdersWrite).await?;
     let choice = placing(call).choice(input, "")?;
     call.execute(OpenAttempt { order, caller, choice }, fingerprint).await
+}
+
+/// Gives up the open hosted payment of the caller's order. Another payment can start once the provider has confirmed
+/// that. The outcome has the order: see [`order_of`].
+///
+/// # Errors
+/// `not_found`, `payment_in_progress` if the payment can no longer be given up, and as [`Call::execute`].
+pub async fn cancel_payment(call: &Call, order: OrderId) -> Result<CommandResult, Problem> {
+    let caller = caller(call, order, Scope::OrdersWrite).await?;
+    call.execute(CancelAttempt { order, caller }, call.no_body()).await
 }
 
 /// Cancels the caller's order, and refunds what was paid.

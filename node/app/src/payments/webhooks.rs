@@ -5,12 +5,12 @@ use std::time::Duration;
 use shop::payment::{Observe, ObserveDispute, Provider};
 use shop::{Actor, Code, apply};
 use shopnode_gateway::{Call, Problem};
-use shopnode_integrations::payment::{CallError, ObservedDispute, Retrieve};
+use shopnode_integrations::payment::{self, CallError, ObservedDispute, PaymentProvider, Retrieve, Source};
 use shopnode_integrations::stripe::webhook::{Notice, SigningSecrets, WebhookError, receive};
 use shopnode_telemetry::{current_trace, format_traceparent};
-use shopnode_workers::payments::translate::{refund, reports};
+use shopnode_workers::payments::translate::{refund, reports, session};
 
-/// How long a webhook waits for the look-up of a disputed payment.
+/// How long a webhook waits for a look-up at the provider.
 const LOOK_UP_WITHIN: Duration = Duration::from_secs(3);
 
 /// Verifies a provider's event, and commits what it reports.
@@ -31,6 +31,10 @@ pub async fn process_event(
         Notice::Refund(observed) => refund(&observed).into_iter().collect(),
         Notice::Dispute(observed) => {
             record_dispute(call, provider, observed).await?;
+            Vec::new()
+        }
+        Notice::Session(id) => {
+            record_session(call, provider, id, event.id).await?;
             Vec::new()
         }
         Notice::Ignored => Vec::new(),
@@ -58,22 +62,45 @@ async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispu
         return Err(too_low.into());
     }
     if let Some(provider_id) = provider_id {
-        command.payment = attempt_of(call, provider, provider_id).await?.and_then(|id| id.parse().ok());
+        // A dispute does not have the payment's metadata.
+        let payment =
+            look_up(call, provider, provider_id, |adapter, request| adapter.retrieve(request)).await?;
+        command.payment = payment.and_then(|payment| payment.attempt_id?.parse().ok());
     }
     call.carry_on_as(Actor::Provider, command).await.map(drop)
 }
 
-/// Asks the provider which attempt a payment belongs to: a dispute does not have the payment's metadata.
-async fn attempt_of(call: &Call, provider: Provider, provider_id: String) -> Result<Option<String>, Problem> {
+/// Records the current state of a Checkout Session. After an error, the provider sends the event again.
+async fn record_session(
+    call: &Call,
+    provider: Provider,
+    id: String,
+    event_id: String,
+) -> Result<(), Problem> {
+    let found = look_up(call, provider, id, |adapter, request| adapter.retrieve_session(request)).await?;
+    let Some(mut observed) = found else { return Ok(()) };
+    // Unlike the worker's look-ups, this one may overlap with a call.
+    observed.payment.source = Source::Webhook { event_id };
+    let command = session(&observed, provider, None, call.app.health.active_version());
+    call.carry_on_as(Actor::Provider, command).await.map(drop)
+}
+
+/// Retrieves an object that an event names; `None` if the provider does not have it.
+async fn look_up<T>(
+    call: &Call,
+    provider: Provider,
+    provider_id: String,
+    retrieve: for<'a> fn(&'a dyn PaymentProvider, &'a Retrieve) -> payment::Call<'a, T>,
+) -> Result<Option<T>, Problem> {
     let unavailable = |why: &str| {
-        tracing::warn!(why, "failed to look up a disputed payment at the provider");
-        Problem::new(Code::ProviderUnavailable, "the disputed payment could not be looked up")
+        tracing::warn!(why, "failed to look up the payment of a webhook event at the provider");
+        Problem::new(Code::ProviderUnavailable, "the event's payment could not be looked up")
     };
     let adapter = call.app.payments.get(provider.as_str()).ok_or_else(|| unavailable("no API key"))?;
     let _asked = call.app.providers_asked.try_acquire().map_err(|_| unavailable("too many calls"))?;
     let request = Retrieve { provider_id, traceparent: current_trace().as_ref().map(format_traceparent) };
-    match tokio::time::timeout(LOOK_UP_WITHIN, adapter.retrieve(&request)).await {
-        Ok(Ok(payment)) => Ok(payment.attempt_id),
+    match tokio::time::timeout(LOOK_UP_WITHIN, retrieve(adapter.as_ref(), &request)).await {
+        Ok(Ok(object)) => Ok(Some(object)),
         Ok(Err(CallError::NotDone { code, .. })) if code == "resource_missing" => Ok(None),
         Ok(Err(error)) => Err(unavailable(error.code())),
         Err(_) => Err(unavailable("timeout")),

@@ -1,6 +1,7 @@
 //! Tests of the adapter with the sandbox, over real HTTP: each behaviour of the card processor, and what the
 //! adapter concludes.
 
+mod checkout;
 mod declines;
 mod harness;
 mod idempotency;

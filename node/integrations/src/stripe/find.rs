@@ -1,4 +1,4 @@
-//! Finds the payments of an attempt whose response was lost.
+//! Finds the payments or the Checkout Session of an attempt whose response was lost.
 //!
 //! The provider's search is fast, but may be an hour old, and not every provider has one. It can prove that a
 //! payment exists, never that none does. The list of all payments in a window is current, and proves both when
@@ -10,12 +10,13 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
+use super::checkout::{self, SESSIONS};
 use super::client::{Answer, Client, Fields, invalid};
 use super::failure::read_answer;
-use super::objects::{Intent, List};
+use super::objects::{Head, List};
 use super::pages::Pages;
 use super::payments::retrieve_intent;
-use crate::payment::{CallError, Find, Found, Observed, Source, codes};
+use crate::payment::{CallError, Find, Found, Observed, ObservedSession, PaymentStatus, Source, codes};
 
 /// The most payments of a window that are read.
 const MAX_LOOKED_AT: usize = 3_000;
@@ -25,7 +26,37 @@ const MAX_PAYMENTS: usize = 10;
 const OVERALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn find(client: &Client, request: &Find) -> Result<Found, CallError> {
-    timeout(OVERALL_TIMEOUT, search_and_list(client, request)).await.unwrap_or_else(|_| {
+    in_time(search_and_list(client, request)).await
+}
+
+/// Sessions have no search, so this reads their list.
+pub(super) async fn find_session(
+    client: &Client,
+    request: &Find,
+) -> Result<Option<ObservedSession>, CallError> {
+    in_time(async {
+        let newest: Fields = vec![("limit", "1".to_owned())];
+        let theirs_s = client.get(SESSIONS, &newest, trace(request)).await?.date_s;
+        let (ids, complete) = list(client, SESSIONS, request, window(request, theirs_s)).await?;
+        if ids.is_empty() && !complete {
+            let detail = format!("the window has more than {MAX_LOOKED_AT} sessions");
+            return Err(CallError::Unknown { code: codes::TIMEOUT.to_owned(), detail });
+        }
+        let mut sessions = Vec::new();
+        for id in ids.iter().take(MAX_PAYMENTS) {
+            sessions.push(checkout::retrieve(client, id, trace(request)).await?);
+        }
+        Ok(sessions.into_iter().min_by_key(|session| match session.payment.status {
+            PaymentStatus::Captured | PaymentStatus::Authorized | PaymentStatus::Processing => 0,
+            PaymentStatus::RequiresAction { .. } => 1,
+            _ => 2,
+        }))
+    })
+    .await
+}
+
+async fn in_time<T>(search: impl Future<Output = Result<T, CallError>>) -> Result<T, CallError> {
+    timeout(OVERALL_TIMEOUT, search).await.unwrap_or_else(|_| {
         Err(CallError::Unknown {
             code: codes::TIMEOUT.to_owned(),
             detail: format!("the search took longer than {} s", OVERALL_TIMEOUT.as_secs()),
@@ -49,7 +80,7 @@ async fn search_and_list(client: &Client, request: &Find) -> Result<Found, CallE
             return Ok(Found { payments, complete: false });
         }
     }
-    let (ids, complete) = list(client, request, window(request, theirs_s)).await?;
+    let (ids, complete) = list(client, "/v1/payment_intents", request, window(request, theirs_s)).await?;
     Ok(Found { payments: retrieve_all(client, request, ids).await?, complete })
 }
 
@@ -72,18 +103,19 @@ async fn search(client: &Client, request: &Find) -> Result<(Vec<String>, Option<
     if is_refused(&answer) {
         return Ok((Vec::new(), theirs_s));
     }
-    let found: List<Intent> = read_answer(answer, &Source::Poll)?.or_not_done()?;
+    let found: List<Head> = read_answer(answer, &Source::Poll)?.or_not_done()?;
     let own = found.data.iter().filter(|intent| intent.is_of(&request.attempt_id));
-    Ok((own.map(|intent| intent.id().to_owned()).take(MAX_PAYMENTS).collect(), theirs_s))
+    Ok((own.map(|intent| intent.id.clone()).take(MAX_PAYMENTS).collect(), theirs_s))
 }
 
 /// Returns the ids in the window, and whether it was read to its end.
 async fn list(
     client: &Client,
+    path: &'static str,
     request: &Find,
     (from_s, to_s): (i64, i64),
 ) -> Result<(Vec<String>, bool), CallError> {
-    let mut pages = Pages::new(client, "/v1/payment_intents", trace(request));
+    let mut pages = Pages::new(client, path, trace(request));
     let mut window: Fields = vec![("created[gte]", from_s.to_string()), ("created[lte]", to_s.to_string())];
     let (mut ids, mut after, mut looked_at) = (Vec::new(), None::<String>, 0);
     while looked_at < MAX_LOOKED_AT {
@@ -93,15 +125,15 @@ async fn list(
             window.clear();
             answer = pages.next(&window, after.as_deref()).await?;
         }
-        let page: List<Intent> = read_answer(answer, &Source::Poll)?.or_not_done()?;
+        let page: List<Head> = read_answer(answer, &Source::Poll)?.or_not_done()?;
         looked_at += page.data.len();
         let own = page
             .data
             .iter()
-            .filter(|it| it.is_of(&request.attempt_id) && (from_s..=to_s).contains(&it.created_s()));
-        ids.extend(own.map(|intent| intent.id().to_owned()));
+            .filter(|it| it.is_of(&request.attempt_id) && (from_s..=to_s).contains(&it.created));
+        ids.extend(own.map(|it| it.id.clone()));
         match page.data.last() {
-            Some(last) if page.has_more => after = Some(last.id().to_owned()),
+            Some(last) if page.has_more => after = Some(last.id.clone()),
             _ => return Ok((ids, true)),
         }
     }

@@ -3,6 +3,7 @@
 //! Source: <https://docs.stripe.com/api>, pinned to `API_VERSION`. Requests are forms, answers are JSON.
 //! Requests carry as little as possible (cards only, no description), so that compatible servers accept them.
 
+mod checkout;
 mod client;
 mod config;
 mod failure;
@@ -28,8 +29,8 @@ pub mod testing;
 use secrecy::SecretString;
 
 use crate::payment::{
-    Authorize, Call, Cancel, Capture, Confirm, Find, Found, Observed, ObservedRefund, PaymentProvider,
-    Refund, Retrieve,
+    Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, Observed, ObservedRefund,
+    ObservedSession, PaymentProvider, Refund, Retrieve,
 };
 
 pub(super) use config::is_loopback;
@@ -94,6 +95,22 @@ impl PaymentProvider for Stripe {
 
     fn retrieve_refund<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedRefund> {
         Box::pin(refunds::retrieve(&self.client, request))
+    }
+
+    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession> {
+        Box::pin(checkout::create(&self.client, request))
+    }
+
+    fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession> {
+        Box::pin(checkout::expire(&self.client, request))
+    }
+
+    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession> {
+        Box::pin(checkout::retrieve(&self.client, &request.provider_id, request.traceparent.as_deref()))
+    }
+
+    fn find_session<'a>(&'a self, request: &'a Find) -> Call<'a, Option<ObservedSession>> {
+        Box::pin(find::find_session(&self.client, request))
     }
 
     fn client_secret<'a>(&'a self, request: &'a Retrieve) -> Call<'a, SecretString> {

@@ -23,7 +23,7 @@ use crate::payment::{
 #[error("not an object of this protocol: {0}")]
 pub struct Malformed(pub String);
 
-type Metadata = BTreeMap<String, Value>;
+pub(super) type Metadata = BTreeMap<String, Value>;
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Intent {
@@ -38,6 +38,25 @@ pub(super) struct Intent {
     next_action: Option<Action>,
     last_payment_error: Option<PaymentError>,
     latest_charge: Option<Expandable<Charge>>,
+}
+
+/// What identifies a payment or a session.
+#[derive(Debug, Deserialize)]
+pub(super) struct Head {
+    pub id: String,
+    pub created: i64,
+    metadata: Option<Metadata>,
+}
+
+impl Head {
+    /// Returns the attempt for which the object was made.
+    pub(super) fn attempt_id(&self) -> Option<String> {
+        word_in(self.metadata.as_ref(), "attempt")
+    }
+
+    pub(super) fn is_of(&self, attempt_id: &str) -> bool {
+        self.attempt_id().as_deref() == Some(attempt_id)
+    }
 }
 
 /// One page of a list.
@@ -138,19 +157,6 @@ struct PaymentError {
 }
 
 impl Intent {
-    pub(super) fn id(&self) -> &str {
-        &self.id
-    }
-
-    pub(super) fn created_s(&self) -> i64 {
-        self.created
-    }
-
-    /// Returns whether this payment was made for the attempt.
-    pub(super) fn is_of(&self, attempt_id: &str) -> bool {
-        word_in(self.metadata.as_ref(), "attempt").as_deref() == Some(attempt_id)
-    }
-
     /// Returns what this payment proves.
     pub(super) fn observed(self, source: Source) -> Result<Observed, Malformed> {
         let currency = currency(&self.currency)?;
@@ -219,14 +225,7 @@ impl Intent {
         let Some(action) = &self.next_action else { return Ok(NextAction::ProviderLibrary) };
         match &action.redirect_to_url {
             Some(redirect) if action.kind == "redirect_to_url" => {
-                let safe = redirect.url.len() <= 2048
-                    && Url::parse(&redirect.url).is_ok_and(|url| {
-                        url.scheme() == "https" || (url.scheme() == "http" && is_loopback(&url))
-                    });
-                if !safe {
-                    return Err(Malformed("a next action whose URL is not https".to_owned()));
-                }
-                Ok(NextAction::Redirect { url: redirect.url.clone() })
+                Ok(NextAction::Redirect { url: checked_url(&redirect.url)? })
             }
             _ => Ok(NextAction::ProviderLibrary),
         }
@@ -355,22 +354,30 @@ fn id_of(reference: Option<Expandable<Identified>>) -> Option<String> {
     }
 }
 
-fn checked_id(id: &str) -> Result<String, Malformed> {
+/// Returns a URL to which the shopper may be sent.
+pub(super) fn checked_url(text: &str) -> Result<String, Malformed> {
+    let safe = text.len() <= 2048
+        && Url::parse(text)
+            .is_ok_and(|url| url.scheme() == "https" || (url.scheme() == "http" && is_loopback(&url)));
+    safe.then(|| text.to_owned()).ok_or_else(|| Malformed("a next action whose URL is not https".to_owned()))
+}
+
+pub(super) fn checked_id(id: &str) -> Result<String, Malformed> {
     super::client::path_id(id).map(str::to_owned).map_err(|_| Malformed("an invalid id".to_owned()))
 }
 
-fn currency(code: &str) -> Result<Currency, Malformed> {
+pub(super) fn currency(code: &str) -> Result<Currency, Malformed> {
     code.to_ascii_uppercase().parse().map_err(|_| Malformed(format!("currency {:?}", brief(code))))
 }
 
-fn minor_units(amount: i64, currency: Currency) -> Result<i64, Malformed> {
+pub(super) fn minor_units(amount: i64, currency: Currency) -> Result<i64, Malformed> {
     from_stripe(amount, currency)
         .filter(|minor| (0..=MAX_AMOUNT_MINOR).contains(minor))
         .ok_or_else(|| Malformed(format!("an amount of {amount} {currency}")))
 }
 
 /// Returns an id that this shop put into the metadata. A text in another form belongs to someone else.
-fn word_in(metadata: Option<&Metadata>, key: &str) -> Option<String> {
+pub(super) fn word_in(metadata: Option<&Metadata>, key: &str) -> Option<String> {
     let word = metadata?.get(key)?.as_str()?;
     let plain = !word.is_empty()
         && word.len() <= 64

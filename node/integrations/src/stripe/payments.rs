@@ -93,14 +93,10 @@ fn new_payment(request: &Authorize) -> Result<Fields, CallError> {
     if request.confirm_key.is_none() {
         form.push(("confirm", "true".to_owned()));
     }
-    let capture_method = match request.capture {
-        CaptureMode::Automatic => "automatic",
-        CaptureMode::Manual => "manual",
-    };
     form.extend([
         ("metadata[attempt]", request.attempt_id.clone()),
         ("metadata[order]", request.order_id.clone()),
-        ("capture_method", capture_method.to_owned()),
+        ("capture_method", capture_method(request.capture).to_owned()),
     ]);
     Ok(form)
 }
@@ -255,6 +251,13 @@ async fn declined_payment(client: &Client, request: &Authorize) -> Option<Observ
     let look =
         tokio::time::timeout(client.total_timeout.min(Duration::from_secs(5)), find(client, &find_request));
     look.await.ok()?.ok()?.payments.into_iter().next()
+}
+
+pub(super) fn capture_method(capture: CaptureMode) -> &'static str {
+    match capture {
+        CaptureMode::Automatic => "automatic",
+        CaptureMode::Manual => "manual",
+    }
 }
 
 pub(super) fn stripe_amount(money: Money) -> Result<String, CallError> {

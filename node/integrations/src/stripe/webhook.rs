@@ -12,7 +12,7 @@ use serde_json::Value;
 use sha2::Sha256;
 
 use super::API_VERSION;
-use super::objects::{Charge, DisputeObject, Intent, Malformed, RefundObject, brief};
+use super::objects::{Charge, DisputeObject, Head, Intent, Malformed, RefundObject, brief, checked_id};
 use crate::payment::{Observed, ObservedDispute, ObservedRefund, Source};
 
 /// The largest distance between a signature's time and this node's clock. It keeps recorded webhooks from being
@@ -62,6 +62,8 @@ pub enum Notice {
     Payment(Observed),
     Refund(ObservedRefund),
     Dispute(ObservedDispute),
+    /// The Checkout Session with this id has changed. The event does not show its payment, so retrieve the session.
+    Session(String),
     /// An event that does not concern the shop. Acknowledge it and do nothing.
     Ignored,
 }
@@ -224,6 +226,14 @@ fn notice(kind: &str, object: Value, source: Source) -> Result<Notice, WebhookEr
         "refund.created" | "refund.updated" | "refund.failed" | "charge.refund.updated" => {
             let refund: RefundObject = serde_json::from_value(object).map_err(|error| refuse(&error))?;
             Notice::Refund(refund.observed(source).map_err(malformed)?)
+        }
+        session if session.starts_with("checkout.session.") => {
+            let session: Head = serde_json::from_value(object).map_err(|error| refuse(&error))?;
+            match session.attempt_id() {
+                Some(_) => Notice::Session(checked_id(&session.id).map_err(malformed)?),
+                // Another system made it, for example a payment link.
+                None => Notice::Ignored,
+            }
         }
         dispute if dispute.starts_with("charge.dispute.") => {
             let dispute: DisputeObject = serde_json::from_value(object).map_err(|error| refuse(&error))?;

@@ -2,7 +2,7 @@
 
 use shop::Timestamp;
 use shop::order::Order;
-use shop::payment::{Call, Operation, Sent, Step, is_wanted, queries};
+use shop::payment::{Call, Hosted, Operation, Sent, Step, is_wanted, queries};
 
 /// A search window starts this much before the first send and ends this much after the last one, because clocks
 /// differ.
@@ -15,6 +15,10 @@ pub(super) struct CallContext {
     pub window: (i64, i64),
     /// The provider's id of the payment.
     pub payment: Option<String>,
+    /// Set while the attempt's calls go to its Checkout Session.
+    pub hosted: Option<Hosted>,
+    /// Whether any call was made for the attempt, under any key.
+    pub was_sent: bool,
     /// Whether the order should still be paid.
     pub wanted: bool,
     /// How often the call was sent and looked up.
@@ -36,6 +40,8 @@ impl CallContext {
         CallContext {
             window: window(order, call, restored),
             payment: attempt.and_then(|attempt| attempt.object.clone()),
+            hosted: attempt.and_then(|attempt| attempt.in_session().cloned()),
+            was_sent: attempt.is_some_and(|attempt| attempt.sent.is_some()),
             wanted: is_wanted(order),
             tries: sent.map_or(0, |sent| sent.tries),
             tried_ms: sent.map_or(0, |sent| now.since(sent.first_at)),
@@ -44,7 +50,7 @@ impl CallContext {
 }
 
 /// Returns the last send of the order, if it was this call.
-fn sent_by(order: &Order, call: Call) -> Option<Sent> {
+pub(super) fn sent_by(order: &Order, call: Call) -> Option<Sent> {
     let sent = match call.operation {
         Operation::Refund => {
             let position = usize::from(call.refund_ordinal()).checked_sub(1)?;

@@ -16,7 +16,7 @@ use super::perform::{Answer, Work};
 /// How long after the first request an unconfirmed payment may still be confirmed.
 const CONFIRMED_FOR_MS: u64 = 60 * 60 * 1_000;
 
-/// What the provider shows about a call that another cluster may have made.
+/// What the provider shows about a call that another cluster may have made, or that may have created a session.
 pub(super) enum EarlierCall {
     /// The call was not made.
     NotMade,
@@ -27,7 +27,7 @@ pub(super) enum EarlierCall {
 }
 
 impl Work<'_> {
-    /// Asks the provider whether the earlier cluster has made this call.
+    /// Asks the provider whether this call was already made.
     ///
     /// When that stays unknown, the worker records the call as one without a response, so that staff see an
     /// unknown payment. The worker then searches again after growing pauses. It does not send the call before a
@@ -39,9 +39,10 @@ impl Work<'_> {
         call: Call,
         provider: Provider,
     ) -> Result<EarlierCall, WorkerError> {
-        let seen = match step {
-            Step::Refund { object, .. } => self.find_refund(adapter, call, object.as_deref()).await,
-            _ => {
+        let seen = match (step, &self.call_context.hosted) {
+            (Step::Refund { object, .. }, _) => self.find_refund(adapter, call, object.as_deref()).await,
+            (_, Some(hosted)) => self.look_up_session(adapter, hosted, call).await,
+            (_, None) => {
                 let found = self.find(adapter, call).await;
                 // The confirmation below asks for money. With the call committed first, another node continues
                 // if this one fails.
@@ -74,20 +75,23 @@ impl Work<'_> {
         Ok(EarlierCall::Unknown)
     }
 
+    pub(super) fn find_request(&self, call: Call) -> Find {
+        Find {
+            attempt_id: call.payment.to_string(),
+            created_from_s: self.call_context.window.0,
+            created_to_s: self.call_context.window.1,
+            now_s: seconds(self.context.now()),
+            traceparent: self.trace.as_ref().map(format_traceparent),
+        }
+    }
+
     /// Finds the payments that the provider has for the attempt, without those that failed calls left behind.
     pub(super) async fn find(
         &self,
         provider: &dyn PaymentProvider,
         call: Call,
     ) -> Result<Vec<Observed>, CallError> {
-        let request = Find {
-            attempt_id: call.payment.to_string(),
-            created_from_s: self.call_context.window.0,
-            created_to_s: self.call_context.window.1,
-            now_s: seconds(self.context.now()),
-            traceparent: self.trace.as_ref().map(format_traceparent),
-        };
-        let found = provider.find(&request).await;
+        let found = provider.find(&self.find_request(call)).await;
         self.count("payment.find", &found);
         let found = found?;
         let is_there = found.payments.iter().any(|payment| !payment.status.is_idle());
@@ -151,22 +155,23 @@ impl Work<'_> {
     ) -> Result<(), WorkerError> {
         let adapter = self.provider(provider)?;
         let traceparent = self.trace.as_ref().map(format_traceparent);
-        let looked = match (of_refund, object) {
-            (false, Some(provider_id)) => {
+        let looked = match (of_refund, object, &self.call_context.hosted) {
+            (false, _, Some(hosted)) => self.look_up_session(adapter.as_ref(), hosted, call).await,
+            (false, Some(provider_id), None) => {
                 let seen = adapter.retrieve(&Retrieve { provider_id, traceparent }).await;
                 self.count("payment.retrieve", &seen);
                 self.confirm(adapter.as_ref(), call, seen.map(|observed| vec![observed])).await
             }
-            (false, None) => {
+            (false, None, None) => {
                 let found = self.find(adapter.as_ref(), call).await;
                 self.confirm(adapter.as_ref(), call, found).await
             }
-            (true, Some(provider_id)) => {
+            (true, Some(provider_id), _) => {
                 let seen = adapter.retrieve_refund(&Retrieve { provider_id, traceparent }).await;
                 self.count("refund.retrieve", &seen);
                 seen.map(|observed| vec![Answer::Refund(observed)])
             }
-            (true, None) => {
+            (true, None, _) => {
                 self.find_refund(adapter.as_ref(), call, self.call_context.payment.as_deref()).await
             }
         };

@@ -11,6 +11,7 @@ mod answers;
 mod call_context;
 mod due_orders;
 pub mod failure;
+mod hosted;
 mod lookup;
 mod partition;
 mod perform;
@@ -34,6 +35,7 @@ use super::context::{WorkerContext, WorkerError};
 use super::supervisor::{Fences, Pass, Reconciler};
 
 pub(super) use due_orders::is_due;
+pub use hosted::ReturnUrls;
 use partition::queue_of;
 
 /// The most orders that wait for a free task. The next scan finds those that did not fit.
@@ -57,6 +59,7 @@ pub fn return_path(order: OrderId) -> String {
 /// The reconciler of the queues `payments-0` and up. Each queue has a share of the orders.
 pub struct Payments {
     providers: Providers,
+    return_urls: Arc<ReturnUrls>,
     /// The last event read.
     seen: u64,
     scanned_at: Option<Instant>,
@@ -71,9 +74,10 @@ pub struct Payments {
 }
 
 impl Payments {
-    pub fn new(providers: Providers) -> Self {
+    pub fn new(providers: Providers, return_urls: ReturnUrls) -> Self {
         Self {
             providers,
+            return_urls: Arc::new(return_urls),
             seen: 0,
             scanned_at: None,
             waiting: VecDeque::new(),
@@ -129,9 +133,10 @@ impl Payments {
                 self.taken.remove(&order);
                 continue;
             };
-            let (context, providers) = (context.clone(), self.providers.clone());
+            let (context, providers, urls) =
+                (context.clone(), self.providers.clone(), self.return_urls.clone());
             let task = self.tasks.spawn(async move {
-                let done = perform::order(&context, &fence, &providers, order).await;
+                let done = perform::order(&context, &fence, &providers, &urls, order).await;
                 context.wake();
                 (order, done)
             });

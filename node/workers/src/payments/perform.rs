@@ -12,7 +12,7 @@ use shop::payment::{
     next_step,
 };
 use shopnode_integrations::payment::{
-    Authorize, CallError, Cancel, Capture, CaptureMode, IdempotencyKey, Observed, ObservedRefund,
+    Authorize, CallError, Cancel, Capture, IdempotencyKey, Observed, ObservedRefund, ObservedSession,
     PaymentProvider, Refund,
 };
 use shopnode_telemetry::{adopt, format_traceparent};
@@ -23,7 +23,7 @@ use super::super::context::{WorkerContext, WorkerError, trace_of};
 use super::call_context::CallContext;
 use super::failure::Failure;
 use super::lookup::{EarlierCall, unknown};
-use super::{Providers, restored, return_path, translate};
+use super::{Providers, ReturnUrls, restored, return_path, translate};
 
 /// Steps executed for one order before other orders continue.
 const MAX_STEPS: usize = 8;
@@ -39,6 +39,7 @@ pub async fn order(
     context: &WorkerContext,
     fence: &Fence,
     providers: &Providers,
+    return_urls: &Arc<ReturnUrls>,
     order: OrderId,
 ) -> Result<(), WorkerError> {
     for _ in 0..MAX_STEPS {
@@ -52,7 +53,7 @@ pub async fn order(
             Ok(Some((step, trace, call_context, restored.is_some())))
         });
         let Some((step, trace, call_context, is_restored)) = query.await? else { return Ok(()) };
-        let work = Work { context, fence, providers, order, trace, call_context, is_restored };
+        let work = Work { context, fence, providers, return_urls, order, trace, call_context, is_restored };
         let span = info_span!("payment", %order, trace_id = tracing::field::Empty);
         adopt(&span, trace.as_ref());
         match work.execute(step).instrument(span).await {
@@ -75,17 +76,19 @@ pub(super) struct Work<'a> {
     pub(super) context: &'a WorkerContext,
     pub(super) fence: &'a Fence,
     providers: &'a Providers,
+    pub(super) return_urls: &'a Arc<ReturnUrls>,
     pub(super) order: OrderId,
     pub(super) trace: Option<Trace>,
     pub(super) call_context: CallContext,
     /// Whether the order came with a backup.
-    is_restored: bool,
+    pub(super) is_restored: bool,
 }
 
 /// The result of a call.
 pub(super) enum Answer {
     Payment(Observed),
     Refund(ObservedRefund),
+    Session(ObservedSession),
 }
 
 impl Work<'_> {
@@ -109,15 +112,22 @@ impl Work<'_> {
                 let adapter = self.provider(provider)?;
                 // The other steps concern an existing payment, which the provider captures or cancels only
                 // once.
-                if self.is_restored && matches!(step, Step::Authorize { .. } | Step::Refund { .. }) {
+                let hosted = self.call_context.hosted.as_ref();
+                let may_exist = self.is_restored || (hosted.is_some() && self.call_context.was_sent);
+                if may_exist && matches!(step, Step::Authorize { .. } | Step::Refund { .. }) {
                     match self.find_earlier_call(adapter.as_ref(), &step, call, provider).await? {
                         EarlierCall::NotMade => {}
                         EarlierCall::Recorded => return Ok(Progress::Continue),
                         EarlierCall::Unknown => return Ok(Progress::Wait),
                     }
                 }
-                self.submit(MarkSending { fence: self.fence.clone(), call }).await?;
-                let answer = self.send(adapter.as_ref(), &step, call).await;
+                let answer = match hosted {
+                    Some(hosted) => self.send_to_session(adapter.as_ref(), hosted, &step, call).await?,
+                    None => {
+                        self.submit(MarkSending { fence: self.fence.clone(), call }).await?;
+                        self.send(adapter.as_ref(), &step, call).await
+                    }
+                };
                 return self.report(call, provider, answer).await;
             }
         }
@@ -140,10 +150,7 @@ impl Work<'_> {
         let (attempt_id, order_id) = (call.payment.to_string(), self.order.to_string());
         let kind = match step {
             Step::Authorize { method, amount, capture, .. } => {
-                let capture = match capture {
-                    shop::payment::CaptureMode::Automatic => CaptureMode::Automatic,
-                    shop::payment::CaptureMode::Manual => CaptureMode::Manual,
-                };
+                let capture = translate::capture_mode(*capture);
                 let (amount, method) = (*amount, method.clone());
                 let return_path = self.return_path();
                 let confirm_key =
@@ -265,14 +272,20 @@ impl Work<'_> {
     /// Reports one answer. Returns whether the shop accepted it. It quarantines payments that belong to no
     /// order.
     async fn observe(&self, provider: Provider, answer: &Answer) -> Result<bool, WorkerError> {
-        let reports = match answer {
-            Answer::Payment(observed) => translate::reports(observed, self.context.active_version()),
-            Answer::Refund(observed) => translate::refund(observed).into_iter().collect(),
+        let (fence, version) = (Some(self.fence.clone()), self.context.active_version());
+        let observe = |(source, report)| Observe { fence: fence.clone(), provider, source, report }.into();
+        let commands: Vec<shop::Command> = match answer {
+            Answer::Payment(observed) => {
+                translate::reports(observed, version).into_iter().map(observe).collect()
+            }
+            Answer::Refund(observed) => translate::refund(observed).into_iter().map(observe).collect(),
+            Answer::Session(observed) => {
+                vec![translate::session(observed, provider, fence.clone(), version).into()]
+            }
         };
         let mut taken = false;
-        for (source, report) in reports {
-            let observe = Observe { fence: Some(self.fence.clone()), provider, source, report };
-            let outcome = self.context.submit(observe, self.trace).await?;
+        for command in commands {
+            let outcome = self.context.submit(command, self.trace).await?;
             taken |= !matches!(outcome, shop::Outcome::Payment(Outcome::Quarantined(_)));
         }
         Ok(taken)

@@ -2,6 +2,7 @@
 //! payments whose responses were lost, and starts when the provider has forgotten their keys. A repeated request
 //! would then charge again.
 
+mod hosted;
 mod kept_errors;
 
 use std::io::{self, Write};
@@ -15,7 +16,9 @@ use shop::inventory::CreateLocation;
 use shop::order::{self, Order, Orders, Status};
 use shop::payment::{Choice, Provider, RESEND_MILLIS, State};
 use shop::{Actor, Command, Currency, Money, Outcome};
+use shopnode_auth::GuestTokens;
 use shopnode_base::config::Config;
+use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::peers::Condition;
 use shopnode_cluster::replica::Replica;
@@ -29,7 +32,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tracing::level_filters::LevelFilter;
 
-use super::{Payments, by_name, due_orders};
+use super::{Payments, ReturnUrls, by_name, due_orders};
 use crate::WorkerContext;
 use crate::fixtures::order_by_card;
 use crate::supervisor::Supervisor;
@@ -40,6 +43,7 @@ struct Harness {
     cluster: Cluster,
     sandbox: Handle,
     http: reqwest::Client,
+    return_urls: ReturnUrls,
 }
 
 impl Harness {
@@ -51,8 +55,15 @@ impl Harness {
             api_key: SecretString::from(KEY),
         };
         let sandbox = sandbox::serve(listener, options).unwrap();
-        let http = reqwest::Client::builder().no_proxy().build().unwrap();
-        let harness = Harness { cluster: Cluster::over_quic(1).await, sandbox, http };
+        let http = reqwest::Client::builder()
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            .build()
+            .unwrap();
+        let guests =
+            GuestTokens::new(&SealKey::create(tempfile::tempdir().unwrap().path()).unwrap()).unwrap();
+        let return_urls = ReturnUrls { public_base: "http://127.0.0.1".into(), has_upstream: false, guests };
+        let harness = Harness { cluster: Cluster::over_quic(1).await, sandbox, http, return_urls };
         harness.run(CreateLocation { name: "Main".into() }).await;
         harness.run(CreateProduct { content: tea() }).await;
         harness
@@ -106,7 +117,8 @@ impl Harness {
             stop: stop.clone(),
         };
         let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
-        let payments = Payments::new(by_name(vec![Arc::new(Stripe::new(config).unwrap())]));
+        let payments =
+            Payments::new(by_name(vec![Arc::new(Stripe::new(config).unwrap())]), self.return_urls.clone());
         (stop, tokio::spawn(supervisor.run(Box::new(payments))))
     }
 

@@ -1,7 +1,11 @@
 //! Translates what a provider shows into reports for the domain.
 
 use shop::Money;
-use shop::payment::{NextAction, PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
+use shop::lease::Fence;
+use shop::payment::{
+    CaptureMode, NextAction, ObserveSession, PaymentReport, PaymentStatus, Provider, RefundReport,
+    RefundStatus, Report, Source,
+};
 use shop::private::Private;
 use shopnode_integrations::payment;
 
@@ -13,29 +17,55 @@ const EXPIRY_SINCE: u32 = 9;
 /// Returns what one message about a payment proves: the payment first, then the refunds that it shows.
 pub fn reports(observed: &payment::Observed, active_version: u32) -> Vec<(Source, Report)> {
     let mut reports = Vec::with_capacity(1 + observed.refunds.len());
-    let (status, next_action, failure) = status(&observed.status, &observed.source);
     // An event about an unconfirmed payment proves nothing. A failed call may have left that payment behind,
     // and another one may pay the order.
     let is_event = matches!(observed.source, payment::Source::Webhook { .. });
     let is_blank = is_event && observed.attempt_id.is_some() && observed.status.is_before_confirmation();
     if observed.provider_id.len() <= MAX_OBJECT_BYTES && !is_blank {
-        let report = PaymentReport {
-            payment: observed.attempt_id.as_deref().and_then(|id| id.parse().ok()),
-            object: observed.provider_id.clone(),
-            status,
-            amount: observed.amount,
-            authorized: observed.authorized_minor,
-            captured: observed.captured_minor,
-            next_action,
-            failure,
-            capture_before: observed
-                .capture_before
-                .filter(|_| status == PaymentStatus::Authorized && active_version >= EXPIRY_SINCE),
-        };
-        reports.push((source(&observed.source), Report::Payment(report)));
+        reports.push((source(&observed.source), Report::Payment(report(observed, active_version))));
     }
     reports.extend(observed.refunds.iter().filter_map(refund));
     reports
+}
+
+/// Returns the command that reports a Checkout Session.
+pub fn session(
+    observed: &payment::ObservedSession,
+    provider: Provider,
+    fence: Option<Fence>,
+    active_version: u32,
+) -> ObserveSession {
+    ObserveSession {
+        fence,
+        provider,
+        source: source(&observed.payment.source),
+        session: observed.session_id.clone(),
+        report: report(&observed.payment, active_version),
+    }
+}
+
+pub(super) fn capture_mode(mode: CaptureMode) -> payment::CaptureMode {
+    match mode {
+        CaptureMode::Automatic => payment::CaptureMode::Automatic,
+        CaptureMode::Manual => payment::CaptureMode::Manual,
+    }
+}
+
+fn report(observed: &payment::Observed, active_version: u32) -> PaymentReport {
+    let (status, next_action, failure) = status(&observed.status, &observed.source);
+    PaymentReport {
+        payment: observed.attempt_id.as_deref().and_then(|id| id.parse().ok()),
+        object: observed.provider_id.clone(),
+        status,
+        amount: observed.amount,
+        authorized: observed.authorized_minor,
+        captured: observed.captured_minor,
+        next_action,
+        failure,
+        capture_before: observed
+            .capture_before
+            .filter(|_| status == PaymentStatus::Authorized && active_version >= EXPIRY_SINCE),
+    }
 }
 
 /// Returns what a message about a refund proves; `None` if the provider's id is too long.

@@ -30,7 +30,13 @@ impl Harness {
         };
         let sandbox = sandbox::serve(listener, options).unwrap();
         let stripe = adapter(&sandbox.base_url(), KEY, Duration::from_secs(10));
-        Harness { sandbox, stripe, http: reqwest::Client::builder().no_proxy().build().unwrap() }
+        // The hosted page redirects to a shop that does not exist here.
+        let http = reqwest::Client::builder()
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            .build()
+            .unwrap();
+        Harness { sandbox, stripe, http }
     }
 
     /// Returns an adapter with another deadline or key.

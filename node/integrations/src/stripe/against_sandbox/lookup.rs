@@ -76,7 +76,7 @@ async fn a_list_of_large_objects_is_read_whole() {
     assert!(nobody.payments.is_empty() && nobody.complete);
 }
 
-fn find(attempt: &str) -> Find {
+pub(super) fn find(attempt: &str) -> Find {
     let now_s = i64::try_from(SystemClock::start().now_ms() / 1_000).unwrap();
     Find {
         attempt_id: attempt.to_owned(),

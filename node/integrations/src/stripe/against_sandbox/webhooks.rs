@@ -19,13 +19,13 @@ use crate::stripe::webhook::{Event, Notice, SigningSecrets, receive};
 
 /// The webhooks that the shop's endpoint received: signature and body, as they came.
 #[derive(Clone, Default)]
-struct Endpoint {
+pub(super) struct Endpoint {
     got: Arc<Mutex<Vec<(String, Bytes)>>>,
     refuse: Arc<Mutex<u32>>,
 }
 
 impl Endpoint {
-    async fn start(harness: &Harness) -> Endpoint {
+    pub(super) async fn start(harness: &Harness) -> Endpoint {
         let endpoint = Endpoint::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/hooks/stripe", listener.local_addr().unwrap());
@@ -36,7 +36,7 @@ impl Endpoint {
     }
 
     /// Waits for this many webhooks and reads them.
-    async fn events(&self, count: usize) -> Vec<Event> {
+    pub(super) async fn events(&self, count: usize) -> Vec<Event> {
         let all = async {
             loop {
                 let got = self.got.lock().unwrap().clone();
@@ -72,7 +72,7 @@ fn secrets(current: &str) -> SigningSecrets {
     SigningSecrets { current: SecretString::from(current), previous: None }
 }
 
-fn now_s() -> i64 {
+pub(super) fn now_s() -> i64 {
     (SystemClock::start().now_ms() / 1000) as i64
 }
 

@@ -12,7 +12,7 @@ use shopnode_cluster::testing::until;
 
 use super::{Harness, KEY};
 
-async fn newest() -> Harness {
+pub(super) async fn newest() -> Harness {
     let harness = Harness::new().await;
     for to in 2..=VERSIONS.most {
         harness.run(RaiseActiveVersion { to, program: "test".into() }).await;

@@ -1,0 +1,145 @@
+//! Creates, expires and looks up the Checkout Sessions of attempts that the shopper pays on the provider's page.
+
+use shop::ids::OrderId;
+use shop::order::{Order, Orders};
+use shop::payment::{Call, Hosted, MarkSending, Step, queries};
+use shop::storefront::{Access, storefront};
+use shop::{Private, settings};
+use shopnode_auth::GuestTokens;
+use shopnode_base::language::Language;
+use shopnode_integrations::payment::{
+    CallError, Cancel, CreateSession, IdempotencyKey, PaymentProvider, PaymentStatus, Retrieve,
+};
+use shopnode_telemetry::format_traceparent;
+use shopnode_theme::{Frame, Locale};
+use storage::{Fault, Read, View};
+
+use super::super::context::WorkerError;
+use super::call_context::{seconds, sent_by};
+use super::lookup::unknown;
+use super::perform::{Answer, Work};
+use super::{return_path, translate};
+
+/// Makes the URLs to which shoppers return from the provider's page.
+#[derive(Clone)]
+pub struct ReturnUrls {
+    /// The shop's address, without a trailing slash.
+    pub public_base: String,
+    /// Whether `edge.upstream` takes the storefront's paths.
+    pub has_upstream: bool,
+    pub guests: GuestTokens,
+}
+
+impl ReturnUrls {
+    /// Returns the URL of the order's page, or of the return page if the shop does not serve its storefront.
+    fn of(&self, view: &View<'_>, order: OrderId, language: Option<Language>) -> Result<String, Fault> {
+        let storefront = storefront(view)?.settings;
+        let path = if storefront.access == Access::Off || self.has_upstream {
+            return_path(order)
+        } else {
+            let locale = Locale { language, currency: None };
+            let frame =
+                Frame::read(view, &settings::settings(view)?, &storefront, locale, &self.public_base)?;
+            frame.order_path(order, &self.guests.for_order(order))
+        };
+        Ok(format!("{}{path}", self.public_base))
+    }
+}
+
+/// Returns the request that creates the session; `None` if `call` is no longer the attempt's last one.
+///
+/// Every repetition has the same body, unless the order's email address or the storefront's settings have changed in
+/// between. Then the provider rejects it, and a look-up finds the session.
+fn request(
+    view: &View<'_>,
+    urls: &ReturnUrls,
+    order: &Order,
+    call: Call,
+) -> Result<Option<CreateSession>, Fault> {
+    let (Some(attempt), Some(sent)) = (queries::attempt(order, call.payment), sent_by(order, call)) else {
+        return Ok(None);
+    };
+    let personal = order.personal.as_ref().map(|personal| &personal.0);
+    let tag = personal.and_then(|personal| personal.details.language.clone());
+    let language = tag.as_deref().map(Language::accepted);
+    let title = match language.unwrap_or_default() {
+        Language::English => "Order",
+        Language::German => "Bestellung",
+    };
+    Ok(Some(CreateSession {
+        key: IdempotencyKey::of(&call),
+        attempt_id: call.payment.to_string(),
+        order_id: call.payment.order().to_string(),
+        amount: shop::Money::new(sent.amount, order.currency),
+        capture: translate::capture_mode(attempt.capture),
+        title: format!("{title} {}", order.number),
+        email: personal.map(|personal| Private(personal.email.clone())),
+        language: tag,
+        return_url: Private(urls.of(view, call.payment.order(), language)?),
+        expires_at_s: seconds(sent.session_expires_at()),
+        traceparent: None,
+    }))
+}
+
+impl Work<'_> {
+    /// Commits the step's call, and makes it: it creates the session, or expires it.
+    pub(super) async fn send_to_session(
+        &self,
+        provider: &dyn PaymentProvider,
+        hosted: &Hosted,
+        step: &Step,
+        call: Call,
+    ) -> Result<Result<Answer, CallError>, WorkerError> {
+        let sending = MarkSending { fence: self.fence.clone(), call };
+        let traceparent = self.trace.as_ref().map(format_traceparent);
+        let (kind, answer) = if matches!(step, Step::Authorize { .. }) {
+            // The session's expiry counts from the time that this command records.
+            self.context.submit_and_apply(sending).await?;
+            let urls = self.return_urls.clone();
+            let read = self.context.read(move |view| match view.get::<Orders>(&call.payment.order())? {
+                Some(order) => request(view, &urls, &order, call),
+                None => Ok(None),
+            });
+            let request = CreateSession { traceparent, ..read.await?.ok_or(WorkerError::Interrupted)? };
+            ("payment.authorize", provider.create_session(&request).await)
+        } else {
+            self.submit(sending).await?;
+            let Some(provider_id) = hosted.session.clone() else {
+                return Ok(Err(unknown("no session found yet")));
+            };
+            let request = Cancel { key: IdempotencyKey::of(&call), provider_id, traceparent };
+            ("payment.cancel", provider.expire_session(&request).await)
+        };
+        self.count(kind, &answer);
+        Ok(answer.map(Answer::Session))
+    }
+
+    /// Returns the attempt's session as it is now; nothing if the provider has none.
+    pub(super) async fn look_up_session(
+        &self,
+        provider: &dyn PaymentProvider,
+        hosted: &Hosted,
+        call: Call,
+    ) -> Result<Vec<Answer>, CallError> {
+        if let Some(provider_id) = hosted.session.clone() {
+            let traceparent = self.trace.as_ref().map(format_traceparent);
+            let seen = provider.retrieve_session(&Retrieve { provider_id, traceparent }).await;
+            self.count("payment.retrieve", &seen);
+            return Ok(vec![Answer::Session(seen?)]);
+        }
+        let found = provider.find_session(&self.find_request(call)).await;
+        self.count("payment.find", &found);
+        match found? {
+            Some(session) => Ok(vec![Answer::Session(session)]),
+            // After the backup, the earlier cluster may have opened an attempt with this id, and charged a card.
+            None if self.is_restored => {
+                let mut payments = self.find(provider, call).await?;
+                payments.retain(|payment| {
+                    matches!(payment.status, PaymentStatus::Authorized | PaymentStatus::Captured)
+                });
+                Ok(payments.into_iter().map(Answer::Payment).collect())
+            }
+            None => Ok(Vec::new()),
+        }
+    }
+}
