@@ -12,12 +12,16 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::mailbox::Mailbox;
+use super::pages;
 
 pub(super) async fn serve(listener: TcpListener, mailbox: Arc<Mailbox>, stop: CancellationToken) {
     let router = Router::new()
-        .route("/", get(page))
+        .route("/", get(inbox))
         .route("/mail", get(list))
         .route("/mail/{number}", get(one))
+        .route("/mail/{number}/view", get(view))
+        .route("/mail/{number}/html", get(html))
+        .route("/mail/{number}/text", get(text))
         .with_state(mailbox);
     let serving = axum::serve(listener, router);
     tokio::select! {
@@ -51,24 +55,25 @@ async fn one(State(mailbox): State<Arc<Mailbox>>, Path(number): Path<u64>) -> Re
     }
 }
 
-async fn page(State(mailbox): State<Arc<Mailbox>>) -> Html<String> {
-    let mut rows = String::new();
-    for mail in mailbox.list().iter().rev() {
-        rows.push_str(&format!(
-            "<tr><td><a href=\"/mail/{number}\">{number}</a></td><td>{from}</td><td>{to}</td><td>{subject}</td></tr>\n",
-            number = mail.number,
-            from = escape(&mail.from),
-            to = escape(&mail.to.join(", ")),
-            subject = escape(&mail.subject),
-        ));
-    }
-    Html(format!(
-        "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" \
-         content=\"5\"><title>Emails</title><h1>Emails</h1>\n<table border=\"1\" cellpadding=\"4\">\n\
-         <tr><th>#</th><th>From</th><th>To</th><th>Subject</th></tr>\n{rows}</table></html>\n"
-    ))
+async fn inbox(State(mailbox): State<Arc<Mailbox>>) -> Response {
+    page(pages::PAGE_POLICY, Some(pages::inbox(&mailbox.list())))
 }
 
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+async fn view(State(mailbox): State<Arc<Mailbox>>, Path(number): Path<u64>) -> Response {
+    page(pages::PAGE_POLICY, mailbox.get(number).map(|mail| pages::view(&mail)))
+}
+
+async fn html(State(mailbox): State<Arc<Mailbox>>, Path(number): Path<u64>) -> Response {
+    page(pages::BODY_POLICY, mailbox.get(number).map(|mail| pages::html(&mail)))
+}
+
+async fn text(State(mailbox): State<Arc<Mailbox>>, Path(number): Path<u64>) -> Response {
+    page(pages::BODY_POLICY, mailbox.get(number).map(|mail| pages::text(&mail)))
+}
+
+fn page(policy: &'static str, html: Option<String>) -> Response {
+    match html {
+        Some(html) => ([(header::CONTENT_SECURITY_POLICY, policy)], Html(html)).into_response(),
+        None => (StatusCode::NOT_FOUND, "Email not found.\n").into_response(),
+    }
 }

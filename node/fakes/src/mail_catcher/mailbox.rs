@@ -70,7 +70,7 @@ impl Mailbox {
 }
 
 /// Returns the first header of that name, unfolded and decoded (RFC 5322, RFC 2047); empty if there is none.
-fn header(raw: &[u8], name: &str) -> String {
+pub(super) fn header(raw: &[u8], name: &str) -> String {
     let end = raw.windows(4).position(|four| four == b"\r\n\r\n").unwrap_or(raw.len());
     let head = String::from_utf8_lossy(&raw[..end]).replace("\r\n ", " ").replace("\r\n\t", " ");
     let value = head.split("\r\n").find_map(|line| {
@@ -106,18 +106,18 @@ fn decode_word(word: &str) -> Option<String> {
     }
     let bytes = match encoding {
         "b" | "B" => BASE64_STANDARD.decode(text).ok()?,
-        "q" | "Q" => quoted(text)?,
+        "q" | "Q" => quoted(&text.replace('_', " "))?,
         _ => return None,
     };
     String::from_utf8(bytes).ok()
 }
 
-fn quoted(text: &str) -> Option<Vec<u8>> {
+/// Decodes `=XX` escapes.
+pub(super) fn quoted(text: &str) -> Option<Vec<u8>> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {
         bytes.push(match byte {
-            b'_' => b' ',
             b'=' => {
                 let (high, low) =
                     ((rest.next()? as char).to_digit(16)?, (rest.next()? as char).to_digit(16)?);

@@ -1,13 +1,15 @@
 //! A mail server for development and tests. It stores the mail that it receives, and forwards none.
 //!
 //! It receives mail by SMTP (RFC 5321). `GET /mail` lists it, `GET /mail/{n}` shows one mail as it came, and
-//! `/` is a page for people.
+//! `/` is an inbox for people, which renders HTML.
 //!
 //! The catcher keeps the last 1,000 mails of at most 1 MiB in memory. Anyone on this machine may read them, and
 //! it listens on this machine only.
 
 mod http;
 mod mailbox;
+mod mime;
+mod pages;
 mod session;
 mod smtp;
 

@@ -71,3 +71,31 @@ async fn an_endless_line_ends_the_connection() {
     let said = say(&catcher, &b"x".repeat(10_000)).await;
     assert_eq!(said, "220 catcher ESMTP\r\n");
 }
+
+#[tokio::test]
+async fn html_is_rendered_in_a_sandbox_with_its_images() {
+    let catcher = catcher().await;
+    let lines = [
+        "HELO x\nMAIL FROM:<a@b>\nRCPT TO:<c@d>\nDATA",
+        "Content-Type: multipart/alternative;\n boundary=\"outer\"\n",
+        "--outer\nContent-Type: text/plain\n\n<Open> http://127.0.0.1/o?a=1&b=2.",
+        "--outer\nContent-Type: multipart/related; boundary=inner\n",
+        "--inner\nContent-Type: text/html\nContent-Transfer-Encoding: quoted-printable\n",
+        "<a href=3D\"/a_=\nb\">Gr=C3=BCn</a><img src=3D\"cid:logo\">",
+        "--inner\nContent-Type: image/png\nContent-ID: <logo>\nContent-Transfer-Encoding: base64\n\nAAEC\nAw==",
+        "--inner--\n--outer--\n.\nQUIT\n",
+    ];
+    say(&catcher, lines.join("\n").replace('\n', "\r\n").as_bytes()).await;
+    let (_, html) = get(&catcher, "/mail/1/html").await;
+    assert!(
+        html.starts_with(r#"<a href="/a_b">Grün</a><img src="data:image/png;base64,AAECAw==">"#),
+        "{html}"
+    );
+    let (_, text) = get(&catcher, "/mail/1/text").await;
+    assert!(text.contains(r#"&lt;Open&gt; <a href="http://127.0.0.1/o?a=1&amp;b=2">"#), "{text}");
+    assert!(get(&catcher, "/mail/1/view").await.1.contains(r#"src="/mail/1/html""#));
+    let url = format!("http://{}/mail/1/html", catcher.http_address());
+    let response = reqwest::Client::builder().no_proxy().build().unwrap().get(url).send().await.unwrap();
+    let policy = response.headers()["content-security-policy"].to_str().unwrap();
+    assert!(policy.starts_with("sandbox ") && !policy.contains("allow-scripts"), "{policy}");
+}
