@@ -29,6 +29,9 @@ pub struct DevFile {
     pub mail: String,
     /// The base URL of the SMS catcher.
     pub sms: String,
+    /// The link that signs a browser in to the console.
+    #[serde(default)]
+    pub console_url: String,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -119,6 +122,7 @@ impl Dev {
                 sandbox: String::new(),
                 mail: String::new(),
                 sms: String::new(),
+                console_url: String::new(),
             },
             dir,
         };
@@ -135,6 +139,18 @@ impl Dev {
         anyhow::ensure!(path.exists(), "shopnode dev did not become ready:\n{}", dev.output());
         dev.file = serde_json::from_slice(&std::fs::read(&path)?).context("dev.json")?;
         Ok(dev)
+    }
+
+    /// Waits until the demo has all of its images and orders.
+    pub async fn seeded(&self) -> Result<()> {
+        let state = wait::until("the rest of the demo", Duration::from_secs(180), || async {
+            let file = std::fs::read(self.home().join("dev.json")).ok()?;
+            let state = serde_json::from_slice::<serde_json::Value>(&file).ok()?["seeding"].take();
+            (state != "running").then_some(state)
+        })
+        .await?;
+        anyhow::ensure!(state == "done", "the demo is incomplete:\n{}", self.output());
+        Ok(())
     }
 
     /// Returns the whole output of `dev` and its nodes.

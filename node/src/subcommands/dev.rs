@@ -4,12 +4,15 @@
 //! external services of a shop: a fake payment processor, an email catcher and an SMS catcher. The nodes run
 //! as they do in production.
 
+mod api;
 mod child;
 mod cluster;
+mod console;
 pub mod demo;
 mod file;
 mod home;
 mod ports;
+mod seed;
 mod settings;
 mod welcome;
 
@@ -26,8 +29,10 @@ use tokio::net::TcpListener;
 use crate::node::shutdown::Shutdown;
 use crate::subcommands::arguments::DevArguments;
 use crate::subcommands::init::Founding;
+use api::Api;
 use cluster::Cluster;
-use file::DevFile;
+use console::ConsoleLink;
+use file::{DevFile, Seeding};
 use home::{Home, Secrets};
 
 /// Runs until Ctrl-C.
@@ -67,12 +72,9 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
     // On a terminal, the nodes' logs would hide the shop's address. Logs that go to a file or a program stay complete.
     let quiet = !arguments.verbose && std::io::stderr().is_terminal();
     let mut cluster = Cluster::new(quiet)?;
-    let opened = cluster.open(&home, &addresses, &settings, &founding, &shutdown).await;
-    let ended = match opened.and_then(|()| announce(arguments, &home, &stand_ins, &cluster)) {
-        Ok(()) => {
-            cluster.watch(&shutdown).await;
-            Ok(())
-        }
+    seed::plan(&home, founding.demo)?;
+    let ended = match cluster.open(&home, &addresses, &settings, &founding, &shutdown).await {
+        Ok(()) => run(arguments, &home, &stand_ins, &mut cluster, &shutdown).await,
         Err(error) => Err(error),
     };
     // The directory is removed last, also after an error, when no process writes to it any more.
@@ -82,10 +84,21 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
     ended
 }
 
-/// Writes `dev.json` for scripts, and prints the addresses for people.
-fn announce(arguments: &DevArguments, home: &Home, stand_ins: &StandIns, cluster: &Cluster) -> Result<()> {
+/// Sets the shop up, announces it in `dev.json` and on the terminal, and waits for the shutdown.
+async fn run(
+    arguments: &DevArguments,
+    home: &Home,
+    stand_ins: &StandIns,
+    cluster: &mut Cluster,
+    shutdown: &Shutdown,
+) -> Result<()> {
+    let api = cluster.api(home)?;
+    seed::before_opening(home, &api).await.context("cannot set up the shop")?;
+    let console = ConsoleLink::start(api.clone(), arguments.http).await?;
     let file = DevFile {
         admin_token: home.admin_token()?,
+        console_url: console.url.clone(),
+        seeding: if seed::is_finished(home) { Seeding::Done } else { Seeding::Running },
         sandbox: stand_ins.sandbox.base_url(),
         sms: stand_ins.sms.base_url(),
         mail: format!("http://{}", stand_ins.mail.http_address()),
@@ -93,7 +106,28 @@ fn announce(arguments: &DevArguments, home: &Home, stand_ins: &StandIns, cluster
     };
     home.write_dev_file(&file)?;
     print!("{}", welcome::text(&file, &home.dev_file(), !arguments.no_demo, home.is_temporary()));
+    tokio::select! {
+        biased;
+        () = cluster.watch(shutdown) => return Ok(()),
+        finished = finish_seeding(home, &api, file) => finished?,
+    }
+    cluster.watch(shutdown).await;
     Ok(())
+}
+
+/// Adds the rest of the demo, and records the result in `dev.json`. The shop stays open if that fails.
+async fn finish_seeding(home: &Home, api: &Api, mut file: DevFile) -> Result<()> {
+    if file.seeding == Seeding::Done {
+        return Ok(());
+    }
+    file.seeding = match seed::after_opening(home, api).await {
+        Ok(()) => Seeding::Done,
+        Err(error) => {
+            eprintln!("shopnode dev: the demo is incomplete: {error:#}");
+            Seeding::Failed
+        }
+    };
+    home.write_dev_file(&file)
 }
 
 /// The fakes of a shop's external services. They run in the parent, so they outlive a killed node.

@@ -42,6 +42,18 @@ impl Dev {
         })
     }
 
+    /// Returns the content of dev.json once the demo is complete. The wait goes on while the log grows.
+    fn seeded(&self) -> Value {
+        while self.file()["seeding"] == "running" {
+            let index = self.applied_index();
+            until("more of the demo", || {
+                (self.file()["seeding"] != "running" || self.applied_index() > index).then_some(())
+            });
+        }
+        assert_eq!(self.file()["seeding"], "done", "{}", self.said());
+        self.file()
+    }
+
     fn said(&self) -> String {
         std::fs::read_to_string(&self.output).unwrap()
     }
@@ -110,12 +122,14 @@ fn the_file_says_all_that_scripts_need() {
 fn a_shop_that_is_kept_is_not_seeded_again() {
     let home = tempfile::tempdir().unwrap();
     let dev = Dev::start(home.path(), &[]);
-    let (first, seeded) = (dev.file(), dev.applied_index());
+    let first = dev.seeded();
+    let seeded = dev.applied_index();
     assert!(seeded > 500, "{seeded}");
     assert_eq!(dev.end(libc::SIGTERM), Some(0));
 
     let dev = Dev::start(home.path(), &[]);
     let second = dev.file();
+    assert_eq!(second["seeding"], "done");
     assert_eq!(first["admin_token"], second["admin_token"]);
     // A node that starts says a few things of its own (who leads, who holds which lease); the demo is hundreds.
     assert!(dev.applied_index() < seeded + 100, "{} after {seeded}", dev.applied_index());

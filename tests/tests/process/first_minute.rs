@@ -148,7 +148,8 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
         products.iter().filter_map(|product| product["category"].as_str()).collect();
     assert!(products.len() >= 100, "a demo of {} products", products.len());
     assert!(categories.len() >= 5, "a demo of the categories {categories:?}");
-    assert_eq!(all(&dev.guest(), "/store/v1/categories").await?.len(), categories.len());
+    // Four parents, the favourites and the sale.
+    assert_eq!(all(&dev.guest(), "/store/v1/categories").await?.len(), categories.len() + 6);
     let customers = all(&admin, "/admin/v1/customers").await?;
     assert!(customers.len() >= 5 && customers.iter().all(|one| one["email"].is_string()), "{customers:#?}");
 
@@ -159,7 +160,7 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
     let price = variants.find(|variant| variant["sku"] == sku).context("not a SKU of the demo")?;
     let price = price["prices"][0]["amount"].as_i64().context("a price")?;
     assert_eq!(placed["lines"][0]["quantity"], 2, "{placed:#}");
-    assert_eq!(placed["total"]["amount"], 2 * price, "{placed:#}");
+    assert_eq!(placed["total"]["amount"], 2 * price + 490, "with standard shipping: {placed:#}");
     assert!(placed["order_token"].is_string(), "a guest can read it again: {placed:#}");
 
     let id = placed["id"].as_str().context("id")?;
@@ -194,5 +195,32 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
     let again = paste(command)?;
     assert_ne!(again["id"], placed["id"]);
     orders::settled(&admin, again["id"].as_str().context("id")?, "open", "paid").await?;
+
+    dev.seeded().await?;
+    for product in all(&admin, "/admin/v1/products").await? {
+        assert!(product["images"].as_array().is_some_and(|images| images.len() >= 2), "{product:#}");
+    }
+    let placed = all(&admin, "/admin/v1/orders").await?;
+    let states: BTreeSet<_> = placed.iter().filter_map(|order| order["status"].as_str()).collect();
+    assert_eq!(states, BTreeSet::from(["canceled", "completed", "open", "pending_payment"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_printed_link_signs_in_to_the_console_every_time() -> Result<()> {
+    let dev = Dev::empty().await?;
+    let browser =
+        reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none()).build()?;
+    assert_eq!(browser.get(format!("{}0", dev.file.console_url)).send().await?.status(), 404);
+    assert!(all(&dev.admin(), "/admin/v1/staff").await?.is_empty());
+    // More visits than the staff member has recovery codes.
+    for _ in 0..12 {
+        let response = browser.get(&dev.file.console_url).send().await?;
+        anyhow::ensure!(response.status() == 303, "{}", response.text().await?);
+        assert_eq!(response.headers()["location"], format!("{}/console", dev.node().http));
+        let cookie = response.headers()["set-cookie"].to_str()?.split(';').next().context("a cookie")?;
+        let me = browser.get(format!("{}/admin/v1/staff/me", dev.node().http)).header("Cookie", cookie);
+        assert_eq!(me.send().await?.status(), 200);
+    }
     Ok(())
 }

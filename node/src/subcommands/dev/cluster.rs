@@ -6,11 +6,11 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use reqwest::StatusCode;
 use serde_json::{Value, json};
 use shopnode_base::data_dir::{make_directory, write_private};
 use shopnode_base::identity::Identity;
 
+use super::api::Api;
 use super::child::Child;
 use super::file::NodeEntry;
 use super::home::Home;
@@ -97,8 +97,7 @@ impl Cluster {
     }
 
     async fn join(&self, home: &Home, data: &Path, text: &str) -> Result<()> {
-        let made =
-            self.ask(home, reqwest::Method::POST, "/admin/v1/cluster/tokens", Some(&json!({}))).await?;
+        let made = self.api(home)?.post("/admin/v1/cluster/tokens", &json!({})).await?;
         let token = made["token"].as_str().context("the first node returned no join token")?;
         let first = self.nodes.first().context("there is no first node")?;
         make_directory(data)?;
@@ -119,10 +118,10 @@ impl Cluster {
     }
 
     async fn trust_new_nodes(&self, home: &Home) -> Result<()> {
-        let path = "/admin/v1/cluster/autopilot";
-        let mut autopilot = self.ask(home, reqwest::Method::GET, path, None).await?;
+        let (api, path) = (self.api(home)?, "/admin/v1/cluster/autopilot");
+        let mut autopilot = api.get(path).await?;
         autopilot["stable_ms"] = STABLE_MS.into();
-        self.ask(home, reqwest::Method::PUT, path, Some(&autopilot)).await?;
+        api.put(path, &autopilot).await?;
         Ok(())
     }
 
@@ -180,24 +179,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// Sends a request to the first node with the admin's key.
-    async fn ask(
-        &self,
-        home: &Home,
-        method: reqwest::Method,
-        path: &str,
-        body: Option<&Value>,
-    ) -> Result<Value> {
-        let url = format!("http://{}{path}", self.first()?);
-        let mut request = self.http.request(method, url).bearer_auth(home.admin_token()?);
-        if let Some(body) = body {
-            request = request.json(body);
-        }
-        let answer = request.send().await.with_context(|| format!("{path} does not respond"))?;
-        let status = answer.status();
-        let told: Value = answer.json().await.unwrap_or_default();
-        ensure!(matches!(status, StatusCode::OK | StatusCode::CREATED), "{path} returned {status}: {told}");
-        Ok(told)
+    /// Returns a client of the running nodes with the admin's key.
+    pub fn api(&self, home: &Home) -> Result<Api> {
+        Ok(Api::new(
+            self.http.clone(),
+            self.nodes.iter().map(|node| node.http).collect(),
+            home.admin_token()?,
+        ))
     }
 
     fn first(&self) -> Result<SocketAddr> {

@@ -1,11 +1,19 @@
-//! The data of the demo shop: products, stock and customers, the same on every machine.
+//! The data of the demo shop: the same on every machine.
+//!
+//! Products, stock and customers are among the first commands of the log. The rest is added through the API.
 //!
 //! All data is invented. Product names come from word lists. Customers are pioneers of computing at addresses that do
 //! not exist. Nothing is random, so two people who compare notes see the same shop.
 
 mod customers;
 mod goods;
+mod images;
+mod orders;
 mod products;
+mod settings;
 
 pub use customers::customers;
+pub(super) use images::add_images;
+pub(super) use orders::place_orders;
 pub use products::{Demo, demo};
+pub(super) use settings::set_up;

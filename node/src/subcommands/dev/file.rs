@@ -1,4 +1,4 @@
-//! `DIR/dev.json`: tells scripts where the shop is. Its fields never change.
+//! `DIR/dev.json`: tells scripts where the shop is. Fields may be added, but never change.
 
 use std::path::PathBuf;
 
@@ -15,6 +15,18 @@ pub struct DevFile {
     pub mail: String,
     /// The SMS catcher's base URL.
     pub sms: String,
+    /// A link that signs a browser in to the console.
+    pub console_url: String,
+    pub seeding: Seeding,
+}
+
+/// The state of the demo's images and orders, which are added after the shop has opened.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Seeding {
+    Running,
+    Done,
+    Failed,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

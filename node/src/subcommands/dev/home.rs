@@ -1,4 +1,4 @@
-//! The data directory of a development shop: `DIR/{dev.json, secrets/, node-1/}`.
+//! The data directory of a development shop: `DIR/{dev.json, secrets/, node-1/, pending-*}`.
 
 use std::fs::File;
 use std::io;
@@ -56,6 +56,21 @@ impl Home {
     /// Returns how many nodes the directory has.
     pub fn nodes(&self) -> u8 {
         (1..=u8::MAX).take_while(|id| !self.node(u64::from(*id)).1).last().unwrap_or(0)
+    }
+
+    /// Returns whether a task of setting up the shop is still to be done.
+    pub fn is_pending(&self, task: &str) -> bool {
+        self.marker(task).exists()
+    }
+
+    pub fn set_pending(&self, task: &str, is_pending: bool) -> Result<()> {
+        let path = self.marker(task);
+        let changed = if is_pending { std::fs::write(&path, "") } else { remove_if_there(&path) };
+        changed.with_context(|| format!("cannot update {}", path.display()))
+    }
+
+    fn marker(&self, task: &str) -> PathBuf {
+        self.root.join(format!("pending-{task}"))
     }
 
     /// Stores the admin's API key for the next start, because the state has only its hash.

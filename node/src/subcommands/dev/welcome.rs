@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use super::file::DevFile;
+use super::file::{DevFile, Seeding};
 
 /// The SKU of the printed order. It is the demo's first, and the one that the printed commands for an empty shop
 /// create.
@@ -16,12 +16,14 @@ pub fn text(file: &DevFile, path: &Path, has_demo: bool, is_temporary: bool) -> 
     let (http, token) = (&node.http, &file.admin_token);
     // Writing to a String cannot fail.
     let _ = writeln!(text, "The shop is open.\n");
+    let _ = writeln!(text, "  storefront       {http}/");
+    let _ = writeln!(text, "  console          {}", file.console_url);
+    let _ = writeln!(text, "  email            {}\n", file.mail);
     for node in &file.nodes {
         let _ = writeln!(text, "  node {}           {}", node.id, node.http);
     }
     let _ = writeln!(text, "  API description  {http}/openapi.json");
     let _ = writeln!(text, "  metrics          {http}/metrics");
-    let _ = writeln!(text, "  email            {}", file.mail);
     let _ = writeln!(text, "  SMS              {}", file.sms);
     let _ = writeln!(text, "  card processor   {}/sandbox/ledger", file.sandbox);
     let kept = if is_temporary { "deleted on exit; use --data DIR to keep it" } else { "kept" };
@@ -30,6 +32,9 @@ pub fn text(file: &DevFile, path: &Path, has_demo: bool, is_temporary: bool) -> 
     }
     let _ = writeln!(text, "  admin            Authorization: Bearer {token}");
     let _ = writeln!(text, "  shopctl          export SHOPNODE_DEV_JSON={}\n", path.display());
+    if file.seeding == Seeding::Running {
+        let _ = writeln!(text, "The demo's images are being drawn, and appear as they are finished.\n");
+    }
     if !has_demo {
         let _ = writeln!(text, "Create a product to sell:\n\n{}", stock_up(http, token));
     }
@@ -69,7 +74,7 @@ curl -sS {http}/admin/v1/stock/set -H 'Authorization: Bearer {token}' -H 'Conten
 
 #[cfg(test)]
 mod tests {
-    use super::super::file::{DevFile, NodeEntry};
+    use super::super::file::{DevFile, NodeEntry, Seeding};
     use std::path::Path;
 
     use super::{SKU, order, text};
@@ -89,6 +94,8 @@ mod tests {
             sandbox: "http://127.0.0.1:1".to_owned(),
             mail: "http://127.0.0.1:2".to_owned(),
             sms: "http://127.0.0.1:3".to_owned(),
+            console_url: "http://127.0.0.1:4/secret".to_owned(),
+            seeding: Seeding::Done,
         }
     }
 
@@ -113,6 +120,8 @@ mod tests {
         let text = text(&file(), Path::new(DEV_JSON), true, false);
         for part in [
             "http://127.0.0.1:8080/metrics",
+            "storefront       http://127.0.0.1:8080/\n",
+            "http://127.0.0.1:4/secret",
             "sk_secret",
             DEV_JSON,
             "/shop/node-1 (kept; pid 7)",

@@ -1,174 +1,171 @@
-//! The categories of the demo shop.
+//! The categories of the demo shop, as `goods.toml` has them.
 
-/// A category. It has one product for each pair of a style and a thing.
-#[derive(Debug)]
+use std::sync::LazyLock;
+
+use anyhow::{Context, Result, anyhow};
+use serde::Deserialize;
+use shop::catalog::Slug;
+
+/// A text in English and in German.
+pub type Text = [String; 2];
+
+/// The option that products with colours and another option have first.
+pub const COLOR_OPTION: [&str; 2] = ["colour", "Farbe"];
+
+/// The products on the home page, each as a category, a thing and a style.
+pub const FAVOURITES: [(&str, usize, usize); 8] = [
+    ("ceramics", 0, 0),
+    ("tea", 0, 3),
+    ("kitchen", 3, 3),
+    ("clothing", 2, 0),
+    ("garden", 2, 3),
+    ("coffee", 0, 1),
+    ("textiles", 4, 1),
+    ("candles", 0, 3),
+];
+
+/// A category. It has one product for each pair of a thing and a style.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Goods {
-    pub slug: &'static str,
-    pub title: &'static str,
+    pub slug: String,
+    pub title: Text,
+    pub parent: String,
     /// The first three letters of its SKUs.
-    pub code: &'static str,
-    pub vendor: &'static str,
-    pub styles: [&'static str; 5],
-    pub things: [&'static str; 5],
-    pub option: &'static str,
-    /// The option's values, each with its price in percent of the base price.
-    pub values: &'static [(&'static str, i64)],
+    pub code: String,
+    pub vendor: String,
+    pub about: Text,
+    pub warning: Option<Text>,
     /// The lowest and the highest base price, in cents.
     pub price: (i64, i64),
-    pub about: &'static str,
+    /// The colour behind a single product, and behind a group of them.
+    pub backdrop: u32,
+    pub wall: u32,
+    pub option: Text,
+    pub values: Vec<OptionValue>,
+    /// The colours that shoppers choose from. Without them, the style decides the colour.
+    #[serde(default)]
+    pub colors: Vec<Color>,
+    pub styles: [Style; 5],
+    pub things: [Kind; 5],
 }
 
-const WEIGHTS: &[(&str, i64)] = &[("100 g", 100), ("250 g", 225), ("1 kg", 800)];
-const SIZES: &[(&str, i64)] = &[("S", 100), ("M", 100), ("L", 100), ("XL", 110)];
-const ONE: &[(&str, i64)] = &[("one size", 100)];
-const VOLUMES: &[(&str, i64)] = &[("0.2 l", 100), ("0.4 l", 140)];
-const FORMATS: &[(&str, i64)] = &[("A6", 70), ("A5", 100), ("A4", 150)];
-const COLOURS: &[(&str, i64)] = &[("natural", 100), ("indigo", 110), ("moss", 110)];
+#[derive(Deserialize)]
+pub struct OptionValue {
+    pub name: Text,
+    /// The price in percent of the base price.
+    pub percent: i64,
+    pub grams: Option<u32>,
+}
 
-/// The twelve categories.
-pub const GOODS: [Goods; 12] = [
-    Goods {
-        slug: "tea",
-        title: "Tea",
-        code: "TEA",
-        vendor: "Harbour Leaf",
-        styles: ["Morning", "Smoky", "First Flush", "Mountain", "Evening"],
-        things: ["Green Tea", "Black Tea", "Oolong", "White Tea", "Rooibos"],
-        option: "weight",
-        values: WEIGHTS,
-        price: (490, 1290),
-        about: "Loose leaf, packed the week it arrives.",
-    },
-    Goods {
-        slug: "coffee",
-        title: "Coffee",
-        code: "COF",
-        vendor: "Slow Roast",
-        styles: ["Dark", "Bright", "Washed", "Honey", "Barrel"],
-        things: ["Espresso", "Filter Roast", "Decaf", "House Blend", "Peaberry"],
-        option: "weight",
-        values: WEIGHTS,
-        price: (590, 1490),
-        about: "Whole beans, roasted on Tuesdays.",
-    },
-    Goods {
-        slug: "chocolate",
-        title: "Chocolate",
-        code: "CHO",
-        vendor: "Kakaowerk",
-        styles: ["Salted", "Dark", "Single Origin", "Hazelnut", "Orange"],
-        things: ["Bar", "Truffles", "Drops", "Drinking Chocolate", "Nougat"],
-        option: "weight",
-        values: &[("50 g", 100), ("100 g", 180)],
-        price: (290, 890),
-        about: "From bean to bar under one roof.",
-    },
-    Goods {
-        slug: "ceramics",
-        title: "Ceramics",
-        code: "CER",
-        vendor: "Lehm & Feuer",
-        styles: ["Speckled", "Glazed", "Raw", "Celadon", "Ash"],
-        things: ["Mug", "Tea Bowl", "Espresso Cup", "Pitcher", "Tumbler"],
-        option: "volume",
-        values: VOLUMES,
-        price: (1490, 3900),
-        about: "Thrown by hand; no two are alike.",
-    },
-    Goods {
-        slug: "kitchen",
-        title: "Kitchen",
-        code: "KIT",
-        vendor: "Werkbank",
-        styles: ["Walnut", "Olive Wood", "Steel", "Copper", "Enamel"],
-        things: ["Spoon", "Scale", "Grinder", "Kettle", "Board"],
-        option: "size",
-        values: ONE,
-        price: (990, 8900),
-        about: "Made to be repaired.",
-    },
-    Goods {
-        slug: "stationery",
-        title: "Stationery",
-        code: "STA",
-        vendor: "Blatt",
-        styles: ["Dotted", "Lined", "Plain", "Squared", "Linen"],
-        things: ["Notebook", "Writing Pad", "Planner", "Sketchbook", "Logbook"],
-        option: "format",
-        values: FORMATS,
-        price: (790, 2490),
-        about: "Thread-bound; lies flat from the first page.",
-    },
-    Goods {
-        slug: "candles",
-        title: "Candles",
-        code: "CAN",
-        vendor: "Dochtwerk",
-        styles: ["Cedar", "Fig", "Sea Salt", "Amber", "Pine"],
-        things: ["Candle", "Tea Lights", "Pillar Candle", "Wax Melt", "Taper Candles"],
-        option: "size",
-        values: &[("small", 100), ("large", 170)],
-        price: (690, 2900),
-        about: "Plant wax and cotton wicks.",
-    },
-    Goods {
-        slug: "textiles",
-        title: "Textiles",
-        code: "TEX",
-        vendor: "Webstuhl",
-        styles: ["Waffle", "Striped", "Stonewashed", "Herringbone", "Quilted"],
-        things: ["Tea Towel", "Throw", "Napkins", "Apron", "Cushion Cover"],
-        option: "colour",
-        values: COLOURS,
-        price: (1290, 6900),
-        about: "Linen from long fibres, woven close by.",
-    },
-    Goods {
-        slug: "clothing",
-        title: "Clothing",
-        code: "CLO",
-        vendor: "Nordhang",
-        styles: ["Everyday", "Heavy", "Organic", "Rain", "Wool"],
-        things: ["T-Shirt", "Sweater", "Overshirt", "Socks", "Beanie"],
-        option: "size",
-        values: SIZES,
-        price: (1490, 9900),
-        about: "Few cuts, many years.",
-    },
-    Goods {
-        slug: "garden",
-        title: "Garden",
-        code: "GAR",
-        vendor: "Beetkante",
-        styles: ["Heirloom", "Meadow", "Balcony", "Winter", "Kitchen"],
-        things: ["Seeds", "Trowel", "Planter", "Twine", "Herb Kit"],
-        option: "size",
-        values: ONE,
-        price: (390, 3900),
-        about: "For a window sill or an acre.",
-    },
-    Goods {
-        slug: "games",
-        title: "Games",
-        code: "GAM",
-        vendor: "Holzklotz",
-        styles: ["Pocket", "Classic", "Travel", "Family", "Wooden"],
-        things: ["Chess", "Domino", "Puzzle", "Card Game", "Dice Set"],
-        option: "size",
-        values: ONE,
-        price: (990, 5900),
-        about: "Beech, felt and no batteries.",
-    },
-    Goods {
-        slug: "soap",
-        title: "Soap & Care",
-        code: "SOA",
-        vendor: "Seifenhaus",
-        styles: ["Lavender", "Charcoal", "Oat", "Citrus", "Rosemary"],
-        things: ["Soap", "Shampoo Bar", "Hand Balm", "Bath Salt", "Shaving Soap"],
-        option: "size",
-        values: &[("80 g", 100), ("240 g", 260)],
-        price: (490, 1690),
-        about: "Cold-stirred, six weeks on the shelf before it is sold.",
-    },
-];
+#[derive(Deserialize)]
+pub struct Color {
+    pub name: Text,
+    pub rgb: u32,
+}
+
+#[derive(Deserialize)]
+pub struct Style {
+    pub name: Text,
+    #[serde(default)]
+    pub rgb: u32,
+    /// The name of a [`shopnode_studio::Finish`].
+    pub finish: String,
+    pub about: Text,
+}
+
+#[derive(Deserialize)]
+pub struct Kind {
+    pub name: Text,
+    /// The name of a [`shopnode_studio::Thing`].
+    pub model: String,
+    pub about: Text,
+}
+
+/// Returns the twelve categories.
+pub fn goods() -> Result<&'static [Goods]> {
+    #[derive(Deserialize)]
+    struct File {
+        goods: Vec<Goods>,
+    }
+    static FILE: LazyLock<Result<File, toml::de::Error>> =
+        LazyLock::new(|| toml::from_str(include_str!("goods.toml")));
+    Ok(&FILE.as_ref().map_err(|error| anyhow!("goods.toml: {error}"))?.goods)
+}
+
+/// Returns a product by its category, thing and style.
+pub fn item((slug, thing, style): (&str, usize, usize)) -> Result<Item<'static>> {
+    let goods =
+        goods()?.iter().find(|goods| goods.slug == slug).with_context(|| format!("no category {slug}"))?;
+    Ok(Item { goods, thing, style })
+}
+
+impl Goods {
+    pub fn items(&self) -> impl Iterator<Item = Item<'_>> {
+        (0..25).map(move |number| Item { goods: self, thing: number / 5, style: number % 5 })
+    }
+
+    pub fn has_two_options(&self) -> bool {
+        !self.colors.is_empty() && self.option[0] != COLOR_OPTION[0]
+    }
+}
+
+/// One product.
+#[derive(Clone, Copy)]
+pub struct Item<'a> {
+    pub goods: &'a Goods,
+    pub thing: usize,
+    pub style: usize,
+}
+
+pub struct Variant<'a> {
+    pub sku: String,
+    pub options: Vec<String>,
+    pub value: &'a OptionValue,
+    /// An index of the category's colours.
+    pub color: Option<usize>,
+}
+
+impl<'a> Item<'a> {
+    /// Returns the product's place in its category, from 0.
+    pub fn number(self) -> usize {
+        self.thing * 5 + self.style
+    }
+
+    pub fn title(self) -> Text {
+        let (thing, style) = (&self.goods.things[self.thing].name, &self.goods.styles[self.style].name);
+        [format!("{} {}", style[0], thing[0]), format!("{} {}", thing[1], style[1])]
+    }
+
+    /// The category in the slug tells products of the same name apart.
+    pub fn slug(self) -> Result<Slug> {
+        Slug::derive(&format!("{} {}", self.goods.slug, self.title()[0])).context("a slug")
+    }
+
+    /// Returns up to three indexes of the category's colours. Each style starts with another, so that lists are varied.
+    pub fn colors(self) -> Vec<usize> {
+        (0..self.goods.colors.len()).cycle().skip(self.style).take(3).collect()
+    }
+
+    pub fn variants(self) -> Vec<Variant<'a>> {
+        let (goods, count) = (self.goods, self.goods.values.len());
+        let variant = |place: usize, color: Option<usize>| {
+            let value = &goods.values[place % count];
+            let first = color.filter(|_| goods.has_two_options()).map(|color| &goods.colors[color].name);
+            let options = first.into_iter().chain([&value.name]).map(|name| name[0].clone()).collect();
+            Variant {
+                sku: format!("{}-{:02}-{}", goods.code, self.number() + 1, place + 1),
+                options,
+                value,
+                color,
+            }
+        };
+        match self.colors() {
+            colors if goods.has_two_options() => {
+                (0..colors.len() * count).map(|place| variant(place, Some(colors[place / count]))).collect()
+            }
+            colors if colors.is_empty() => (0..count).map(|place| variant(place, None)).collect(),
+            colors => colors.into_iter().map(|color| variant(color, Some(color))).collect(),
+        }
+    }
+}

@@ -1,10 +1,16 @@
 //! The products of the demo shop: 300, with variants, prices and stock.
 
 use anyhow::{Context, Result};
-use shop::catalog::{Backorder, Content, Sku, Slug, Status, VariantContent};
+use shop::catalog::{
+    Backorder, Company, Content, NetContent, ProductDetails, Safety, Sku, Status, Translation, Unit,
+    VariantContent, VariantDetails,
+};
 use shop::{Currency, Money};
 
-use super::goods::{GOODS, Goods};
+use super::goods::{COLOR_OPTION, Goods, Item, Text, goods};
+
+/// Prices in pounds, in percent of those in euros.
+const POUNDS: i64 = 86;
 
 /// The catalogue and stock of the demo shop.
 #[derive(Debug)]
@@ -19,52 +25,97 @@ pub struct Demo {
 /// # Errors
 /// When the catalogue does not accept an invented name. A test excludes this.
 pub fn demo() -> Result<Demo> {
-    let mut demo = Demo { products: Vec::new(), stock: Vec::new() };
-    for goods in &GOODS {
-        for (number, (style, thing)) in pairs(goods).enumerate() {
-            let product = product(goods, number, style, thing)?;
-            for variant in &product.variants {
-                let units = on_hand(demo.stock.len());
-                demo.stock.push((variant.sku.clone(), units));
+    let (all, mut stock, mut products) = (goods()?, Vec::new(), Vec::new());
+    for (shelf, goods) in all.iter().enumerate() {
+        for item in goods.items() {
+            let is_sold_out = (item.number() + 3 * shelf) % 47 == 22;
+            for variant in item.variants() {
+                stock.push((variant.sku.parse()?, if is_sold_out { 0 } else { on_hand(stock.len()) }));
             }
-            demo.products.push(product);
+            // Lists show the newest first. In this order, neighbours differ in shape and colour.
+            let place = ((item.style + 5 - item.thing) % 5, (item.thing + shelf) % 5, shelf);
+            products.push((std::cmp::Reverse(place), product(item, shelf)?));
         }
     }
-    Ok(demo)
+    products.sort_by_key(|(place, _)| *place);
+    Ok(Demo { products: products.into_iter().map(|(_, product)| product).collect(), stock })
 }
 
-fn pairs(goods: &Goods) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let (styles, things) = (goods.styles, goods.things);
-    things.into_iter().flat_map(move |thing| styles.into_iter().map(move |style| (style, thing)))
-}
-
-fn product(goods: &Goods, number: usize, style: &str, thing: &str) -> Result<Content> {
-    let title = format!("{style} {thing}");
-    // The category in the slug tells products of the same name apart.
-    let slug = Slug::derive(&format!("{} {title}", goods.slug)).context("a slug")?;
-    let base = price(goods, number);
-    let variants = goods.values.iter().enumerate().map(|(place, (value, percent))| {
-        anyhow::Ok(VariantContent {
-            sku: format!("{}-{:02}-{}", goods.code, number + 1, place + 1).parse()?,
-            options: vec![(*value).to_owned()],
-            prices: vec![Money::new(rounded(base * percent / 100), Currency::EUR)],
+fn product(item: Item<'_>, shelf: usize) -> Result<Content> {
+    let goods = item.goods;
+    let (thing, style) = (&goods.things[item.thing], &goods.styles[item.style]);
+    let ([title, german_title], is_on_sale) = (item.title(), (item.number() + 2 * shelf) % 11 == 7);
+    let description = |language: usize| {
+        let about = [&thing.about, &style.about, &goods.about].map(|text| &text[language]);
+        format!("<p>{} {}</p><p>{}</p>", about[0], about[1], about[2])
+    };
+    let pounds: Currency = "GBP".parse().ok().context("a currency")?;
+    let prices = |cents: i64| {
+        vec![Money::new(cents, Currency::EUR), Money::new(rounded(cents * POUNDS / 100), pounds)]
+    };
+    let mut variants = Vec::new();
+    for variant in item.variants() {
+        let cents = rounded(price(goods, item.number()) * variant.value.percent / 100);
+        let grams = variant.value.grams;
+        variants.push(VariantContent {
+            sku: variant.sku.parse()?,
+            options: variant.options,
+            prices: prices(cents),
             backorder: Backorder::default(),
-            details: Default::default(),
-        })
-    });
+            details: VariantDetails {
+                compare_at: if is_on_sale { prices(rounded(cents * 5 / 4 + 100)) } else { Vec::new() },
+                weight_grams: grams,
+                net_content: grams.map(|quantity| NetContent { quantity, unit: Unit::G }),
+                tax_category: (goods.parent == "pantry").then(|| "food".parse()).transpose()?,
+                ..VariantDetails::default()
+            },
+        });
+    }
+    let mut options = vec![goods.option[0].clone()];
+    let mut texts: Vec<&Text> = goods.values.iter().map(|value| &value.name).collect();
+    let color_option = COLOR_OPTION.map(str::to_owned);
+    if goods.has_two_options() {
+        options.insert(0, color_option[0].clone());
+        texts.push(&color_option);
+    }
+    let colors: Vec<_> = item.colors().into_iter().map(|color| &goods.colors[color]).collect();
+    texts.extend(colors.iter().map(|color| &color.name).chain([&goods.option]).chain(&goods.warning));
+    let german = Translation {
+        title: Some(german_title),
+        description: Some(description(1)),
+        texts: texts.into_iter().map(|[english, german]| (english.clone(), german.clone())).collect(),
+        ..Translation::default()
+    };
+    let manufacturer = Company {
+        name: goods.vendor.clone(),
+        address: format!("Musterweg {}, 12345 Musterstadt, Germany", shelf + 2),
+        contact: format!("{}@example.com", goods.slug),
+    };
     Ok(Content {
-        description: format!("{title} by {}. {}", goods.vendor, goods.about),
         title,
-        slug,
+        slug: item.slug()?,
+        description: description(0),
         status: Status::Published,
         category: Some(goods.slug.parse()?),
-        category_title: Some(goods.title.to_owned()),
-        vendor: Some(goods.vendor.to_owned()),
-        tags: vec![style.to_lowercase()],
-        options: vec![goods.option.to_owned()],
-        variants: variants.collect::<Result<_>>()?,
+        category_title: Some(goods.title[0].clone()),
+        vendor: Some(goods.vendor.clone()),
+        tags: vec![style.name[0].to_lowercase()],
+        options,
+        variants,
         images: Vec::new(),
-        details: Default::default(),
+        details: ProductDetails {
+            translations: [("de".to_owned(), german)].into(),
+            swatches: colors
+                .iter()
+                .map(|color| (color.name[0].clone(), format!("#{:06x}", color.rgb)))
+                .collect(),
+            safety: Safety {
+                manufacturer: Some(manufacturer),
+                responsible_person: None,
+                warnings: goods.warning.as_ref().map(|warning| warning[0].clone()),
+            },
+            ..ProductDetails::default()
+        },
     })
 }
 
@@ -107,12 +158,30 @@ mod tests {
         assert_eq!((slugs.len(), skus.len()), (products.len(), stock.len()));
         assert!(stock.iter().any(|(_, units)| *units == 0) && stock.iter().any(|(_, units)| *units == 1));
         assert!(stock[0].1 > 100);
+        assert!(products.iter().any(|product| product.options == ["colour", "size"]));
+        assert!(products.iter().any(|product| !product.variants[0].details.compare_at.is_empty()));
         for product in &products {
+            let mut checks = shopnode_api_types::Checks::new();
+            shopnode_api_types::catalog::check_content(product, &mut checks);
+            checks.finish().unwrap();
             for variant in &product.variants {
                 assert!((90..100_000).contains(&variant.prices[0].amount), "{product:?}");
                 assert_eq!(variant.options.len(), product.options.len());
             }
         }
+    }
+
+    #[test]
+    fn skus_and_prices_are_those_of_earlier_releases() {
+        let products = demo().unwrap().products;
+        let check = |slug: &str, sku: &str, value: &str, cents: i64| {
+            let product = products.iter().find(|product| product.slug.as_str() == slug).unwrap();
+            let variant = product.variants.iter().find(|variant| variant.sku.as_str() == sku).unwrap();
+            assert_eq!((variant.options.last().unwrap().as_str(), variant.prices[0].amount), (value, cents));
+        };
+        check("tea-morning-green-tea", "TEA-01-1", "100 g", 490);
+        check("clothing-everyday-t-shirt", "CLO-01-4", "XL", 1690);
+        check("textiles-striped-tea-towel", "TEX-02-1", "natural", 2990);
     }
 
     #[test]

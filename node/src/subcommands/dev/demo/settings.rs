@@ -1,0 +1,113 @@
+//! The demo's settings, tax, shipping, promotion, collections and pages, as `shop.toml` has them.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result};
+use futures::future::try_join_all;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use shop::pricing::tax::TaxTable;
+
+use super::goods::{FAVOURITES, goods, item};
+use crate::subcommands::dev::api::{Api, text};
+
+/// The collection whose products are picked by hand.
+const PICKED: &str = "favourites";
+
+/// The bodies of the requests.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Bodies {
+    settings: Value,
+    tax: Value,
+    /// Rates in addition to the standard ones.
+    tax_rates: Vec<Value>,
+    shipping: Value,
+    promotion: Value,
+    storefront: Value,
+    collections: Vec<Value>,
+    pages: BTreeMap<String, Value>,
+}
+
+fn bodies() -> Result<Bodies> {
+    let mut bodies: Bodies = toml::from_str(include_str!("shop.toml")).context("shop.toml")?;
+    let standard = serde_json::from_value::<TaxTable>(bodies.tax.clone())?.rates;
+    bodies.tax["rates"] = standard.iter().map(|rate| json!(rate)).chain(bodies.tax_rates.clone()).collect();
+    Ok(bodies)
+}
+
+/// Sends the requests. It can be repeated after a failure.
+pub async fn set_up(api: &Api) -> Result<()> {
+    let Bodies { settings, tax, shipping, promotion, storefront, collections, pages, .. } = bodies()?;
+    let promotion_path = format!("/admin/v1/promotions/{}", text(&promotion, "/name")?);
+    let page = |(slug, page)| async move {
+        let path = format!("/admin/v1/pages/{slug}");
+        if api.find(&path).await?.is_none() {
+            api.put(&path, page).await?;
+        }
+        anyhow::Ok(())
+    };
+    tokio::try_join!(
+        api.patch("/admin/v1/settings", &settings),
+        api.put("/admin/v1/tax", &tax),
+        api.put("/admin/v1/shipping", &shipping),
+        api.put(&promotion_path, &promotion),
+        try_join_all(pages.iter().map(page)),
+        add_collections(api, collections),
+    )?;
+    api.patch("/admin/v1/storefront", &storefront).await?;
+    Ok(())
+}
+
+async fn add_collections(api: &Api, collections: Vec<Value>) -> Result<()> {
+    let id = |favourite| async move {
+        anyhow::Ok(api.get(&format!("/store/v1/products/{}", item(favourite)?.slug()?)).await?["id"].take())
+    };
+    let add = |mut collection: Value| async move {
+        if collection["slug"] == PICKED {
+            collection["details"]["products"] = try_join_all(FAVOURITES.map(id)).await?.into();
+        }
+        if api.find(&format!("/admin/v1/categories/{}", text(&collection, "/slug")?)).await?.is_none() {
+            api.post("/admin/v1/categories", &collection).await?;
+        }
+        anyhow::Ok(())
+    };
+    try_join_all(collections.into_iter().map(add)).await?;
+    try_join_all(goods()?.iter().enumerate().map(|(position, goods)| async move {
+        let german = json!({"title": goods.title[1], "description": goods.about[1]});
+        let details = json!({
+            "parent": goods.parent, "position": position, "description": goods.about[0], "translations": {"de": german},
+        });
+        api.patch(&format!("/admin/v1/categories/{}", goods.slug), &json!({"details": details})).await
+    }))
+    .await?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::from_value;
+    use shop::storefront::{PageContent, StorefrontSettings};
+
+    use super::bodies;
+
+    #[test]
+    fn the_storefront_and_its_pages_are_translated() {
+        let bodies = bodies().unwrap();
+        let StorefrontSettings { home, menus, translations, .. } = from_value(bodies.storefront).unwrap();
+        let sections = home
+            .into_iter()
+            .flat_map(|section| [section.title, section.text, section.link.map(|link| link.title)]);
+        let links = menus
+            .main
+            .into_iter()
+            .chain(menus.footer)
+            .flat_map(|item| item.links.into_iter().map(|link| link.title).chain([item.title]));
+        for text in sections.flatten().chain(links) {
+            assert!(translations["de"].contains_key(&text), "{text}");
+        }
+        for page in bodies.pages.into_values() {
+            assert!(from_value::<PageContent>(page).unwrap().translations["de"].description.is_some());
+        }
+    }
+}
