@@ -3,6 +3,7 @@
 
 use anyhow::{Context, Result};
 use serde_json::json;
+use shopnode_base::config::Config;
 
 use super::api::Api;
 use super::demo;
@@ -25,7 +26,11 @@ pub fn plan(home: &Home, has_demo: bool) -> Result<()> {
 /// Does what affects prices or the first page view.
 pub async fn before_opening(home: &Home, api: &Api) -> Result<()> {
     if home.is_pending(STOREFRONT) {
-        api.patch("/admin/v1/storefront", &json!({"access": "open"})).await?;
+        let config = Config::load(&home.node(1).0.join("config.toml"), std::env::vars())?;
+        // With `edge.upstream`, the merchant's own storefront has the paths.
+        if config.edge.upstream.addresses.is_empty() {
+            api.patch("/admin/v1/storefront", &json!({"access": "open"})).await?;
+        }
         home.set_pending(STOREFRONT, false)?;
     }
     if home.is_pending(SETTINGS) {
