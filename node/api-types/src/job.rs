@@ -14,41 +14,11 @@ pub struct JobAccepted {
     pub id: JobId,
 }
 
-/// The `node` of a job that belongs to no node, because a worker does it. Only copies of images are such jobs.
-pub const ANY_NODE: u64 = 0;
-
-/// The type of job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[schema(as = JobKind)]
-pub enum JobType {
-    /// An import from a file.
-    ProductImport,
-    /// A backup of the state to a file.
-    Backup,
-    /// The verification of a backup.
-    BackupVerification,
-    /// Copies images from other hosts into the shop. `total` and `done` count the products, collections and pages to
-    /// check, and `updated` those that changed. `created` and `failed` count images.
-    ImageCopy,
-}
-
-impl JobType {
-    pub fn of(job: &Job) -> Self {
-        match job.kind {
-            JobKind::ProductImport if job.node == ANY_NODE => Self::ImageCopy,
-            JobKind::ProductImport => Self::ProductImport,
-            JobKind::Backup => Self::Backup,
-            JobKind::BackupVerification => Self::BackupVerification,
-        }
-    }
-}
-
 /// A job as the API shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JobView {
     pub id: JobId,
-    pub kind: JobType,
+    pub kind: JobKind,
     pub status: JobStatus,
     pub dry_run: bool,
     pub progress: Progress,
@@ -67,8 +37,9 @@ pub struct JobView {
 impl JobView {
     /// Makes the view of a job.
     pub fn of(id: JobId, job: Job) -> Self {
-        let kind = JobType::of(&job);
-        let Job { status, dry_run, progress, errors, detail, created_at, updated_at, finished_at, .. } = job;
+        let Job {
+            kind, status, dry_run, progress, errors, detail, created_at, updated_at, finished_at, ..
+        } = job;
         let (warnings, errors) = errors.into_iter().partition::<Vec<_>, _>(|told| told.warning().is_some());
         let plain =
             |told: JobError| JobError { detail: told.warning().unwrap_or_default().to_owned(), ..told };

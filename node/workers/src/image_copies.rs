@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use shop::Timestamp;
 use shop::ids::JobId;
+use shop::job::JobKind;
 use shop::job::{JobStatus, Jobs};
 use shop::lease::Fence;
-use shopnode_api_types::job::JobType;
 use storage::{Fault, Read, Span, View};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -76,7 +76,7 @@ fn next_job(view: &View<'_>, since: Timestamp) -> Result<(Option<JobId>, Timesta
             break;
         }
         newest = newest.max(job.created_at);
-        if job.status == JobStatus::Running && JobType::of(&job) == JobType::ImageCopy {
+        if job.status == JobStatus::Running && job.kind == JobKind::ImageCopy {
             oldest = Some((Some(id), job.created_at));
         }
     }

@@ -1,7 +1,8 @@
 //! Jobs as tables.
 
+use shop::job::JobKind;
 use shop::job::{JobError, JobStatus};
-use shopnode_api_types::job::{JobType, JobView};
+use shopnode_api_types::job::JobView;
 
 use crate::table::{Cell, Table, Tone, format_time};
 
@@ -29,7 +30,7 @@ pub fn one(job: &JobView) -> Vec<Table> {
     let mut lines =
         vec![("job", Cell::of(job.id)), ("kind", Cell::word(&job.kind)), ("status", Cell::word(&job.status))];
     match job.kind {
-        JobType::ProductImport => lines.extend([
+        JobKind::ProductImport => lines.extend([
             ("dry run", Cell::text(if job.dry_run { "yes: nothing was written" } else { "no" })),
             ("done", counted("items")),
             (if job.dry_run { "to create" } else { "created" }, Cell::number(progress.created)),
@@ -37,12 +38,12 @@ pub fn one(job: &JobView) -> Vec<Table> {
             ("unchanged", Cell::number(progress.unchanged)),
             ("errors", errors_told(progress.failed)),
         ]),
-        JobType::ImageCopy => lines.extend([
+        JobKind::ImageCopy => lines.extend([
             ("done", counted("products, collections and pages")),
             ("copied", Cell::number(progress.created)),
             ("errors", errors_told(progress.failed)),
         ]),
-        JobType::Backup | JobType::BackupVerification => lines.push(("done", counted("records"))),
+        JobKind::Backup | JobKind::BackupVerification => lines.push(("done", counted("records"))),
     }
     let detail = if job.status == JobStatus::Completed { "result" } else { "why" };
     lines.extend([
@@ -52,7 +53,7 @@ pub fn one(job: &JobView) -> Vec<Table> {
     ]);
     let details = Table::details(lines);
     let errors = match job.kind {
-        JobType::ImageCopy => not_copied(&job.errors),
+        JobKind::ImageCopy => not_copied(&job.errors),
         _ => places("WHAT IS WRONG", &job.errors),
     };
     let told = [errors, places("WARNING", &job.warnings)];

@@ -93,6 +93,7 @@ impl ProductView {
 
     /// Removes costs, customer group prices, and prices that do not currently apply.
     pub fn without_secrets(mut self, now: Timestamp) -> Self {
+        self.details.copied_images.clear();
         for VariantView { details, .. } in &mut self.variants {
             details.cost = None;
             details

@@ -3,20 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
-use shop::catalog::{CategoryDetails, Content, Translation, image_in};
-use shop::metadata::{Metadata, MetadataValue};
+use shop::catalog::{CategoryDetails, Content, Translation};
 use shop::storefront::PageContent;
 
 use super::Found;
 use super::sku::short_hash;
-
-/// The metadata keys that say where a product's copies came from begin with this. Their values list pairs of short hashes:
-/// that of the original URL, then that of the copy's.
-const SOURCES: &str = "image_sources";
-const HASH_CHARS: usize = 8;
-/// The limits of metadata: 500 characters in a value, and 20 keys.
-const PAIRS_PER_KEY: usize = 29;
-const MAX_KEYS: usize = 20;
 
 /// The URLs of copies, by the URLs of their originals.
 pub type Copies = BTreeMap<String, String>;
@@ -78,21 +69,15 @@ impl HasImages for Content {
 
     /// Also notes where the copies came from, so that importing the same file again keeps them.
     fn use_copies(&mut self, copies: &Copies) {
-        let mut pairs = sources(&self.details.metadata);
+        let mut copied = take(&mut self.details.copied_images);
         self.map_images(&mut |url| {
             let copy = copies.get(url)?;
-            pairs.insert(short_hash(url), short_hash(copy));
+            copied.insert(short_hash(url), copy.clone());
             Some(copy.clone())
         });
-        let used = own_images(self);
-        pairs.retain(|_, copy| used.contains_key(copy.as_str()));
-        let pairs: Vec<String> = pairs.into_iter().map(|(source, copy)| source + &copy).collect();
-        let metadata = &mut self.details.metadata.0;
-        metadata.retain(|key, _| !is_sources_key(key));
-        let room = MAX_KEYS.saturating_sub(metadata.len());
-        for (number, pairs) in pairs.chunks(PAIRS_PER_KEY).take(room).enumerate() {
-            metadata.insert(format!("{SOURCES}_{number}"), MetadataValue::Text(pairs.join(" ")));
-        }
+        let used = self.image_urls();
+        copied.retain(|_, copy| used.contains(copy));
+        self.details.copied_images = copied;
     }
 }
 
@@ -112,45 +97,19 @@ impl HasImages for PageContent {
 impl Found {
     /// Replaces the file's URLs by the copies that the shop's product has of them.
     pub(super) fn keep_copies(&mut self, known: &Content) {
-        let pairs = sources(&known.details.metadata);
-        if pairs.is_empty() {
+        let copied = &known.details.copied_images;
+        if copied.is_empty() {
             return;
         }
-        let own = own_images(known);
-        let mut replace = |url: &str| own.get(pairs.get(&short_hash(url))?).cloned();
+        let used = known.image_urls();
+        let mut replace =
+            |url: &str| copied.get(&short_hash(url)).filter(|copy| used.contains(*copy)).cloned();
         self.content.map_images(&mut replace);
         for row in &mut self.origin.skus {
             row.image.iter_mut().chain(&mut row.more_images).for_each(|url| map_url(url, &mut replace));
         }
-        // An export from before the copy must not remove these keys.
-        let metadata = &mut self.content.details.metadata.0;
-        for (key, value) in known.details.metadata.0.iter().filter(|(key, _)| is_sources_key(key)) {
-            if metadata.len() < MAX_KEYS {
-                metadata.insert(key.clone(), value.clone());
-            }
-        }
+        self.content.details.copied_images.clone_from(copied);
     }
-}
-
-fn is_sources_key(key: &str) -> bool {
-    key.rsplit_once('_').is_some_and(|(name, number)| name == SOURCES && number.parse::<u8>().is_ok())
-}
-
-/// Returns the short hashes of copies by those of their originals.
-fn sources(metadata: &Metadata) -> BTreeMap<String, String> {
-    let mut pairs = BTreeMap::new();
-    for (_, value) in metadata.0.iter().filter(|(key, _)| is_sources_key(key)) {
-        let text = value.to_string();
-        let listed = text.split(' ').filter_map(|pair| pair.split_at_checked(HASH_CHARS));
-        pairs.extend(listed.map(|(source, copy)| (source.to_owned(), copy.to_owned())));
-    }
-    pairs
-}
-
-/// Returns the URLs of a product's stored images by their short hashes.
-fn own_images(content: &Content) -> BTreeMap<String, String> {
-    let own = content.image_urls().into_iter().filter(|url| image_in(url).is_some());
-    own.map(|url| (short_hash(&url), url)).collect()
 }
 
 fn map_url(url: &mut String, replace: Replace<'_>) {

@@ -44,6 +44,7 @@ impl OwnProduct {
         let slugs =
             |text: &str| text.split(',').map(str::trim).filter(|slug| !slug.is_empty()).map(parse).collect();
         let details = ProductDetails {
+            copied_images: BTreeMap::new(),
             categories: row.read(Column::Categories, notes, slugs).unwrap_or_default(),
             seo_title: line(row, Column::SeoTitle, 255, notes),
             seo_description: line(row, Column::SeoDescription, 1_000, notes),

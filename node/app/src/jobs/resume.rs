@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 use shop::Actor;
 use shop::ids::JobId;
 use shop::job::{FinishJob, Job, JobKind, JobStatus};
-use shopnode_api_types::job::JobType;
 use shopnode_gateway::{App, Problem};
 
 const SEND_AGAIN: &str =
@@ -59,7 +58,7 @@ async fn try_all(app: &App, resumed: &mut BTreeSet<JobId>) -> Result<usize, Prob
         let node = app.node;
         let found = app.read_local(move |view| Ok(shop::job::jobs(view, after, 100)?)).await?.value;
         for (id, job) in &found.items {
-            let writes = JobType::of(job) == JobType::ProductImport && !job.dry_run;
+            let writes = job.kind == JobKind::ProductImport && !job.dry_run;
             let is_left = job.status == JobStatus::Running && job.node == node;
             if is_left && !resumed.contains(id) {
                 if writes && is_replaced {
@@ -94,7 +93,7 @@ fn resume(app: &App, id: JobId, job: &Job) -> Result<bool, Problem> {
 fn advice(kind: JobKind) -> &'static str {
     match kind {
         JobKind::ProductImport => SEND_AGAIN,
-        JobKind::Backup | JobKind::BackupVerification => BEGIN_AGAIN,
+        JobKind::Backup | JobKind::BackupVerification | JobKind::ImageCopy => BEGIN_AGAIN,
     }
 }
 

@@ -36,6 +36,10 @@ pub struct ProductDetails {
     pub swatches: BTreeMap<String, String>,
     #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
     pub safety: Safety,
+    /// The images that the shop has copied from other hosts, keyed by a hash of the original URL. Importing the product
+    /// again keeps these copies. Shoppers do not see this field.
+    #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
+    pub copied_images: BTreeMap<String, String>,
 }
 
 /// What an offer in the EU must state under Article 19 of Regulation (EU) 2023/988.

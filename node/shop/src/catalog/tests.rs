@@ -57,6 +57,7 @@ fn a_category_is_deleted_once_no_product_names_it() {
     harness.ok(new("gifts", None));
     let mut content = tea("sencha", "TEA-1");
     content.details.categories = vec!["gifts".parse().unwrap()];
+    content.status = crate::catalog::Status::Draft;
     let (id, _) = create(&mut harness, content);
     for slug in ["tea", "gifts"] {
         assert_eq!(harness.refused(delete(slug, None)).code.as_str(), "conflict", "{slug}");

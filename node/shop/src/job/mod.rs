@@ -34,6 +34,9 @@ pub enum JobKind {
     Backup,
     /// The verification of a backup.
     BackupVerification,
+    /// Copies images from other hosts into the shop. `total` and `done` count the products, collections and pages to
+    /// check, and `updated` those that changed. `created` and `failed` count images. Requires active version 9.
+    ImageCopy,
 }
 
 /// The status of a job. Stored by position: append only.

@@ -14,13 +14,12 @@ use shop::broker::Outcome;
 use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind};
 use shop::storefront::{Access, STOREFRONT_SINCE, storefront};
-use shopnode_api_types::job::ANY_NODE;
 use shopnode_gateway::{App, Call, Problem, unexpected};
 
 use crate::jobs::{RunningJob, StartedJob};
 
-const CREATE: CreateJob =
-    CreateJob { kind: JobKind::ProductImport, node: ANY_NODE, dry_run: false, total: 0 };
+/// The job belongs to no node, because a worker does it.
+const CREATE: CreateJob = CreateJob { kind: JobKind::ImageCopy, node: 0, dry_run: false, total: 0 };
 
 /// Starts the job that copies images.
 ///
