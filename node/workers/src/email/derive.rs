@@ -67,6 +67,7 @@ fn notification(event: &Event, events: &[Event]) -> Option<(Kind, OrderId)> {
         Event::Order(order::Event::Shipped(shipped)) => {
             Some((Kind::Shipped(shipped.fulfilment_id.ordinal()), shipped.order_id))
         }
+        Event::Payment(payment::Event::Clearing { order_id, .. }) => Some((Kind::PaymentUnderWay, *order_id)),
         Event::Payment(payment::Event::RefundSucceeded { order_id, refund_id, .. }) => {
             Some((Kind::Refunded(refund_id.ordinal()), *order_id))
         }
