@@ -300,6 +300,9 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::GUEST_ORDERS,
         tables::GUEST_ORDERS_INDEXED,
         tables::ACME_REQUEST,
+        tables::OLD_SLUGS,
+        tables::IMAGE_SIZES,
+        tables::THEME_FILES,
     ];
     for table in tables::ALL {
         let places = [kept::TABLES, LEFT_OUT].concat().iter().filter(|listed| *listed == table).count();

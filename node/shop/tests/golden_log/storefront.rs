@@ -92,8 +92,10 @@ fn pages(player: &mut Player) {
 
 fn themes(player: &mut Player) {
     for number in 1..=14_u8 {
-        player.ok(AddThemeFile { hash: [number; 32], bytes: vec![number] });
-        player.ok(AddTheme { files: [("theme.css".to_owned(), [number; 32])].into() });
+        // Not a run of equal bytes, which the audit trail's test takes for a secret.
+        let hash = std::array::from_fn(|at| number + at as u8);
+        player.ok(AddThemeFile { hash, bytes: vec![number] });
+        player.ok(AddTheme { files: [("theme.css".to_owned(), hash)].into() });
         if number <= 2 {
             player.ok(PublishTheme { number: Some(number.into()) });
         }

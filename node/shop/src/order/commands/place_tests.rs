@@ -10,7 +10,7 @@ use crate::command::Dedupe;
 use crate::ids::{ClientId, CustomerId};
 use crate::inventory::{CreateLocation, Levels, SetStock, queries as stock};
 use crate::money::{Currency, Money};
-use crate::order::testing::{Desk, card, lines, sku};
+use crate::order::testing::{Desk, lines, sku};
 use crate::order::{LineRequest, Order, Orders, OrdersByCustomer, PlaceOrder, Status, Wanted};
 use crate::outcome::Outcome;
 use crate::payment::{CaptureMode, Choice, PaymentsByState, Provider};
@@ -239,7 +239,11 @@ fn no_order_is_listed_by_its_payment_when_it_is_placed() {
     desk.harness.active_version = VERSIONS.most;
     desk.place(lines(&[("TEA-1", 1), ("POT-1", 1), ("CUP-1", 1)]));
     let mut by_hand = lines(&[("TEA-1", 1)]);
-    by_hand.payment = Some(Choice { provider: Provider::Manual, ..card(CaptureMode::Manual) });
+    by_hand.payment = Some(Choice {
+        provider: Provider::Manual,
+        method: String::new(),
+        capture: Some(CaptureMode::Manual),
+    });
     desk.place(by_hand);
     assert_eq!(desk.harness.view().scan(Span::<PaymentsByState>::all()).count(), 0);
 }
