@@ -82,7 +82,7 @@ async fn a_broken_theme_is_refused_with_its_file_and_line() {
         assert!(refused["detail"].as_str().unwrap().starts_with(&format!("{path}:2: ")), "{refused}");
     }
     harness.admin(PUSH, &[], &body(&[("../console/a.html", "")])).await.expect(422);
-    harness.admin(PUSH, &[], r#"{"files": {"assets/a.css": "a { }"}}"#).await.expect(400);
+    harness.admin(PUSH, &[], r#"{"files": {"assets/a.css": "a { }"}}"#).await.expect(422);
     harness.admin("GET /admin/v1/themes/1", &[], "").await.expect(404);
 }
 
