@@ -5,7 +5,7 @@ mod details;
 use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
-use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, description_text};
+use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, html_text};
 use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::merge_patch;
 
@@ -166,7 +166,7 @@ fn one(category: &CategoryView) -> Vec<Table> {
         let conditions: Vec<String> =
             details.conditions.iter().map(|condition| json!(condition).to_string()).collect();
         tables.push(Table::details([
-            ("description", Cell::text(description_text(&details.description))),
+            ("description", Cell::text(html_text(&details.description))),
             ("image", Cell::maybe(details.image.as_ref())),
             ("parent", Cell::maybe(details.parent.as_ref())),
             ("position", Cell::of(details.position)),
