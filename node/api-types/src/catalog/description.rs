@@ -20,7 +20,8 @@ const STYLES: &str = "background-color border border-collapse color float font-f
 /// Elements that do something without attributes, or change how what follows them is read.
 const ACTIVE: &str = "body button form frameset head html iframe input math noembed noframes noscript object plaintext \
                       script select style svg template textarea title xmp";
-const FORMATTING: &str = "a b big code em font i nobr s small strike strong tt u";
+const FORMATTING: [&str; 14] =
+    ["a", "b", "big", "code", "em", "font", "i", "nobr", "s", "small", "strike", "strong", "tt", "u"];
 const MAX_REPEATED_BYTES: usize = 8 << 20;
 
 static CLEANER: LazyLock<Builder<'static>> = LazyLock::new(|| {
@@ -74,7 +75,7 @@ fn usual(tag: &str) -> String {
 pub(crate) fn is_too_tangled(html: &str) -> bool {
     let is_formatting = |rest: &&str| {
         let name = rest.split(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default();
-        FORMATTING.split(' ').any(|known| known.eq_ignore_ascii_case(name))
+        FORMATTING.iter().any(|known| known.eq_ignore_ascii_case(name))
     };
     let bytes = |rest: &str| tag_of(rest).map_or(html.len(), str::len);
     let tags = html.split('<').skip(1).zip(html.split('<').skip(2).chain([""]));

@@ -11,11 +11,19 @@ use super::description::is_too_tangled;
 use crate::Checks;
 
 /// The elements that end a word.
-const BLOCKS: &str = "article aside blockquote br caption center dd details div dl dt figcaption figure footer h1 h2 h3 \
-                      h4 h5 h6 header hr li nav ol p pre section summary table tbody td tfoot th thead tr ul";
+#[rustfmt::skip]
+const BLOCKS: &[&str] = &[
+    "article", "aside", "blockquote", "br", "caption", "center", "dd", "details", "div", "dl", "dt", "figcaption",
+    "figure", "footer", "h1", "h2", "h3", "h4", "h5", "h6", "header", "hr", "li", "nav", "ol", "p", "pre",
+    "section", "summary", "table", "tbody", "td", "tfoot", "th", "thead", "tr", "ul",
+];
 /// The other elements by which a text is recognised as HTML. In `Ask <info@example.com>`, there is none.
-const OTHERS: &str = "a abbr b big body button cite code del em embed font form head html i iframe img input ins kbd \
-                      link mark meta object s script small span strike strong style sub sup svg tt u video";
+#[rustfmt::skip]
+const OTHERS: &[&str] = &[
+    "a", "abbr", "b", "big", "body", "button", "cite", "code", "del", "em", "embed", "font", "form", "head", "html",
+    "i", "iframe", "img", "input", "ins", "kbd", "link", "mark", "meta", "object", "s", "script", "small", "span",
+    "strike", "strong", "style", "sub", "sup", "svg", "tt", "u", "video",
+];
 /// The elements that are removed with their content.
 const REMOVED: [&str; 9] =
     ["iframe", "noscript", "script", "select", "style", "template", "textarea", "title", "video"];
@@ -61,22 +69,14 @@ pub fn description_html(stored: &str) -> String {
     if html.contains('<') { html.trim().to_owned() } else { plain_html(&html) }
 }
 
-/// Returns the words of a description on one line. The result is text, so it must be escaped.
-pub fn description_text(stored: &str) -> String {
-    let text = if is_html(stored) || has_entity(stored) {
-        let can_parse = is_html(stored) && !is_too_tangled(stored);
-        let html = if can_parse {
-            CLEANER.clean(&adapt_headings(stored)).to_string()
-        } else {
-            description_html(stored)
-        };
-        // The cleaner writes no other entities in text.
-        let entities = [("&nbsp;", " "), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
-        &entities.into_iter().fold(without_tags(&html), |text, (entity, meant)| text.replace(entity, meant))
-    } else {
-        stored
-    };
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
+/// Returns the words of what [`description_html`] has made, on one line and without URLs. The result is text, so it must be
+/// escaped.
+pub fn html_text(html: &str) -> String {
+    // The cleaner writes no other entities in text.
+    let entities = [("&nbsp;", " "), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
+    let text =
+        entities.into_iter().fold(without_tags(html), |text, (entity, meant)| text.replace(entity, meant));
+    text.split_whitespace().filter(|word| !word.starts_with("https://")).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns plain text as HTML. An empty line starts a paragraph.
@@ -122,10 +122,10 @@ fn is_html(text: &str) -> bool {
 }
 
 /// Returns whether the text behind a `<` starts or ends one of these elements.
-fn is_one_of(names: &str, rest: &str) -> bool {
+fn is_one_of(names: &[&str], rest: &str) -> bool {
     let rest = rest.strip_prefix('/').unwrap_or(rest);
     let name = rest.split_once(|c: char| c.is_ascii_whitespace() || c == '/' || c == '>');
-    name.is_some_and(|(name, _)| names.split(' ').any(|known| known.eq_ignore_ascii_case(name)))
+    name.is_some_and(|(name, _)| names.iter().any(|known| known.eq_ignore_ascii_case(name)))
 }
 
 fn without_tags(html: &str) -> String {
@@ -140,26 +140,21 @@ fn without_tags(html: &str) -> String {
     text
 }
 
-/// The page has its own main heading.
-fn adapt_headings(html: &str) -> String {
-    let renamed = [("<h1", "<h2"), ("<H1", "<h2"), ("</h1", "</h2"), ("</H1", "</h2")];
-    renamed.into_iter().fold(html.to_owned(), |html, (from, to)| html.replace(from, to))
-}
-
-/// Lowers main headings, gives each image an `alt`, and puts a link before each video.
+/// Lowers main headings, because the page has its own. Gives each image an `alt`, and puts a link before each video.
 fn adapt(html: &str) -> String {
-    let html = adapt_headings(html);
+    let renamed = [("<h1", "<h2"), ("<H1", "<h2"), ("</h1", "</h2"), ("</H1", "</h2")];
+    let html = renamed.into_iter().fold(html.to_owned(), |html, (from, to)| html.replace(from, to));
     let mut pieces = html.split('<').peekable();
     let mut adapted = pieces.next().unwrap_or_default().to_owned();
     while let Some(rest) = pieces.next() {
-        let opens = |names| !rest.starts_with('/') && is_one_of(names, rest);
-        if opens("iframe video") {
-            let source = pieces.peek().filter(|next| is_one_of("source", next));
+        let opens = |names: &[&str]| !rest.starts_with('/') && is_one_of(names, rest);
+        if opens(&["iframe", "video"]) {
+            let source = pieces.peek().filter(|next| is_one_of(&["source"], next));
             if let Some(url) = video_url(rest).or_else(|| video_url(source?)) {
                 adapted.push_str(&format!("<a href=\"{url}\">{url}</a> "));
             }
         }
-        let lacks_alt = opens("img") && attribute(rest, "alt").is_none();
+        let lacks_alt = opens(&["img"]) && attribute(rest, "alt").is_none();
         match rest.get("img".len()..).filter(|_| lacks_alt) {
             Some(attributes) => adapted.extend(["<img alt=\"\"", attributes]),
             None => adapted.extend(["<", rest]),

@@ -87,8 +87,9 @@ impl ImageWidth {
 
 /// Returns the value of `srcset` (HTML, section 4.8.4.2.1) for an image of this shop; an empty text for other URLs.
 pub fn image_srcset(url: &str) -> String {
-    let Some(Ok(hash)) = image_in(url) else { return String::new() };
-    let url = image_url(hash);
+    if !matches!(image_in(url), Some(Ok(_))) {
+        return String::new();
+    }
     let sources = ImageWidth::ALL.map(|width| format!("{url}?width={0} {0}w", width.pixels()));
     sources.join(", ")
 }

@@ -5,7 +5,7 @@ use shop::storefront::{PageContent, Storefront, UpdateStorefront};
 use shop::testing::Harness;
 
 use super::*;
-use crate::catalog::{CategoryInput, description_html, description_text, patch_product};
+use crate::catalog::{CategoryInput, description_html, html_text, patch_product};
 use crate::from_value;
 
 fn pointers(rejection: Rejection) -> Vec<String> {
@@ -44,7 +44,7 @@ fn descriptions_become_embeddable_html_and_text() {
         ),
         ("<iframe src=\"javascript:alert(1)\"></iframe>", "", ""),
     ] {
-        assert_eq!((description_html(stored).as_str(), description_text(stored).as_str()), (html, text));
+        assert_eq!((description_html(stored).as_str(), html_text(html).as_str()), (html, text));
         assert_eq!(description_html(html), html, "a second time changes nothing");
     }
     let tangled: String = (0..1_600).map(|number| format!("<b a={number}>")).collect();
