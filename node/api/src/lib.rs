@@ -38,7 +38,7 @@ mod users;
 mod waiting_room;
 
 use shop::Code;
-use shopnode_gateway::{App, Problem, Routes, document, upstream};
+use shopnode_gateway::{App, Problem, Routes, document};
 
 /// Adds the routes of all slices.
 fn all(app: &App) -> Routes {
@@ -81,9 +81,9 @@ pub fn router_with(
 ) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
     let (router, document) = pages(all(app)).split();
     let text = openapi::text(&document);
-    let router = router.layer(axum::Extension(text)).fallback(upstream::answer).method_not_allowed_fallback(
-        async || Problem::new(Code::MethodNotAllowed, "this path does not support this method"),
-    );
+    let router = router.layer(axum::Extension(text)).method_not_allowed_fallback(async || {
+        Problem::new(Code::MethodNotAllowed, "this path does not support this method")
+    });
     (router, document)
 }
 

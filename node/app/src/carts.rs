@@ -149,6 +149,14 @@ pub async fn remove_item(call: &Call, cart: CartId, item: CartItemId) -> Result<
     changed_cart(call, done.await?).await
 }
 
+/// Validates the input of [`place_cart`], so that a form can show all its errors at once.
+///
+/// # Errors
+/// `invalid_value`.
+pub fn check_order(call: &Call, id: CartId, input: PlaceCartInput) -> Result<(), Problem> {
+    Ok(input.command(id, None, placing(call)).map(drop)?)
+}
+
 /// Places an order for the items in a cart, after calling the tax services that it needs.
 ///
 /// # Errors

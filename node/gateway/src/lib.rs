@@ -15,9 +15,9 @@ pub mod steps;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod upstream;
+pub mod visit;
 
-pub use cache::CacheView;
-pub use cache::ValidUntil;
+pub use cache::{CacheView, SURROGATE_KEY, ValidUntil};
 pub use connection::listener::Listener;
 pub use connection::serve::serve;
 pub use connection::tls::{CertificateError, CertificateWatch, IssuedCertificate, Tls};
@@ -30,7 +30,7 @@ pub use handler::policy::{Access, Field, Policy};
 pub use handler::problem::{OwnErrorBody, PROBLEM_JSON, Problem};
 pub use handler::query::{PathId, PathIds, Query, form_pairs};
 pub use handler::range::wanted_bytes;
-pub use handler::reader::{Reader, language};
+pub use handler::reader::{Reader, is_page, language};
 pub use handler::response::{CommandResult, INDEX, ReadResult, Tagged, json, unexpected};
 pub use handler::stream::{BodyWriter, streamed};
 pub use pipeline::Pipeline;
@@ -45,5 +45,5 @@ pub use steps::observe::REQUEST_ID;
 pub use steps::rate_limit::exchange as exchange_limits;
 pub use steps::route::{Routes, operations};
 pub use steps::verify;
-pub use steps::waiting_room::place as place_in_waiting_room;
+pub use steps::waiting_room::{check as check_waiting_room, place as place_in_waiting_room};
 pub use upstream::UpstreamProxy;

@@ -87,6 +87,7 @@ impl Direct {
         let reply = shop.0.apply(&mut tx, &entry, &payload).unwrap();
         let emitted = shop.0.take_emitted();
         self.changes.record(entry.index, &emitted);
+        self.changes.record_command(entry.index, &envelope.command);
         self.store.commit(tx).unwrap();
         self.known.committed(&emitted);
         if changes_signing(&envelope.command) {

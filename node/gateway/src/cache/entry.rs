@@ -72,7 +72,7 @@ impl Entry {
         let is_text = encoding::is_text(&headers);
         let is_compressible = is_text && body.len() >= encoding::MIN_BYTES;
         if is_text {
-            headers.insert(VARY, HeaderValue::from(ACCEPT_ENCODING));
+            headers.append(VARY, HeaderValue::from(ACCEPT_ENCODING));
         }
         for name in OF_EACH_HIT {
             headers.insert(name, HeaderValue::from_static(""));

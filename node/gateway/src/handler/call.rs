@@ -8,7 +8,7 @@ use std::time::Instant;
 use axum::extract::FromRequestParts;
 use futures::FutureExt;
 use http::request::Parts;
-use http::{HeaderMap, Method, StatusCode};
+use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use sha2::{Digest, Sha256};
 use shop::audit::{self, AUDITED_SINCE};
 use shop::command::Dedupe;
@@ -26,15 +26,17 @@ use super::problem::Problem;
 use super::read::run_query;
 use crate::handler::response::{CommandResult, ReadResult};
 use crate::state::app::App;
+use crate::steps::hygiene::ClientAddress;
 use crate::steps::idempotency::dedupe;
 use crate::steps::observe::{record_order, record_wanted};
+use crate::steps::rate_limit::RouteClass;
 
 /// An authorized request. Clones share the same data.
 #[derive(Debug, Clone)]
 pub struct Call(Arc<Authorized>);
 
 /// The data of an authorized request.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Authorized {
     pub app: App,
     pub principal: Principal,
@@ -78,6 +80,30 @@ impl Call {
     /// Returns the policy of the route.
     pub fn policy(&self) -> Policy {
         self.policy
+    }
+
+    /// Returns the call as if the request had this header. A page gets from a cookie or a form what a client sends there.
+    #[must_use]
+    pub fn with_header(&self, name: HeaderName, value: HeaderValue) -> Call {
+        let mut authorized = Authorized::clone(self);
+        authorized.headers.insert(name, value);
+        authorized.into()
+    }
+
+    /// Returns a call for a further command of this request. Under the same id, it would get the first one's outcome.
+    ///
+    /// # Errors
+    /// As [`App::fresh_request`].
+    pub fn follow_up(&self) -> Result<Call, Problem> {
+        Ok(Authorized { request: self.app.fresh_request()?, key: None, ..Authorized::clone(self) }.into())
+    }
+
+    /// Counts a form that places or pays an order. Its path alone does not tell, because `edge.upstream` may serve the same.
+    ///
+    /// # Errors
+    /// `rate_limited` after too many from the caller's address.
+    pub fn charge_order(&self) -> Result<(), Problem> {
+        self.app.rate_limits.charge_customer(ClientAddress(self.address), RouteClass::Order).map(drop)
     }
 
     /// Runs one bounded query on a consistent view of the state, on a blocking thread. The view is as fresh as the

@@ -28,7 +28,15 @@ pub const STAFF_PROVIDER: &str = "__Host-staff-provider";
 /// The cookie with a visitor's ticket of the waiting room.
 pub const TICKET: &str = "__Host-ticket";
 
-/// All cookies of the shop.
+/// The cookies of the built-in storefront: the cart's id and token, the number of its units, the chosen currency, the
+/// proof that the visitor knows the storefront's password, and the token of a theme's preview.
+pub const CART: &str = "__Host-shop-cart";
+pub const CART_UNITS: &str = "__Host-shop-units";
+pub const CURRENCY: &str = "__Host-shop-currency";
+pub const PASS: &str = "__Host-shop-pass";
+pub const PREVIEW: &str = "__Host-shop-preview";
+
+/// The cookies that a storefront behind this node neither sees nor sets.
 pub const OWN: [&str; 10] =
     [SESSION, DEVICE, SIGN_IN, STAFF, STAFF_DEVICE, PASSKEY, PROVIDER, LINK, STAFF_PROVIDER, TICKET];
 
@@ -48,7 +56,15 @@ pub fn cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 /// Returns the value of `Set-Cookie`. With an age of 0 the browser deletes the cookie. `value` is a token: letters, digits, `-`
 /// and `_`.
 pub fn set_cookie(name: &str, value: &str, max_age_s: u64) -> Result<HeaderValue, Problem> {
-    let text = format!("{name}={value}; Path=/; Max-Age={max_age_s}; Secure; HttpOnly; SameSite=Lax");
+    written(format!("{name}={value}; Path=/; Max-Age={max_age_s}; Secure; HttpOnly; SameSite=Lax"))
+}
+
+/// As [`set_cookie`], for a value that is no secret and that scripts read.
+pub fn set_readable_cookie(name: &str, value: &str, max_age_s: u64) -> Result<HeaderValue, Problem> {
+    written(format!("{name}={value}; Path=/; Max-Age={max_age_s}; Secure; SameSite=Lax"))
+}
+
+fn written(text: String) -> Result<HeaderValue, Problem> {
     HeaderValue::try_from(text).map_err(|_| Problem::new(Code::Internal, "a cookie could not be written"))
 }
 

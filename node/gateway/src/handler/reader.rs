@@ -39,14 +39,18 @@ impl Reader {
 
     fn of_parts(method: &Method, uri: &Uri, headers: &HeaderMap) -> Option<Self> {
         let path = uri.path();
-        let is_page = PAGES.contains(&path) || !FOR_PROGRAMS.iter().any(|prefix| path.starts_with(prefix));
         let accepted = headers.get(ACCEPT).and_then(|value| value.to_str().ok())?;
-        (is_page && accepted.contains("text/html")).then(|| Self {
+        (is_page(path) && accepted.contains("text/html")).then(|| Self {
             language: language(headers),
             target: uri.path_and_query().map_or_else(|| path.to_owned(), ToString::to_string),
             is_safe: method.is_safe(),
         })
     }
+}
+
+/// Returns whether people open this path, and not only programs.
+pub fn is_page(path: &str) -> bool {
+    !FOR_PROGRAMS.iter().any(|prefix| path.starts_with(prefix)) || PAGES.contains(&path)
 }
 
 /// Returns the language that a request prefers.

@@ -26,6 +26,7 @@ use super::verify::{self, BearerError};
 use crate::handler::cookies::{self, cookie, refuse_cross_site};
 use crate::handler::problem::Problem;
 use crate::state::app::App;
+use crate::visit::is_form;
 
 /// The routes to sign in and out, and to undo a change of the email address. A browser uses them when its session has ended.
 const SIGN_IN_ROUTES: [&str; 6] = [
@@ -142,7 +143,7 @@ async fn staff_by_cookie(
 ///
 /// # Errors
 /// `unauthenticated` for a change with a session that has ended. As a guest's request it would have another idempotency key: a
-/// repeated order would be placed and charged again.
+/// repeated order would be placed and charged again. The storefront's forms place a cart, which is possible only once.
 async fn customer_by_cookie(
     app: &App,
     method: &Method,
@@ -158,7 +159,7 @@ async fn customer_by_cookie(
     }
     if customer.is_some() {
         refuse_cross_site(&app.http, headers)?;
-    } else if !SIGN_IN_ROUTES.iter().any(|route| uri.path().starts_with(route)) {
+    } else if !is_form(uri.path()) && !SIGN_IN_ROUTES.iter().any(|route| uri.path().starts_with(route)) {
         let detail = "the session has expired or was revoked: sign in again, or send DELETE /store/v1/session to \
              continue as a guest";
         return Err(unauthenticated(detail, ""));

@@ -7,6 +7,7 @@
 //! [`serve`] comes after routing, for all other requests to routes whose response is the same for every caller. It also
 //! fills the cache.
 
+use std::borrow::Cow;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,7 +15,9 @@ use std::time::{Duration, Instant};
 use axum::body::{HttpBody, to_bytes};
 use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
-use http::header::{AGE, ETAG, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, RANGE, SET_COOKIE};
+use http::header::{
+    AGE, CACHE_CONTROL, ETAG, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, RANGE, SET_COOKIE,
+};
 use http::{HeaderMap, Method, StatusCode};
 use shop::Code;
 use shopnode_base::clock::fresh_request_id;
@@ -28,6 +31,7 @@ use crate::handler::conditional::tagged;
 use crate::handler::problem::Problem;
 use crate::handler::response::{INDEX, LAG};
 use crate::state::app::App;
+use crate::visit::cache_key;
 
 /// How long a request waits for the same response to another request. After that it makes its own.
 const COLLAPSED_WAIT: Duration = Duration::from_millis(500);
@@ -48,7 +52,7 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
         && request.body().is_end_stream()
         && !PARTICULAR.iter().any(|name| headers.contains_key(name))
         && https::redirect(app, request).is_none();
-    if is_plain { app.response_cache.find(&*app.core, key(request)?) } else { None }
+    if is_plain { app.response_cache.find(&*app.core, &key(request)?) } else { None }
 }
 
 /// Answers a request with what [`find`] has found. An overloaded node does this, too: it takes no slot.
@@ -67,7 +71,7 @@ pub async fn answer(app: &App, request: &mut Request, found: Found) -> Result<Re
     let by_address = rate_limit::admit(app, request)?;
     let by_client = authenticate::authenticate(app, request).await?;
     let mut response = respond(app, &found, request.headers(), HIT)?;
-    app.response_cache.hit(key(request).unwrap_or_default(), &found.entry, request.headers());
+    app.response_cache.hit(&key(request).unwrap_or_default(), &found.entry, request.headers());
     if let Some(address) = guard::scored(request) {
         app.guard.answered(address, response.status());
     }
@@ -103,7 +107,8 @@ pub fn take_conditions(app: &App, request: &mut Request) -> Option<HeaderMap> {
     let is_general = (request.method() == Method::GET || request.method() == Method::HEAD)
         && request.body().is_end_stream()
         && !headers.contains_key(CONSISTENCY)
-        && !headers.contains_key(RANGE);
+        && !headers.contains_key(RANGE)
+        && key(request).is_some();
     if is_late || !is_general {
         return None;
     }
@@ -115,7 +120,7 @@ pub fn take_conditions(app: &App, request: &mut Request) -> Option<HeaderMap> {
 
 /// A request to a route whose response is the same for every caller.
 pub struct Asked {
-    /// The path and query.
+    /// What [`key`] returned.
     pub key: String,
     pub route: RouteName,
     /// Whether the response shows the state.
@@ -187,7 +192,11 @@ fn made_at(asked: &Asked, response: &Response, before: MadeAt) -> Option<MadeAt>
     if response.status() != StatusCode::OK || !is_small || is_others || headers.contains_key(SET_COOKIE) {
         return None;
     }
-    if !asked.is_stateful {
+    // A page says for itself whether it shows the state, and whether others may see it.
+    if headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-store") {
+        return None;
+    }
+    if !asked.is_stateful && !headers.contains_key(SURROGATE_KEY) {
         return Some(before);
     }
     // Without tags no change would end it.
@@ -232,6 +241,6 @@ fn with_conditions(mut response: Response, conditions: &HeaderMap) -> Response {
     }
 }
 
-fn key(request: &Request) -> Option<&str> {
-    request.uri().path_and_query().map(|target| target.as_str())
+pub fn key(request: &Request) -> Option<Cow<'_, str>> {
+    cache_key(request.uri(), request.headers())
 }

@@ -27,6 +27,7 @@ use super::limits::MAX_CONCURRENT_REQUESTS;
 use super::rate_limit::RouteClass;
 use super::route::{CONSISTENCY, MIN_INDEX};
 use crate::handler::cookies::{self, cookie};
+use crate::visit::is_form;
 
 /// The reads whose time is measured. Images and pages take longer by themselves.
 const MEASURED: &str = "/store/v1/products";
@@ -75,8 +76,10 @@ impl Importance {
         let is_at_checkout = ["/store/v1/carts", "/store/v1/orders", "/store/v1/quotes"]
             .iter()
             .any(|start| path.starts_with(start));
+        let is_order_form = || is_form(path) && (path.ends_with("/checkout") || path.ends_with("/pay"));
         match RouteClass::of(request.method(), path) {
             RouteClass::Order | RouteClass::Hook => Self::Paying,
+            RouteClass::Write if is_order_form() => Self::Paying,
             RouteClass::Read if is_guest && !is_at_checkout => Self::Browsing,
             RouteClass::Admin if path == "/admin/v1/sql" => Self::Browsing,
             _ => Self::Shopping,
@@ -418,6 +421,8 @@ mod tests {
         check("GET /store/v1/products", None, Importance::Browsing);
         check("GET /store/v1/products", Some(("authorization", "Bearer x")), Importance::Shopping);
         check("GET /store/v1/products", Some(("cookie", "__Host-shop=x")), Importance::Shopping);
+        check("POST /de/checkout", None, Importance::Paying);
+        check("POST /cart/add", None, Importance::Shopping);
         check("GET /console", Some(("cookie", "__Host-staff=x")), Importance::Shopping);
         check("GET /store/v1/carts/car_1", None, Importance::Shopping);
         check("POST /store/v1/carts", None, Importance::Shopping);

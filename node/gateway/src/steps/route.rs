@@ -56,7 +56,7 @@ pub struct Routes {
 
 impl Routes {
     pub fn new(app: &App, document: utoipa::openapi::OpenApi) -> Self {
-        let router = OpenApiRouter::with_openapi(document);
+        let router = OpenApiRouter::with_openapi(document).fallback(crate::upstream::answer);
         Self { router, app: app.clone(), schemas: Vec::new() }
     }
 
@@ -100,6 +100,13 @@ impl Routes {
         let contract = Contract { app: self.app.clone(), policy, name: RouteName(name.into()), query };
         let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
         self.router = self.router.route(path, router);
+        self
+    }
+
+    /// Replaces the handler of requests that no route matches. It gets no [`Call`].
+    #[must_use]
+    pub fn fallback<T: 'static>(mut self, handler: impl axum::handler::Handler<T, App>) -> Self {
+        self.router = self.router.fallback(handler);
         self
     }
 
@@ -154,7 +161,7 @@ async fn admit(
     };
     let mut response = match (call(&contract, &request), conditions) {
         (Ok(call), Some(conditions)) => {
-            let key = request.uri().path_and_query().map_or_else(String::new, ToString::to_string);
+            let key = cache::key(&request).unwrap_or_default().into_owned();
             let (route, is_stateful) = (name.clone(), contract.policy.stateful);
             let asked = cache::Asked { key, route, is_stateful, conditions };
             // Its future is large, and other routes need not carry it.

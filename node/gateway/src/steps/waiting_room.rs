@@ -112,11 +112,19 @@ pub fn admit_with_token(app: &App, request: &Request) -> Result<(), Problem> {
 }
 
 fn check_ticket(app: &App, request: &Request) -> Result<(), Problem> {
-    if !is_entrance(request.method(), request.uri()) || app.guard.waiting_room().is_none() {
+    if is_entrance(request.method(), request.uri()) { check(app, request.headers()) } else { Ok(()) }
+}
+
+/// Checks the ticket of a visitor who begins to buy.
+///
+/// # Errors
+/// `in_waiting_room`.
+pub fn check(app: &App, headers: &HeaderMap) -> Result<(), Problem> {
+    if app.guard.waiting_room().is_none() {
         return Ok(());
     }
     let refuse = |detail: &str, wait_s| Err(Problem::new(Code::InWaitingRoom, detail).retry_after(wait_s));
-    match shown(app, request.headers()) {
+    match shown(app, headers) {
         None => refuse("the request has no valid waiting room ticket", NO_TICKET_RETRY_S),
         Some(place) => match place.admitted_at.since(app.clock.now()) {
             0 => Ok(()),

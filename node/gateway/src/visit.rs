@@ -1,0 +1,89 @@
+//! What the gateway needs to know about requests for the built-in storefront before it routes them.
+
+use std::borrow::Cow;
+
+use http::{HeaderMap, Uri};
+use shop::Currency;
+use shopnode_base::language::Language;
+
+use crate::handler::cookies::{self, cookie};
+use crate::handler::reader::is_page;
+
+/// The paths of the storefront's forms, without the language.
+pub const FORMS: [&str; 7] =
+    ["/cart", "/cart/", "/checkout", "/checkout/", "/orders/", "/localization", "/password"];
+
+/// Parameters that advertising networks and newsletters add to links. No page reads them.
+const TRACKING: [&str; 9] =
+    ["utm_", "gclid", "gbraid", "wbraid", "gad_", "srsltid", "fbclid", "msclkid", "mc_"];
+
+/// Splits a path such as `/de/cart` into its language and the rest.
+pub fn split_language(path: &str) -> (Option<Language>, &str) {
+    let split = |language: Language| match path.strip_prefix('/')?.strip_prefix(language.tag())? {
+        "" => Some((Some(language), "/")),
+        rest => rest.starts_with('/').then_some((Some(language), rest)),
+    };
+    Language::ALL.into_iter().find_map(split).unwrap_or((None, path))
+}
+
+pub(crate) fn is_form(path: &str) -> bool {
+    let (_, path) = split_language(path);
+    FORMS.iter().any(|form| if form.ends_with('/') { path.starts_with(form) } else { path == *form })
+}
+
+/// Returns the currency that the visitor has chosen.
+pub fn currency(headers: &HeaderMap) -> Option<Currency> {
+    cookie(headers, cookies::CURRENCY)?.parse().ok()
+}
+
+/// Returns the key of a request in the cache: its path and query. A page's key has the visitor's currency, and no tracking
+/// parameters. A visitor who previews a theme gets no cached pages.
+pub(crate) fn cache_key<'a>(uri: &'a Uri, headers: &HeaderMap) -> Option<Cow<'a, str>> {
+    let mut key = Cow::Borrowed(uri.path_and_query()?.as_str());
+    if !is_page(uri.path()) || uri.path().starts_with("/assets/") {
+        return Some(key);
+    }
+    if cookie(headers, cookies::PREVIEW).is_some() {
+        return None;
+    }
+    let is_tracking = |pair: &&str| TRACKING.iter().any(|name| pair.starts_with(name));
+    if let Some(query) = uri.query().filter(|query| query.split('&').any(|pair| is_tracking(&pair))) {
+        let kept = query.split('&').filter(|pair| !is_tracking(pair)).collect::<Vec<_>>().join("&");
+        key = if kept.is_empty() { uri.path().into() } else { format!("{}?{kept}", uri.path()).into() };
+    }
+    // No target contains a space.
+    Some(match currency(headers) {
+        Some(currency) => format!("{key} {currency}").into(),
+        None => key,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use http::HeaderMap;
+    use http::header::COOKIE;
+
+    use super::{cache_key, is_form};
+
+    #[test]
+    fn the_key_of_a_page_has_what_the_page_depends_on() {
+        let key = |target: &str, cookies: &str| {
+            let headers = HeaderMap::from_iter([(COOKIE, cookies.parse().unwrap())]);
+            cache_key(&target.parse().unwrap(), &headers).map(|key| key.into_owned())
+        };
+        assert_eq!(key("/products/tea?utm_source=a&gclid=b", "__Host-shop-cart=x").unwrap(), "/products/tea");
+        assert_eq!(
+            key("/search?utm_source=a&q=tea", "__Host-shop-currency=CHF").unwrap(),
+            "/search?q=tea CHF"
+        );
+        assert_eq!(key("/", "__Host-shop-preview=x"), None);
+        let api = "/store/v1/products?utm_source=a";
+        assert_eq!(key(api, "__Host-shop-currency=CHF; __Host-shop-preview=x").unwrap(), api);
+    }
+
+    #[test]
+    fn forms_are_known_in_every_language() {
+        assert!(["/cart/add", "/de/checkout", "/en/orders/x/y/pay"].into_iter().all(is_form));
+        assert!(!["/carts", "/device", "/store/v1/orders/x", "/account/orders"].into_iter().any(is_form));
+    }
+}
