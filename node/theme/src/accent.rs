@@ -42,12 +42,18 @@ impl Accent {
     /// Returns the rules that follow the style sheet.
     pub(crate) fn rules(self) -> String {
         let (text, dark) =
-            (self.readable_on(LIGHT_TILE, BLACK, 4.5), self.readable_on(DARK_TILE, WHITE, 8.0));
+            (self.readable_on(LIGHT_TILE, BLACK, 4.5), self.brightened().readable_on(DARK_TILE, WHITE, 8.0));
         format!(
             ":root{{--accent:light-dark({self},{dark});--on-accent:light-dark({},{});--accent-text:light-dark({text},{dark})}}\n",
             self.label(),
             dark.label()
         )
+    }
+
+    /// Keeps the hue and the saturation, which white alone would wash out.
+    fn brightened(self) -> Self {
+        let brightest = u16::from(self.0.into_iter().max().unwrap_or(0).max(1));
+        Self(self.0.map(|channel| (u16::from(channel) * brightest.max(176) / brightest) as u8))
     }
 
     /// Mixes in as little of `toward` as the contrast needs.

@@ -166,6 +166,17 @@ impl Frame {
         Ok(frame)
     }
 
+    #[must_use]
+    pub fn with_accounts(self, has_accounts: bool) -> Frame {
+        Frame { has_accounts, ..self }
+    }
+
+    /// Returns the frame without what only visitors with the storefront's password may see.
+    #[must_use]
+    pub fn without_content(self) -> Frame {
+        Frame { announcement: None, menu: Vec::new(), footer: Vec::new(), ..self }
+    }
+
     /// Returns what the paths of a language start with.
     pub fn root_of(&self, language: Language) -> String {
         if self.languages.first() == Some(&language) { String::new() } else { format!("/{}", language.tag()) }

@@ -5,10 +5,10 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
+use minijinja::syntax::SyntaxConfig;
 use minijinja::value::{Kwargs, Serde, Value, ValueKind};
 use minijinja::{
     AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, filters, functions, tests,
@@ -47,6 +47,10 @@ pub(crate) fn compile(templates: BTreeMap<String, Source>) -> Result<Environment
     let (mut environment, mut tokens) = (environment(), 0);
     for (path, Source { text, is_built_in }) in templates {
         let guarded = (!is_built_in).then(|| guards::add(&path, &text, &mut tokens)).transpose()?;
+        // In HTML, a tag on a line of its own leaves no empty line.
+        let is_html = path.ends_with(".html");
+        let syntax = SyntaxConfig::builder().trim_blocks(is_html).lstrip_blocks(is_html).build();
+        environment.set_syntax(syntax.map_err(|error| ThemeError::of(&path, &error))?);
         // The original comes first, so that a syntax error describes what the developer wrote.
         for text in [text].into_iter().chain(guarded) {
             environment
@@ -98,6 +102,7 @@ fn environment() -> Environment<'static> {
     environment.add_filter("json", json);
     environment
         .add_filter("money", |state: &State, money: Serde<Money>| format::money(money.0, language(state)));
+    environment.add_filter("decimal", |money: Serde<Money>| format::decimal(money.0));
     environment.add_filter("date", |state: &State, time: &str| format::date(time, language(state)));
     environment
 }
@@ -188,7 +193,6 @@ fn with(text: &str, values: Kwargs) -> Result<String, Error> {
     Ok(filled)
 }
 
-/// Writes a value as JSON that is safe inside `<script>` and inside an attribute in single quotes.
 fn json(value: &Value) -> Result<Value, Error> {
     struct Counted(Vec<u8>);
     impl std::io::Write for Counted {
@@ -204,12 +208,5 @@ fn json(value: &Value) -> Result<Value, Error> {
     let mut out = Counted(Vec::new());
     serde_json::to_writer(&mut out, value)
         .map_err(|error| Error::new(ErrorKind::InvalidOperation, error.to_string()))?;
-    let mut safe = String::with_capacity(out.0.len());
-    for c in String::from_utf8_lossy(&out.0).chars() {
-        match c {
-            '<' | '>' | '&' | '\'' => write!(safe, "\\u{:04x}", u32::from(c))?,
-            _ => safe.push(c),
-        }
-    }
-    Ok(Value::from_safe_string(safe))
+    Ok(Value::from_safe_string(format::script_safe(&String::from_utf8_lossy(&out.0))))
 }

@@ -1,0 +1,255 @@
+// Improves the storefront's pages, which all work without it. It sends the pages' own forms, and shows parts of the responses.
+
+/**
+ * @param {string} selector
+ * @param {ParentNode} [root]
+ */
+const all = (selector, root = document) => /** @type {HTMLElement[]} */ ([...root.querySelectorAll(selector)]);
+/** @type {(selector: string, root?: ParentNode) => HTMLElement | undefined} */
+const one = (selector, root) => all(selector, root)[0];
+
+/** @type {(form: HTMLFormElement, button?: HTMLElement | null) => URLSearchParams} */
+const fields = (form, button) => new URLSearchParams([...new FormData(form, button)].map(([name, value]) => [name, `${value}`]));
+
+/** @type {(url: string, options?: RequestInit) => Promise<Document>} */
+async function load(url, options) {
+  const response = await fetch(url, options);
+  if (!response.ok && response.status !== 422) throw new Error(`status ${response.status}`);
+  return new DOMParser().parseFromString(await response.text(), "text/html");
+}
+
+/**
+ * Returns a function that loads a page and drops the response to its previous call.
+ * @returns {(url: string, options?: RequestInit) => Promise<Document>}
+ */
+function latest() {
+  let last = new AbortController();
+  return (url, options) => {
+    last.abort();
+    last = new AbortController();
+    return load(url, { ...options, signal: last.signal });
+  };
+}
+
+/**
+ * Replaces the content of an element. The focus returns to the control that had it.
+ * @param {Element} old
+ * @param {Element} fresh
+ */
+function replace(old, fresh) {
+  const active = document.activeElement;
+  const hadFocus = old.contains(active);
+  for (const each of all("noscript", fresh)) each.remove();
+  old.replaceChildren(...fresh.childNodes);
+  if (!hadFocus || !active) return;
+  const same = (/** @type {Element} */ other) =>
+    active.id ? other.id === active.id : ["name", "value"].every((name) => other.getAttribute(name) === active.getAttribute(name));
+  const controls = all("input:not([type=hidden]), select, button:not([hidden]), a", old);
+  (controls.find(same) ?? controls[0])?.focus({ preventScroll: true });
+}
+
+/**
+ * Shows the parts of a page that are marked with `data-swap`. One with a `data-key` stays unless its key has changed.
+ * @param {Document} page
+ */
+function swap(page) {
+  for (const old of all("[data-swap]")) {
+    const fresh = one(`[data-swap="${old.dataset.swap}"]`, page);
+    if (!fresh || (old.dataset.key && old.dataset.key === fresh.dataset.key)) continue;
+    old.dataset.key = fresh.dataset.key ?? "";
+    replace(old, fresh);
+  }
+  const status = one("[data-status]");
+  if (status) status.textContent = one("[data-status]", page)?.dataset.status ?? "";
+}
+
+// The cart
+
+const drawer = /** @type {HTMLDialogElement | undefined} */ (one("[data-drawer]"));
+const pageCart = one("main [data-cart-content]");
+
+function showUnits() {
+  const units = /__Host-shop-units=(\d+)/.exec(document.cookie)?.[1] ?? "";
+  for (const count of all("[data-units]")) count.textContent = units;
+}
+
+/** @param {Document} page */
+function showCart(page) {
+  const [old, fresh] = [pageCart ?? (drawer && one("[data-cart-content]", drawer)), one("main [data-cart-content]", page)];
+  if (!old || !fresh) throw new Error("no cart");
+  replace(old, fresh);
+  showUnits();
+  if (!pageCart && !drawer?.open) drawer?.showModal();
+}
+
+addEventListener("pageshow", showUnits);
+showUnits();
+drawer?.addEventListener("click", (event) => event.target === drawer && drawer.close());
+one("[data-open-cart]")?.addEventListener("click", (event) => {
+  const link = /** @type {HTMLAnchorElement} */ (event.currentTarget);
+  if (pageCart || event.metaKey || event.ctrlKey) return;
+  event.preventDefault();
+  load(link.href).then(showCart).catch(() => location.assign(link.href));
+});
+
+// Forms
+
+/** How long a form waits for its response before it can be sent again, in milliseconds. */
+const PATIENCE = 8000;
+const loadCheckout = latest();
+
+/** @type {(form: HTMLFormElement, button?: HTMLElement | null) => Promise<void>} */
+async function updateCheckout(form, button) {
+  const body = fields(form, button);
+  if (!button) body.delete("code");
+  const page = await loadCheckout(form.dataset.checkout ?? "", { method: "POST", body });
+  if (!one("[data-checkout]", page)) return location.reload();
+  // The shopper may have typed or chosen something meanwhile.
+  if (!button) one('[data-swap="code"]', page)?.remove();
+  for (const [name, value] of fields(form)) {
+    const inputs = /** @type {HTMLInputElement[]} */ (all(`input:not([type=hidden])[name="${name}"]`, page));
+    for (const input of body.get(name) === value ? [] : inputs) {
+      if (input.type === "radio") input.defaultChecked = input.value === value;
+      else input.defaultValue = value;
+    }
+  }
+  swap(page);
+  if (button) one("#code[aria-invalid]")?.focus();
+}
+
+addEventListener("submit", async (event) => {
+  const [form, button] = [/** @type {HTMLFormElement} */ (event.target), event.submitter];
+  if (form.method !== "post" || event.defaultPrevented) return;
+  if (form.dataset.checkout && button?.hasAttribute("formaction")) {
+    event.preventDefault();
+    return updateCheckout(form, button).catch(() => {});
+  }
+  if (form.ariaBusy) return event.preventDefault();
+  form.ariaBusy = "true";
+  const done = () => form.removeAttribute("aria-busy");
+  if (!form.matches("[data-product], [data-change]")) {
+    addEventListener("pagehide", done);
+    return void setTimeout(done, PATIENCE);
+  }
+  event.preventDefault();
+  try {
+    const page = await load(form.action, { method: "POST", body: fields(form, button) });
+    const [old, fresh] = [one("[data-problem]", form), one("[data-problem]", page)];
+    old?.replaceChildren(...(fresh?.childNodes ?? []));
+    if (!fresh) showCart(page);
+    done();
+  } catch {
+    // The page that follows says what is wrong, or is the waiting room.
+    if (form.matches("[data-product]")) form.submit();
+    else location.reload();
+  }
+});
+
+// After a refusal, the back button would ask to send the form again.
+const checkout = /** @type {HTMLFormElement | undefined} */ (one("[data-checkout]"));
+if (checkout) history.replaceState(null, "", checkout.action);
+checkout?.addEventListener("input", ({ target }) => /** @type {Element} */ (target).removeAttribute("aria-invalid"));
+
+const loadList = latest();
+
+addEventListener("change", ({ target }) => {
+  const { form, name } = /** @type {HTMLInputElement} */ (target);
+  if (form?.matches("[data-change]")) form.requestSubmit();
+  if (form?.dataset.checkout && /(country|region|postal_code|shipping_method|vat_id)$/.test(name)) updateCheckout(form).catch(() => {});
+  if (form?.matches("[data-filters]")) {
+    const chosen = [...fields(form)].filter(([, value]) => value).map(([name, value]) => [name.replace("[]", ""), value]);
+    const url = `${form.action}?${new URLSearchParams(chosen)}`;
+    loadList(url).then((page) => {
+      // Leaving one price field for the other must not clear it.
+      if (name.startsWith("price")) one('[data-swap="facets"]', page)?.remove();
+      all("details", form).forEach((old, at) => all("[data-filters] details", page)[at]?.toggleAttribute("open", old.hasAttribute("open")));
+      swap(page);
+      history.replaceState(null, "", url);
+    }, () => {});
+  }
+});
+
+// Variants
+
+/** @typedef {{id: string, values: number[], offer: number | null, in_stock: boolean, images: number[]}} Variant */
+
+const product = one("[data-product]");
+const data = one("[data-variants]")?.textContent;
+if (product && data) {
+  /** @type {{variants: Variant[], texts: Record<string, string>}} */
+  const { variants, texts } = JSON.parse(data);
+  const options = all("[data-option]", product);
+  const templates = /** @type {HTMLTemplateElement[]} */ (all("template[data-offer]"));
+  const amount = (/** @type {number} */ offer) => Number(templates[offer].dataset.offer);
+
+  const show = () => {
+    const chosen = options.map((option) =>
+      option instanceof HTMLSelectElement ? option.selectedIndex - 1 : all("input", option).findIndex((input) => input.matches(":checked")),
+    );
+    const matching = (except = -1) => variants.filter(({ values }) => values.every((value, at) => at === except || chosen[at] < 0 || chosen[at] === value));
+    options.forEach((option, at) => {
+      const available = new Set(matching(at).filter((variant) => variant.in_stock).map(({ values }) => values[at]));
+      all("label", option).forEach((label, value) => label.toggleAttribute("data-sold-out", !available.has(value)));
+      one("[data-chosen]", option)?.replaceChildren(all("[data-label]", option)[chosen[at]]?.textContent ?? "");
+    });
+    const left = matching();
+    const offers = left.flatMap(({ offer }) => offer ?? []).sort((a, b) => amount(a) - amount(b));
+    if (offers.length) {
+      const offer = /** @type {DocumentFragment} */ (templates[offers[0]].content.cloneNode(true));
+      if (offers.some((other) => amount(other) > amount(offers[0]))) one(".price", offer)?.prepend(`${texts.from} `);
+      one("div[data-offer]")?.replaceChildren(offer);
+    }
+    const state = !left.length ? "unavailable" : !offers.length ? "no_price" : left.some((variant) => variant.in_stock) ? "in_stock" : "sold_out";
+    for (const stock of all("[data-stock]")) [stock.dataset.stock, stock.textContent] = [state, texts[state]];
+    const pictures = all("[data-gallery] > *");
+    const hidden = pictures.map((picture, at) => "specific" in picture.dataset && !left.some(({ images }) => images.includes(at)));
+    if (left.length && hidden.includes(false) && pictures.some((picture, at) => picture.hidden !== hidden[at])) {
+      pictures.forEach((picture, at) => (picture.hidden = hidden[at]));
+      one("[data-gallery]")?.scrollTo(0, 0);
+    }
+    return chosen.includes(-1) ? undefined : left[0];
+  };
+
+  product.addEventListener("change", () => {
+    const variant = show();
+    one("[data-problem]", product)?.replaceChildren();
+    if (variant && !location.pathname.endsWith("/cart/add")) history.replaceState(null, "", `?variant=${variant.id}`);
+  });
+  // The back button restores the choice without an event.
+  addEventListener("pageshow", show);
+}
+
+// Suggestions
+
+for (const form of all("[data-suggest]")) {
+  const [input, list, loadSuggestions] = [/** @type {HTMLInputElement} */ (one("input", form)), one("[data-suggestions]", form), latest()];
+  let timer = 0;
+  input.addEventListener("input", () => {
+    clearTimeout(timer);
+    if (input.value.trim().length < 2) return list?.replaceChildren();
+    const url = `${form.dataset.suggest}?${new URLSearchParams({ q: input.value })}`;
+    timer = setTimeout(() => loadSuggestions(url).then((page) => list?.replaceChildren(...page.body.childNodes), () => {}), 150);
+  });
+  // Safari does not focus a link on a click, so the list would close first.
+  list?.addEventListener("mousedown", (event) => event.preventDefault());
+  form.addEventListener("keydown", (event) => {
+    const stops = [input, ...all("[data-suggestions] :is(a, button)", form)];
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (event.key === "Escape") {
+      input.focus();
+      list?.replaceChildren();
+    } else if (step) {
+      event.preventDefault();
+      stops.at((stops.findIndex((stop) => stop === event.target) + step) % stops.length)?.focus();
+    }
+  });
+}
+
+// An order that waits for its payment
+
+const order = one("[data-poll]");
+for (let left = 40; order?.dataset.poll && left > 0; left--) {
+  await new Promise((resolve) => setTimeout(resolve, 3000));
+  const fresh = await load(order.dataset.poll).then((page) => one('[data-swap="order"]', page), () => undefined);
+  if (fresh && fresh.dataset.key !== order.dataset.key) location.assign(order.dataset.poll);
+}
