@@ -1,7 +1,8 @@
-//! Pages for people: signing in, the customer's account, consent, and errors. The server renders them, and they work
+//! Pages for people: the storefront, signing in, the customer's account, consent, and errors. The server renders them, and they work
 //! without JavaScript.
 //!
 //! - `templates/` has the HTML, and `messages/` the texts of each language. `render.rs` joins them.
+//! - `storefront/` has the shop itself. Its templates are the theme's.
 //! - `login.rs` and `outside.rs` sign customers in, and `account/` has the pages of their account.
 //! - `console/` has the pages for staff: signing in, a member's own account, and the console.
 //! - `waiting_room.rs` lets visitors wait until they may buy.
@@ -23,11 +24,11 @@ mod problem;
 mod progress;
 mod render;
 mod response;
+mod storefront;
 mod undo_email;
 mod waiting_room;
 
-use axum::routing::get;
-use shopnode_gateway::{App, Policy, Routes};
+use shopnode_gateway::{App, Routes};
 
 pub use form::{Form, parameter};
 pub use problem::error_page;
@@ -44,13 +45,7 @@ fn all(routes: Routes) -> Routes {
     apps::routes(routes)
 }
 
-/// Leads from the shop's address to the account. A storefront behind the node answers there itself.
-fn home(routes: Routes) -> Routes {
-    let policy = Policy::open().stateless().takes_any_query();
-    routes.page("/", &[], get(async || see_other("/account")), policy)
-}
-
-/// Adds the routes of all pages.
+/// Adds the routes of all pages. A storefront behind the node keeps the paths of the built-in one.
 pub fn routes(app: &App, routes: Routes) -> Routes {
-    if app.storefront.is_some() { all(routes) } else { home(all(routes)) }
+    if app.storefront.is_some() { all(routes) } else { storefront::routes(all(routes)) }
 }

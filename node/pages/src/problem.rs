@@ -4,10 +4,9 @@ use axum::response::Response;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use shop::Code;
-use shopnode_base::language::Language;
 use shopnode_gateway::{App, Problem, Reader};
 
-use crate::response::{rendered, see_other, shop_name};
+use crate::response::{account_frame, rendered, see_other, shop_name};
 
 /// Names the text for a problem: `t.problem[code]`, or `t.problem[group]` if the code has no text of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -56,13 +55,13 @@ pub fn error_page(app: &App, reader: &Reader, problem: &Problem, request: &str) 
         _ if reader.is_safe && may_help_again => reader.target.as_str(),
         _ => "/",
     };
-    problem_page(app, reader.language, problem, request, back)
+    problem_page(app, reader, problem, request, back)
 }
 
 /// Makes the page for an error. Returns `None` if it cannot be rendered. `back` is the page's link.
 fn problem_page(
     app: &App,
-    language: Language,
+    reader: &Reader,
     problem: &Problem,
     request: &str,
     back: &str,
@@ -70,5 +69,6 @@ fn problem_page(
     // The state may be what fails.
     let shop = shop_name(app).unwrap_or_else(|_| "Shop".to_owned());
     let content = ErrorPage { problem: Explained::of(problem.code()), request, back };
-    rendered(problem.status(), "error.html", language, &shop, &content).ok()
+    let frame = account_frame(app, &reader.target, reader.language).ok().flatten();
+    rendered(problem.status(), "error.html", reader.language, &shop, frame.as_ref(), &content).ok()
 }

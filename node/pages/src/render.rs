@@ -5,6 +5,7 @@
 //!   in values: `{{ t.code.sent|with(email=email) }}`.
 //! - `lang`: the tag of that language. The filters `date`, `figure` and `money` write a value in it: `{{ total|money(lang) }}`.
 //! - `shop`: the shop's name.
+//! - `frame`: the header and footer of the storefront, if the shop has one. `base.html` shows them.
 //! - `assets`: the path of each file in `assets/`, as `{{ assets.style }}`.
 //!
 //! Every value is escaped. A name that a template uses and nothing defines is an error, so that a test which renders the
@@ -20,6 +21,7 @@ use shopnode_base::language::Language;
 use shopnode_theme::format;
 
 use super::assets;
+use crate::storefront::AccountFrame;
 
 /// The most steps that a template may take. The longest page takes a fraction of them.
 const FUEL: u64 = 200_000;
@@ -67,17 +69,19 @@ pub fn render(
     template: &str,
     language: Language,
     shop: &str,
+    frame: Option<&AccountFrame>,
     content: &impl Serialize,
 ) -> Result<String, Error> {
     let texts = TEXTS.iter().find(|(known, _)| *known == language).map(|(_, texts)| texts.clone());
-    let frame = context! {
+    let common = context! {
+        frame => Value::from(Serde(frame)),
         t => texts.unwrap_or_default(),
         lang => language.tag(),
         shop => shop,
         assets => assets::paths(),
     };
     let content = Value::from(Serde(content));
-    ENVIRONMENT.get_template(template)?.render(context! { ..frame, ..content })
+    ENVIRONMENT.get_template(template)?.render(context! { ..common, ..content })
 }
 
 /// Replaces `{name}` in a text by the value of that name.
@@ -153,7 +157,7 @@ mod tests {
         }) {
             for (language, _) in MESSAGES {
                 for content in &examples[*template] {
-                    let page = render(template, language, "Tea", content)
+                    let page = render(template, language, "Tea", None, content)
                         .unwrap_or_else(|error| panic!("{template} {language:?} {content}: {error:#}"));
                     let count = |text: &str| page.matches(text).count();
                     assert_eq!((count("<h1>"), count("</html>")), (1, 1), "{template}: {page}");
@@ -169,14 +173,14 @@ mod tests {
     #[test]
     fn values_are_escaped() {
         let content = json!({"email": "<b>a&b", "pages": []});
-        let page = render("account.html", Language::English, "Tea & <Co>", &content).unwrap();
+        let page = render("account.html", Language::English, "Tea & <Co>", None, &content).unwrap();
         assert!(page.contains("&lt;b&gt;a&amp;b") && page.contains("Tea &amp; &lt;Co&gt;"), "{page}");
         assert!(!page.contains("<b>") && !page.contains("<Co>"), "{page}");
     }
 
     #[test]
     fn a_missing_value_is_an_error() {
-        assert!(render("error.html", Language::German, "Tea", &json!({})).is_err());
+        assert!(render("error.html", Language::German, "Tea", None, &json!({})).is_err());
     }
 
     #[test]
@@ -184,7 +188,7 @@ mod tests {
         let examples = examples();
         let orders = &examples["account/orders.html"][2];
         let check = |language, expect: [&str; 2]| {
-            let page = render("account/orders.html", language, "Tea", orders).unwrap();
+            let page = render("account/orders.html", language, "Tea", None, orders).unwrap();
             assert!(expect.iter().all(|text| page.contains(text)), "{expect:?}: {page}");
         };
         check(Language::English, ["31 January 2026", "19.98\u{a0}EUR"]);

@@ -12,11 +12,12 @@ use shopnode_base::language::Language;
 use shopnode_gateway::{App, Call, OwnErrorBody, Problem, language};
 
 use super::render::render;
+use crate::storefront::AccountFrame;
 
 /// What the browser may load and do. Browsers apply `form-action` to redirects after a form too (CSP Level 3, 6.4.2), so a
 /// page whose form leads to another site has to answer with a link.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
-                      form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; \
+                      connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// The fields of every page. With `no-referrer` browsers would send `Origin: null` with forms, and the shop would reject
 /// them.
@@ -38,8 +39,9 @@ pub fn page(
     template: &str,
     content: &impl Serialize,
 ) -> Result<Response, Problem> {
-    let shop = shop_name(&call.app)?;
-    rendered(status, template, language(&call.headers), &shop, content)
+    let (shop, language) = (shop_name(&call.app)?, language(&call.headers));
+    let frame = account_frame(&call.app, &call.path, language)?;
+    rendered(status, template, language, &shop, frame.as_ref(), content)
 }
 
 /// Answers with the page of a form that was refused. The content has the form after [`Form::refused`](super::Form::refused).
@@ -76,19 +78,40 @@ pub fn rendered(
     template: &str,
     language: Language,
     shop: &str,
+    frame: Option<&AccountFrame>,
     content: &impl Serialize,
 ) -> Result<Response, Problem> {
-    let text = render(template, language, shop, content).map_err(|error| {
+    let text = render(template, language, shop, frame, content).map_err(|error| {
         tracing::error!(template, %error, "a page cannot be rendered");
         Problem::new(Code::Internal, "the page cannot be rendered")
     })?;
+    Ok(html(status, text))
+}
+
+/// Returns the storefront's frame for a page at `path`, unless the page is the console's.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn account_frame(app: &App, path: &str, language: Language) -> Result<Option<AccountFrame>, Problem> {
+    if path.starts_with("/console") { Ok(None) } else { AccountFrame::read(app, language) }
+}
+
+/// Responds with a page that no cache may keep.
+pub fn html(status: StatusCode, text: String) -> Response {
     let mut response = Response::new(Body::from(text));
     *response.status_mut() = status;
     for (name, value) in FIELDS {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
     response.extensions_mut().insert(OwnErrorBody);
-    Ok(response)
+    response
+}
+
+/// Responds with 301, so that search engines follow. Browsers do not keep it, because the merchant can change it.
+pub fn moved(url: &str) -> Response {
+    let mut response = see_other(url);
+    *response.status_mut() = StatusCode::MOVED_PERMANENTLY;
+    response
 }
 
 /// Answers 303 after a form: the browser goes on with a GET (RFC 9110, section 15.4.4).

@@ -38,6 +38,7 @@ mod storefront;
 mod themes;
 mod tls;
 mod typed;
+mod upstream;
 
 use axum::response::Response;
 use shopnode_gateway::testing::Site;

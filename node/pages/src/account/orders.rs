@@ -13,11 +13,13 @@ use shop::settings::settings;
 use shopnode_api_types::Cursor;
 use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, UnclaimedOrderView};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
+use shopnode_gateway::language;
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::form::parameter;
 use crate::progress::progress;
 use crate::response::refused_page;
+use crate::storefront::order_link;
 
 const LIST: &str = "/account/orders";
 
@@ -41,6 +43,8 @@ struct List {
 #[derive(Serialize)]
 struct Row {
     number: u64,
+    /// The order's page in the storefront.
+    url: Option<String>,
     created_at: Timestamp,
     total: Money,
     /// The name of a text in `[order]`.
@@ -80,12 +84,14 @@ async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, P
     let found = own_orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
+    let link = order_link(&call.app, language(&call.headers))?;
     let seen = call.read(move |view| {
         let mut rows = Vec::new();
         for id in ids {
             let Some(order) = queries::get(view, id)? else { continue };
             rows.push(Row {
                 number: order.number,
+                url: link(id),
                 created_at: order.created_at,
                 total: order.total(),
                 status: progress(&order, Deliveries::of(view, &order)?.of_order()),

@@ -1,0 +1,101 @@
+//! Products as lists show them.
+
+use serde::Serialize;
+use shop::catalog::{Filter, Product, Slug, Status, products};
+use shop::ids::ProductId;
+use shopnode_theme::Image;
+use storage::{Fault, View};
+
+use super::offer::{Offer, Offered, Swatch};
+use super::visit::{Dependencies, Visit};
+
+const MAX_SWATCHES: usize = 6;
+/// The products in one row of a wide screen.
+const ROW: usize = 4;
+
+#[derive(Debug, Serialize)]
+pub struct Card {
+    title: String,
+    url: String,
+    vendor: Option<String>,
+    image: Option<Image>,
+    second_image: Option<Image>,
+    /// The cheapest variant's. Null if the product has no price in the visitor's currency.
+    offer: Option<Offer>,
+    /// Whether other variants cost more.
+    is_from: bool,
+    is_sold_out: bool,
+    swatches: Vec<Swatch>,
+}
+
+impl Card {
+    pub fn of(offered: &Offered<'_>, shows: &mut Dependencies) -> Result<Card, Fault> {
+        let variants = &offered.product.variants;
+        let (mut offers, mut in_stock, mut swatches) = (Vec::new(), None, Vec::new());
+        for variant in variants {
+            offers.extend(offered.offer(variant)?);
+            if in_stock.is_none() && offered.is_in_stock(variant)? {
+                in_stock = Some(std::slice::from_ref(variant));
+            }
+            for swatch in variant.options.iter().filter_map(|value| offered.swatch(value)) {
+                if swatches.len() < MAX_SWATCHES && !swatches.contains(&swatch) {
+                    swatches.push(swatch);
+                }
+            }
+        }
+        offered.add_to(shows, in_stock.unwrap_or(variants));
+        let offer = offers.iter().min_by_key(|offer| offer.price.amount).copied();
+        let mut images = offered.images().map(|url| offered.image(url));
+        Ok(Card {
+            title: offered.title().to_owned(),
+            url: offered.url(),
+            vendor: offered.product.vendor.clone(),
+            image: images.next().transpose()?.flatten(),
+            second_image: images.next().transpose()?.flatten(),
+            is_from: offer.is_some_and(|cheapest| offers.iter().any(|other| other.price != cheapest.price)),
+            offer,
+            is_sold_out: in_stock.is_none(),
+            swatches,
+        })
+    }
+
+    pub fn image(&self) -> Option<&Image> {
+        self.image.as_ref()
+    }
+
+    /// Returns a row of products of a category, or of the whole shop: those that precede `except`, then the newest.
+    pub fn row(
+        visit: &Visit,
+        view: &View<'_>,
+        category: Option<&Slug>,
+        except: Option<ProductId>,
+        shows: &mut Dependencies,
+    ) -> Result<Vec<Card>, Fault> {
+        let mut found = newest(view, category, except, ROW)?;
+        if found.len() < ROW && except.is_some() {
+            let later = newest(view, category, None, ROW)?.into_iter().filter(|(id, _)| Some(*id) > except);
+            found.extend(later);
+        }
+        found
+            .iter()
+            .take(ROW)
+            .map(|(id, product)| Card::of(&Offered::new(visit, view, *id, product), shows))
+            .collect()
+    }
+}
+
+/// Returns published products from the state, newest first.
+pub fn newest(
+    view: &View<'_>,
+    category: Option<&Slug>,
+    before: Option<ProductId>,
+    limit: usize,
+) -> Result<Vec<(ProductId, Product)>, Fault> {
+    let filter = Filter {
+        status: Some(Status::Published),
+        category: category.cloned(),
+        newest_first: true,
+        ..Filter::default()
+    };
+    Ok(products(view, &filter, before, limit)?.items)
+}

@@ -1,0 +1,235 @@
+//! The visitor's cart. A cookie has its id and its token, so every node finds it.
+
+use axum::response::Response;
+use http::header::{HeaderValue, SET_COOKIE};
+use http::{HeaderMap, StatusCode};
+use serde::Serialize;
+use shop::ids::{CartId, CartItemId, ProductId};
+use shop::order::MAX_QUANTITY;
+use shop::{Code, Currency, Money};
+use shopnode_api_types::cart::{CartInput, CartStatus, CartView, ItemPatch, ItemProblemCode};
+use shopnode_api_types::order::LineInput;
+use shopnode_api_types::pricing::CartQuery;
+use shopnode_app::carts::{add_to_cart, create_cart, find_cart, remove_item, update_item};
+use shopnode_auth::CART_TOKEN;
+use shopnode_gateway::cookies::{self, cookie, set_cookie, set_readable_cookie};
+use shopnode_gateway::{Call, Problem, check_waiting_room};
+use shopnode_theme::format::encoded;
+
+use super::card::Card;
+use super::content::not_found;
+use super::offer::Offered;
+use super::product::{self, chosen_variant, published};
+use super::summary::{Bill, Line, Shipping, home_country, tax_note};
+use super::visit::{Dependencies, Head, Visit, YEAR_S};
+use crate::form::Form;
+use crate::response::{local_path, see_other};
+
+/// A cart, and the call that may use it.
+pub struct OwnCart {
+    pub call: Call,
+    pub view: CartView,
+}
+
+impl OwnCart {
+    /// Returns the browser's cart, also after it was placed. It is priced for the shop's own country.
+    pub async fn find(visit: &Visit, call: &Call) -> Result<Option<OwnCart>, Problem> {
+        let Some((id, token)) = named(&call.headers) else { return Ok(None) };
+        let call = call.with_header(CART_TOKEN, token);
+        let query = CartQuery { country: home_country(visit).map(str::to_owned), ..CartQuery::default() };
+        match find_cart(&call, id, query).await {
+            Ok(found) => Ok(Some(OwnCart { call, view: found.value })),
+            Err(problem) if problem.code() == Code::NotFound => Ok(None),
+            Err(problem) => Err(problem),
+        }
+    }
+
+    pub async fn open(visit: &Visit, call: &Call) -> Result<Option<OwnCart>, Problem> {
+        Ok(OwnCart::find(visit, call).await?.filter(|cart| cart.view.status == CartStatus::Open))
+    }
+
+    /// Returns whether an item has to be changed before the cart can be ordered.
+    pub fn is_blocked(&self) -> bool {
+        let mut problems = self.view.items.iter().flat_map(|item| &item.problems);
+        problems.any(|problem| problem.code != ItemProblemCode::PriceChanged)
+    }
+}
+
+fn named(headers: &HeaderMap) -> Option<(CartId, HeaderValue)> {
+    let (id, token) = cookie(headers, cookies::CART)?.split_once('.')?;
+    Some((id.parse().ok()?, token.parse().ok()?))
+}
+
+/// Tells the browser its cart, and the script the number of units: a cached page cannot.
+pub fn remember(visit: &Visit, cart: Option<&CartView>, mut response: Response) -> Result<Response, Problem> {
+    let age_s = u64::from(visit.settings.cart_days) * 24 * 3_600;
+    let units: u32 = cart.iter().flat_map(|cart| &cart.items).map(|item| item.quantity).sum();
+    let headers = response.headers_mut();
+    headers.append(
+        SET_COOKIE,
+        set_readable_cookie(cookies::CART_UNITS, &units.to_string(), if units > 0 { age_s } else { 0 })?,
+    );
+    if let Some(cart) = cart {
+        let value = format!("{}.{}", cart.id, visit.app.keys.guests.for_cart(cart.id));
+        headers.append(SET_COOKIE, set_cookie(cookies::CART, &value, age_s)?);
+    }
+    Ok(response)
+}
+
+#[derive(Serialize)]
+struct CartPage {
+    head: Head,
+    lines: Vec<Line>,
+    /// With the shipping in the shop's own country.
+    bill: Option<Bill>,
+    tax: Option<&'static str>,
+    free_shipping: Option<FreeShipping>,
+    is_blocked: bool,
+    /// Why a change was refused: the name of a text in `[problem]`.
+    problem: Option<&'static str>,
+    /// Products for an empty cart.
+    related: Vec<Card>,
+}
+
+#[derive(Serialize)]
+struct FreeShipping {
+    missing: Money,
+    percent: i64,
+}
+
+pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
+    page(&visit, &call, None).await
+}
+
+async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Result<Response, Problem> {
+    let cart = OwnCart::open(visit, call).await?;
+    let (reader, items) =
+        (visit.clone(), cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default());
+    let found = visit.app.read_local(move |view| match items.is_empty() {
+        true => Ok((Vec::new(), Card::row(&reader, view, None, None, &mut Dependencies::default())?)),
+        false => Ok((Line::of_cart(&reader, view, &items)?, Vec::new())),
+    });
+    let (lines, related) = found.await?.value;
+    let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
+    let free_from = Shipping::standard(visit).and_then(|shipping| shipping.free_from);
+    let free_shipping = quote.zip(free_from).and_then(|(quote, from)| {
+        let counts_discounts = visit.rules.shipping.as_ref()?.thresholds_after_discounts;
+        let reached = (quote.subtotal.amount - if counts_discounts { quote.discount.amount } else { 0 })
+            .min(from.amount);
+        let percent = (reached * 100).checked_div(from.amount)?;
+        let applies = quote.pricing.shipping.is_some() && quote.total.currency == from.currency;
+        applies.then(|| FreeShipping { missing: Money::new(from.amount - reached, from.currency), percent })
+    });
+    let page = CartPage {
+        head: visit.head("/cart"),
+        lines,
+        bill: quote.map(|quote| Bill::of_quote(visit, quote)),
+        tax: tax_note(visit, visit.frame.currency),
+        free_shipping,
+        is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),
+        problem,
+        related,
+    };
+    let status = if problem.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    remember(visit, cart.as_ref().map(|cart| &cart.view), visit.personal(status, "pages/cart.html", &page)?)
+}
+
+/// Adds the variant that the product's form names.
+pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let Ok(id) = form.text("product").parse::<ProductId>() else { return not_found(&visit).await };
+    let (reader, choice) = (visit.clone(), form.clone());
+    let found = call.read(move |view| {
+        let Some(product) = published(view, id)? else { return Ok(Err("unavailable")) };
+        let offered = Offered::new(&reader, view, id, &product);
+        Ok(match chosen_variant(&product, &choice) {
+            Some(variant) if offered.offer(variant)?.is_none() => Err("no_price"),
+            Some(variant) if !offered.is_in_stock(variant)? => Err("sold_out"),
+            Some(variant) => Ok((variant.sku.clone(), offered.url())),
+            None => Err("unavailable"),
+        })
+    });
+    let quantity = form.optional("quantity").map_or(Some(1), quantity).filter(|quantity| *quantity > 0);
+    let (item, url) = match (found.await?.value, quantity) {
+        (Ok((sku, url)), Some(quantity)) => (LineInput { sku, quantity }, url),
+        (found, _) => {
+            return product::refused(&visit, &call, id, form, found.err().unwrap_or("quantity")).await;
+        }
+    };
+    let added = match OwnCart::open(&visit, &call).await? {
+        Some(cart) if cart.view.currency == visit.frame.currency => {
+            add_to_cart(&cart.call, cart.view.id, item, form.fingerprint()).await.map(|changed| changed.view)
+        }
+        Some(cart) => create(&call, visit.frame.currency, [lines(&cart.view), vec![item]].concat()).await,
+        None if check_waiting_room(&call.app, &call.headers).is_err() => {
+            return Ok(see_other(&format!("/waiting-room?next={}", encoded(&url))));
+        }
+        None => create(&call, visit.frame.currency, vec![item]).await,
+    };
+    match added {
+        Ok(cart) => remember(&visit, Some(&cart), see_other(&visit.frame.link("/cart"))),
+        Err(problem) => product::refused(&visit, &call, id, form, refusal(problem)?).await,
+    }
+}
+
+/// Sets the quantity of an item. A button's `set` takes precedence over the typed `quantity`.
+pub async fn change(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let to_cart = see_other(&visit.frame.link("/cart"));
+    let item = form.text("item").parse::<CartItemId>().ok();
+    let Some((cart, item)) = OwnCart::open(&visit, &call).await?.zip(item) else { return Ok(to_cart) };
+    let changed = match quantity(form.optional("set").unwrap_or(form.text("quantity"))) {
+        None => return page(&visit, &call, Some("quantity")).await,
+        Some(0) => remove_item(&cart.call, cart.view.id, item).await,
+        Some(quantity) => {
+            update_item(&cart.call, cart.view.id, item, ItemPatch { quantity }, form.fingerprint()).await
+        }
+    };
+    match changed {
+        // Another tab has removed the item.
+        Err(problem) if problem.code() == Code::NotFound => Ok(to_cart),
+        Err(problem) => page(&visit, &call, Some(refusal(problem)?)).await,
+        Ok(_) => Ok(to_cart),
+    }
+}
+
+/// Sets the visitor's currency. A cart has one currency, so its items move to a new one.
+pub async fn change_currency(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let mut response = see_other(local_path(form.text("next")).unwrap_or(&visit.frame.link("/")));
+    let wanted =
+        form.text("currency").parse().ok().filter(|currency| visit.frame.currencies.contains(currency));
+    let Some(currency) = wanted else { return Ok(response) };
+    // Without the cookie, visitors share the cached pages of the shop's own currency.
+    let age_s = if currency == visit.settings.currency { 0 } else { YEAR_S };
+    response.headers_mut().append(SET_COOKIE, set_cookie(cookies::CURRENCY, currency.as_str(), age_s)?);
+    match OwnCart::open(&visit, &call).await?.filter(|cart| cart.view.currency != currency) {
+        Some(cart) => remember(&visit, Some(&create(&call, currency, lines(&cart.view)).await?), response),
+        None => Ok(response),
+    }
+}
+
+fn lines(cart: &CartView) -> Vec<LineInput> {
+    cart.items.iter().map(|item| LineInput { sku: item.sku.clone(), quantity: item.quantity }).collect()
+}
+
+/// Creates a cart with those of the items that are still for sale.
+pub async fn create(call: &Call, currency: Currency, items: Vec<LineInput>) -> Result<CartView, Problem> {
+    let mut kept = Vec::new();
+    for item in items {
+        let record = call.app.read_now(|view| Ok(shop::catalog::sku(view, &item.sku)?))?.value;
+        kept.extend(record.filter(|record| record.sellable).map(|_| item));
+    }
+    Ok(create_cart(call, CartInput { currency, items: kept }, call.no_body()).await?.view)
+}
+
+fn quantity(typed: &str) -> Option<u32> {
+    typed.parse().ok().filter(|quantity| *quantity <= MAX_QUANTITY)
+}
+
+/// Returns the name of the text for a change that the shop has refused.
+fn refusal(problem: Problem) -> Result<&'static str, Problem> {
+    match problem.code() {
+        Code::LimitReached => Ok("cart_full"),
+        Code::InvalidValue => Ok("quantity"),
+        Code::SkuNotSellable | Code::Conflict => Ok("unavailable"),
+        _ => Err(problem),
+    }
+}

@@ -1,0 +1,382 @@
+//! The checkout's form, read and priced: the order that the button would place.
+
+use serde::Serialize;
+use shop::catalog::{Slug, sku};
+use shop::payment::{Provider, gift_card};
+use shop::pricing::promotion::{MAX_CODES, PromotionStatus};
+use shop::user::{Address, BuyerDetails};
+use shop::{Currency, Halt, Money, Private};
+use shopnode_api_types::order::PlaceCartInput;
+use shopnode_api_types::payment::PaymentInput;
+use shopnode_api_types::payment::gift_card::hash_of;
+use shopnode_api_types::pricing::{CartQuery, PlaceInput, QuoteInput, QuoteView};
+use shopnode_app::pricing::quotes::create_quote;
+use shopnode_gateway::Problem;
+
+use super::fields::{self, BILLING, MAIN};
+use crate::form::Form;
+use crate::storefront::cart::OwnCart;
+use crate::storefront::payment::{PaymentMethod, methods};
+use crate::storefront::summary::{Bill, method_title};
+use crate::storefront::visit::Visit;
+
+pub struct Draft {
+    pub form: Form,
+    pub currency: Currency,
+    pub is_delivered: bool,
+    pub codes: Vec<Code>,
+    pub quote: QuoteView,
+    pub bill: Bill,
+    pub shipping_methods: Vec<ShippingChoice>,
+    pub payment_methods: Vec<PaymentMethod>,
+    /// The names of wrong fields, with the name of a text in `[wrong]`.
+    pub errors: Vec<(String, &'static str)>,
+    /// The name of a text in `[problem]`.
+    pub problem: Option<&'static str>,
+}
+
+/// A discount code or a gift card that counts.
+#[derive(Debug, Serialize)]
+pub struct Code {
+    value: String,
+    label: String,
+    /// The balance of a gift card.
+    #[serde(skip)]
+    balance: Option<i64>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct ShippingChoice {
+    value: Slug,
+    title: String,
+    price: Money,
+    min_days: Option<u16>,
+    max_days: Option<u16>,
+    is_chosen: bool,
+}
+
+/// What the quote is asked for. Input that the quote rejects is dropped from it, and gets an error at its field.
+struct Question {
+    codes: Vec<Code>,
+    shipping_method: Option<Slug>,
+    vat_id: Option<String>,
+    has_details: bool,
+    errors: Vec<(String, &'static str)>,
+}
+
+impl Draft {
+    pub async fn read(visit: &Visit, cart: &OwnCart, form: Form) -> Result<Draft, Problem> {
+        let currency = cart.view.currency;
+        let form = fields::with_countries(visit, currency, form);
+        let is_delivered = cart.call.app.read_now(|view| {
+            let records =
+                cart.view.items.iter().map(|item| sku(view, &item.sku)).collect::<Result<Vec<_>, _>>()?;
+            Ok(records.iter().flatten().any(|record| record.details.needs_shipping))
+        });
+        let is_delivered = is_delivered?.value;
+        let mut question = Question::read(visit, &form, currency)?;
+        // Each round drops at least one of the question's few parts.
+        let quote = loop {
+            let quoted = Box::pin(create_quote(&cart.call, question.input(cart, &form, is_delivered))).await;
+            match quoted {
+                Ok(quote) if !question.drop_unusable(&quote.value) => break quote.value,
+                Err(problem) if !question.drop_invalid(&problem) => return Err(problem),
+                _ => {}
+            }
+        };
+        let mut bill = Bill::of_quote(visit, &quote);
+        for (code, balance) in question.codes.iter().filter_map(|code| Some((code, code.balance?))) {
+            bill.add_gift_card(code.label.clone(), balance);
+        }
+        let chosen = quote.pricing.shipping.as_ref().map(|charge| &charge.method);
+        let shipping_methods = quote.shipping_options.iter().map(|option| ShippingChoice {
+            value: option.method.clone(),
+            title: method_title(visit, option.title.as_deref(), option.is_pickup),
+            price: option.price,
+            min_days: option.min_days,
+            max_days: option.max_days,
+            is_chosen: Some(&option.method) == chosen,
+        });
+        let mut errors = question.errors;
+        if quote.obstacles.iter().any(|obstacle| obstacle.code == shop::Code::NoDelivery.as_str()) {
+            errors.push(("shipping_method".to_owned(), "no_delivery"));
+        }
+        let has_wrong_code = errors.iter().any(|(field, _)| field == "code");
+        Ok(Draft {
+            payment_methods: methods(visit, &cart.call, Some(form.text("country")), bill.due)?,
+            shipping_methods: shipping_methods.collect(),
+            form: if has_wrong_code { form } else { form.with("code", "") },
+            currency,
+            is_delivered,
+            codes: question.codes,
+            quote,
+            bill,
+            errors,
+            problem: cart.is_blocked().then_some("cart_blocked"),
+        })
+    }
+
+    pub fn payment(&self) -> Option<&PaymentMethod> {
+        let chosen = self.payment_methods.iter().find(|method| method.value == self.form.text("payment"));
+        chosen.or(self.payment_methods.first())
+    }
+
+    pub fn hidden(&self, cart: &OwnCart) -> Vec<(&'static str, String)> {
+        let codes = self.codes.iter().map(|code| code.value.as_str()).collect::<Vec<_>>().join("\t");
+        let totals = format!("{} {}", self.bill.total, self.bill.due);
+        vec![
+            ("cart", format!("{} {}", cart.view.id, cart.view.revision)),
+            ("totals", totals),
+            ("codes", codes),
+        ]
+    }
+
+    /// Returns the order and the payments that follow its first, if the form is complete and the shopper has seen all of it.
+    /// Otherwise the draft has the errors.
+    pub fn order(&mut self, visit: &Visit, cart: &OwnCart) -> Option<(PlaceCartInput, Vec<PaymentInput>)> {
+        let form = &self.form;
+        let has_billing = self.is_delivered && fields::is_filled(form, BILLING);
+        let mut missing = Vec::from_iter(form.optional("email").is_none().then(|| "email".to_owned()));
+        missing.extend(fields::missing(form, MAIN));
+        missing.extend(fields::missing(form, BILLING).into_iter().filter(|_| has_billing));
+        let mut errors = Vec::from_iter(missing.into_iter().map(|name| (name, "required")));
+        let payment = self.payment_methods.iter().find(|method| method.value == form.text("payment"));
+        if payment.is_none() && self.bill.due.amount > 0 {
+            errors.push(("payment".to_owned(), "payment"));
+        }
+        let chosen =
+            self.shipping_methods.iter().find(|method| method.is_chosen).map(|method| method.value.clone());
+        if chosen.as_ref().is_some_and(|method| method.as_str() != form.text("shipping_method")) {
+            errors.push(("shipping_method".to_owned(), "shipping_method"));
+        }
+        let cards = self.codes.iter().filter(|code| code.balance.is_some()).zip(&self.bill.gift_cards);
+        let cards = cards.filter(|(_, taken)| taken.amount.amount != 0);
+        let mut payments: Vec<_> = cards
+            .map(|(card, _)| PaymentInput {
+                provider: Provider::GiftCard,
+                method: Some(card.value.clone()),
+                capture: None,
+            })
+            .chain(payment.filter(|_| self.bill.due.amount > 0).map(|method| method.input.clone()))
+            .collect();
+        let (main, billing) =
+            (fields::address(form, MAIN), has_billing.then(|| fields::address(form, BILLING)));
+        let (shipping_address, billing_address) =
+            if self.is_delivered { (Some(main), billing) } else { (None, Some(main)) };
+        let text = |name| form.optional(name).map(str::to_owned);
+        let language = Some(visit.frame.language.tag().to_owned());
+        let input = PlaceCartInput {
+            email: Private(form.text("email").to_owned()),
+            shipping_address: shipping_address.map(Private),
+            billing_address: billing_address.map(Private),
+            customer_id: None,
+            expected_total: Some(self.bill.total),
+            payment: (!payments.is_empty()).then(|| payments.remove(0)),
+            codes: promotion_codes(&self.codes),
+            shipping_method: chosen,
+            phone: None,
+            details: Private(BuyerDetails {
+                vat_id: text("vat_id"),
+                note: text("note"),
+                language,
+                ..BuyerDetails::default()
+            }),
+        };
+        let changed =
+            self.hidden(cart).into_iter().find(|(name, now)| *name != "codes" && form.text(name) != now);
+        errors.append(&mut self.errors);
+        self.errors = errors;
+        if let Err(problem) = shopnode_app::carts::check_order(&cart.call, cart.view.id, input.clone()) {
+            self.refuse(&problem);
+        }
+        // The page has this field first.
+        self.errors.sort_by_key(|(field, _)| field != "email");
+        self.problem = self.problem.or(match changed {
+            _ if !self.errors.is_empty() => Some("fields"),
+            Some(("cart", _)) => Some("cart_changed"),
+            Some(_) => Some("total_changed"),
+            None => None,
+        });
+        self.problem.is_none().then_some((input, payments))
+    }
+
+    /// Shows why the shop has not placed the order.
+    pub fn refuse(&mut self, problem: &Problem) {
+        let (problem_text, field_text) = match problem.code() {
+            shop::Code::TotalChanged => ("total_changed", None),
+            shop::Code::CartChanged | shop::Code::PreconditionFailed => ("cart_changed", None),
+            shop::Code::OutOfStock | shop::Code::SkuNotSellable => ("cart_blocked", None),
+            shop::Code::NoDelivery => ("fields", Some("no_delivery")),
+            shop::Code::GiftCardNotUsable => ("gift_card", None),
+            shop::Code::AmountNotChargeable | shop::Code::ProviderNotEnabled => ("fields", Some("payment")),
+            shop::Code::InvalidValue | shop::Code::CouponNotApplicable => ("fields", Some("")),
+            shop::Code::RateLimited => ("too_often", None),
+            _ if problem.status().is_server_error() => ("try_again", None),
+            _ => ("refused", None),
+        };
+        self.problem = Some(problem_text);
+        let Some(field_text) = field_text else { return };
+        for error in problem.errors() {
+            let (field, text) = field_at(&error.pointer, self.is_delivered);
+            if self.errors.iter().all(|(known, _)| *known != field) {
+                self.errors.push((field, if field_text.is_empty() { text } else { field_text }));
+            }
+        }
+        if self.errors.is_empty() {
+            self.problem = Some("refused");
+        }
+    }
+}
+
+/// Returns the form's field for a place in the order, and the name of the text for a wrong value there.
+fn field_at(pointer: &str, is_delivered: bool) -> (String, &'static str) {
+    let mut parts = pointer.split('/').skip(1);
+    let (first, second) = (parts.next().unwrap_or_default(), parts.next());
+    let field = match first {
+        "billing_address" if is_delivered => format!("{BILLING}{}", second.unwrap_or("country")),
+        "billing_address" | "shipping_address" | "details" => second.unwrap_or("country").to_owned(),
+        "codes" => "code".to_owned(),
+        _ => first.to_owned(),
+    };
+    let own = ["email", "phone", "postal_code", "vat_id", "code"]
+        .into_iter()
+        .find(|name| field.trim_start_matches(BILLING) == *name);
+    (field, own.unwrap_or("value"))
+}
+
+fn promotion_codes(codes: &[Code]) -> Vec<String> {
+    codes.iter().filter(|code| code.balance.is_none()).map(|code| code.value.clone()).collect()
+}
+
+impl Question {
+    fn read(visit: &Visit, form: &Form, currency: Currency) -> Result<Question, Problem> {
+        let mut question = Question {
+            codes: Vec::new(),
+            shipping_method: form.text("shipping_method").parse().ok(),
+            vat_id: form.optional("vat_id").map(str::to_owned),
+            has_details: true,
+            errors: Vec::new(),
+        };
+        let typed = form.text("codes").split('\t').chain([form.text("code")]).map(str::trim);
+        for typed in typed.filter(|code| !code.is_empty() && *code != form.text("remove")).take(MAX_CODES + 1)
+        {
+            match Code::read(visit, typed, currency)? {
+                Ok(code) if question.codes.iter().any(|known| known.value == code.value) => {}
+                Ok(_) if question.codes.len() == MAX_CODES => {
+                    question.errors.push(("code".to_owned(), "too_many_codes"))
+                }
+                Ok(code) => question.codes.push(code),
+                Err(text) => question.errors.push(("code".to_owned(), text)),
+            }
+        }
+        Ok(question)
+    }
+
+    fn input(&self, cart: &OwnCart, form: &Form, is_delivered: bool) -> QuoteInput {
+        let place = |prefix| {
+            let Address { country, region, postal_code, .. } = fields::address(form, prefix);
+            let [region, postal_code] = [region, postal_code].map(|part| part.filter(|_| self.has_details));
+            PlaceInput { country, region, postal_code, ..PlaceInput::default() }
+        };
+        let billing = fields::is_filled(form, BILLING).then(|| place(BILLING));
+        let (shipping_address, billing_address) =
+            if is_delivered { (Some(place(MAIN)), billing) } else { (None, Some(place(MAIN))) };
+        QuoteInput {
+            shipping_address,
+            billing_address,
+            shipping_method: self.shipping_method.clone(),
+            codes: promotion_codes(&self.codes),
+            email: form
+                .optional("email")
+                .and_then(|typed| shop::user::normalize_email(typed).ok())
+                .map(Private),
+            vat_id: self.vat_id.clone().map(Private),
+            ..CartQuery::default().input(cart.view.currency, cart.view.sellable())
+        }
+    }
+
+    /// Drops a code that does not apply, or a shipping method that the address does not have. Returns whether there was one.
+    fn drop_unusable(&mut self, quote: &QuoteView) -> bool {
+        let is_offered = |method: &Slug| quote.shipping_options.iter().any(|option| option.method == *method);
+        if self.shipping_method.take_if(|method| !is_offered(method)).is_some() {
+            return true;
+        }
+        let refusal = |code: &Code| {
+            let is_it = |known: &String| known.to_uppercase() == code.value;
+            match quote.pricing.promotions.iter().find(|promotion| promotion.code.as_ref().is_some_and(is_it))
+            {
+                _ if code.balance.is_some() => None,
+                Some(promotion) => status_text(promotion.status),
+                None => Some("code"),
+            }
+        };
+        let refused = self.codes.iter().enumerate().find_map(|(at, code)| Some((at, refusal(code)?)));
+        let Some((at, text)) = refused else { return false };
+        self.codes.remove(at);
+        self.errors.push(("code".to_owned(), text));
+        true
+    }
+
+    /// Drops input that is malformed. Returns whether there was any.
+    fn drop_invalid(&mut self, problem: &Problem) -> bool {
+        let Some(error) = problem.errors().first().filter(|_| problem.code() == shop::Code::InvalidValue)
+        else {
+            return false;
+        };
+        let code = error
+            .pointer
+            .strip_prefix("/codes/")
+            .and_then(|at| promotion_codes(&self.codes).into_iter().nth(at.parse().ok()?));
+        let is_dropped = match code {
+            Some(value) => {
+                self.codes.retain(|code| code.value != value);
+                true
+            }
+            None if error.pointer.ends_with("/vat_id") => self.vat_id.take().is_some(),
+            None => std::mem::take(&mut self.has_details),
+        };
+        self.errors.push(field_at(&error.pointer, true));
+        is_dropped
+    }
+}
+
+impl Code {
+    /// Returns a gift card if one has this code, or else a discount code, or the name of the text for a card that cannot pay.
+    fn read(visit: &Visit, typed: &str, currency: Currency) -> Result<Result<Code, &'static str>, Problem> {
+        let value = shop::input::code(typed).to_uppercase();
+        let found = visit.app.read_now(|view| {
+            match hash_of(typed, "").map(|hash| gift_card::by_code(view, &hash, "")) {
+                Ok(Ok((_, card))) => Ok(Some(card)),
+                Ok(Err(Halt::Rejected(_))) | Err(_) => Ok(None),
+                Ok(Err(fault)) => Err(fault.into()),
+            }
+        });
+        Ok(match found?.value {
+            None => Ok(Code { label: value.clone(), value, balance: None }),
+            Some(card) if card.balance.currency != currency => Err("gift_card_currency"),
+            Some(card) if card.balance.amount <= 0 || card.obstacle(visit.now).is_some() => Err("gift_card"),
+            Some(card) => Ok(Code {
+                value: value.replace(['-', ' '], ""),
+                label: format!("{} …{}", visit.text("bill", "gift_card"), card.code.ending),
+                balance: Some(card.balance.amount),
+            }),
+        })
+    }
+}
+
+/// Returns the name of the text that says why a code does not apply.
+fn status_text(status: PromotionStatus) -> Option<&'static str> {
+    use PromotionStatus as Status;
+
+    Some(match status {
+        Status::Applied => return None,
+        Status::BetterOffer | Status::NoSaving => "code_better_offer",
+        Status::NotStarted | Status::Ended | Status::UsedUp | Status::Held => "code_expired",
+        Status::SubtotalTooLow | Status::TooFewUnits => "code_minimum",
+        Status::NotFirstOrder | Status::UsedByCustomer => "code_used",
+        Status::SignInRequired => "code_sign_in",
+        Status::OtherCurrency | Status::OtherGroup | Status::OtherArea | Status::NoEligibleGoods => {
+            "code_not_applicable"
+        }
+    })
+}

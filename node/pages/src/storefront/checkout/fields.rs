@@ -1,0 +1,192 @@
+//! The fields of the checkout's addresses. The country decides which there are.
+
+use serde::Serialize;
+use shop::user::{Address, Personal};
+use shopnode_theme::address::AddressFormat;
+use shopnode_theme::countries::countries;
+
+use super::draft::Draft;
+use crate::form::Form;
+use crate::storefront::summary::home_country;
+use crate::storefront::visit::Visit;
+
+/// What the names of an address's fields start with.
+pub const MAIN: &str = "";
+pub const BILLING: &str = "billing_";
+
+#[derive(Debug, Serialize)]
+pub struct Field {
+    name: String,
+    /// The name of a text in `[field]`.
+    label: String,
+    value: String,
+    /// A token of the HTML standard, section 4.10.18.7.
+    autocomplete: String,
+    is_required: bool,
+    /// Whether the label says that the field can stay empty.
+    is_optional: bool,
+    /// The name of a text in `[wrong]`.
+    error: Option<&'static str>,
+    /// The values and labels to choose from. Empty if the value is typed.
+    choices: Vec<(&'static str, &'static str)>,
+}
+
+impl Field {
+    pub fn of(draft: &Draft, name: &str, autocomplete: &str) -> Field {
+        Field {
+            name: name.to_owned(),
+            label: name.trim_start_matches(BILLING).to_owned(),
+            value: draft.form.text(name).to_owned(),
+            autocomplete: autocomplete.to_owned(),
+            is_required: false,
+            is_optional: name != "code",
+            error: draft.errors.iter().find(|(field, _)| field == name).map(|(_, text)| *text),
+            choices: Vec::new(),
+        }
+    }
+
+    pub fn required(self) -> Field {
+        Field { is_required: true, is_optional: false, ..self }
+    }
+}
+
+#[derive(Debug, Serialize)]
+pub struct AddressFields {
+    country: Field,
+    name: Field,
+    line1: Field,
+    /// The second line and the company.
+    extras: Vec<Field>,
+    /// The postal code, city and region, as the country has them.
+    place: Vec<Field>,
+    phone: Field,
+    has_extras: bool,
+    is_filled: bool,
+}
+
+impl AddressFields {
+    pub fn of(visit: &Visit, draft: &Draft, prefix: &str) -> AddressFields {
+        let section = if prefix == MAIN && draft.is_delivered { "shipping" } else { "billing" };
+        let field = |name: &str, token: &str, is_required: bool| {
+            let field = Field::of(draft, &format!("{prefix}{name}"), &format!("{section} {token}"));
+            // A browser would not send the form while a folded field is required.
+            Field { is_required: is_required && prefix == MAIN, is_optional: !is_required, ..field }
+        };
+        let country = field("country", "country", true);
+        let format = AddressFormat::of(&country.value);
+        let place = |(name, is_required)| match name {
+            "region" => Field {
+                label: if format.region_name.is_empty() { name } else { format.region_name }.to_owned(),
+                choices: format.regions().collect(),
+                ..field(name, "address-level1", is_required)
+            },
+            "city" => field(name, "address-level2", is_required),
+            "district" => {
+                Field { label: "neighbourhood".to_owned(), ..field(name, "address-level3", is_required) }
+            }
+            _ => field(name, "postal-code", is_required),
+        };
+        let extras = vec![field("line2", "address-line2", false), field("company", "organization", false)];
+        let all = countries(visit.frame.language).iter();
+        let offered =
+            all.filter(|country| section == "billing" || delivers_to(visit, draft.currency, country.code));
+        AddressFields {
+            name: field("name", "name", true),
+            line1: field("line1", "address-line1", true),
+            has_extras: extras.iter().any(|field| !field.value.is_empty()),
+            extras,
+            place: format.fields(&country.value).into_iter().map(place).collect(),
+            phone: field("phone", "tel", false),
+            is_filled: is_filled(&draft.form, prefix),
+            country: Field {
+                choices: offered.map(|country| (country.code, country.name)).collect(),
+                ..country
+            },
+        }
+    }
+}
+
+/// A shop without shipping methods delivers everywhere. One that only offers pickup takes any address.
+fn delivers_to(visit: &Visit, currency: shop::Currency, country: &str) -> bool {
+    let methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);
+    let mut areas =
+        methods.filter(|method| method.price.currency == currency).flat_map(|method| &method.zone).peekable();
+    areas.peek().is_none() || areas.any(|area| area.is_everywhere() || area.country() == country)
+}
+
+/// Returns the form with a country in each address: the shop's own, or the first that it delivers to.
+pub fn with_countries(visit: &Visit, currency: shop::Currency, mut form: Form) -> Form {
+    let all = countries(visit.frame.language).iter().map(|country| country.code);
+    let mut preferred = home_country(visit).into_iter().chain(["DE"]).chain(all);
+    let mut fallback = preferred.find(|country| delivers_to(visit, currency, country)).unwrap_or("DE");
+    for name in ["country", "billing_country"] {
+        fallback = shop::input::country(form.text(name)).unwrap_or(fallback);
+        form = form.with(name, fallback);
+    }
+    form
+}
+
+pub fn is_filled(form: &Form, prefix: &str) -> bool {
+    let names = ["name", "line1", "line2", "company", "postal_code", "city"];
+    names.iter().any(|name| form.optional(&format!("{prefix}{name}")).is_some())
+}
+
+/// Reads an address. Fields that its country does not have are left over from another country.
+pub fn address(form: &Form, prefix: &str) -> Address {
+    let optional = |name: &str| form.optional(&format!("{prefix}{name}")).map(str::to_owned);
+    let text = |name: &str| optional(name).unwrap_or_default();
+    let country = text("country");
+    let format = AddressFormat::of(&country);
+    let local = |name: &str| {
+        optional(name).filter(|_| format.fields(&country).iter().any(|(known, _)| *known == name))
+    };
+    let is_listed = |region: &String| {
+        format.regions().next().is_none() || format.regions().any(|(known, _)| known == region)
+    };
+    Address {
+        name: text("name"),
+        line1: text("line1"),
+        line2: optional("line2"),
+        city: local("city").unwrap_or_default(),
+        region: local("region").filter(is_listed),
+        postal_code: local("postal_code"),
+        phone: optional("phone"),
+        company: optional("company"),
+        district: local("district"),
+        country,
+    }
+}
+
+/// Returns the names of the required fields of an address that are empty, in the order of the page.
+pub fn missing(form: &Form, prefix: &str) -> Vec<String> {
+    let address = address(form, prefix);
+    let local = AddressFormat::of(&address.country).fields(&address.country);
+    let required =
+        [("name", true), ("line1", true)].into_iter().chain(local).filter(|(_, is_required)| *is_required);
+    let names =
+        required.map(|(name, _)| (name == "region" && address.region.is_none(), format!("{prefix}{name}")));
+    names
+        .filter(|(is_unknown, name)| *is_unknown || form.optional(name).is_none())
+        .map(|(_, name)| name)
+        .collect()
+}
+
+/// Fills the form from a customer's account.
+pub fn of_customer(customer: Personal) -> Form {
+    let known =
+        Address { name: customer.name.unwrap_or_default(), phone: customer.phone, ..Address::default() };
+    let Address { name, line1, line2, city, region, postal_code, country, phone, company, district } =
+        customer.addresses.into_iter().next().unwrap_or(known);
+    let optional = [
+        ("line2", line2),
+        ("region", region),
+        ("postal_code", postal_code),
+        ("phone", phone),
+        ("company", company),
+        ("district", district),
+        ("vat_id", customer.details.vat_id),
+    ];
+    let values =
+        [("email", customer.email), ("name", name), ("line1", line1), ("city", city), ("country", country)];
+    Form::of(values.into_iter().chain(optional.map(|(name, value)| (name, value.unwrap_or_default()))))
+}

@@ -1,0 +1,184 @@
+//! The checkout: one page and one form. The form holds all input, so nothing personal is stored before the order.
+//!
+//! A cart becomes an order at most once, in the command that places it. So a repeated request from any tab, to any node, can
+//! only find that order.
+
+mod draft;
+mod fields;
+
+use axum::response::Response;
+use http::StatusCode;
+use http::header::{HeaderValue, IF_MATCH};
+use serde::Serialize;
+use shop::Code;
+use shop::ids::OrderId;
+use shopnode_api_types::cart::CartStatus;
+use shopnode_api_types::etag;
+use shopnode_app::carts::place_cart;
+use shopnode_app::customer::load_customer;
+use shopnode_app::orders::{order_of, pay_order};
+use shopnode_gateway::{Call, Problem};
+
+use self::draft::{Code as EnteredCode, Draft, ShippingChoice};
+use self::fields::{AddressFields, Field};
+use super::cart::{OwnCart, remember};
+use super::order::with_token;
+use super::payment::PaymentMethod;
+use super::summary::{Bill, Line};
+use super::visit::{Head, Visit};
+use crate::form::Form;
+use crate::response::see_other;
+
+/// How long the checkout leads to the order that the browser has placed. Others may use the browser later.
+const PLACED_MILLIS: u64 = 2 * 60 * 60 * 1_000;
+
+#[derive(Serialize)]
+struct CheckoutPage<'a> {
+    head: Head,
+    is_signed_in: bool,
+    /// What the form has to send back, by name: the cart, the total and the codes that the shopper has seen.
+    hidden: Vec<(&'static str, String)>,
+    email: Field,
+    /// Whether the address is for a delivery. Otherwise it is the billing address.
+    is_delivered: bool,
+    address: AddressFields,
+    billing: AddressFields,
+    vat_id: Field,
+    note: Field,
+    shipping_methods: &'a [ShippingChoice],
+    shipping_error: Option<&'static str>,
+    payment_methods: &'a [PaymentMethod],
+    payment: Option<&'a str>,
+    payment_error: Option<&'static str>,
+    code: Field,
+    codes: &'a [EnteredCode],
+    lines: Vec<Line>,
+    bill: &'a Bill,
+    is_estimate: bool,
+    /// Why the order was not placed: the name of a text in `[problem]`.
+    problem: Option<&'static str>,
+    /// The names of the fields with an error, and of their texts in `[wrong]`.
+    errors: &'a [(String, &'static str)],
+}
+
+pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
+    let cart = match orderable(&visit, &call).await? {
+        Ok(cart) => cart,
+        Err(elsewhere) => return Ok(elsewhere),
+    };
+    let mut form = Form::default();
+    if let Some(customer) = call.principal.customer() {
+        form = fields::of_customer(load_customer(&call, customer).await?.1);
+    }
+    page(&visit, &cart, Draft::read(&visit, &cart, form).await?, StatusCode::OK).await
+}
+
+/// Shows the page again after a change of the country, the shipping method or the codes.
+pub async fn update(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    match orderable(&visit, &call).await? {
+        Ok(cart) => page(&visit, &cart, Draft::read(&visit, &cart, form).await?, StatusCode::OK).await,
+        Err(elsewhere) => Ok(elsewhere),
+    }
+}
+
+pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let cart = match orderable(&visit, &call).await? {
+        Ok(cart) => cart,
+        Err(elsewhere) => return Ok(elsewhere),
+    };
+    let fingerprint = form.fingerprint();
+    let mut draft = Draft::read(&visit, &cart, form).await?;
+    let Some((input, later_payments)) = draft.order(&visit, &cart) else {
+        return page(&visit, &cart, draft, StatusCode::UNPROCESSABLE_ENTITY).await;
+    };
+    if let Err(problem) = call.charge_order() {
+        draft.refuse(&problem);
+        return page(&visit, &cart, draft, problem.status()).await;
+    }
+    let revision = HeaderValue::try_from(etag(cart.view.revision));
+    let placing = cart
+        .call
+        .with_header(IF_MATCH, revision.map_err(|_| Problem::new(Code::Internal, "invalid revision"))?);
+    let problem = match Box::pin(place_cart(&placing, cart.view.id, input, fingerprint)).await {
+        Ok(done) => {
+            let (order, _) = order_of(&done)?;
+            for payment in later_payments {
+                // The order's page offers to pay what is left.
+                if pay_order(&with_token(&call.follow_up()?, order), order, payment, fingerprint)
+                    .await
+                    .is_err()
+                {
+                    break;
+                }
+            }
+            return to_order(&visit, order, "/pay");
+        }
+        Err(problem) => problem,
+    };
+    // Another request may have placed the order, or this one although its outcome was lost.
+    let cart = match orderable(&visit, &call).await {
+        Ok(Err(elsewhere)) => return Ok(elsewhere),
+        Ok(Ok(current)) => current,
+        Err(_) => cart,
+    };
+    let mut draft = match problem.status().is_client_error() {
+        true => Draft::read(&visit, &cart, draft.form).await?,
+        false => draft,
+    };
+    draft.refuse(&problem);
+    page(&visit, &cart, draft, problem.status()).await
+}
+
+/// Returns the cart if it can be ordered, or else the way to its order or to the cart's page.
+async fn orderable(visit: &Visit, call: &Call) -> Result<Result<OwnCart, Response>, Problem> {
+    let to_cart = || Ok(Err(see_other(&visit.frame.link("/cart"))));
+    let Some(cart) = OwnCart::find(visit, call).await? else { return to_cart() };
+    match cart.view.order_id {
+        // The back button must not lead to the provider's page again.
+        Some(order) if visit.now.since(cart.view.updated_at) < PLACED_MILLIS => {
+            to_order(visit, order, if call.method.is_safe() { "" } else { "/pay" }).map(Err)
+        }
+        // A form with input stays, and shows what has to change.
+        _ if call.method.is_safe() && cart.is_blocked() => to_cart(),
+        _ if cart.view.status != CartStatus::Open || cart.view.quote.is_none() => to_cart(),
+        _ => Ok(Ok(cart)),
+    }
+}
+
+fn to_order(visit: &Visit, order: OrderId, step: &str) -> Result<Response, Problem> {
+    let path = visit.frame.order_path(order, &visit.app.keys.guests.for_order(order));
+    remember(visit, None, see_other(&format!("{path}{step}")))
+}
+
+async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -> Result<Response, Problem> {
+    let mut shown = cart.view.clone();
+    shown.show(Some(draft.quote.clone()));
+    let reader = visit.clone();
+    let lines =
+        visit.app.read_local(move |view| Ok(Line::of_cart(&reader, view, &shown.items)?)).await?.value;
+    let error = |name: &str| draft.errors.iter().find(|(field, _)| field == name).map(|(_, text)| *text);
+    let page = CheckoutPage {
+        head: visit.head("/checkout"),
+        is_signed_in: cart.call.principal.customer().is_some(),
+        hidden: draft.hidden(cart),
+        email: Field::of(&draft, "email", "email").required(),
+        is_delivered: draft.is_delivered,
+        address: AddressFields::of(visit, &draft, fields::MAIN),
+        billing: AddressFields::of(visit, &draft, fields::BILLING),
+        vat_id: Field::of(&draft, "vat_id", "off"),
+        note: Field::of(&draft, "note", "off"),
+        shipping_methods: &draft.shipping_methods,
+        shipping_error: error("shipping_method"),
+        payment_methods: &draft.payment_methods,
+        payment: draft.payment().map(|method| method.value.as_str()),
+        payment_error: error("payment"),
+        code: Field::of(&draft, "code", "off"),
+        codes: &draft.codes,
+        lines,
+        bill: &draft.bill,
+        is_estimate: draft.quote.tax_is_estimate,
+        problem: draft.problem,
+        errors: &draft.errors,
+    };
+    visit.personal(status, "pages/checkout.html", &page)
+}

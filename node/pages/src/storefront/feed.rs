@@ -1,0 +1,123 @@
+//! The product feed for Google Merchant Center: RSS 2.0, with the attributes of its "Product data specification".
+
+use std::fmt::Write;
+
+use axum::body::Body;
+use axum::response::Response;
+use futures::{StreamExt, stream};
+use http::StatusCode;
+use shop::Code;
+use shop::catalog::{Unit, Variant};
+use shop::ids::ProductId;
+use shopnode_api_types::catalog::{description_html, html_text};
+use shopnode_gateway::Problem;
+use storage::{Fault, View};
+use tokio::sync::Semaphore;
+
+use super::card::newest;
+use super::offer::{Offer, Offered};
+use super::sitemap::{DECLARATION, XML, Xml};
+use super::structured::{gtin, property, variant_url};
+use super::visit::{Visit, with_media};
+use crate::response::html;
+
+/// The products that are read at once. Commits wait meanwhile.
+const STEP: usize = 25;
+const MAX_ID_CHARS: usize = 50;
+
+/// Anybody can ask for the whole catalogue, so only a few can at once.
+static FEEDS: Semaphore = Semaphore::const_new(4);
+
+pub async fn show(visit: Visit) -> Result<Response, Problem> {
+    let busy = |_| Problem::new(Code::Overloaded, "too many feeds are being downloaded").retry_after(10);
+    let permit = FEEDS.try_acquire().map_err(busy)?;
+    let (name, link) = (Xml(&visit.frame.name), visit.absolute(&visit.frame.link("/")));
+    let start = format!(
+        "{DECLARATION}<rss version=\"2.0\" xmlns:g=\"http://base.google.com/ns/1.0\"><channel>\n\
+         <title>{name}</title><link>{}</link><description>{name}</description>\n",
+        Xml(&link)
+    );
+    let rest = stream::try_unfold(Some((visit, None, permit)), async |state| {
+        let Some((visit, before, permit)) = state else { return Ok(None) };
+        let reader = visit.clone();
+        let read = visit.app.read_local(move |view| Ok(items(&reader, view, before)?)).await;
+        // The error ends the response early, so that nobody takes a part for the whole.
+        Ok::<_, &str>(Some(match read.map_err(|_| "the catalogue cannot be read")?.value {
+            (text, Some(last)) => (text, Some((visit, Some(last), permit))),
+            (_, None) => ("</channel></rss>\n".to_owned(), None),
+        }))
+    });
+    let response = with_media(html(StatusCode::OK, String::new()), XML);
+    Ok(response.map(|_| Body::from_stream(stream::iter([Ok(start)]).chain(rest))))
+}
+
+/// Returns the items of the products that precede `before`, and the last of these products.
+fn items(
+    visit: &Visit,
+    view: &View<'_>,
+    before: Option<ProductId>,
+) -> Result<(String, Option<ProductId>), Fault> {
+    let (products, mut text) = (newest(view, None, before, STEP)?, String::new());
+    for (id, product) in &products {
+        let offered = Offered::new(visit, view, *id, product);
+        let description = html_text(&description_html(offered.description()));
+        for variant in &product.variants {
+            // Google rejects an item without an image.
+            let Some((offer, image)) = offered.offer(variant)?.zip(offered.image_of(variant)) else {
+                continue;
+            };
+            let availability = if offered.is_in_stock(variant)? { "in_stock" } else { "out_of_stock" };
+            let mut attributes = attributes(visit, &offered, variant, offer, &description);
+            attributes
+                .extend([("image_link", visit.absolute(image)), ("availability", availability.to_owned())]);
+            text += "<item>";
+            attributes
+                .iter()
+                .for_each(|(name, value)| _ = write!(text, "<g:{name}>{}</g:{name}>", Xml(value)));
+            text += "</item>\n";
+        }
+    }
+    Ok((text, products.last().map(|(id, _)| *id)))
+}
+
+fn attributes(
+    visit: &Visit,
+    offered: &Offered<'_>,
+    variant: &Variant,
+    offer: Offer,
+    description: &str,
+) -> Vec<(&'static str, String)> {
+    let (product, sku) = (offered.product, variant.sku.as_str());
+    let start = |text: &str, chars: usize| text.trim().chars().take(chars).collect::<String>();
+    let mut attributes = vec![
+        ("id", if sku.chars().count() <= MAX_ID_CHARS { sku.to_owned() } else { variant.id.to_string() }),
+        ("title", start(&format!("{} {}", offered.title(), offered.options(variant)), 150)),
+        ("description", start(if description.is_empty() { offered.title() } else { description }, 5_000)),
+        ("link", variant_url(visit, offered, variant)),
+        ("price", offer.compare_at.unwrap_or(offer.price).to_string()),
+    ];
+    attributes.extend(offer.compare_at.map(|_| ("sale_price", offer.price.to_string())));
+    attributes.extend(product.vendor.as_deref().map(|vendor| ("brand", start(vendor, 70))));
+    attributes
+        .push(gtin(variant).map_or(("identifier_exists", "no".to_owned()), |code| ("gtin", code.to_owned())));
+    attributes.extend((product.variants.len() > 1).then(|| ("item_group_id", offered.id.to_string())));
+    let options = product.options.iter().zip(&variant.options);
+    attributes.extend(options.filter_map(|(name, value)| Some((property(name)?, offered.translate(value)))));
+    attributes.extend(variant.details.weight_grams.map(|grams| ("shipping_weight", format!("{grams} g"))));
+    if let Some(content) = variant.details.net_content {
+        // Google has no millimetres or square centimetres.
+        let (base, parts) = content.unit.base();
+        let unit = match base {
+            Unit::M2 => "sqm",
+            Unit::Item => "ct",
+            _ => base.as_str(),
+        };
+        let (quantity, unit_of_quantity) = match content.unit {
+            Unit::Mg | Unit::G | Unit::Ml | Unit::Cm => (f64::from(content.quantity), content.unit.as_str()),
+            _ => (f64::from(content.quantity) / f64::from(parts), unit),
+        };
+        attributes.push(("unit_pricing_measure", format!("{quantity} {unit_of_quantity}")));
+        attributes.push(("unit_pricing_base_measure", format!("1 {unit}")));
+    }
+    attributes
+}

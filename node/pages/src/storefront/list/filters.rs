@@ -1,0 +1,302 @@
+//! The filters, the order and the page of a list: as the query has them, and as the page offers them.
+
+use http::Uri;
+use serde::Serialize;
+use shop::{Currency, Money};
+use shopnode_api_types::catalog::{FacetValue, MAX_CHOICES, MAX_QUERY_WORDS, SearchQuery};
+use shopnode_gateway::form_pairs;
+use shopnode_theme::format::{self, encoded};
+
+use super::Listing;
+use crate::storefront::offer::Swatch;
+use crate::storefront::visit::Visit;
+
+pub const PAGE_SIZE: u16 = 24;
+const MAX_PAGE: u32 = 10_000;
+const MAX_QUERY_CHARS: usize = 200;
+const SORTS: [&str; 4] = ["best_selling", "-created_at", "price", "-price"];
+const PRICES: [&str; 2] = ["price_min", "price_max"];
+
+/// The parameters that a list understands. Others are dropped, because links from other sites have their own.
+pub struct Choices {
+    /// The list's path without the language.
+    path: String,
+    pairs: Vec<(String, String)>,
+    currency: Currency,
+    page: u32,
+}
+
+impl Choices {
+    pub fn read(visit: &Visit, path: &str, uri: &Uri) -> Choices {
+        let mut choices =
+            Choices { path: path.to_owned(), pairs: Vec::new(), currency: visit.frame.currency, page: 1 };
+        for (name, value) in form_pairs(uri.query().unwrap_or_default()) {
+            // HTML checkers expect this ending where checkboxes share a name.
+            let name = name.trim_end_matches("[]").to_owned();
+            let mut value: String = value.trim().chars().take(MAX_QUERY_CHARS).collect();
+            let is_first = choices.get(&name).is_none();
+            let is_known = match name.as_str() {
+                "page" => {
+                    choices.page = value.parse().unwrap_or(1).clamp(1, MAX_PAGE);
+                    false
+                }
+                "q" => {
+                    value = value.split_whitespace().take(MAX_QUERY_WORDS).collect::<Vec<_>>().join(" ");
+                    is_first && path == "/search"
+                }
+                "sort" => is_first && SORTS.contains(&value.as_str()),
+                "in_stock" => is_first && value == "true",
+                "price_min" | "price_max" => is_first,
+                "category" | "vendor" | "option" => {
+                    SearchQuery::parse(&[(name.clone(), value.clone())]).is_ok()
+                }
+                _ => false,
+            };
+            if is_known && !value.is_empty() && choices.pairs.len() < MAX_CHOICES {
+                choices.pairs.push((name, value));
+            }
+        }
+        choices
+    }
+
+    pub fn query(&self) -> SearchQuery {
+        let others: Vec<_> =
+            self.pairs.iter().filter(|(name, _)| !PRICES.contains(&name.as_str())).cloned().collect();
+        let (min_price, max_price) = match PRICES.map(|name| self.price(name)) {
+            [Some(min), Some(max)] => (Some(min.min(max)), Some(min.max(max))),
+            [min, max] => (min, max),
+        };
+        let page = Some(self.page).filter(|page| *page > 1);
+        SearchQuery { min_price, max_price, page, ..SearchQuery::parse(&others).unwrap_or_default() }
+    }
+
+    /// Returns whether the list has its own products in its own order.
+    pub fn is_plain(&self) -> bool {
+        self.pairs.is_empty()
+    }
+
+    /// Returns the path and query of this page, without the language.
+    pub fn target(&self) -> String {
+        self.with(self.page, |_, _| true)
+    }
+
+    fn with(&self, page: u32, keep: impl Fn(&str, &str) -> bool) -> String {
+        let pairs = self.pairs.iter().filter(|(name, value)| keep(name, value));
+        let pairs = pairs.map(|(name, value)| format!("{name}={}", encoded(value)));
+        let query = pairs.chain((page > 1).then(|| format!("page={page}"))).collect::<Vec<_>>().join("&");
+        if query.is_empty() { self.path.clone() } else { format!("{}?{query}", self.path) }
+    }
+
+    fn get(&self, wanted: &str) -> Option<&str> {
+        self.pairs.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str())
+    }
+
+    fn price(&self, name: &str) -> Option<i64> {
+        minor_units(self.get(name)?, self.currency)
+    }
+}
+
+/// Reads `20`, `19.9` or `19,90`. `1.000` is not read, because it means different amounts in different languages.
+fn minor_units(text: &str, currency: Currency) -> Option<i64> {
+    let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
+    let decimals = currency.exponent() as usize;
+    let digits = format!("{whole}{fraction:0<decimals$}");
+    digits
+        .parse()
+        .ok()
+        .filter(|_| fraction.len() <= decimals && digits.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+#[derive(Serialize)]
+pub struct Filters {
+    /// The list's path, for the form.
+    action: String,
+    /// The list without filters.
+    reset: String,
+    sort: String,
+    sorts: [&'static str; 4],
+    groups: Vec<Group>,
+    /// The lowest and the highest price. Empty if the products have no prices.
+    prices: Vec<PriceField>,
+    /// The chosen filters, each with the list that lacks it.
+    chips: Vec<Chip>,
+    pages: Vec<PageLink>,
+    previous: Option<String>,
+    next: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Group {
+    name: &'static str,
+    title: String,
+    is_chosen: bool,
+    values: Vec<Value>,
+}
+
+#[derive(Serialize)]
+struct Value {
+    value: String,
+    label: String,
+    count: u64,
+    is_chosen: bool,
+    swatch: Option<Swatch>,
+}
+
+#[derive(Serialize)]
+struct PriceField {
+    name: &'static str,
+    value: String,
+    /// The lowest or highest price of the list, in whole units.
+    limit: i64,
+    is_wrong: bool,
+}
+
+#[derive(Serialize)]
+struct Chip {
+    label: String,
+    url: String,
+}
+
+#[derive(Serialize)]
+struct PageLink {
+    number: u32,
+    url: String,
+    is_current: bool,
+    /// Whether pages are left out before this one.
+    follows_gap: bool,
+}
+
+impl Filters {
+    pub fn of(visit: &Visit, choices: &Choices, listing: &Listing) -> Filters {
+        let link = |page, keep: &dyn Fn(&str, &str) -> bool| visit.frame.link(&choices.with(page, keep));
+        let groups = groups(visit, choices, listing);
+        let chip = |(name, value): &(String, String)| {
+            let label = match name.as_str() {
+                "q" | "sort" => return None,
+                "price_min" | "price_max" => {
+                    let price = format::money(
+                        Money::new(choices.price(name)?, choices.currency),
+                        visit.frame.language,
+                    );
+                    visit.text("list", &format!("{name}_chosen")).replace("{price}", &price)
+                }
+                _ => {
+                    let mut values =
+                        groups.iter().filter(|group| group.name == name).flat_map(|group| &group.values);
+                    values.find(|known| known.value == *value).map_or(value, |known| &known.label).clone()
+                }
+            };
+            Some(Chip { label, url: link(1, &|other, other_value| (other, other_value) != (name, value)) })
+        };
+        let unit = 10_i64.pow(choices.currency.exponent());
+        let limits =
+            listing.facets.price.iter().flat_map(|price| [price.min / unit, (price.max + unit - 1) / unit]);
+        let price = |(name, limit)| {
+            let typed = choices.get(name);
+            let is_wrong = typed.is_some() && choices.price(name).is_none();
+            PriceField { name, value: typed.unwrap_or_default().to_owned(), limit, is_wrong }
+        };
+        let (current, last) =
+            (choices.page, listing.count.div_ceil(PAGE_SIZE.into()).min(MAX_PAGE.into()) as u32);
+        let page = |number: u32| (1..=last).contains(&number).then(|| link(number, &|_, _| true));
+        let is_shown = |number: u32| number <= 1 || number == last || number.abs_diff(current) <= 1;
+        let page_link = |number| {
+            Some(PageLink {
+                number,
+                url: page(number)?,
+                is_current: number == current,
+                follows_gap: !is_shown(number - 1),
+            })
+        };
+        Filters {
+            action: visit.frame.link(&choices.path),
+            reset: link(1, &|name, _| name == "q"),
+            sort: choices.get("sort").unwrap_or_default().to_owned(),
+            sorts: SORTS,
+            prices: PRICES.into_iter().zip(limits).map(price).collect(),
+            chips: choices.pairs.iter().filter_map(chip).collect(),
+            pages: (1..=last).filter(|number| last > 1 && is_shown(*number)).filter_map(page_link).collect(),
+            previous: page(current - 1),
+            next: page(current + 1),
+            groups,
+        }
+    }
+}
+
+/// Returns the facets that can narrow the list.
+fn groups(visit: &Visit, choices: &Choices, listing: &Listing) -> Vec<Group> {
+    let facets = &listing.facets;
+    let label =
+        |text: &str| listing.labels.get(text).cloned().unwrap_or_else(|| (visit.frame.translate(text), None));
+    let group = |name: &'static str, title: String, values: &[FacetValue]| {
+        let value = |facet: &FacetValue| {
+            let (label, swatch) =
+                if name == "option" { label(&facet.label) } else { (facet.label.clone(), None) };
+            Value { value: facet.value.clone(), label, count: facet.count, is_chosen: facet.selected, swatch }
+        };
+        let is_chosen = values.iter().any(|facet| facet.selected);
+        let narrows = values.len() > 1 || name == "in_stock" && facets.sold_out > 0;
+        let mut values: Vec<_> = values.iter().collect();
+        values.sort_by_key(|facet| size(&facet.label).filter(|_| name == "option"));
+        (is_chosen || narrows).then(|| Group {
+            name,
+            title,
+            is_chosen,
+            values: values.into_iter().map(value).collect(),
+        })
+    };
+    let in_stock = FacetValue {
+        value: "true".to_owned(),
+        label: visit.text("product", "in_stock"),
+        count: facets.in_stock,
+        selected: choices.get("in_stock").is_some(),
+    };
+    // A collection's page links to its subcollections instead.
+    let categories = if choices.path == "/search" || choices.get("category").is_some() {
+        &facets.category[..]
+    } else {
+        &[]
+    };
+    let own = [("in_stock", &[in_stock][..]), ("category", categories)]
+        .map(|(name, values)| group(name, visit.text("list", name), values));
+    let options = facets.options.iter().map(|option| group("option", label(&option.name).0, &option.values));
+    own.into_iter()
+        .chain(options)
+        .chain([group("vendor", visit.text("list", "vendor"), &facets.vendor)])
+        .flatten()
+        .collect()
+}
+
+/// Returns the place of a value among sizes: clothes sizes in their order, then numbers by their unit.
+fn size(value: &str) -> Option<(String, u64)> {
+    const SIZES: [&str; 12] =
+        ["xxs", "xs", "s", "m", "l", "xl", "xxl", "2xl", "3xl", "small", "medium", "large"];
+    let value = value.to_lowercase();
+    if let Some(position) = SIZES.iter().position(|size| *size == value) {
+        return Some((String::new(), position as u64));
+    }
+    let unit = value.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.' || c == ',');
+    let whole = value.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()?;
+    Some((format!(" {}", unit.trim()), whole))
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::Currency;
+
+    use super::{minor_units, size};
+
+    #[test]
+    fn sizes_are_sorted_by_size() {
+        let mut values = ["240 g", "XL", "80 g", "S", "Red", "42", "m", "9", "Blue"];
+        values.sort_by_key(|value| size(value));
+        assert_eq!(values, ["Red", "Blue", "S", "m", "XL", "9", "42", "80 g", "240 g"]);
+    }
+
+    #[test]
+    fn a_price_is_read_as_it_was_typed_or_not_at_all() {
+        let read = |text| minor_units(text, Currency::EUR);
+        assert_eq!(["20", "19.9", "19,90", ",5"].map(read), [2_000, 1_990, 1_990, 50].map(Some));
+        assert_eq!(["1.000", "1,000.50", "-5", "+5", "ten"].map(read), [None; 5]);
+    }
+}

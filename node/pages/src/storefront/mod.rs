@@ -1,0 +1,72 @@
+//! The storefront. Its templates are the theme's (`node/theme`), and its paths are Shopify's.
+//!
+//! Pages that are the same for every visitor are cached until a commit changes what they show. Their content has nothing of
+//! the visitor but the language and the currency. The cart, the checkout and an order's page are never cached.
+
+mod assets;
+mod card;
+mod cart;
+mod checkout;
+mod content;
+mod entrance;
+mod feed;
+mod home;
+mod list;
+mod offer;
+mod order;
+mod payment;
+mod product;
+mod sitemap;
+mod structured;
+mod summary;
+mod visit;
+
+use axum::routing::{MethodRouter, get, post};
+use shopnode_base::language::Language;
+use shopnode_gateway::{App, Policy, Routes};
+
+pub use visit::{AccountFrame, order_link};
+
+pub fn routes(routes: Routes) -> Routes {
+    // Links from other sites bring parameters of their own.
+    let public = Policy::open().takes_any_query().same_for_all();
+    let personal = Policy::open().takes_any_query().linearizable().form();
+    let pages: [(&str, MethodRouter<App>, Policy); 22] = [
+        ("/", get(home::show), public),
+        ("/collections", get(home::collections), public),
+        ("/collections/{slug}", get(list::collection), public),
+        ("/collections/{collection}/products/{slug}", get(product::in_collection), public),
+        ("/products/{slug}", get(product::show), public),
+        ("/search", get(list::search), public),
+        ("/search/suggest", get(list::suggest), public),
+        ("/pages/{slug}", get(content::show), public),
+        ("/policies/{slug}", get(content::show), public),
+        ("/feeds/google.xml", get(feed::show), Policy::open().takes_any_query()),
+        ("/cart", get(cart::show), personal),
+        ("/cart/add", post(cart::add), personal),
+        ("/cart/change", post(cart::change), personal),
+        ("/checkout", get(checkout::show).post(checkout::place), personal),
+        ("/checkout/update", get(checkout::show).post(checkout::update), personal),
+        ("/orders/{id}/{token}", get(order::show), personal),
+        ("/orders/{id}/{token}/pay", get(order::continue_payment).post(order::pay), personal),
+        ("/orders/{id}/{token}/change-payment", post(order::change_payment), personal),
+        ("/orders/{id}/{token}/cancel", post(order::cancel), personal),
+        ("/localization", post(cart::change_currency), personal),
+        ("/password", get(entrance::show).post(entrance::enter), personal),
+        ("/preview/end", get(entrance::end_preview), personal),
+    ];
+    let routes = pages.into_iter().fold(routes, |routes, (path, handler, policy)| {
+        let routes = Language::ALL.into_iter().fold(routes, |routes, language| {
+            let translated = format!("/{}{}", language.tag(), path.trim_end_matches('/'));
+            routes.page_named(path, &translated, &[], handler.clone(), policy)
+        });
+        routes.page(path, &[], handler, policy)
+    });
+    routes
+        .page("/robots.txt", &[], get(sitemap::robots), public)
+        .page("/sitemap.xml", &[], get(sitemap::index), public)
+        .page("/sitemap-pages.xml", &[], get(sitemap::pages), public)
+        .page("/sitemap-products.xml", &[], get(sitemap::products), public)
+        .page("/assets/theme/{version}/{*name}", &[], get(assets::show), public)
+        .fallback(content::unmatched)
+}

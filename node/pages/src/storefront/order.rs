@@ -1,0 +1,320 @@
+//! An order's page, and paying for the order. The page's address has the order's token, so the link in an email opens it.
+
+use std::time::{Duration, Instant};
+
+use axum::extract::Path;
+use axum::response::Response;
+use http::StatusCode;
+use http::header::{HeaderValue, REFRESH};
+use serde::Serialize;
+use shop::ids::OrderId;
+use shop::order::{Deliveries, Order, Status, Tracking, queries};
+use shop::payment::{Attempt, NextAction, Provider, State};
+use shop::{Code, Money, Timestamp};
+use shopnode_api_types::order::LineInput;
+use shopnode_api_types::settings::time_zone;
+use shopnode_app::orders::{cancel_order, cancel_payment, pay_order};
+use shopnode_auth::ORDER_TOKEN;
+use shopnode_gateway::{Call, Problem};
+use shopnode_theme::{PaymentDue, address};
+
+use super::cart::{self, OwnCart, remember};
+use super::content::not_found;
+use super::payment::{PaymentMethod, methods};
+use super::summary::{Bill, Line};
+use super::visit::{Head, Visit};
+use crate::form::Form;
+use crate::progress::progress;
+use crate::response::see_other;
+
+/// How long a request waits for the payment provider, and how often it looks.
+const PROVIDER_WAIT: Duration = Duration::from_secs(5);
+const WEBHOOK_WAIT: Duration = Duration::from_millis(1_500);
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+/// How far the payment of an order is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Payment {
+    /// There is nothing to do on this page.
+    Settled,
+    /// The shopper has to choose how to pay.
+    Needed,
+    /// The same, after an attempt that did not succeed.
+    Failed,
+    /// The provider's page waits for the shopper.
+    Started,
+    /// The shop waits for the provider.
+    Checking,
+    /// The shopper has paid with a method that takes days.
+    Clearing,
+}
+
+impl Payment {
+    fn of(order: &Order) -> Payment {
+        let is_declined = |attempt: &Attempt| attempt.state == State::Declined;
+        match order.open_attempt() {
+            _ if order.status != Status::PendingPayment => Payment::Settled,
+            Some((_, attempt)) if attempt.is_clearing() => Payment::Clearing,
+            Some(_) if provider_page(order).is_some() => Payment::Started,
+            Some(_) => Payment::Checking,
+            None if order.attempts.last().is_some_and(is_declined) => Payment::Failed,
+            None => Payment::Needed,
+        }
+    }
+}
+
+fn provider_page(order: &Order) -> Option<&str> {
+    let (_, attempt) = order.open_attempt().filter(|(_, attempt)| attempt.state == State::RequiresAction)?;
+    match &attempt.next_action {
+        Some(NextAction::Redirect { url }) if !order.cancel_wanted => Some(url.reveal().as_str())
+            .filter(|url| url.starts_with("https://") || url.starts_with("http://")),
+        _ => None,
+    }
+}
+
+#[derive(Serialize)]
+struct OrderPage {
+    head: Head,
+    number: u64,
+    /// The day in the shop's time zone.
+    placed_on: String,
+    /// The name of a text in `[progress]`.
+    progress: &'static str,
+    payment: Payment,
+    payment_methods: Vec<PaymentMethod>,
+    /// How to make an offline payment.
+    payment_due: Option<PaymentDue>,
+    shipments: Vec<Shipment>,
+    lines: Vec<Line>,
+    bill: Bill,
+    refunded: Option<Money>,
+    /// Null after the personal data was erased.
+    email: Option<String>,
+    shipping_address: Vec<String>,
+    billing_address: Vec<String>,
+    /// The name of a text in `[problem]`.
+    problem: Option<&'static str>,
+}
+
+#[derive(Serialize)]
+struct Shipment {
+    shipped_on: String,
+    delivered_on: Option<String>,
+    tracking: Option<Tracking>,
+    /// The quantity and the title of each line.
+    lines: Vec<(u32, String)>,
+}
+
+#[derive(Serialize)]
+struct LeavePage<'a> {
+    head: Head,
+    url: &'a str,
+}
+
+/// An order whose link the visitor has.
+struct Opened {
+    visit: Visit,
+    /// A call with the order's token.
+    call: Call,
+    id: OrderId,
+    order: Order,
+    /// The page's path without the language.
+    path: String,
+}
+
+/// Returns a call that may use an order as its guest does.
+pub fn with_token(call: &Call, order: OrderId) -> Call {
+    let token = HeaderValue::try_from(call.app.keys.guests.for_order(order));
+    call.with_header(ORDER_TOKEN, token.unwrap_or(HeaderValue::from_static("")))
+}
+
+type Link = Path<(String, String)>;
+
+pub async fn show(visit: Visit, call: Call, link: Link) -> Result<Response, Problem> {
+    let Some(mut opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
+    // A shopper who returns from the provider often arrives before its webhook.
+    if call.headers.get("sec-fetch-site").is_some_and(|site| site != "same-origin") {
+        opened.wait(WEBHOOK_WAIT, &[Payment::Started, Payment::Checking]).await?;
+    }
+    opened.page(None).await
+}
+
+/// Leads to the provider's page, or else to the order's. A form cannot redirect there itself: see `response.rs`.
+pub async fn continue_payment(visit: Visit, call: Call, link: Link) -> Result<Response, Problem> {
+    let Some(mut opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
+    opened.wait(PROVIDER_WAIT, &[Payment::Checking]).await?;
+    let Some(url) = provider_page(&opened.order) else { return Ok(opened.redirect("")) };
+    let mut response = visit.personal(
+        StatusCode::OK,
+        "pages/pay.html",
+        &LeavePage { head: visit.head(&opened.path), url },
+    )?;
+    if let Ok(refresh) = HeaderValue::try_from(format!("0; url={url}")) {
+        response.headers_mut().insert(REFRESH, refresh);
+    }
+    Ok(response)
+}
+
+pub async fn pay(visit: Visit, call: Call, link: Link, form: Form) -> Result<Response, Problem> {
+    let Some(opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
+    let Some(method) = opened.methods()?.into_iter().find(|method| method.value == form.text("payment"))
+    else {
+        return opened.page(Some("payment")).await;
+    };
+    if call.charge_order().is_err() {
+        return opened.page(Some("too_often")).await;
+    }
+    match pay_order(&opened.call, opened.id, method.input, form.fingerprint()).await {
+        Err(problem) if problem.status().is_server_error() => opened.page(Some("try_again")).await,
+        // After a second click, the first one's payment is in progress.
+        Err(problem) if !matches!(problem.code(), Code::PaymentInProgress | Code::Conflict) => {
+            opened.page(Some("payment")).await
+        }
+        _ => Ok(opened.redirect("/pay")),
+    }
+}
+
+/// Gives up the provider's page, so that the shopper can choose another method.
+pub async fn change_payment(visit: Visit, call: Call, link: Link, _: Form) -> Result<Response, Problem> {
+    let Some(mut opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
+    match cancel_payment(&opened.call, opened.id).await {
+        Ok(_) => opened.wait(PROVIDER_WAIT, &[Payment::Started, Payment::Checking]).await?,
+        Err(problem) if problem.status().is_server_error() => return Err(problem),
+        Err(_) => {}
+    }
+    Ok(opened.redirect(""))
+}
+
+/// Cancels an order that is not paid, and puts its items back into the cart.
+pub async fn cancel(visit: Visit, call: Call, link: Link, form: Form) -> Result<Response, Problem> {
+    let Some(mut opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
+    if opened.order.status == Status::PendingPayment {
+        cancel_order(&opened.call, opened.id, form.fingerprint()).await?;
+        opened
+            .wait(PROVIDER_WAIT, &[Payment::Needed, Payment::Failed, Payment::Started, Payment::Checking])
+            .await?;
+    }
+    if !matches!(opened.order.status, Status::Canceled | Status::Expired) {
+        return Ok(opened.redirect(""));
+    }
+    let to_cart = see_other(&visit.frame.link("/cart"));
+    if OwnCart::open(&visit, &call).await?.is_some_and(|cart| !cart.view.items.is_empty()) {
+        return Ok(to_cart);
+    }
+    let items = Vec::from_iter(
+        opened.order.lines.iter().map(|line| LineInput { sku: line.sku.clone(), quantity: line.quantity }),
+    );
+    remember(&visit, Some(&cart::create(&call.follow_up()?, opened.order.currency, items).await?), to_cart)
+}
+
+impl Opened {
+    async fn read(visit: &Visit, call: &Call, Path((id, token)): Link) -> Result<Option<Opened>, Problem> {
+        let Some(id) = id.parse().ok().filter(|id| call.app.keys.guests.opens_order(*id, &token)) else {
+            return Ok(None);
+        };
+        let order = call.read_records(|view| Ok(queries::get(view, id)?)).await?.value;
+        let path = format!("/orders/{id}/{token}");
+        Ok(order.map(|order| Opened { visit: visit.clone(), call: with_token(call, id), id, order, path }))
+    }
+
+    /// Reads the order again until its payment is in none of these states, or the time is over.
+    async fn wait(&mut self, at_most: Duration, states: &[Payment]) -> Result<(), Problem> {
+        let until = Instant::now() + at_most;
+        while states.contains(&Payment::of(&self.order)) && Instant::now() < until {
+            tokio::time::sleep(LOOK_EVERY).await;
+            if let Some(order) = self.call.app.read_now(|view| Ok(queries::get(view, self.id)?))?.value {
+                self.order = order;
+            }
+        }
+        Ok(())
+    }
+
+    fn redirect(&self, step: &str) -> Response {
+        see_other(&format!("{}{}{step}", self.visit.frame.root, self.path))
+    }
+
+    /// An API client's order is paid through that client.
+    fn methods(&self) -> Result<Vec<PaymentMethod>, Problem> {
+        let personal = self.order.personal.as_ref().map(|personal| personal.reveal());
+        let address = personal
+            .and_then(|personal| personal.shipping_address.as_ref().or(personal.billing_address.as_ref()));
+        let due = Money::new(self.order.due(), self.order.currency);
+        let offered = methods(&self.visit, &self.call, address.map(|address| address.country.as_str()), due)?;
+        Ok(if self.order.owner.is_none() { offered } else { Vec::new() })
+    }
+
+    async fn page(self, problem: Option<&'static str>) -> Result<Response, Problem> {
+        let (visit, order) = (&self.visit, &self.order);
+        let (reader, shown) = (visit.clone(), order.clone());
+        let found = visit.app.read_local(move |view| {
+            let money = |amount| Some(Money::new(amount, shown.currency));
+            let line = |line: &shop::order::Line| {
+                let (title, options) = (line.title.clone(), line.options.clone());
+                let (quantity, price, subtotal) =
+                    (shown.priced_units(line), money(line.unit_price), money(line.subtotal));
+                Line { title, options, quantity, price, subtotal, ..Line::default() }
+                    .described(&reader, view, &line.sku)
+            };
+            Ok((
+                shown.lines.iter().map(line).collect::<Result<Vec<_>, _>>()?,
+                Deliveries::of(view, &shown)?.of_order(),
+            ))
+        });
+        let (mut lines, delivery) = found.await?.value;
+        let zone = time_zone(visit.settings.time_zone.as_deref());
+        let day = |time: Timestamp| {
+            let time = jiff::Timestamp::from_millisecond(time.millis().cast_signed()).unwrap_or_default();
+            zone.to_datetime(time).date().to_string()
+        };
+        let shipment = |fulfilment: &shop::order::Fulfilment| Shipment {
+            shipped_on: day(fulfilment.shipped_at),
+            delivered_on: fulfilment.delivered_at.map(day),
+            tracking: fulfilment.tracking.clone().map(|tracking| Tracking {
+                url: tracking
+                    .url
+                    .clone()
+                    .filter(|url| url.starts_with("https://") || url.starts_with("http://")),
+                ..tracking
+            }),
+            lines: Vec::from_iter(
+                fulfilment
+                    .lines
+                    .iter()
+                    .filter_map(|(at, units)| Some((*units, lines.get(usize::from(*at))?.title.clone()))),
+            ),
+        };
+        let shipments = order.fulfilments.iter().map(shipment).collect();
+        lines.retain(|line| line.quantity > 0);
+        let mut bill = Bill::of(visit, order.totals, order.currency, order.pricing.as_deref());
+        for card in order.attempts.iter().filter(|attempt| attempt.provider == Provider::GiftCard) {
+            bill.add_gift_card(visit.text("bill", "gift_card"), card.captured);
+        }
+        let personal = order.personal.as_ref().map(|personal| personal.reveal());
+        let written = |found: Option<&shop::user::Address>| {
+            found.map(|found| address::lines(found, visit.frame.language))
+        };
+        let page = OrderPage {
+            head: visit.head(&self.path),
+            number: order.number,
+            placed_on: day(order.created_at),
+            progress: progress(order, delivery),
+            payment: Payment::of(order),
+            payment_methods: self.methods()?,
+            payment_due: PaymentDue::of(&visit.frame, &visit.settings, order),
+            shipments,
+            lines,
+            bill,
+            refunded: Some(Money::new(order.refunding(), order.currency))
+                .filter(|refunded| refunded.amount > 0),
+            email: personal.map(|personal| personal.email.clone()),
+            shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))
+                .unwrap_or_default(),
+            billing_address: written(personal.and_then(|personal| personal.billing_address.as_ref()))
+                .unwrap_or_default(),
+            problem,
+        };
+        let status = if problem.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+        visit.personal(status, "pages/order.html", &page)
+    }
+}

@@ -1,0 +1,61 @@
+//! The ways to pay that the storefront offers.
+
+use serde::Serialize;
+use shop::Money;
+use shop::payment::offline::{self, OfflineKind};
+use shop::payment::{HOSTED_METHOD, Provider};
+use shopnode_api_types::payment::PaymentInput;
+use shopnode_gateway::{Call, Problem};
+
+use super::visit::Visit;
+
+#[derive(Debug, Serialize)]
+pub struct PaymentMethod {
+    /// The value of the form's field.
+    pub value: String,
+    title: String,
+    hint: String,
+    #[serde(skip)]
+    pub input: PaymentInput,
+}
+
+/// Returns the methods with which this visitor can pay an amount, the provider's page first.
+pub fn methods(
+    visit: &Visit,
+    call: &Call,
+    country: Option<&str>,
+    amount: Money,
+) -> Result<Vec<PaymentMethod>, Problem> {
+    let method = |provider: Provider, name: &str, title, hint| PaymentMethod {
+        value: format!("{}:{name}", provider.as_str()),
+        title,
+        hint,
+        input: PaymentInput { provider, method: Some(name.to_owned()), capture: None },
+    };
+    let providers = call.app.providers;
+    // Nobody may pay with play money in a shop that takes real money.
+    let hosted = [(providers.stripe, Provider::Stripe), (providers.sandbox, Provider::Sandbox)]
+        .into_iter()
+        .find(|(is_on, _)| *is_on);
+    let hosted = hosted.map(|(_, provider)| {
+        let hint = visit.text("payment", &format!("{}_hint", provider.as_str()));
+        method(provider, HOSTED_METHOD, visit.text("payment", "online"), hint)
+    });
+    let actor = call.principal.actor();
+    let offered =
+        call.app.read_now(|view| Ok(offline::offered(view, &visit.settings, actor, country, amount)?))?.value;
+    let offered = offered.into_iter().map(|offline| {
+        let hint = match offline.kind {
+            OfflineKind::Prepayment => "prepayment_hint",
+            OfflineKind::Invoice => "invoice_hint",
+            OfflineKind::CashOnDelivery => "cash_on_delivery_hint",
+        };
+        method(
+            Provider::Manual,
+            offline.id.as_str(),
+            visit.frame.translate(&offline.title),
+            visit.text("payment", hint),
+        )
+    });
+    Ok(hosted.into_iter().chain(offered).collect())
+}

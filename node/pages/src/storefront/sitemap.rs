@@ -1,0 +1,149 @@
+//! `robots.txt` (RFC 9309) and the sitemaps (sitemaps.org, protocol 0.9).
+
+use std::fmt::{self, Write};
+
+use axum::response::Response;
+use http::{HeaderMap, StatusCode, Uri};
+use shop::Timestamp;
+use shop::catalog::{ProductsByStatus, Status, categories};
+use shop::ids::ProductId;
+use shop::pagination::MAX_LIMIT;
+use shopnode_cluster::replica::changes::PRODUCTS;
+use shopnode_gateway::{Call, Problem};
+use shopnode_theme::format::{Escaped, encoded};
+use storage::{Fault, Read, Span, View};
+
+use super::content;
+use super::product::published;
+use super::visit::{Dependencies, Visit, no_route, with_media};
+use crate::form::parameter;
+use crate::response::html;
+
+pub const XML: &str = "application/xml; charset=utf-8";
+pub const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+const NAMESPACE: &str = r#"xmlns="http://www.sitemaps.org/schemas/sitemap/0.9""#;
+/// The products in one file. It stays small enough for the cache.
+const FILE_PRODUCTS: usize = 500;
+/// The protocol's limit for an index, and for the addresses in a file.
+const MAX_ENTRIES: usize = 50_000;
+
+/// Displays a text as character data, without the characters that XML 1.0 forbids (section 2.2).
+pub struct Xml<'a>(pub &'a str);
+
+impl fmt::Display for Xml<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let is_forbidden = |c: char| c < ' ' && !"\t\n\r".contains(c) || matches!(c, '\u{fffe}' | '\u{ffff}');
+        self.0.split(is_forbidden).try_for_each(|part| Escaped(part).fmt(f))
+    }
+}
+
+pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+    let visit = Visit::read(&call.app, &uri, &headers)?;
+    if !visit.frame.has_storefront {
+        return Err(no_route());
+    }
+    let mut text = "User-agent: *\n".to_owned();
+    if visit.is_open() {
+        let roots = visit.frame.languages.iter().map(|language| visit.frame.root_of(*language));
+        let own = roots.flat_map(|root| {
+            ["/cart", "/checkout", "/orders/", "/search"].map(|path| format!("{root}{path}"))
+        });
+        // Filters can be combined without end.
+        let filtered = ["sort", "category", "option", "vendor", "in_stock", "price_m"]
+            .map(|name| format!("/*collections/*?*{name}"));
+        let paths =
+            own.chain(filtered).chain(["/account", "/login", "/console", "/admin/"].map(str::to_owned));
+        text.extend(paths.map(|path| format!("Disallow: {path}\n")));
+        text += &format!("\nSitemap: {}\n", visit.absolute("/sitemap.xml"));
+    } else {
+        text += "Disallow: /\n";
+    }
+    Ok(visit
+        .cached(with_media(html(StatusCode::OK, text), "text/plain; charset=utf-8"), Dependencies::default()))
+}
+
+pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
+    let (mut files, mut from) = (vec!["/sitemap-pages.xml".to_owned()], Some(ProductId([0; 16])));
+    while let Some(start) = from.filter(|_| files.len() < MAX_ENTRIES) {
+        let ids = call.read(move |view| Ok(published_ids(view, start, FILE_PRODUCTS + 1)?)).await?.value;
+        files.extend(ids.first().map(|first| format!("/sitemap-products.xml?from={first}")));
+        from = ids.get(FILE_PRODUCTS).copied();
+    }
+    let entries =
+        files.iter().map(|file| format!("<sitemap><loc>{}</loc></sitemap>\n", Xml(&visit.absolute(file))));
+    Ok(respond(
+        &visit,
+        format!("<sitemapindex {NAMESPACE}>\n{}</sitemapindex>\n", entries.collect::<String>()),
+    ))
+}
+
+pub async fn pages(visit: Visit, call: Call) -> Result<Response, Problem> {
+    let mut paths = Vec::from(["/", "/collections", "/collections/all"].map(|path| (path.to_owned(), None)));
+    let limit = MAX_ENTRIES / visit.frame.languages.len() - MAX_LIMIT;
+    let (mut category, mut page) = (Some(None), Some(None));
+    while let Some(after) = category.filter(|_| paths.len() < limit) {
+        let found = call.read(move |view| Ok(categories(view, after, MAX_LIMIT)?)).await?.value;
+        let others = found.items.iter().filter(|(slug, _)| slug.as_str() != "all");
+        paths.extend(others.map(|(slug, _)| (format!("/collections/{}", encoded(slug.as_str())), None)));
+        category = found.next.map(Some);
+    }
+    while let Some(after) = page.filter(|_| paths.len() < limit) {
+        let found = call.read(move |view| Ok(shop::storefront::pages(view, after, MAX_LIMIT)?)).await?.value;
+        let shown = found.items.iter().filter(|(_, page)| !page.content.hidden);
+        paths.extend(shown.map(|(slug, page)| (content::path(slug), Some(page.updated_at))));
+        page = found.next.map(Some);
+    }
+    Ok(url_set(
+        &visit,
+        paths.iter().map(|(path, updated_at)| entries(&visit, path, *updated_at, None)).collect(),
+    ))
+}
+
+pub async fn products(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
+    let from = parameter(&uri, "from").and_then(|id| id.parse().ok()).ok_or_else(no_route)?;
+    let ids = call.read(move |view| Ok(published_ids(view, from, FILE_PRODUCTS)?)).await?.value;
+    let mut text = String::new();
+    for some in ids.chunks(MAX_LIMIT).map(<[ProductId]>::to_vec) {
+        let found = call.read(move |view| {
+            Ok(some.iter().map(|id| published(view, *id)).collect::<Result<Vec<_>, _>>()?)
+        });
+        for product in found.await?.value.into_iter().flatten() {
+            let path = format!("/products/{}", encoded(product.slug.as_str()));
+            text += &entries(&visit, &path, Some(product.updated_at), product.images.first());
+        }
+    }
+    Ok(url_set(&visit, text))
+}
+
+fn published_ids(view: &View<'_>, from: ProductId, limit: usize) -> Result<Vec<ProductId>, Fault> {
+    let span = Span::<ProductsByStatus>::from(&(Status::Published, from))
+        .until(&(Status::Archived, ProductId([0; 16])));
+    view.scan(span).take(limit).map(|entry| entry.map(|((_, id), _)| id)).collect()
+}
+
+/// Returns the entries of a page, one for each language. The pages themselves name each other.
+fn entries(visit: &Visit, path: &str, updated_at: Option<Timestamp>, image: Option<&String>) -> String {
+    let mut details = updated_at.map(|time| format!("<lastmod>{time}</lastmod>")).unwrap_or_default();
+    if let Some(url) = image {
+        _ = write!(
+            details,
+            "<image:image><image:loc>{}</image:loc></image:image>",
+            Xml(&visit.absolute(url))
+        );
+    }
+    let paths = visit.head(path).alternates.into_iter();
+    paths
+        .map(|(_, path)| format!("<url><loc>{}</loc>{details}</url>\n", Xml(&visit.absolute(&path))))
+        .collect()
+}
+
+fn url_set(visit: &Visit, entries: String) -> Response {
+    let images = r#"xmlns:image="http://www.google.com/schemas/sitemap-image/1.1""#;
+    respond(visit, format!("<urlset {NAMESPACE} {images}>\n{entries}</urlset>\n"))
+}
+
+fn respond(visit: &Visit, document: String) -> Response {
+    let mut shows = Dependencies::default();
+    shows.add(PRODUCTS);
+    visit.cached(with_media(html(StatusCode::OK, format!("{DECLARATION}{document}")), XML), shows)
+}

@@ -1,0 +1,217 @@
+//! Lines and totals, as the cart, the checkout and an order's page show them.
+
+use serde::Serialize;
+use shop::catalog::{Sku, product, sku};
+use shop::order::Totals;
+use shop::pricing::Breakdown;
+use shop::pricing::promotion::PromotionStatus;
+use shop::pricing::shipping::ShippingMethod;
+use shop::{Currency, Money};
+use shopnode_api_types::cart::{ItemProblem, ItemView};
+use shopnode_api_types::pricing::QuoteView;
+use shopnode_theme::Image;
+use storage::{Fault, View};
+
+use super::offer::Offered;
+use super::structured::variant_path;
+use super::visit::Visit;
+
+#[derive(Debug, Default, Serialize)]
+pub struct Line {
+    /// The id of a cart's item.
+    pub id: Option<String>,
+    pub title: String,
+    pub options: String,
+    /// Null if the product is no longer for sale.
+    pub url: Option<String>,
+    pub image: Option<Image>,
+    pub quantity: u32,
+    pub price: Option<Money>,
+    pub subtotal: Option<Money>,
+    /// The price per `unit`.
+    pub unit_price: Option<Money>,
+    pub unit: Option<&'static str>,
+    pub problems: Vec<ItemProblem>,
+}
+
+impl Line {
+    /// Returns the line with what the catalogue says of its SKU now.
+    pub fn described(mut self, visit: &Visit, view: &View<'_>, of: &Sku) -> Result<Line, Fault> {
+        let Some(record) = sku(view, of)? else { return Ok(self) };
+        let Some(product) = product(view, record.product)? else { return Ok(self) };
+        let Some(variant) = product.variants.iter().find(|variant| variant.sku == *of) else {
+            return Ok(self);
+        };
+        let offered = Offered::new(visit, view, record.product, &product);
+        // An order keeps the words with which it was placed.
+        if self.title == record.title && self.options == record.options || self.id.is_some() {
+            (self.title, self.options) = (offered.title().to_owned(), offered.options(variant));
+        }
+        self.url = record.sellable.then(|| variant_path(&offered, variant));
+        self.image = offered.image_of(variant).map(|url| offered.image(url)).transpose()?.flatten();
+        if let Some((content, price)) = variant.details.net_content.zip(self.price) {
+            self.unit_price =
+                content.unit_price(price.amount).map(|amount| Money::new(amount, price.currency));
+            self.unit = Some(content.unit.base().0.as_str());
+        }
+        Ok(self)
+    }
+
+    pub fn of_cart(visit: &Visit, view: &View<'_>, items: &[ItemView]) -> Result<Vec<Line>, Fault> {
+        let line = |item: &ItemView| {
+            let line = Line {
+                id: Some(item.id.to_string()),
+                title: item.sku.to_string(),
+                quantity: item.quantity,
+                price: item.unit_price,
+                subtotal: item.subtotal.filter(|_| item.sellable),
+                problems: item.problems.clone(),
+                ..Line::default()
+            };
+            line.described(visit, view, &item.sku)
+        };
+        items.iter().map(line).collect()
+    }
+}
+
+#[derive(Debug, Serialize)]
+pub struct Amount {
+    pub title: String,
+    pub amount: Money,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Bill {
+    pub subtotal: Money,
+    pub discounts: Vec<Amount>,
+    /// Null if nothing is shipped, or the price is not known yet.
+    pub shipping: Option<Amount>,
+    /// Taxes that are added to the prices.
+    pub added_taxes: Vec<Amount>,
+    /// Tax that the prices include and this customer does not pay.
+    pub tax_removed: Option<Money>,
+    pub total: Money,
+    pub included_taxes: Vec<Amount>,
+    pub gift_cards: Vec<Amount>,
+    /// The total less the gift cards.
+    pub due: Money,
+}
+
+impl Bill {
+    pub fn of_quote(visit: &Visit, quote: &QuoteView) -> Bill {
+        let [subtotal, discount, tax, shipping, total] =
+            [quote.subtotal, quote.discount, quote.tax, quote.shipping, quote.total]
+                .map(|money| money.amount);
+        Bill::of(
+            visit,
+            Totals { subtotal, discount, tax, shipping, total },
+            quote.total.currency,
+            Some(&quote.pricing),
+        )
+    }
+
+    pub fn of(visit: &Visit, totals: Totals, currency: Currency, pricing: Option<&Breakdown>) -> Bill {
+        let money = |amount| Money::new(amount, currency);
+        let amount = |title: String, amount| Amount { title, amount: money(amount) };
+        // The parts no longer add up after units were canceled, or if a promotion reduces the shipping.
+        let parts = |parts: Vec<Amount>, sum: i64, name: &str| match parts
+            .iter()
+            .map(|part| part.amount.amount)
+            .sum::<i64>()
+        {
+            _ if sum == 0 => Vec::new(),
+            of_parts if of_parts == sum => parts,
+            _ => vec![amount(visit.text("bill", name), sum)],
+        };
+        let promotions = pricing.iter().flat_map(|pricing| &pricing.promotions);
+        let discounts =
+            promotions.filter(|promotion| promotion.status == PromotionStatus::Applied).map(|promotion| {
+                let title =
+                    promotion.code.clone().or_else(|| Some(visit.frame.translate(promotion.title.as_ref()?)));
+                amount(title.unwrap_or_else(|| visit.text("bill", "discount")), -promotion.amount)
+            });
+        let taxes =
+            pricing.iter().flat_map(|pricing| &pricing.taxes).filter(|tax| tax.amount != 0).map(|tax| {
+                let name = if tax.name == "VAT" {
+                    visit.text("bill", "vat")
+                } else {
+                    visit.frame.translate(&tax.name)
+                };
+                let percent = tax.percent.to_string().replace('.', &visit.text("bill", "decimal_point"));
+                amount(
+                    visit.text("bill", "rate").replace("{percent}", &percent).replace("{name}", &name),
+                    tax.amount,
+                )
+            });
+        let taxes = parts(taxes.collect(), totals.tax, "tax");
+        let (added_taxes, included_taxes, tax_removed) = match totals.tax_in_prices() {
+            0 => (taxes, Vec::new(), None),
+            included if included == totals.tax => (Vec::new(), taxes, None),
+            included => (taxes, Vec::new(), Some(money(-included))),
+        };
+        let shipping = pricing.and_then(|pricing| pricing.shipping.as_ref()).map(|charge| {
+            amount(method_title(visit, charge.title.as_deref(), charge.is_pickup), totals.shipping)
+        });
+        Bill {
+            subtotal: money(totals.subtotal),
+            discounts: parts(discounts.collect(), -totals.discount, "discount"),
+            shipping,
+            added_taxes,
+            tax_removed,
+            total: money(totals.total),
+            included_taxes,
+            gift_cards: Vec::new(),
+            due: money(totals.total),
+        }
+    }
+
+    /// Takes as much from a gift card as is due.
+    pub fn add_gift_card(&mut self, title: String, balance: i64) {
+        let taken = balance.min(self.due.amount);
+        self.due.amount -= taken;
+        self.gift_cards.push(Amount { title, amount: Money::new(-taken, self.due.currency) });
+    }
+}
+
+pub fn method_title(visit: &Visit, title: Option<&str>, is_pickup: bool) -> String {
+    let standard = || visit.text("bill", if is_pickup { "pickup" } else { "shipping" });
+    title.map_or_else(standard, |title| visit.frame.translate(title))
+}
+
+/// The cheapest delivery in the shop's own country.
+#[derive(Debug, Serialize)]
+pub struct Shipping {
+    price: Money,
+    pub free_from: Option<Money>,
+    min_days: Option<u16>,
+    max_days: Option<u16>,
+}
+
+impl Shipping {
+    pub fn standard(visit: &Visit) -> Option<Shipping> {
+        let home = home_country(visit);
+        let methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);
+        let deliveries = methods
+            .filter(|method| method.pickup_at.is_none() && method.price.currency == visit.frame.currency);
+        let is_abroad =
+            |method: &ShippingMethod| !method.zone.iter().any(|area| Some(area.country()) == home);
+        let method = deliveries.min_by_key(|method| (is_abroad(method), method.price.amount))?;
+        let ShippingMethod { price, free_from, min_days, max_days, .. } = *method;
+        Some(Shipping { price, free_from, min_days, max_days })
+    }
+}
+
+pub fn home_country(visit: &Visit) -> Option<&str> {
+    let seller = visit.storefront.settings.identity.address.as_ref().map(|address| address.country.as_str());
+    visit.rules.tax.as_ref().map(|tax| tax.home.country()).or(seller)
+}
+
+/// Returns the name of the text in `[tax]` that says whether prices include tax.
+pub fn tax_note(visit: &Visit, currency: Currency) -> Option<&'static str> {
+    let tax = visit.rules.tax.as_ref()?;
+    Some(if tax.prices_include_tax && !tax.net_currencies.contains(&currency) {
+        "included"
+    } else {
+        "excluded"
+    })
+}

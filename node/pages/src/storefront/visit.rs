@@ -1,0 +1,348 @@
+//! A request for a page of the storefront: whether the visitor may see it, and how a page becomes a response.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, LazyLock};
+
+use axum::extract::FromRequestParts;
+use axum::response::{IntoResponse, Response};
+use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, SET_COOKIE, VARY};
+use http::request::Parts;
+use http::{HeaderMap, StatusCode, Uri};
+use serde::Serialize;
+use shop::ids::OrderId;
+use shop::pricing::Rules;
+use shop::settings::{Settings, settings};
+use shop::storefront::{Access, Storefront, storefront, themes};
+use shop::{Code, Timestamp};
+use shopnode_base::language::Language;
+use shopnode_cluster::replica::changes::{CATEGORIES, STOREFRONT};
+use shopnode_gateway::cookies::{self, cookie, set_cookie};
+use shopnode_gateway::visit::{FORMS, currency, split_language};
+use shopnode_gateway::{App, INDEX, Problem, SURROGATE_KEY, ValidUntil, signed_in_member};
+use shopnode_theme::format::encoded;
+use shopnode_theme::{Frame, Locale, Theme, ThemeError};
+use storage::{Fault, View};
+
+use crate::form::parameter;
+use crate::response::{html, moved, see_other};
+
+/// The theme in a preview token that stands for whichever was pushed last.
+const NEWEST_THEME: u32 = u32::MAX;
+const PREVIEW_S: u64 = 8 * 3_600;
+pub(super) const YEAR_S: u64 = 365 * 24 * 3_600;
+
+/// A second policy besides that of all pages; a browser enforces both (CSP Level 3, section 8.1). The console has the same
+/// origin, so without it a theme could send a staff member's click to one of its forms, or load one of its scripts.
+static THEME_POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
+    let paths = FORMS.into_iter().chain(["/collections/", "/products/", "/search"]).map(str::to_owned);
+    let paths = paths.chain(Language::ALL.map(|language| format!("/{}/", language.tag())));
+    let forms = paths.map(|path| format!("*:*{path}")).collect::<Vec<_>>().join(" ");
+    let policy = format!("script-src *:*/assets/theme/; form-action {forms}");
+    HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
+});
+
+/// A visit to the storefront. Clones share their data.
+#[derive(Clone)]
+pub struct Visit(Arc<Shown>);
+
+pub struct Shown {
+    pub app: App,
+    pub frame: Frame,
+    pub settings: Settings,
+    pub storefront: Storefront,
+    pub rules: Arc<Rules>,
+    pub now: Timestamp,
+    /// The path of the request, without the language.
+    pub path: String,
+    theme: Arc<Theme>,
+    is_preview: bool,
+    /// Whether a link has chosen the currency, which a cookie then remembers.
+    sets_currency: bool,
+    /// The index at which all this was read.
+    index: u64,
+}
+
+impl std::ops::Deref for Visit {
+    type Target = Shown;
+
+    fn deref(&self) -> &Shown {
+        &self.0
+    }
+}
+
+/// What a public page shows of the state, besides the frame. A change of any of it removes the page from the cache.
+#[derive(Debug, Default)]
+pub struct Dependencies {
+    pub tags: BTreeSet<String>,
+    /// When the page changes without a commit.
+    pub until: Option<Timestamp>,
+    /// The index of the read model, if the page has used it.
+    pub index: Option<u64>,
+}
+
+impl Dependencies {
+    pub fn add(&mut self, tag: impl ToString) {
+        self.tags.insert(tag.to_string());
+    }
+
+    pub fn end_at(&mut self, time: Option<Timestamp>) {
+        self.until = self.until.into_iter().chain(time).min();
+    }
+}
+
+/// The value `page.head` of templates.
+#[derive(Debug, Default, Serialize)]
+pub struct Head {
+    /// `None` where the template has the title.
+    pub title: Option<String>,
+    pub description: Option<String>,
+    /// The page's path in this language.
+    pub path: String,
+    /// The page's path in each language.
+    pub alternates: Vec<(Language, String)>,
+    /// Whether search engines should list the page. `path` is then its canonical address.
+    pub is_indexed: bool,
+    /// The absolute URL of an image for previews of links.
+    pub image: Option<String>,
+    /// JSON-LD, as text that is safe inside `<script>`.
+    pub data: Vec<String>,
+    /// The number of the theme, while it is previewed.
+    pub preview: Option<u32>,
+}
+
+impl FromRequestParts<App> for Visit {
+    type Rejection = Response;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Response> {
+        let (uri, headers) = (&parts.uri, &parts.headers);
+        let visit = Visit::read(app, uri, headers).map_err(IntoResponse::into_response)?;
+        match visit.diversion(uri, headers).await.map_err(IntoResponse::into_response)? {
+            Some(response) => Err(response),
+            None => Ok(visit),
+        }
+    }
+}
+
+impl Visit {
+    /// Reads what every page needs, whether or not the visitor may see the storefront.
+    pub fn read(app: &App, uri: &Uri, headers: &HeaderMap) -> Result<Visit, Problem> {
+        let (language, path) = split_language(uri.path());
+        let linked = parameter(uri, "currency").and_then(|code| code.parse().ok());
+        let locale = Locale { language, currency: linked.or_else(|| currency(headers)) };
+        let now = app.clock.now();
+        let previewed =
+            cookie(headers, cookies::PREVIEW).and_then(|token| app.keys.storefront.previewed(token, now));
+        let seen = app.read_now(|view| {
+            let (settings, storefront) = (settings(view)?, storefront(view)?);
+            let frame = Frame::read(view, &settings, &storefront.settings, locale, &app.public_base)?;
+            let preview = previewed.map(|number| preview(app, view, number)).transpose()?.flatten();
+            Ok(Shown {
+                app: app.clone(),
+                frame: frame.with_accounts(app.customers_sign_in),
+                settings,
+                storefront,
+                rules: app.rules.get(view)?,
+                now,
+                path: path.to_owned(),
+                is_preview: preview.is_some(),
+                theme: preview.map_or_else(|| app.themes.live(view), Ok)?,
+                sets_currency: linked.is_some(),
+                index: 0,
+            })
+        })?;
+        Ok(Visit(Arc::new(Shown { index: seen.index, ..seen.value })))
+    }
+
+    /// Returns where the visitor has to go instead of the page.
+    pub async fn diversion(&self, uri: &Uri, headers: &HeaderMap) -> Result<Option<Response>, Problem> {
+        if let Some(token) = parameter(uri, "preview")
+            && self.app.keys.storefront.previewed(&token, self.now).is_some()
+        {
+            let mut response = see_other(&self.frame.link("/"));
+            response.headers_mut().append(SET_COOKIE, set_cookie(cookies::PREVIEW, &token, PREVIEW_S)?);
+            return Ok(Some(response));
+        }
+        if !self.frame.has_storefront && !self.is_preview {
+            let is_home = uri.path() == "/";
+            return if is_home { Ok(Some(see_other("/account"))) } else { Err(no_route()) };
+        }
+        // An order's link is a credential by itself.
+        let needs_no_password = self.path == "/password" || self.path.starts_with("/orders/");
+        if !needs_no_password && !self.is_admitted(headers).await? {
+            let target = uri.path_and_query().map_or("/", |target| target.as_str());
+            return Ok(Some(see_other(&format!("{}/password?next={}", self.frame.root, encoded(target)))));
+        }
+        if split_language(uri.path()).0.is_some() && self.frame.root.is_empty() {
+            let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+            return Ok(Some(moved(&format!("/{}{query}", self.path.trim_start_matches(['/', '\\'])))));
+        }
+        Ok(None)
+    }
+
+    pub async fn is_admitted(&self, headers: &HeaderMap) -> Result<bool, Problem> {
+        let pass = self.storefront.password.zip(cookie(headers, cookies::PASS));
+        Ok(self.is_open()
+            || self.is_preview
+            || pass.is_some_and(|(hash, pass)| self.app.keys.storefront.is_pass(&hash, pass))
+            || signed_in_member(&self.app, headers).await?.is_some())
+    }
+
+    pub fn is_open(&self) -> bool {
+        self.storefront.settings.access == Access::Open
+    }
+
+    /// Returns the head of a page that search engines should not list. `path` has no language.
+    pub fn head(&self, path: &str) -> Head {
+        Head { preview: self.is_preview.then_some(self.theme.number), ..head(&self.frame, path) }
+    }
+
+    pub fn absolute(&self, url: &str) -> String {
+        if url.starts_with('/') { format!("{}{url}", self.frame.base) } else { url.to_owned() }
+    }
+
+    /// Returns a text of the theme.
+    pub fn text(&self, section: &str, name: &str) -> String {
+        self.theme.text(self.frame.language, section, name).unwrap_or_default()
+    }
+
+    /// Responds with a page for this visitor alone.
+    pub fn personal(
+        &self,
+        status: StatusCode,
+        template: &str,
+        page: &impl Serialize,
+    ) -> Result<Response, Problem> {
+        // A developer needs to see the error that a shopper is spared.
+        let text = match self.is_preview {
+            true => self.theme.render_strictly(template, &self.frame, page),
+            false => self.theme.render(template, &self.frame, page),
+        };
+        let mut response = match text {
+            Ok(text) => html(status, text),
+            Err(error) if self.is_preview => with_media(
+                html(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()),
+                "text/plain; charset=utf-8",
+            ),
+            Err(error) => return Err(failed(&error)),
+        };
+        response.headers_mut().append(CONTENT_SECURITY_POLICY, THEME_POLICY.clone());
+        if self.sets_currency {
+            let cookie = set_cookie(cookies::CURRENCY, self.frame.currency.as_str(), YEAR_S)?;
+            response.headers_mut().append(SET_COOKIE, cookie);
+        }
+        Ok(response)
+    }
+
+    /// Responds with a page that is the same for all visitors with this language and currency.
+    pub fn public(
+        &self,
+        template: &str,
+        page: &impl Serialize,
+        shows: Dependencies,
+    ) -> Result<Response, Problem> {
+        Ok(self.cached(self.personal(StatusCode::OK, template, page)?, shows))
+    }
+
+    /// Lets caches keep a response, if everybody may see it.
+    pub fn cached(&self, mut response: Response, mut shows: Dependencies) -> Response {
+        shows.add(STOREFRONT);
+        shows.add(CATEGORIES);
+        let tags = HeaderValue::try_from(Vec::from_iter(shows.tags).join(" "));
+        let is_shared = self.is_open() && !self.is_preview && !self.sets_currency;
+        let Some(tags) = tags.ok().filter(|_| is_shared) else { return response };
+        let headers = response.headers_mut();
+        headers.remove(CACHE_CONTROL);
+        headers.insert(SURROGATE_KEY, tags);
+        headers.insert(INDEX, shows.index.map_or(self.index, |index| index.min(self.index)).into());
+        if self.frame.currencies.len() > 1 {
+            headers.insert(VARY, HeaderValue::from_static("cookie"));
+        }
+        let left_ms = shows.until.map_or(u64::MAX, |until| until.since(self.now));
+        self.app.response_cache.outside.end_in(left_ms, headers);
+        if let Some(until) = shows.until {
+            response.extensions_mut().insert(ValidUntil(until));
+        }
+        response
+    }
+}
+
+fn head(frame: &Frame, path: &str) -> Head {
+    let translated = |language: Language| match (frame.root_of(language), path) {
+        (root, "/") if !root.is_empty() => root,
+        (root, _) => root + path,
+    };
+    let alternates = frame.languages.iter().map(|language| (*language, translated(*language))).collect();
+    Head { path: translated(frame.language), alternates, ..Head::default() }
+}
+
+fn preview(app: &App, view: &View<'_>, number: u32) -> Result<Option<Arc<Theme>>, Fault> {
+    let number = match number {
+        NEWEST_THEME => themes(view)?.last().map_or(0, |(newest, _)| *newest),
+        _ => number,
+    };
+    app.themes.get(view, number)
+}
+
+pub fn with_media(mut response: Response, media: &'static str) -> Response {
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media));
+    response
+}
+
+pub fn no_route() -> Problem {
+    Problem::new(Code::NotFound, "no route matches this path")
+}
+
+fn failed(error: &ThemeError) -> Problem {
+    tracing::error!(%error, "a page cannot be rendered");
+    Problem::new(Code::Internal, "the page cannot be rendered")
+}
+
+/// Returns the frame in the reader's language, if the shop serves its own storefront.
+fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
+    let seen = app.read_now(|view| {
+        let storefront = storefront(view)?.settings;
+        if app.storefront.is_some() || storefront.access == Access::Off {
+            return Ok(None);
+        }
+        let locale = Locale { language: Some(language), currency: None };
+        let frame = Frame::read(view, &settings(view)?, &storefront, locale, &app.public_base)?;
+        Ok(Some(if storefront.access == Access::Open { frame } else { frame.without_content() }))
+    });
+    Ok(seen?.value.map(|frame| frame.with_accounts(app.customers_sign_in)))
+}
+
+/// Returns a function that makes the path of an order's page, if the shop serves its own storefront.
+pub fn order_link(
+    app: &App,
+    language: Language,
+) -> Result<impl Fn(OrderId) -> Option<String> + use<>, Problem> {
+    let (frame, tokens) = (frame_of(app, language)?, app.keys.guests.clone());
+    Ok(move |order| Some(frame.as_ref()?.order_path(order, &tokens.for_order(order))))
+}
+
+/// The storefront's frame for the account and sign-in pages, as HTML. It is always the built-in theme's, so no theme can
+/// change what a sign-in does.
+#[derive(Debug, Serialize)]
+pub struct AccountFrame {
+    class: String,
+    head: String,
+    header: String,
+    footer: String,
+}
+
+impl AccountFrame {
+    pub fn read(app: &App, language: Language) -> Result<Option<AccountFrame>, Problem> {
+        let Some(mut frame) = frame_of(app, language)? else { return Ok(None) };
+        // These pages follow the browser's language, and show no prices of the catalogue.
+        frame.language = language;
+        frame.currencies.truncate(1);
+        let page = serde_json::json!({"head": Head::default()});
+        let part = |name: &str| Theme::built_in().render(name, &frame, &page).map_err(|error| failed(&error));
+        Ok(Some(AccountFrame {
+            class: part("parts/class.html")?,
+            head: part("parts/assets.html")?,
+            header: part("parts/header.html")?,
+            footer: part("parts/footer.html")?,
+        }))
+    }
+}

@@ -1,0 +1,132 @@
+//! Keeps the examples with which a pushed theme is tried in line with what the pages really get. `THEME_EXAMPLES=write`
+//! records them again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use serde_json::{Value, json};
+use shop::storefront::{AddTheme, AddThemeFile, PublishTheme};
+use shopnode_gateway::testing::TestResponse;
+use shopnode_theme::files::BUILT_IN;
+use storage::BlobHash;
+
+use super::{Shop, between, euros};
+
+impl Shop {
+    /// Adds a theme without checking it, and returns its number.
+    pub(super) fn push(&self, files: &[(&str, &str)]) -> u32 {
+        let add = |(path, text): &(&str, &str)| {
+            let hash = BlobHash::of(text.as_bytes()).0;
+            self.harness.run(AddThemeFile { hash, bytes: text.as_bytes().to_vec() });
+            ((*path).to_owned(), hash)
+        };
+        match self.harness.run(AddTheme { files: files.iter().map(add).collect() }) {
+            shop::Outcome::Storefront(shop::storefront::Outcome::Theme { number }) => number,
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
+/// Adds the path of every member, such as `.lines.image.url`.
+fn members(value: &Value, path: &str, found: &mut BTreeSet<String>) {
+    found.insert(path.to_owned());
+    for (name, member) in value.as_object().into_iter().flatten() {
+        members(member, &format!("{path}.{name}"), found);
+    }
+    value.as_array().into_iter().flatten().for_each(|item| members(item, path, found));
+}
+
+async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
+    let (mut browser, mut seen) = (shop.browser(), Vec::new());
+    let paths = "/ /de /collections /collections/goods /collections/all?option=Size:M&price_max=x /search?q=tea /search?q=zzzzzz \
+        /search/suggest?q=tea /products/shirt /products/tea /products/bare /policies/terms-of-service /nothing /cart";
+    for path in paths.split(' ') {
+        seen.push(browser.get(path).await);
+    }
+    for payment in ["manual:transfer", "none"] {
+        browser.add_tea().await;
+        let checkout = browser.get("/checkout").await;
+        let hidden = checkout.json()["page"]["hidden"].as_array().unwrap().clone();
+        let form: String = hidden.iter().map(|pair| format!("name={} value={}", pair[0], pair[1])).collect();
+        let mut placed = browser.check_out("/checkout", &form, &[("payment", payment)]).await;
+        if payment == "none" {
+            seen.extend([browser.get("/cart").await, checkout]);
+            seen.push(
+                browser.check_out("/checkout/update", &form, &[("country", "US"), ("code", "WELCOME")]).await,
+            );
+        } else {
+            let path = placed.header("location").trim_end_matches("/pay").to_owned();
+            let order = format!("/admin/v1/orders/{}", between(&path, "/orders/", "/"));
+            seen.push(browser.get(&path).await);
+            shop.admin(&format!("POST {order}/mark-paid"), json!({})).await;
+            let tracking = json!({"carrier": "DHL", "number": "0034", "url": "https://carrier.example/0034"});
+            shop.admin(&format!("POST {order}/fulfilments"), json!({"tracking": tracking})).await;
+            placed = browser.get(&path).await;
+        }
+        seen.push(placed);
+    }
+    let link = json!({"title": "Read more", "url": "/policies/terms-of-service"});
+    let home = ["hero", "collections", "products", "text", "promise"]
+        .map(|kind| json!({"kind": kind, "title": "Title", "text": "Text.", "image": shop.tea["images"][0], "link": link}));
+    let menus =
+        json!({"main": [{"title": "Help", "links": [link]}], "footer": [{"title": "Help", "links": [link]}]});
+    shop.admin(
+        "PATCH /admin/v1/storefront",
+        json!({"home": home, "menus": menus, "announcement": "News", "identity": {"logo": null}}),
+    )
+    .await;
+    seen.push(browser.get("/").await);
+    shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
+    seen.push(browser.post("/password", &[("password", "wrong")]).await);
+    seen
+}
+
+#[tokio::test]
+async fn the_examples_have_what_the_pages_get() {
+    let shop = Shop::open().await;
+    shop.sell(json!({"title": "Bare", "variants": [{"sku": "BARE", "prices": [euros(100)]}]})).await;
+    let templates = BUILT_IN.iter().map(|(path, _)| *path).filter(|path| path.starts_with("pages/"));
+    let dumps: Vec<_> = templates
+        .map(|path| {
+            (
+                path,
+                format!(
+                    r#"{{"template": "{path}", "shop": {{{{ shop|json }}}}, "page": {{{{ page|json }}}} }}"#
+                ),
+            )
+        })
+        .collect();
+    let number = shop.push(&Vec::from_iter(dumps.iter().map(|(path, text)| (*path, text.as_str()))));
+    shop.harness.run(PublishTheme { number: Some(number) });
+
+    let mut examples = BTreeMap::<String, Vec<Value>>::new();
+    for response in visit_all(&shop).await {
+        let shown = response.json();
+        let template = shown["template"].as_str().unwrap_or_else(|| panic!("{response:?}"));
+        for (name, value) in [(template, &shown["page"]), ("shop", &shown["shop"])] {
+            let known = examples.entry(format!("{name}.json")).or_default();
+            if !known.contains(value) {
+                known.push(value.clone());
+            }
+        }
+    }
+    // Only a payment provider leads to this page.
+    let head = examples["pages/cart.html.json"][0]["head"].clone();
+    examples.insert(
+        "pages/pay.html.json".into(),
+        vec![json!({"head": head, "url": "https://provider.example/pay"})],
+    );
+    assert_eq!(examples.len(), dumps.len() + 1, "a template has no example");
+
+    for (name, values) in examples {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("theme/examples").join(&name);
+        if std::env::var_os("THEME_EXAMPLES").is_some_and(|value| value == "write") {
+            let lines: Vec<_> = values.iter().map(Value::to_string).collect();
+            std::fs::write(&file, format!("[\n{}\n]\n", lines.join(",\n"))).unwrap();
+        }
+        let [mut real, mut stored] = [BTreeSet::new(), BTreeSet::new()];
+        members(&values.into(), "", &mut real);
+        members(&serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap(), "", &mut stored);
+        assert_eq!(real, stored, "{name}: record it again with THEME_EXAMPLES=write");
+    }
+}
