@@ -72,10 +72,10 @@ impl Photo {
         )
     }
 
-    /// Returns a wide image of up to seven things in front of a wall of a colour. Its left third is empty.
+    /// Returns a wide image of up to seven things in front of a wall of a colour.
     pub fn banner(things: &[Thing], color: u32) -> Self {
         let things: Vec<_> = things.iter().copied().enumerate().collect();
-        let framing = Framing { pixels: [1920, 1088], centre: [0.665, 0.53], size: [0.56, 0.76] };
+        let framing = Framing { pixels: [1600, 1200], centre: [0.5, 0.53], size: [0.72, 0.76] };
         Self::new(
             arrange(&things, &IN_A_ROW, 0.19, 13.),
             framing,
