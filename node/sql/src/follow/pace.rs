@@ -4,15 +4,17 @@ use std::time::{Duration, Instant};
 
 use storage::WatchPosition;
 
-/// The part of the machine's CPU time that the follower takes in a rush.
+/// A rush is a rate of changes for which the follower would need more than this part of the machine's CPU time.
 const SHARE: f64 = 0.025;
+/// In a rush, the follower pauses so many times longer than its share demands. Its writes also delay those of the log.
+const RESTRAINT: f64 = 3.0;
 /// The follower does not pause when it is further behind. A rush that lasts longer must pay for it.
 const MAX_LAG: Duration = Duration::from_secs(60);
 /// The time over which the rate of changes is measured.
 const WINDOW: Duration = Duration::from_millis(250);
 
 pub(super) struct Pace {
-    /// The part of its own time that the follower works in a rush.
+    /// [`SHARE`], as a part of the follower's own time.
     duty: f64,
     /// The changed keys per second in the last window.
     rate: f64,
@@ -44,10 +46,9 @@ impl Pace {
             self.rate = (now.noted - noted) as f64 / since.elapsed().as_secs_f64();
             self.window = (Instant::now(), now.noted);
         }
-        // A rush is a rate of changes that the follower could not keep up with within its share.
         let is_rush = keys > 0 && self.rate * took.as_secs_f64() / keys as f64 > self.duty;
         self.is_pausing = is_rush && lag < MAX_LAG && !now.is_half_full;
-        if self.is_pausing { took.mul_f64(1.0 / self.duty - 1.0) } else { Duration::ZERO }
+        if self.is_pausing { took.mul_f64(RESTRAINT * (1.0 / self.duty - 1.0)) } else { Duration::ZERO }
     }
 }
 
@@ -69,7 +70,7 @@ mod tests {
             pace.pause(position, lag, Duration::from_secs(1), 10_000).as_secs()
         };
         assert_eq!(pause(2_000.0, Duration::ZERO, false), 0);
-        assert_eq!(pause(3_000.0, Duration::ZERO, false), 3);
+        assert_eq!(pause(3_000.0, Duration::ZERO, false), 9);
         assert_eq!(pause(3_000.0, MAX_LAG, false), 0);
         assert_eq!(pause(3_000.0, Duration::ZERO, true), 0);
     }

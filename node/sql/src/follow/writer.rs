@@ -15,11 +15,14 @@ use crate::schema::{self, Row, Table};
 use crate::search::derived::{self, Changes};
 use crate::tables::{EXTRA, REVISION};
 
-/// For every connection that writes. `secure_delete` overwrites deleted content. The cache is 16 MiB.
-const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -16384;";
-/// Lets readers work beside the writer. The journal is copied into the file, and cut back, at about 16 MiB.
-const FOLLOWING: &str =
-    "PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 4096; PRAGMA journal_size_limit = 16777216;";
+/// For every connection that writes. `secure_delete` overwrites deleted content.
+const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA synchronous = NORMAL;";
+/// A rebuild mostly appends, so its cache is 4 MiB. Sorting an index takes as much again.
+const BUILDING: &str = "PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;";
+/// Lets readers work beside the writer. The journal is copied into the file, and cut back, at about 16 MiB, which is also the
+/// size of the cache.
+const FOLLOWING: &str = "PRAGMA journal_mode = WAL; PRAGMA cache_size = -16384;
+    PRAGMA wal_autocheckpoint = 4096; PRAGMA journal_size_limit = 16777216;";
 /// How long a purge waits for readers, and the time until the next attempt.
 const PURGE_WAIT: Duration = Duration::from_millis(250);
 const PURGE_AGAIN: Duration = Duration::from_secs(2);
@@ -53,7 +56,7 @@ impl Writer {
         let writer = Writer::connect(file)?;
         let tables: String = schema::tables().map(Table::create).collect();
         writer.db.execute_batch(&format!(
-            "PRAGMA journal_mode = OFF; BEGIN; {tables}
+            "{BUILDING} BEGIN; {tables}
              CREATE TABLE position (layout TEXT, log_index INTEGER, newest INTEGER, digest TEXT) STRICT;"
         ))?;
         Ok(writer)

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use foldhash::fast::RandomState;
 use rusqlite::{Connection, Row, ffi, params};
 use shop::ids::OrderId;
 use shop::{Currency, Timestamp};
 use shopnode_api_types::report::{Period, SalesFigures};
+use smallvec::SmallVec;
 
 use super::too_large;
 use crate::{Error, packed};
@@ -31,7 +33,8 @@ impl Entry<'_> {
 /// The sums of one currency.
 pub(super) struct Sums<const N: usize> {
     pub total: [i64; N],
-    pub by_key: HashMap<Box<[u8]>, [i64; N]>,
+    /// A product's id is stored inline, which saves a cache miss for each line of an order.
+    pub by_key: HashMap<SmallVec<[u8; 16]>, [i64; N], RandomState>,
 }
 
 impl<const N: usize> Sums<N> {
@@ -86,7 +89,7 @@ pub(super) fn sum<const N: usize>(
             let (currency, country) = market.split_first_chunk().ok_or_else(damaged)?;
             let (at, figures) = (Timestamp::from_millis(row.get(0)?), SalesFigures::of(figures));
             let entry = Entry { at, is_sale: figures.orders > 0, country, figures, items: blob(2)?, row };
-            let new = || Sums { total: [0; N], by_key: HashMap::new() };
+            let new = || Sums { total: [0; N], by_key: HashMap::default() };
             count(&entry, currencies.entry(*currency).or_insert_with(new))?;
         }
     }

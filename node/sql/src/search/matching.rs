@@ -2,6 +2,7 @@
 //!
 //! FTS5 only tells which products have a word. Its own ranking depends on all other products, so a cursor could not hold it.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use rusqlite::Connection;
@@ -170,12 +171,18 @@ impl Matcher<'_> {
     }
 
     fn add_typos(&mut self, at: usize) -> rusqlite::Result<()> {
-        for &field in FIELDS {
-            for (kind, words) in TYPOS.into_iter().zip(typos::corrections(self.db, field.0, &self.words[at])?)
-            {
-                let any_of: Vec<_> = words.iter().map(|word| term(word)).collect();
-                self.add(at..at + 1, kind, &[field], &any_of)?;
+        let (word, mut found) = (&self.words[at], [Vec::new(), Vec::new()]);
+        for field in FIELDS {
+            // Listing the words of a field reads all their occurrences, and descriptions have most of them.
+            if SHORT_FIELDS.contains(field) || found.iter().all(Vec::is_empty) {
+                let more = typos::corrections(self.db, field.0, word)?;
+                found.iter_mut().zip(more).for_each(|(found, more)| found.extend(more));
             }
+        }
+        found[1].extend(typos::with_other_start(word));
+        for (kind, words) in TYPOS.into_iter().zip(found) {
+            let any_of = BTreeSet::from_iter(words.iter().map(|word| term(word)));
+            self.add(at..at + 1, kind, FIELDS, &Vec::from_iter(any_of))?;
         }
         Ok(())
     }

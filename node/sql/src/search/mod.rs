@@ -14,7 +14,6 @@ pub(crate) mod text;
 mod typos;
 
 use std::collections::{BinaryHeap, HashMap};
-use std::hash::{BuildHasherDefault, Hasher};
 use std::io;
 
 use rusqlite::{Connection, Row};
@@ -209,21 +208,4 @@ impl Order {
 }
 
 /// A map by `rowid` or hash. A search uses it several times for each product, and shoppers do not choose its keys.
-type ByNumber<V> = HashMap<u64, V, BuildHasherDefault<NumberHasher>>;
-
-#[derive(Default)]
-struct NumberHasher(u64);
-
-impl Hasher for NumberHasher {
-    fn write(&mut self, bytes: &[u8]) {
-        bytes.iter().for_each(|byte| self.write_u64((*byte).into()));
-    }
-
-    fn write_u64(&mut self, number: u64) {
-        self.0 = (self.0 ^ number).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    }
-
-    fn finish(&self) -> u64 {
-        self.0
-    }
-}
+type ByNumber<V> = HashMap<u64, V, foldhash::fast::RandomState>;

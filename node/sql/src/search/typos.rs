@@ -43,14 +43,13 @@ pub(super) fn corrections(db: &Connection, table: &str, word: &str) -> rusqlite:
     for (typos, term) in found.into_iter().take(MAX_CORRECTIONS) {
         corrections[typos - 1].push(term);
     }
-    if most == 2 {
-        corrections[1].extend(with_other_start(first, &word[first.len_utf8()..]));
-    }
     Ok(corrections)
 }
 
 /// A typo in the first letter counts twice, so it is the only one. Listing those words is cheaper than reading all others.
-fn with_other_start(first: char, rest: &str) -> Vec<String> {
+pub(super) fn with_other_start(word: &str) -> Vec<String> {
+    let Some(first) = word.chars().next().filter(|_| allowed(word) == 2) else { return Vec::new() };
+    let rest = &word[first.len_utf8()..];
     // Unicode keeps the letters of an alphabet together.
     let block = u32::from(first) & !0x7f;
     let alphabet = (block..block + 0x80).filter_map(char::from_u32);
