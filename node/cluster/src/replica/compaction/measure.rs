@@ -1,8 +1,10 @@
 //! Decides when the files have become too large for their content.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use shopnode_base::config::Storage as Settings;
+use shopnode_base::data_dir::write_private;
 use storage::RebuildReport;
 
 /// The age after which a count is repeated.
@@ -36,6 +38,26 @@ impl Counted {
         let RebuildReport { bytes, records, size_after, .. } = *rebuilt;
         let fresh = Fresh { files_bytes: size_after, live_bytes: bytes };
         Counted { fresh: Some(fresh), ..Counted::now(bytes, records, size_after, None) }
+    }
+
+    /// Keeps the count for the next process, which would otherwise read the whole state soon after its start. The file is only a
+    /// hint, so no error matters.
+    pub fn save(&self, file: &Path) {
+        let _ = write_private(file, format!("1 {} {}\n", self.live_bytes, self.records).as_bytes());
+    }
+
+    /// Estimates the count for so many records from a saved one, unless that is out of date.
+    pub fn estimate(file: &Path, records: u64, files_bytes: u64) -> Option<Counted> {
+        file.metadata().ok()?.modified().ok()?.elapsed().ok().filter(|age| *age < COUNT_AFTER)?;
+        let text = std::fs::read_to_string(file).ok()?;
+        let (live_bytes, counted) = text.strip_prefix("1 ")?.trim_end().split_once(' ')?;
+        let saved = Counted::now(live_bytes.parse().ok()?, counted.parse().ok()?, files_bytes, None);
+        Some(saved.scaled(records))
+    }
+
+    fn scaled(&self, records: u64) -> Counted {
+        let share = u128::from(self.live_bytes) * u128::from(records) / u128::from(self.records.max(1));
+        Counted { live_bytes: u64::try_from(share).unwrap_or(u64::MAX), ..*self }
     }
 
     /// Returns the same count with the current size of the files.
@@ -87,11 +109,9 @@ impl Limits {
         if counted.at.elapsed() >= COUNT_AFTER {
             return true;
         }
-        let share = u128::from(counted.live_bytes) * u128::from(records) / u128::from(counted.records.max(1));
-        let guess = Counted { live_bytes: u64::try_from(share).unwrap_or(u64::MAX), ..*counted };
         let has_changed = files_bytes >= counted.files_bytes + counted.files_bytes / 8
             || records <= counted.records - counted.records / 8;
-        has_changed && self.are_outgrown(&guess, files_bytes)
+        has_changed && self.are_outgrown(&counted.scaled(records), files_bytes)
     }
 }
 
@@ -107,6 +127,24 @@ mod tests {
 
     fn limits() -> Limits {
         Limits { ratio: 4, min_bytes: 100 * MIB }
+    }
+
+    #[test]
+    fn a_saved_count_gives_an_estimate_for_a_day() {
+        let home = tempfile::tempdir().unwrap();
+        let file = home.path().join("count");
+        let estimate = || Counted::estimate(&file, 30, MIB).map(|counted| counted.live_bytes);
+        assert_eq!(estimate(), None);
+        Counted::now(1_000, 10, MIB, None).save(&file);
+        assert_eq!(
+            (std::fs::read_to_string(&file).unwrap().as_str(), estimate()),
+            ("1 1000 10\n", Some(3_000))
+        );
+        std::fs::File::open(&file)
+            .unwrap()
+            .set_modified(std::time::SystemTime::now() - super::COUNT_AFTER)
+            .unwrap();
+        assert_eq!(estimate(), None);
     }
 
     #[test]

@@ -40,6 +40,8 @@ const ASKED_EVERY: Duration = Duration::from_secs(2);
 const LEADER_ATTEMPTS: u32 = 3;
 /// A state with files up to this size moves into blocks at once, because that takes almost no time.
 const SMALL_BYTES: u64 = 8 << 20;
+/// The file beside those of the state that has the last count.
+const COUNT_FILE: &str = "LIVE_SIZE";
 /// How long handing over the lead may take.
 const HAND_OVER: Duration = Duration::from_secs(5);
 
@@ -242,6 +244,15 @@ async fn measured(
     if !is_asked && !limits.may_matter(files) {
         return Ok(None);
     }
+    let saved = resources.directory.join(COUNT_FILE);
+    if memory.counted.is_none()
+        && !is_asked
+        && let Some(estimate) = Counted::estimate(&saved, records, files)
+        && !limits.are_outgrown(&estimate, files)
+    {
+        resources.metrics.storage.live(estimate.live_bytes);
+        return Ok(None);
+    }
     let counted = match memory.counted {
         Some(counted) if !limits.must_count(&counted, files, records) => counted.with_files(files),
         before => {
@@ -254,6 +265,7 @@ async fn measured(
             resources.metrics.storage.live(live);
             debug!(files_bytes = files, live_bytes = live, "measured the live data in the state's files");
             let counted = Counted::now(live, records, files, before);
+            counted.save(&saved);
             memory.counted = Some(counted);
             counted
         }
