@@ -111,7 +111,8 @@ class Visitor:
         wide = page.evaluate("document.documentElement.scrollWidth - innerWidth")
         assert wide <= 0, f"{page.url} is {wide} pixels too wide"
         for scheme in ("dark", "light"):
-            page.emulate_media(color_scheme=scheme)
+            # Otherwise axe would see colours in the middle of their transition.
+            page.emulate_media(color_scheme=scheme, reduced_motion="reduce")
             found = Axe().run(page)
             assert found.violations_count == 0, f"{page.url} in {scheme}\n{found.generate_report()}"
 

@@ -73,6 +73,11 @@ impl Dev {
         Self::start(1, &[], &[]).await
     }
 
+    /// Starts a shop with the demo, and with overridden configuration keys.
+    pub async fn demo_with(environment: &[(&str, &str)]) -> Result<Self> {
+        Self::start(1, &[], environment).await
+    }
+
     /// Starts an empty shop.
     pub async fn empty() -> Result<Self> {
         Self::start(1, &["--no-demo"], &[]).await

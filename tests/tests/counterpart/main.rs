@@ -12,4 +12,5 @@ mod promtool;
 mod s3;
 mod schemathesis;
 mod smtp;
+mod storefront;
 mod stripe;
