@@ -19,6 +19,7 @@ from rows import (
     search_quality,
     senders,
     sign_ins,
+    storefront,
     telemetry,
 )
 
@@ -27,6 +28,7 @@ ROWS = {
     "flash": Row(orders.flash, orders.PACKAGES, heading="flash sale"),
     "commits": Row(commits.run, commits.PACKAGES, ("commits",), "raw commits"),
     "catalogue": Row(catalogue.run, catalogue.PACKAGES, heading="catalogue reads"),
+    "storefront": Row(storefront.run, storefront.PACKAGES),
     "failover": Row(failover.run, failover.PACKAGES, ("commits",), "fail-over"),
     "elections": Row(elections.run),
     "growth": Row(growth.run),
