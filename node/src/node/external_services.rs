@@ -46,7 +46,9 @@ pub fn mail(config: &Config, guests: &GuestTokens) -> Result<Option<shopnode_wor
             mailer,
             domain,
             public_base: config.http.public_base(),
-            is_public: config.http.public_url.is_some(),
+            // A trial shop's emails are read on its own machine.
+            is_public: config.http.public_url.is_some()
+                || (config.payments.sandbox.enabled && config.http.listen.ip().is_loopback()),
             guests: config.edge.upstream.addresses.is_empty().then(|| guests.clone()),
             themes: Arc::default(),
         }

@@ -74,7 +74,7 @@ pub struct Mail {
     pub domain: String,
     /// The URL with which links begin.
     pub public_base: String,
-    /// Whether `public_base` is the configured `http.public_url`. If not, order emails have no links and no images.
+    /// Whether the readers of emails can reach `public_base`. If not, order emails have no links and no images.
     pub is_public: bool,
     /// Makes the links to orders' pages. `None`: the merchant's own storefront has those paths.
     pub guests: Option<GuestTokens>,
