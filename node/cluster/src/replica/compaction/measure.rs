@@ -140,10 +140,8 @@ mod tests {
             (std::fs::read_to_string(&file).unwrap().as_str(), estimate()),
             ("1 1000 10\n", Some(3_000))
         );
-        std::fs::File::open(&file)
-            .unwrap()
-            .set_modified(std::time::SystemTime::now() - super::COUNT_AFTER)
-            .unwrap();
+        let saved = std::fs::File::open(&file).unwrap();
+        saved.set_modified(saved.metadata().unwrap().modified().unwrap() - super::COUNT_AFTER).unwrap();
         assert_eq!(estimate(), None);
     }
 
