@@ -17,8 +17,6 @@ type Asset = (&'static str, &'static str, &'static str, &'static str);
 
 const ASSETS: &[Asset] = &[
     ("style", "css", "text/css; charset=utf-8", include_str!("assets/style.css")),
-    ("console", "css", "text/css; charset=utf-8", include_str!("assets/console.css")),
-    ("live", "js", SCRIPT, include_str!("assets/live.js")),
     ("forms", "js", SCRIPT, include_str!("assets/forms.js")),
     ("code", "js", SCRIPT, include_str!("assets/code.js")),
     ("passkey", "js", SCRIPT, include_str!("assets/passkey.js")),

@@ -32,7 +32,7 @@ use shopnode_gateway::{App, Routes};
 
 pub use form::{Form, parameter};
 pub use problem::error_page;
-pub use response::{local_path, page, refused_page, see_other};
+pub use response::{html, local_path, page, refused_page, see_other};
 
 fn all(routes: Routes) -> Routes {
     let routes = assets::routes(routes);

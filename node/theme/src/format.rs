@@ -3,7 +3,7 @@
 use std::fmt;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
-use shop::Money;
+use shop::{Currency, Money};
 use shopnode_base::language::Language;
 
 const MONTHS: [&str; 12] = [
@@ -40,14 +40,16 @@ pub fn money(money: Money, language: Language) -> String {
     }
     let sign = if money.amount < 0 { "\u{2212}" } else { "" };
     let code = money.currency.as_str();
-    let symbol = [("EUR", "€"), ("USD", "$"), ("GBP", "£"), ("JPY", "¥")]
-        .into_iter()
-        .find(|(known, _)| *known == code);
-    match (language, symbol) {
-        (Language::English, Some((_, symbol))) => format!("{sign}{symbol}{number}"),
+    match (language, symbol(money.currency)) {
+        (Language::English, Some(symbol)) => format!("{sign}{symbol}{number}"),
         (Language::English, None) => format!("{sign}{code}\u{a0}{number}"),
-        (Language::German, _) => format!("{sign}{number}\u{a0}{}", symbol.map_or(code, |(_, symbol)| symbol)),
+        (Language::German, symbol) => format!("{sign}{number}\u{a0}{}", symbol.unwrap_or(code)),
     }
+}
+
+pub fn symbol(currency: Currency) -> Option<&'static str> {
+    let symbols = [("EUR", "€"), ("USD", "$"), ("GBP", "£"), ("JPY", "¥")];
+    symbols.into_iter().find(|(code, _)| *code == currency.as_str()).map(|(_, symbol)| symbol)
 }
 
 /// Writes an amount for programs: `1234.50`.

@@ -109,7 +109,7 @@ pub(super) fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Resul
 
 /// Returns an amount in minor units, without floats. It may have as many decimals as its currency; zeros
 /// after them are ignored. Signs and currency marks are errors. `sign` decides how `1.234` is read.
-pub(crate) fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>) -> Result<i64, String> {
+pub fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>) -> Result<i64, String> {
     let decimals = currency.exponent() as usize;
     let (whole, part) = parts(text, decimals, sign)?;
     let (kept, behind) = part.split_at(decimals.min(part.len()));
@@ -126,7 +126,7 @@ pub(crate) fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>)
 }
 
 /// Returns whole units on hand, negative ones too: `12`, `-3`, and the `12.0` that programs make of it.
-pub(crate) fn units(text: &str, sign: Option<Decimal>) -> Result<i64, String> {
+pub fn units(text: &str, sign: Option<Decimal>) -> Result<i64, String> {
     let wrong = || format!("{:?} is not a whole number of units up to {MAX_UNITS}", clipped(text));
     let digits = text.strip_prefix(['-', '\u{2212}']);
     let (whole, part) = match number(digits.unwrap_or(text)) {

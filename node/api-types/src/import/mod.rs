@@ -37,7 +37,7 @@ mod tests;
 mod unsaid;
 mod variant_images;
 
-pub use amount::Decimal;
+pub use amount::{Decimal, minor_units, units};
 pub use content::{ContentFile, ContentKind, MAX_CONTENT_BYTES, Plan, Shop, Step};
 pub use copies::{Copies, HasImages};
 pub(crate) use details::EXEMPT;

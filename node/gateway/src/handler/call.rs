@@ -90,6 +90,12 @@ impl Call {
         authorized.into()
     }
 
+    /// Returns the call as if the request had this `Idempotency-Key`. A form has it in a field.
+    #[must_use]
+    pub fn with_key(&self, key: String) -> Call {
+        Authorized { key: Some(key), ..Authorized::clone(self) }.into()
+    }
+
     /// Returns a call for a further command of this request. Under the same id, it would get the first one's outcome.
     ///
     /// # Errors

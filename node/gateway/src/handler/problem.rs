@@ -62,6 +62,10 @@ impl Problem {
         self.code
     }
 
+    pub fn detail(&self) -> &str {
+        &self.detail
+    }
+
     /// Returns the places of the request that have errors.
     pub fn errors(&self) -> &[At] {
         &self.errors

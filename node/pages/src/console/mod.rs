@@ -1,16 +1,8 @@
-//! The pages for staff: signing in, here or at the company's provider, accepting an invitation, and a member's own account;
-//! and the console itself, whose sections `frame.rs` lists.
+//! The pages for staff: signing in, here or at the company's provider, accepting an invitation, and a member's own account.
 
 mod account;
-mod charts;
-mod cluster;
-mod frame;
 mod invitation;
-mod jobs;
-mod live;
 mod login;
-mod logs;
-mod orders;
 mod outside;
 mod passkeys;
 
@@ -34,12 +26,6 @@ pub fn routes(routes: Routes) -> Routes {
     let routes = invitation::routes(routes);
     let routes = outside::routes(routes);
     let routes = passkeys::routes(routes);
-    let routes = cluster::routes(routes);
-    let routes = charts::routes(routes);
-    let routes = logs::routes(routes);
-    let routes = orders::routes(routes);
-    let routes = jobs::routes(routes);
-    let routes = live::routes(routes);
     account::routes(routes)
 }
 

@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use axum::response::IntoResponse;
 use axum::response::sse::{Event, Sse};
-use axum::routing::get;
 use shop::broker::queries::last_seq;
-use shopnode_gateway::{Call, Policy, Routes};
+use shopnode_gateway::Call;
 use tokio::time::{sleep, timeout};
 
 /// Nodes, charts and logs change without an event of the shop.
@@ -19,11 +18,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// In a busy shop a page loads no more often than this.
 const RECONNECT_AFTER: Duration = Duration::from_secs(1);
 
-pub fn routes(routes: Routes) -> Routes {
-    routes.page("/console/live", &[], get(stream), Policy::member())
-}
-
-async fn stream(call: Call) -> impl IntoResponse {
+pub async fn stream(call: Call) -> impl IntoResponse {
     Sse::new(futures::stream::once(async move {
         let newest = || call.app.read_now(|view| Ok(last_seq(view)?)).map_or(0, |seen| seen.value);
         let known = call.headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());

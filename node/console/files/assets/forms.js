@@ -1,0 +1,186 @@
+// Improves forms: the save bar, previews, dialogs, dropped files and pasted columns. Every form also works without it.
+
+/** How long a form waits for its response before it may be sent again, in milliseconds. */
+const WAIT = 5000
+const PREVIEW_AFTER = 250
+
+/** @type {WeakMap<HTMLFormElement, string>} */
+const first = new WeakMap()
+/** @type {WeakSet<HTMLFormElement>} */
+const sent = new WeakSet()
+let isLeaving = false
+let timer = 0
+/** @type {AbortController | undefined} */
+let previewing
+
+/** @param {HTMLFormElement} form */
+function contents(form) {
+  return JSON.stringify([...new FormData(form)].map(([name, value]) => [name, value instanceof File ? value.name : value]))
+}
+
+/**
+ * Sends a form with an action that saves nothing, and returns the form as the shop shows it then.
+ * @param {HTMLFormElement} form
+ * @param {string} action
+ */
+async function showAgain(form, action) {
+  const body = new URLSearchParams({ _action: action })
+  for (const [name, value] of new FormData(form)) if (typeof value === 'string') body.append(name, value)
+  previewing?.abort()
+  previewing = new AbortController()
+  const response = await fetch(form.getAttribute('action') ?? '', { method: 'POST', body, signal: previewing.signal })
+  return new DOMParser().parseFromString(await response.text(), 'text/html').getElementById(form.getAttribute('id') ?? '')
+}
+
+/** @param {HTMLFormElement} form */
+async function preview(form) {
+  const fresh = await showAgain(form, 'preview').catch(() => null)
+  if (!fresh) return
+  for (const part of form.querySelectorAll('[data-preview]')) {
+    const other = fresh.querySelector(`#${CSS.escape(part.id)}`)
+    if (other && !other.isEqualNode(part)) part.replaceWith(other)
+  }
+  form.removeAttribute('aria-busy')
+}
+
+/**
+ * Adds a row without loading the page. Chosen files cannot be sent back, so their fields are kept.
+ * @param {HTMLFormElement} form
+ * @param {string} action
+ */
+async function addRow(form, action) {
+  const fresh = await showAgain(form, action).catch(() => null)
+  if (!fresh) return
+  const names = new Set([...form.querySelectorAll('[name]')].map((field) => field.getAttribute('name')))
+  const files = form.querySelectorAll('[type=file]')
+  fresh.querySelectorAll('[type=file]').forEach((field, at) => field.replaceWith(files[at] ?? field))
+  form.replaceChildren(...fresh.childNodes)
+  form.toggleAttribute('data-sent', true)
+  const added = [...form.querySelectorAll('[name]:not([type=hidden])')].find((field) => !names.has(field.getAttribute('name')))
+  if (added instanceof HTMLElement) added.focus()
+}
+
+/**
+ * Returns the fields of a grid's column, from this one down.
+ * @param {Element} field
+ * @param {number} offset The columns to the right of the field's.
+ */
+function column(field, offset) {
+  const [cell, fields] = [field.closest('td'), []]
+  for (let row = /** @type {Element | null | undefined} */ (cell?.parentElement); cell && row; row = row.nextElementSibling) {
+    fields.push(row.children[cell.cellIndex + offset]?.querySelector('input[type=text]'))
+  }
+  return fields.filter((found) => found instanceof HTMLInputElement)
+}
+
+for (const form of document.forms) first.set(form, contents(form))
+
+addEventListener('input', ({ target }) => {
+  const form = target instanceof Element ? target.closest('form') : null
+  if (!form || !(target instanceof Element)) return
+  target.removeAttribute('aria-invalid')
+  if (target.hasAttribute('data-submit')) form.requestSubmit()
+  if (form.hasAttribute('data-saves')) form.toggleAttribute('data-dirty', contents(form) !== first.get(form))
+  if (form.hasAttribute('data-previews')) {
+    form.setAttribute('aria-busy', 'true')
+    clearTimeout(timer)
+    timer = setTimeout(() => void preview(form), PREVIEW_AFTER)
+  }
+})
+
+addEventListener('submit', (event) => {
+  const [form, button] = [event.target, event.submitter]
+  if (!(form instanceof HTMLFormElement) || form.getAttribute('method') !== 'post') return
+  const action = button?.getAttribute('name') === '_action' ? (button.getAttribute('value') ?? '') : ''
+  if (action.startsWith('more:')) {
+    event.preventDefault()
+    void addRow(form, action)
+  } else if (sent.has(form)) {
+    event.preventDefault()
+  } else if (!button?.hasAttribute('formtarget')) {
+    sent.add(form)
+    isLeaving = true
+    setTimeout(() => {
+      sent.delete(form)
+      isLeaving = false
+    }, WAIT)
+  }
+})
+
+addEventListener('beforeunload', (event) => {
+  if (!isLeaving && document.querySelector('[data-saves]:is([data-dirty], [data-sent])')) event.preventDefault()
+})
+
+addEventListener('click', ({ target }) => {
+  const pressed = target instanceof Element ? target.closest('a, button') : null
+  if (!(pressed instanceof HTMLElement)) return
+  if ('discard' in pressed.dataset) isLeaving = true
+  if ('print' in pressed.dataset) print()
+  if (pressed.dataset.copy) void navigator.clipboard.writeText(pressed.dataset.copy).then(() => pressed.animate({ scale: [0.7, 1] }, 200))
+  // For browsers without invoker commands.
+  const dialog = document.getElementById(pressed.getAttribute('commandfor') ?? '')
+  if (dialog instanceof HTMLDialogElement && !('command' in pressed)) {
+    if (dialog.open) dialog.close()
+    else dialog.showModal()
+  }
+})
+
+addEventListener('keydown', (event) => {
+  const field = event.target
+  if (event.key !== 'Enter' || !(field instanceof HTMLElement)) return
+  if (event.ctrlKey || event.metaKey) {
+    event.preventDefault()
+    const form = field.closest('form') ?? document.querySelector('form[data-saves]')
+    if (form instanceof HTMLFormElement) form.requestSubmit()
+  } else if (field.matches('.grid input[type=text]')) {
+    event.preventDefault()
+    column(field, 0)[1]?.select()
+  }
+})
+
+addEventListener('paste', (event) => {
+  const field = event.target
+  const rows = (event.clipboardData?.getData('text') ?? '').replace(/\r?\n$/, '').split(/\r?\n/).map((row) => row.split('\t'))
+  if (!(field instanceof Element) || !field.matches('.grid input[type=text]') || rows.flat().length < 2) return
+  event.preventDefault()
+  rows[0].forEach((_, offset) => {
+    column(field, offset).slice(0, rows.length).forEach((below, at) => {
+      below.value = rows[at][offset] ?? ''
+    })
+  })
+  field.dispatchEvent(new Event('input', { bubbles: true }))
+})
+
+for (const type of /** @type {const} */ (['dragover', 'dragleave', 'drop'])) {
+  addEventListener(type, (event) => {
+    const zone = event.target instanceof Element ? event.target.closest('.drop') : null
+    const field = zone?.querySelector('input')
+    if (!zone || !field) return
+    event.preventDefault()
+    zone.toggleAttribute('data-over', type === 'dragover')
+    if (type === 'drop' && event.dataTransfer?.files.length) {
+      field.files = event.dataTransfer.files
+      field.dispatchEvent(new Event('input', { bubbles: true }))
+    }
+  })
+}
+
+// A refused form comes back open, with the first wrong field in focus.
+for (const dialog of document.querySelectorAll('dialog')) {
+  if (dialog.open) {
+    dialog.close()
+    dialog.showModal()
+  }
+}
+const wrong = document.querySelector('[aria-invalid]') ?? document.querySelector('form [role=alert]')
+wrong?.closest('details')?.setAttribute('open', '')
+if (wrong instanceof HTMLElement) wrong.focus()
+
+// A reload must not repeat the confirmation.
+const address = new URL(location.href)
+if (address.searchParams.has('done')) {
+  for (const name of ['done', 'undo', 'count']) address.searchParams.delete(name)
+  history.replaceState(null, '', address)
+  const toast = document.querySelector('.toast:not(:has(form))')
+  setTimeout(() => toast?.remove(), 6000)
+}

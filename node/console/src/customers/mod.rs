@@ -1,0 +1,7 @@
+//! Customers.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,7 @@
+//! Discounts and gift cards.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,7 @@
+//! Imports.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,200 @@
+//! The filters and functions of templates. The crate's README lists them.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use jiff::Zoned;
+use minijinja::value::{Kwargs, Serde, Value};
+use minijinja::{Environment, Error, ErrorKind, State};
+use shop::user::{Address, Scopes};
+use shop::{Currency, Money, Timestamp};
+use shopnode_base::language::Language;
+use shopnode_theme::format::{self, Escaped, encoded};
+use shopnode_theme::{address, countries};
+
+use super::form::Fields;
+use super::page::{Reader, query_text};
+
+pub(super) fn add_to(templates: &mut Environment<'static>) {
+    templates.add_function("_", translate);
+    templates.add_function("_n", |state: &State, one: &str, other: &str, values: Kwargs| {
+        translate(state, if values.get::<i64>("count")? == 1 { one } else { other }, values)
+    });
+    templates.add_function("may", |state: &State, scopes: &str| {
+        let scopes: Scopes = scopes.parse().map_err(invalid)?;
+        Ok::<_, Error>(reader(state)?.page.call.principal.scopes().covers(scopes))
+    });
+    templates.add_function("link", link);
+    templates.add_function("unexplained", |state: &State| {
+        let reader = reader(state)?;
+        let is_lost = reader.form.is_some() && !reader.is_explained.load(Ordering::Relaxed);
+        Ok::<_, Error>(reader.problem.as_ref().filter(|_| is_lost).map(|problem| problem.detail().to_owned()))
+    });
+    templates.add_function(
+        "fields",
+        |state: &State, name: String, record: Option<Value>, revision: Option<u64>| {
+            let record = serde_json::to_value(record).map_err(invalid)?;
+            Ok::<_, Error>(Value::from_object(Fields::new(reader(state)?, name, record, revision)))
+        },
+    );
+    templates.add_function("countries", |state: &State| {
+        Ok::<_, Error>(Value::from(Serde(countries::countries(language(state)?))))
+    });
+    templates.add_filter("country", |state: &State, code: &str| {
+        Ok::<_, Error>(countries::country_name(language(state)?, code).to_owned())
+    });
+    templates.add_filter("address", |state: &State, of: Serde<Address>| {
+        Ok::<_, Error>(address::lines(&of.0, language(state)?))
+    });
+    templates.add_filter("money", money);
+    templates
+        .add_filter("number", |state: &State, value: i64| Ok::<_, Error>(number(value, language(state)?)));
+    templates.add_filter("figure", figure);
+    templates.add_filter("date", date);
+    templates.add_filter("time", time);
+    templates.add_filter("local", |state: &State, time: &str, pattern: &str| {
+        Ok::<_, Error>(zoned(&*reader(state)?, time)?.strftime(pattern).to_string())
+    });
+    templates.add_filter("explain", explain);
+    templates.add_filter("url", |value: &Value| encoded(&value.to_string()).to_string());
+    templates.add_filter("key", |value: &Value| value.to_string().replace('~', "~0").replace('/', "~1"));
+}
+
+pub(super) fn invalid(error: impl ToString) -> Error {
+    Error::new(ErrorKind::InvalidOperation, error.to_string())
+}
+
+fn reader(state: &State) -> Result<Arc<Reader>, Error> {
+    state.lookup("_reader").and_then(|reader| reader.downcast_object()).ok_or_else(|| invalid("no request"))
+}
+
+fn language(state: &State) -> Result<Language, Error> {
+    Ok(reader(state)?.page.language)
+}
+
+/// Translates a text, and replaces each `{name}` by that value. What follows `|` only tells equal English texts apart.
+fn translate(state: &State, english: &str, values: Kwargs) -> Result<Value, Error> {
+    let reader = reader(state)?;
+    let language = reader.page.language;
+    let german = reader.files.german.get(english).filter(|_| language == Language::German);
+    let text = german.unwrap_or_else(|| english.split('|').next().unwrap_or_default());
+    let has_markup = values.args().any(|name| values.peek::<Value>(name).is_ok_and(|value| value.is_safe()));
+    let plain = |text: &str| if has_markup { Escaped(text).to_string() } else { text.to_owned() };
+    let mut parts = text.split('{');
+    let mut filled = plain(parts.next().unwrap_or_default());
+    for part in parts {
+        let (name, rest) = part.split_once('}').ok_or_else(|| invalid("a value's name does not end"))?;
+        let value: Value = values.get(name)?;
+        filled += &match value.as_i64() {
+            Some(count) if name == "count" => number(count, language),
+            _ if value.is_safe() => value.to_string(),
+            _ => plain(&value.to_string()),
+        };
+        filled += &plain(rest);
+    }
+    Ok(if has_markup { Value::from_safe_string(filled) } else { Value::from(filled) })
+}
+
+/// Returns the page's query without its cursor, and with these changes. `none` removes a parameter.
+fn link(state: &State, changes: Option<Value>, more: Kwargs) -> Result<String, Error> {
+    let mut query = reader(state)?.asked();
+    query.remove("cursor");
+    let mut change = |name: String, value: Value| match value.is_none() {
+        true => query.remove(&name),
+        false => query.insert(name, value.to_string()),
+    };
+    for name in changes.iter().flat_map(Value::try_iter).flatten() {
+        change(
+            name.to_string(),
+            changes.as_ref().map_or(Ok(Value::UNDEFINED), |changes| changes.get_item(&name))?,
+        );
+    }
+    for name in more.args() {
+        change(name.to_owned(), more.get(name)?);
+    }
+    Ok(format!("?{}", query_text(query.iter())))
+}
+
+/// Writes `Money`, or minor units of a currency.
+fn money(state: &State, value: Value, currency: Option<&str>) -> Result<String, Error> {
+    let parse = |code: &str| code.parse::<Currency>().map_err(invalid);
+    let money = match currency {
+        Some(code) => Money::new(i64::try_from(value)?, parse(code)?),
+        None => Money::new(
+            i64::try_from(value.get_attr("amount")?)?,
+            parse(&value.get_attr("currency")?.to_string())?,
+        ),
+    };
+    Ok(format::money(money, language(state)?))
+}
+
+fn number(value: i64, language: Language) -> String {
+    let digits = value.unsigned_abs().to_string();
+    let mut text = String::from(if value < 0 { "\u{2212}" } else { "" });
+    for (position, digit) in digits.chars().enumerate() {
+        if position > 0 && (digits.len() - position).is_multiple_of(3) {
+            text.push(if language == Language::German { '.' } else { ',' });
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// Writes a measured number with the digits that matter: `1234`, `12.3`, `0.12`.
+fn figure(state: &State, value: f64) -> Result<String, Error> {
+    let scale = [(100.0, 1.0), (10.0, 10.0)]
+        .into_iter()
+        .find(|(least, _)| value.abs() >= *least)
+        .map_or(100.0, |(_, scale)| scale);
+    let text = ((value * scale).round() / scale).to_string();
+    Ok(if language(state)? == Language::German { text.replace('.', ",") } else { text })
+}
+
+pub(super) fn in_zone(reader: &Reader, time: Timestamp) -> Zoned {
+    let time = jiff::Timestamp::from_millisecond(time.millis().cast_signed()).unwrap_or(jiff::Timestamp::MAX);
+    time.to_zoned(reader.page.zone.clone())
+}
+
+fn zoned(reader: &Reader, time: &str) -> Result<Zoned, Error> {
+    Ok(in_zone(reader, time.parse().map_err(invalid)?))
+}
+
+/// Writes a date, or the day of a time in the shop's zone.
+fn date(state: &State, text: &str) -> Result<String, Error> {
+    let reader = reader(state)?;
+    let day =
+        if text.contains('T') { zoned(&reader, text)?.date() } else { text.parse().map_err(invalid)? };
+    Ok(day
+        .strftime(if reader.page.language == Language::German { "%d.%m.%Y" } else { "%-d %b %Y" })
+        .to_string())
+}
+
+/// Writes a time in the shop's zone, as briefly as it is clear.
+fn time(state: &State, text: &str) -> Result<String, Error> {
+    let reader = reader(state)?;
+    let (time, today) = (zoned(&reader, text)?, in_zone(&reader, reader.now).date());
+    let patterns = match () {
+        () if time.date() == today => ["Today, %H:%M", "Heute, %H:%M"],
+        () if today.yesterday().is_ok_and(|day| day == time.date()) => ["Yesterday, %H:%M", "Gestern, %H:%M"],
+        () if time.year() == today.year() => ["%-d %b, %H:%M", "%d.%m., %H:%M"],
+        () => ["%-d %b %Y, %H:%M", "%d.%m.%Y, %H:%M"],
+    };
+    Ok(time.strftime(patterns[usize::from(reader.page.language == Language::German)]).to_string())
+}
+
+/// Makes a sentence of an error's detail. One without a translation is marked as English.
+fn explain(state: &State, detail: &str) -> Result<Value, Error> {
+    let reader = reader(state)?;
+    let is_german = reader.page.language == Language::German;
+    if let Some(german) = reader.files.german.error(detail).filter(|_| is_german) {
+        return Ok(german.into());
+    }
+    let mut letters = detail.trim_end_matches('.').chars();
+    let sentence: String =
+        letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect();
+    Ok(if is_german {
+        Value::from_safe_string(format!("<span lang=\"en\">{}</span>", Escaped(&sentence)))
+    } else {
+        sentence.into()
+    })
+}

@@ -1,0 +1,130 @@
+//! How the text of a field becomes JSON, and back.
+
+use std::collections::BTreeSet;
+
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use shop::{Currency, Money, Timestamp};
+use shopnode_api_types::import::{Decimal, minor_units};
+use shopnode_base::language::Language;
+use shopnode_theme::format::decimal;
+
+pub(super) struct Locale {
+    pub language: Language,
+    pub zone: TimeZone,
+}
+
+/// Templates name a kind as `"int"`, or as `{"money": "EUR"}`. An empty field is null unless its kind says otherwise.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Kind {
+    Text,
+    /// An empty field is an empty string.
+    String,
+    /// A text that is never shown.
+    Secret,
+    Int,
+    /// A JSON number that may have decimals.
+    Number,
+    /// A string with a decimal number.
+    Decimal,
+    Money(Currency),
+    /// An integer of minor units.
+    Minor(Currency),
+    /// A date and a time in the shop's zone.
+    Time,
+    /// Strings, separated by commas.
+    List,
+    /// Strings, each on a line.
+    Lines,
+    Json,
+    /// A checkbox.
+    Bool,
+    /// Checkboxes with one name.
+    Set,
+    /// A checkbox that removes the item or member that it names.
+    Remove,
+}
+
+const LOCAL_TIME: &str = "%Y-%m-%dT%H:%M";
+
+impl Kind {
+    pub fn is_box(self) -> bool {
+        matches!(self, Kind::Bool | Kind::Set | Kind::Remove)
+    }
+
+    pub fn are_same(self, one: &str, other: &str) -> bool {
+        match self {
+            Kind::Set => BTreeSet::from_iter(one.lines()) == BTreeSet::from_iter(other.lines()),
+            _ => one.trim() == other.trim(),
+        }
+    }
+
+    pub fn read(self, text: &str, locale: &Locale) -> Result<Value, String> {
+        let sign = Some(if locale.language == Language::German { Decimal::Comma } else { Decimal::Point });
+        let strings = |separators: &[char]| {
+            text.split(separators).map(str::trim).filter(|item| !item.is_empty()).collect()
+        };
+        let amount = |currency: Currency| {
+            // As pasted from a spreadsheet.
+            let symbol = shopnode_theme::format::symbol(currency).unwrap_or_default();
+            let digits = text.replace(currency.as_str(), "").replace(symbol, "");
+            minor_units(digits.trim(), currency, sign)
+        };
+        Ok(match self {
+            Kind::String => text.into(),
+            Kind::Bool => (!text.is_empty()).into(),
+            Kind::List => strings(&[',', '\n']),
+            Kind::Lines | Kind::Set => strings(&['\n']),
+            Kind::Remove => Value::Null,
+            _ if text.is_empty() => Value::Null,
+            Kind::Text | Kind::Secret => text.into(),
+            Kind::Int => shopnode_api_types::import::units(text.trim_start_matches('+'), sign)
+                .map_err(|_| "enter a whole number")?
+                .into(),
+            Kind::Number => {
+                text.replace(',', ".").parse::<serde_json::Number>().map_err(|_| "enter a number")?.into()
+            }
+            Kind::Decimal => text.trim_end_matches('%').trim().replace(',', ".").into(),
+            Kind::Money(currency) => json!(Money::new(amount(currency)?, currency)),
+            Kind::Minor(currency) => amount(currency)?.into(),
+            Kind::Time => {
+                let time = text.parse().ok().and_then(|clock| locale.zone.to_timestamp(clock).ok());
+                let millis = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
+                json!(Timestamp::from_millis(millis.ok_or("enter a date and a time")?))
+            }
+            Kind::Json => serde_json::from_str(text).map_err(|_| "enter valid JSON")?,
+        })
+    }
+
+    pub fn write(self, value: &Value, locale: &Locale) -> String {
+        let plain = |value: &Value| {
+            value.as_str().map_or_else(|| value.to_string(), |text| text.replace("\r\n", "\n"))
+        };
+        let local = |number: String| {
+            if locale.language == Language::German { number.replace('.', ",") } else { number }
+        };
+        let items =
+            |separator| Vec::from_iter(value.as_array().into_iter().flatten().map(plain)).join(separator);
+        match self {
+            _ if value.is_null() => String::new(),
+            Kind::Secret | Kind::Remove => String::new(),
+            Kind::Text | Kind::String | Kind::Int => plain(value),
+            Kind::Number | Kind::Decimal => local(plain(value)),
+            Kind::Money(currency) | Kind::Minor(currency) => {
+                let amount = value.get("amount").unwrap_or(value).as_i64();
+                amount.map(|amount| local(decimal(Money::new(amount, currency)))).unwrap_or_default()
+            }
+            Kind::Time => {
+                let time = plain(value).parse::<jiff::Timestamp>();
+                time.map(|time| locale.zone.to_datetime(time).strftime(LOCAL_TIME).to_string())
+                    .unwrap_or_default()
+            }
+            Kind::List => items(", "),
+            Kind::Lines | Kind::Set => items("\n"),
+            Kind::Json => value.to_string(),
+            Kind::Bool => if *value == true { "on" } else { "" }.to_owned(),
+        }
+    }
+}

@@ -1,0 +1,97 @@
+use jiff::tz::TimeZone;
+use serde_json::{Value, json};
+use shopnode_base::language::Language;
+
+use super::kind::{Kind, Locale};
+use super::{Seen, Typed, document};
+
+fn locale(language: Language) -> Locale {
+    Locale { language, zone: TimeZone::fixed(jiff::tz::offset(1)) }
+}
+
+/// Shows the fields of a record, and sends them with what was typed.
+fn sent(record: &Value, fields: &[(&str, Kind, Option<&str>)]) -> Typed {
+    let locale = locale(Language::German);
+    let seen = |(name, kind, _): &(&str, Kind, _)| {
+        Seen((*name).to_owned(), *kind, kind.write(document::get(record, name), &locale))
+    };
+    let seen: Vec<_> = fields.iter().map(seen).collect();
+    let typed = fields
+        .iter()
+        .zip(&seen)
+        .map(|((name, _, typed), seen)| ((*name).to_owned(), typed.unwrap_or(&seen.2).to_owned()));
+    let pairs = typed.chain([("_seen".to_owned(), json!(seen).to_string())]).collect();
+    Typed::of(pairs, locale).unwrap()
+}
+
+#[test]
+fn only_changed_fields_are_written_and_errors_find_their_fields() {
+    let (euros, price) =
+        (Kind::Money(shop::Currency::EUR), |amount| json!([{"amount": amount, "currency": "EUR"}]));
+    let variant = |id: &str, amount| json!({"id": id, "prices": price(amount)});
+    let shown = json!({"title": "Tea", "vendor": "A", "safety": {"warnings": null}, "variants": [variant("a", 1), variant("b", 2)]});
+    let typed = sent(
+        &shown,
+        &[
+            ("title", Kind::Text, None),
+            ("vendor", Kind::Text, Some(" ")),
+            ("safety/warnings", Kind::Text, None),
+            ("variants/@a", Kind::Remove, Some("on")),
+            ("variants/@a/prices/@EUR", euros, None),
+            ("variants/@b/prices/@EUR", euros, Some("1.234,50 €")),
+            ("variants/+0/sku", Kind::Text, None),
+            ("variants/+1/sku", Kind::Text, Some("C")),
+            ("variants/+1/tracked", Kind::Bool, None),
+            ("swatches/=+1~12", Kind::Text, Some("#fff")),
+        ],
+    );
+    // A colleague has reordered the variants and changed the title.
+    let mut current = shown.clone();
+    (current["title"], current["variants"]) = (json!("Sencha"), json!([variant("b", 2), variant("a", 1)]));
+    let (changed, pointers) = document::build(&typed, Some(current.clone())).unwrap();
+    let variants = json!([variant("b", 123_450), {"sku": "C", "tracked": false}]);
+    assert_eq!(
+        document::difference(current, &changed),
+        json!({"vendor": null, "variants": variants, "swatches": {"+1/2": "#fff"}})
+    );
+    let pointer =
+        |name: &str| pointers.iter().find(|(field, _)| field == name).map(|(_, pointer)| pointer.as_str());
+    assert_eq!(
+        ["variants/@a/prices/@EUR", "variants/@b/prices/@EUR", "variants/+1/sku"].map(pointer),
+        [None, Some("/variants/0/prices/0"), Some("/variants/1/sku")]
+    );
+}
+
+#[test]
+fn a_new_document_has_all_fields_that_are_not_empty() {
+    let fields = [
+        ("lines/3/quantity", Kind::Int, Some("2")),
+        ("lines/7/quantity", Kind::Int, None),
+        ("tracking/number", Kind::Text, None),
+        ("from", Kind::Time, Some("2027-01-01T00:30")),
+        ("tags", Kind::List, Some("a, b,")),
+        ("_choice", Kind::Text, Some("x")),
+    ];
+    let expected =
+        json!({"lines": [{"quantity": 2}], "from": "2026-12-31T23:30:00.000Z", "tags": ["a", "b"]});
+    assert_eq!(document::build(&sent(&Value::Null, &fields), None).unwrap().0, expected);
+    let wrong = sent(
+        &Value::Null,
+        &[("a", Kind::Int, Some("1,5")), ("b", Kind::Minor(shop::Currency::EUR), Some("$5"))],
+    );
+    let problem = document::build(&wrong, None).unwrap_err();
+    assert_eq!(Vec::from_iter(problem.errors().iter().map(|error| error.pointer.as_str())), ["/a", "/b"]);
+}
+
+#[test]
+fn an_amount_is_never_misread() {
+    let read = |text, language| Kind::Minor(shop::Currency::EUR).read(text, &locale(language)).ok();
+    assert_eq!(
+        (read("12,5", Language::English), read("12.50", Language::German)),
+        (Some(json!(1_250)), Some(json!(1_250)))
+    );
+    assert_eq!(
+        (read("1,234", Language::English), read("1,234", Language::German)),
+        (Some(json!(123_400)), None)
+    );
+}

@@ -1,0 +1,45 @@
+//! What all pages of the console share. The crate's README shows how a page uses it.
+
+mod files;
+mod filters;
+mod form;
+mod live;
+mod page;
+mod texts;
+
+use axum::handler::Handler;
+use axum::routing::{get, post};
+use shopnode_gateway::{App, Media, Policy, Routes};
+
+pub use self::form::{Form, done};
+pub use self::page::{Page, Screen};
+
+/// The form of a product with 2,048 variants is about half as large.
+const FORM_BYTES: usize = 8 << 20;
+
+/// Adds routes. Each has the policy of the API's route for the same use case.
+pub trait ConsoleRoutes {
+    fn get<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self;
+
+    /// Adds a route that takes a [`Form`]. A form with files needs a policy with its own size.
+    fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self;
+}
+
+impl ConsoleRoutes for Routes {
+    fn get<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self {
+        self.page(path, &[], get(handler), policy.takes_any_query())
+    }
+
+    fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self {
+        let policy = policy.reads(Media::Any, policy.body_bytes.or(Some(FORM_BYTES)));
+        self.page(path, &[], post(handler), policy.takes_any_query())
+    }
+}
+
+pub fn routes(routes: Routes) -> Routes {
+    routes.get("/console/assets/{file}", files::asset, Policy::open()).get(
+        "/console/live",
+        live::stream,
+        Policy::member(),
+    )
+}

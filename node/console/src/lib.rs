@@ -1,0 +1,43 @@
+//! The console: the pages in which staff run the shop. `kit/` has what all pages share, and each other module one section.
+
+mod content;
+mod customers;
+mod discounts;
+mod drafts;
+mod history;
+mod home;
+mod imports;
+mod kit;
+mod order_changes;
+mod orders;
+mod products;
+mod providers;
+mod reports;
+mod settings;
+mod stock;
+mod system;
+
+use shopnode_gateway::Routes;
+
+/// Adds the console's routes.
+pub fn routes(routes: Routes) -> Routes {
+    let sections: &[fn(Routes) -> Routes] = &[
+        content::routes,
+        customers::routes,
+        discounts::routes,
+        drafts::routes,
+        history::routes,
+        home::routes,
+        imports::routes,
+        kit::routes,
+        order_changes::routes,
+        orders::routes,
+        products::routes,
+        providers::routes,
+        reports::routes,
+        settings::routes,
+        stock::routes,
+        system::routes,
+    ];
+    sections.iter().fold(routes, |routes, add| add(routes))
+}

@@ -1,0 +1,7 @@
+//! Orders.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

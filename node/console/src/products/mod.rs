@@ -1,0 +1,7 @@
+//! Products and collections.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,7 @@
+//! Reports and SQL.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,7 @@
+//! Stock and locations.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

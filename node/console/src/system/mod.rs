@@ -1,0 +1,7 @@
+//! The pages for operators.
+
+use shopnode_gateway::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,1 @@
+"""What merchants do in the console, by section."""
