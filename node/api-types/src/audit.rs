@@ -317,6 +317,11 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
         ),
         tables::GUARD => of::<shop::guard::GuardTable, _>(key, bytes, |(), guard| guard),
         tables::PROMOTIONS => of::<promotion::Promotions, _>(key, bytes, |_, promotion| promotion),
+        tables::SINGLE_USE_CODE_COUNTS => of::<promotion::codes::CodeCounts, _>(
+            key,
+            bytes,
+            |_, count| serde_json::json!({ "codes": count.0 }),
+        ),
         tables::GIFT_CARDS => of::<shop::payment::gift_card::GiftCards, _>(
             key,
             bytes,

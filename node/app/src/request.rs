@@ -15,6 +15,15 @@ pub(crate) fn encryption_failed(error: SealError) -> Problem {
     Problem::new(Code::Internal, "failed to create a token")
 }
 
+/// Returns the secret from which codes are made. A repeated request gets the same one.
+pub(crate) fn derived_secret(call: &Call, fingerprint: [u8; 32]) -> Result<[u8; 32], Problem> {
+    let secret = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
+    })?;
+    Ok(*secret)
+}
+
 /// Returns a sealed email in the language of the request.
 ///
 /// # Errors

@@ -167,6 +167,8 @@ prefixes! {
     TAX_RECORDS = 0xb5;
     TAX_CALLS = 0xb6;
     TAX_PROBLEMS = 0xb7;
+    SINGLE_USE_CODES = 0xe0;
+    SINGLE_USE_CODE_COUNTS = 0xe1;
     // metadata
     BY_METADATA = 0xc0;
     // payment, continued

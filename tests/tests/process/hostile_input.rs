@@ -744,6 +744,7 @@ const WANT_NONE: &[&str] = &[
     "erase_customer",
     "erase_order",
     "finalize_upgrade",
+    "generate_promotion_codes",
     "get_gift_card_balance",
     "introspect_token",
     "invite_staff",

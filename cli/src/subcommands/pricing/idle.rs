@@ -22,7 +22,9 @@ pub async fn promotions(context: &Context, rows: &[(u32, Promotion)]) -> Result<
     warn_of_impossible(context, rows.iter().flat_map(|(_, rule)| &rule.areas));
     let mut found: Vec<_> =
         rows.iter().filter_map(|(row, rule)| Some((*row, ended(context, rule.until)?))).collect();
-    let selections = rows.iter().flat_map(|(row, rule)| [(*row, &rule.products), (*row, &rule.get_products)]);
+    let selections = rows
+        .iter()
+        .flat_map(|(row, rule)| [(*row, &rule.products), (*row, &rule.get_products), (*row, &rule.excluded)]);
     let selections: Vec<_> = selections.filter(|(_, goods)| !goods.is_empty()).collect();
     if !selections.is_empty()
         && let Some(products) = products(context).await?

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use shop::pricing::promotion::Promotion as Rule;
 use shopnode_api_types::pricing::sheet::{Row, cells};
-use shopnode_api_types::pricing::{PromotionView, RulesQuery, ShopZone, SimulationInput};
+use shopnode_api_types::pricing::{
+    CodesInput, GeneratedCodes, PromotionState, PromotionView, PromotionsQuery, ShopZone, SimulationInput,
+};
 
 use super::file::{Sheet, export};
 use super::idle;
@@ -14,6 +16,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
+use crate::subcommands::words::word;
 use crate::table::{Cell, Table};
 
 const PROMOTIONS: [&str; 3] = ["admin", "v1", "promotions"];
@@ -22,7 +25,16 @@ const PROMOTIONS: [&str; 3] = ["admin", "v1", "promotions"];
 #[derive(Debug, clap::Subcommand)]
 pub enum Promotion {
     /// List promotions with their usage counts
-    List(Paging),
+    List {
+        /// Only promotions with this in their name, title or code, or with this single-use code
+        #[arg(long, value_name = "TEXT")]
+        search: Option<String>,
+        /// Only promotions in this state: active, scheduled, paused or ended
+        #[arg(long, value_parser = word::<PromotionState>)]
+        state: Option<PromotionState>,
+        #[command(flatten)]
+        paging: Paging,
+    },
     /// Show a promotion with all its conditions
     Show { name: String },
     /// Create promotions, or update those with the same names. Other promotions are kept
@@ -37,17 +49,30 @@ pub enum Promotion {
     Resume { name: String },
     /// Delete a promotion. Existing orders keep their discounts
     Delete { name: String },
+    /// Generate and print codes for a promotion with single_use_codes
+    GenerateCodes {
+        name: String,
+        /// Number of codes, up to 2000
+        count: u32,
+        /// Letters and digits with which each code begins
+        #[arg(long)]
+        prefix: Option<String>,
+    },
+    /// Export the single-use codes of a promotion as CSV, with the status of each
+    ExportCodes { name: String },
+    /// Delete all single-use codes of a promotion
+    DeleteCodes { name: String },
 }
 
 impl Promotion {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List(paging) => {
+            Self::List { search, state, paging } => {
                 paging::list(
                     context,
                     &PROMOTIONS,
                     paging,
-                    |limit, cursor| RulesQuery { limit, cursor },
+                    |limit, cursor| PromotionsQuery { limit, cursor, q: search.clone(), state },
                     |views| list(views, &context.client.zone()),
                 )
                 .await
@@ -72,12 +97,32 @@ impl Promotion {
             Self::Resume { name } => pause(context, &name, false).await,
             Self::Delete { name } => context
                 .ended(&context.client.delete(&of(&name)).await?, &format!("deleted the promotion {name}")),
+            Self::GenerateCodes { name, count, prefix } => {
+                let body = Payload::json(&CodesInput { count, prefix })?;
+                let answer = context.client.post(&codes_of(&name), &(), body).await?;
+                if context.output.is_json() {
+                    return context.output.line(&answer.body);
+                }
+                context.output.line(&output::read::<GeneratedCodes>(&answer.body)?.codes.join("\n"))
+            }
+            Self::ExportCodes { name } => {
+                let answer = context.client.get(&codes_of(&name), &()).await?;
+                answer.body.lines().try_for_each(|line| context.output.line(line))
+            }
+            Self::DeleteCodes { name } => context.ended(
+                &context.client.delete(&codes_of(&name)).await?,
+                &format!("deleted the codes of {name}"),
+            ),
         }
     }
 }
 
 fn of(name: &str) -> Vec<&str> {
     [&PROMOTIONS[..], &[name]].concat()
+}
+
+fn codes_of(name: &str) -> Vec<&str> {
+    [&PROMOTIONS[..], &[name, "codes"]].concat()
 }
 
 fn rules(views: Vec<PromotionView>) -> Vec<Rule> {
@@ -131,7 +176,7 @@ async fn pause(context: &Context, name: &str, paused: bool) -> Result<(), Failur
 
 fn list(views: &[PromotionView], zone: &ShopZone) -> Table {
     let mut table = Table::new(&["NAME", "CODE", "KIND", "PAUSED", "USED", "HELD", "LIMIT", "UNTIL"]);
-    for PromotionView { promotion, uses } in views {
+    for PromotionView { promotion, uses, .. } in views {
         table.row(vec![
             Cell::of(&promotion.name),
             Cell::maybe(promotion.code.as_ref()),
@@ -149,5 +194,6 @@ fn list(views: &[PromotionView], zone: &ShopZone) -> Table {
 fn one(view: &PromotionView, zone: &ShopZone) -> Vec<Table> {
     let given = Rule::COLUMNS.iter().zip(cells(&view.promotion, zone)).filter(|(_, text)| !text.is_empty());
     let uses = [("used", Cell::of(view.uses.used)), ("held", Cell::of(view.uses.held))];
-    vec![Table::details(given.map(|(column, text)| (column.0, Cell::text(text))).chain(uses))]
+    let codes = view.promotion.single_use_codes.then(|| ("codes", Cell::of(view.codes)));
+    vec![Table::details(given.map(|(column, text)| (column.0, Cell::text(text))).chain(uses).chain(codes))]
 }

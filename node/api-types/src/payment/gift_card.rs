@@ -48,11 +48,14 @@ pub struct RenewalInput {
     pub expires_at: Option<Timestamp>,
 }
 
+/// Returns a character of a code for each random byte.
+pub(crate) fn letters(random: &[u8]) -> String {
+    random.iter().map(|byte| char::from(ALPHABET[usize::from(byte % 32)])).collect()
+}
+
 /// Derives a code from a secret. Returns its display form and its stored form.
 pub fn code_of(secret: &[u8; 32]) -> Result<(Private<String>, GiftCode), Rejection> {
-    let letter = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
-    let groups: Vec<String> =
-        secret[..CODE_CHARS].chunks(4).map(|four| four.iter().map(letter).collect()).collect();
+    let groups: Vec<String> = secret[..CODE_CHARS].chunks(4).map(letters).collect();
     let code = groups.join("-");
     let kept = GiftCode { hash: hash_of(&code, "")?, ending: groups.last().cloned().unwrap_or_default() };
     Ok((Private(code), kept))

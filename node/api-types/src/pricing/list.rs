@@ -2,16 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 use shop::catalog::Skus;
-use shop::pagination::Found;
-use shop::pricing::promotion::{Promotions, uses};
+use shop::pricing::promotion::{Promotions, by_code};
 use shop::rejection::Halt;
+use shop::time::Timestamp;
 use storage::{Read, Span};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{PromotionView, VariantPrices};
+use super::{PromotionState, PromotionView, VariantPrices};
 use crate::{Cursor, Limit, Page};
 
-/// The maximum number of variants scanned for one page.
+/// The maximum number of records scanned for one page.
 const MAX_SCANNED: usize = 2_000;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
@@ -23,13 +23,6 @@ pub struct RulesQuery {
 }
 
 impl RulesQuery {
-    pub fn promotions(&self, read: &impl Read) -> Result<Page<PromotionView>, Halt> {
-        let found = Found::of(read.scan(self.span::<Promotions>()?), self.limit.unwrap_or_default().get())?;
-        let found = found
-            .try_map(|(name, promotion)| Ok(PromotionView { promotion, uses: uses::of(read, &name)? }))?;
-        Ok(Page::of(found, |view| view))
-    }
-
     /// Returns variants with price rules. A page may be empty and still have a next one.
     pub fn prices(&self, read: &impl Read) -> Result<Page<VariantPrices>, Halt> {
         let mut data = Vec::new();
@@ -52,5 +45,44 @@ impl RulesQuery {
             .map(Cursor::key)
             .transpose()?
             .map_or_else(Span::all, |after| Span::after(&after)))
+    }
+}
+
+/// The query parameters for listing promotions.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct PromotionsQuery {
+    pub limit: Option<Limit>,
+    pub cursor: Option<Cursor>,
+    /// A part of the name, title or code, or a whole single-use code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub q: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<PromotionState>,
+}
+
+impl PromotionsQuery {
+    /// Returns promotions by name. With a filter, a page may be empty and still have a next one.
+    pub fn promotions(&self, read: &impl Read, now: Timestamp) -> Result<Page<PromotionView>, Halt> {
+        let words = self.q.as_deref().unwrap_or_default().trim().to_uppercase();
+        let owner = by_code(read, &words)?.map(|promotion| promotion.name);
+        let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
+        let span = after.map_or_else(Span::all, |after| Span::after(&after));
+        let (mut data, mut last) = (Vec::new(), None);
+        for (scanned, entry) in read.scan::<Promotions>(span).enumerate() {
+            if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
+                return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
+            }
+            let (name, promotion) = entry?;
+            let texts = [Some(name.as_str()), promotion.title.as_deref(), promotion.code.as_deref()];
+            let has_words = texts.into_iter().flatten().any(|text| text.to_uppercase().contains(&words));
+            if has_words || owner.as_ref() == Some(&name) {
+                let view = PromotionView::of(read, promotion, now)?;
+                data.extend(self.state.is_none_or(|state| state == view.state).then_some(view));
+            }
+            last = Some(name);
+        }
+        Ok(Page { data, next_cursor: None })
     }
 }

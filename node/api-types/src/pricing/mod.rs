@@ -1,5 +1,6 @@
 //! Quotes and the merchant's rules in the HTTP API, and the rules as spreadsheets.
 
+mod codes;
 mod list;
 mod prices;
 mod promotion;
@@ -9,6 +10,7 @@ mod simulation;
 mod tables;
 mod zone;
 
+pub use codes::*;
 pub use list::*;
 pub use prices::*;
 pub use promotion::*;

@@ -4,9 +4,11 @@ use shop::ids::GiftCardId;
 use shop::payment::gift_card::{self, GiftCode};
 use shop::payment::{self, RenewGiftCard, gift_card_limit};
 use shop::private::Private;
-use shop::{Code, Money, Outcome};
+use shop::{Money, Outcome};
 use shopnode_api_types::payment::gift_card::{GiftCardInput, GiftCardView, RenewalInput, code_of};
 use shopnode_gateway::{Call, CommandResult, Problem, unexpected};
+
+use crate::request::derived_secret;
 
 /// Issues a gift card. Only the returned view contains its code.
 ///
@@ -63,9 +65,5 @@ pub fn card_view(done: &CommandResult) -> Result<GiftCardView, Problem> {
 
 /// Makes a code. A repeated request gets the same one.
 fn new_code(call: &Call, fingerprint: [u8; 32]) -> Result<(Private<String>, GiftCode), Problem> {
-    let secret = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "failed to generate a code");
-        Problem::new(Code::Internal, "failed to generate a code")
-    })?;
-    Ok(code_of(&secret)?)
+    Ok(code_of(&derived_secret(call, fingerprint)?)?)
 }

@@ -1,5 +1,6 @@
-//! Quotes, calls to tax services, and simulations of pricing rules.
+//! Promotions, quotes, calls to tax services, and simulations of pricing rules.
 
+pub mod promotions;
 pub mod quotes;
 pub mod simulations;
 pub(crate) mod tax_services;

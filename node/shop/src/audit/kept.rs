@@ -14,6 +14,7 @@ use crate::inventory::Stock;
 use crate::order::Orders;
 use crate::payment::NextAction;
 use crate::pricing::promotion::Promotions;
+use crate::pricing::promotion::codes::CodeCounts;
 use crate::private::Private;
 use crate::user::{ApiKeys, Clients, Customers, Sessions, SigningKeys};
 use crate::{broker, catalog, cluster, oauth, passkey, payment, staff, storefront, tables};
@@ -55,6 +56,7 @@ pub const TABLES: &[u8] = &[
     tables::PASSKEYS,
     tables::GUARD,
     tables::PROMOTIONS,
+    tables::SINGLE_USE_CODE_COUNTS,
     tables::TAX,
     tables::SHIPPING,
     tables::GIFT_CARDS,
@@ -120,6 +122,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::PASSKEYS => key_of::<passkey::Passkeys>(key)?.1.to_string(),
         tables::GUARD => "guard".to_owned(),
         tables::PROMOTIONS => format!("promotions/{}", key_of::<Promotions>(key)?),
+        tables::SINGLE_USE_CODE_COUNTS => format!("promotions/{}", key_of::<CodeCounts>(key)?),
         tables::GIFT_CARDS => key_of::<payment::gift_card::GiftCards>(key)?.to_string(),
         tables::STOREFRONT => "storefront".to_owned(),
         tables::PAGES => format!("pages/{}", key_of::<storefront::Pages>(key)?),
@@ -220,6 +223,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         | tables::AUDIT_RETENTION
         | tables::GUARD
         | tables::PROMOTIONS
+        | tables::SINGLE_USE_CODE_COUNTS
         | tables::TAX
         | tables::SHIPPING => Ok(Kept::Record(bytes.to_vec())),
         _ => Ok(Kept::Omitted),

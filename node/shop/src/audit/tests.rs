@@ -249,6 +249,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::PROMOTIONS_BY_CODE,
         tables::AUTOMATIC_PROMOTIONS,
         tables::PROMOTION_USES,
+        tables::SINGLE_USE_CODES,
         tables::PRICE_HISTORIES,
         tables::BY_METADATA,
         tables::GIFT_CARDS_BY_CODE,

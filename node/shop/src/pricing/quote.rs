@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use storage::{Fault, Read};
 
-use super::promotion::{Candidate, Promotion, by_code, uses};
+use super::promotion::{Candidate, Promotion, PromotionStatus, by_code, uses};
 use super::{Area, Basket, Checkout, Item, Priced, Rules, price};
 use crate::actor::Actor;
 use crate::catalog::{Products, SkuRecord, Slug};
@@ -107,10 +107,14 @@ pub fn quote(
     checkout: &Checkout,
 ) -> Result<Priced, Halt> {
     let terms = &shopper.terms;
-    let (mut entered, mut unknown) = (Vec::new(), Vec::new());
+    let (mut entered, mut spare, mut unknown) = (Vec::<Promotion>::new(), Vec::new(), Vec::new());
     for (position, code) in checkout.codes.iter().enumerate() {
         match by_code(read, code)?.filter(|promotion| !promotion.paused) {
             Some(promotion) if entered.contains(&promotion) => {}
+            // A promotion applies once, so a second one of its single-use codes stays unused.
+            Some(promotion) if entered.iter().any(|other| other.name == promotion.name) => {
+                spare.push(promotion)
+            }
             Some(promotion) => entered.push(promotion),
             None => unknown.push(Rejection::at(
                 Code::CouponNotApplicable,
@@ -121,7 +125,10 @@ pub fn quote(
     }
     let running = rules.automatic.iter().filter(|promotion| promotion.not_running(now).is_none());
     let candidate = |promotion| Ok(Candidate { promotion, barred: uses::bar(read, promotion, shopper)? });
-    let candidates = running.chain(&entered).map(candidate).collect::<Result<Vec<_>, Fault>>()?;
+    let mut candidates = running.chain(&entered).map(candidate).collect::<Result<Vec<_>, Fault>>()?;
+    candidates.extend(
+        spare.iter().map(|promotion| Candidate { promotion, barred: Some(PromotionStatus::BetterOffer) }),
+    );
 
     let promotions = candidates.iter().map(|candidate| candidate.promotion);
     let labels = Labels::read(read, promotions, lines.iter().map(|(_, record)| record.product))?;

@@ -116,13 +116,13 @@ fn reprice(
 ) -> Result<Option<Priced>, Fault> {
     let Some(personal) = order.personal.as_ref().map(|personal| personal.reveal()) else { return Ok(None) };
     let placed = order.pricing.as_deref();
-    let mut entered = Vec::new();
+    let mut entered = Vec::<Promotion>::new();
     for code in placed.iter().flat_map(|placed| &placed.promotions).filter_map(|result| result.code.as_ref())
     {
-        let is_replaced = |old: &Promotion| rules.automatic.iter().any(|draft| draft.name == old.name);
-        entered.extend(
-            by_code(read, code)?.filter(|old| !is_replaced(old)).map(|old| Promotion { until: None, ..old }),
-        );
+        let is_there =
+            |old: &Promotion| rules.automatic.iter().chain(&entered).any(|other| other.name == old.name);
+        let old = by_code(read, code)?.filter(|old| !is_there(old));
+        entered.extend(old.map(|old| Promotion { until: None, ..old }));
     }
     let promotions = rules.automatic.iter().chain(&entered);
     let labels = Labels::read(read, promotions.clone(), order.lines.iter().map(|line| line.product))?;

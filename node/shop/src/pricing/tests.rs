@@ -5,11 +5,11 @@ use serde_json::{from_value, json};
 
 use super::promotion::uses::{self, Uses};
 use super::tax::ExternalTax;
-use super::{Occasion, PutPromotion, RulesCache, SetTax};
+use super::{AddCodes, DeleteCodes, DeletePromotion, Occasion, PutPromotion, RulesCache, SetTax};
 use crate::catalog::Backorder;
 use crate::codes::Code;
 use crate::order::testing::{Desk, fence, lines};
-use crate::order::{ExpireOrder, Status, payment_id};
+use crate::order::{ExpireOrder, PlaceOrder, Status, payment_id};
 use crate::payment::{Operation, PaymentStatus};
 
 fn shop() -> Desk {
@@ -70,4 +70,40 @@ fn a_provider_s_answer_is_void_once_the_price_has_changed() {
         promotion: from_value(json!({"name": "ten", "kind": "order_percentage", "percent": "10"})).unwrap(),
     });
     assert_eq!(shop.harness.refused(order).code, Code::TaxUnavailable);
+}
+
+#[test]
+fn a_single_use_code_pays_for_one_order_even_if_money_comes_late() {
+    let mut shop = shop();
+    shop.harness.active_version = 9;
+    let promotion = json!({"name": "once", "kind": "order_percentage", "percent": "10", "single_use_codes": true,
+        "combines_with": ["order"]});
+    shop.harness.ok(PutPromotion { promotion: from_value(promotion).unwrap() });
+    let name = || "once".parse().unwrap();
+    shop.harness.ok(AddCodes { name: name(), codes: vec!["A".into(), "B".into()] });
+    let with = |codes: &[&str]| -> PlaceOrder {
+        let mut order = lines(&[("MUG", 1)]);
+        order.checkout.codes = codes.iter().map(|code| (*code).to_owned()).collect();
+        order
+    };
+    let (plain, late) = (shop.place(with(&[])), shop.place(with(&["A", "B"])));
+    assert_eq!([plain, late].map(|order| shop.order(order).totals.total), [1000, 900]);
+    assert_eq!(shop.harness.refused(with(&["A"])).code, Code::CouponHeld);
+
+    let payment = payment_id(late, 0);
+    shop.send(payment, Operation::Authorize, 1);
+    shop.refuse(payment, Operation::Authorize, 1);
+    shop.harness.pass_millis(31 * 60_000);
+    shop.harness.ok(ExpireOrder { fence: fence(), order: late });
+    let other = shop.place(with(&["A"]));
+    shop.pay(other);
+    shop.see(payment, PaymentStatus::Captured);
+    assert_eq!((shop.order(late).status, shop.order(late).refunding()), (Status::Expired, 900));
+    assert_eq!(shop.harness.refused(with(&["A"])).code, Code::CouponExhausted);
+
+    assert_eq!(uses::of_code(&shop.harness.view(), &name(), "B").unwrap(), Uses::default());
+    assert_eq!(shop.harness.refused(DeletePromotion { name: name() }).code, Code::Conflict);
+    shop.harness.ok(DeleteCodes { name: name() });
+    assert_eq!(shop.harness.refused(with(&["B"])).code, Code::CouponNotApplicable);
+    shop.harness.ok(DeletePromotion { name: name() });
 }

@@ -186,6 +186,8 @@ fn every_table_s_value_has_golden_bytes() {
         pricing::promotion::PromotionsByCode,
         pricing::promotion::AutomaticPromotions,
         pricing::promotion::uses::PromotionUses,
+        pricing::promotion::codes::SingleUseCodes,
+        pricing::promotion::codes::CodeCounts,
         pricing::tax::Tax,
         pricing::tax::transactions::TaxRecords,
         pricing::tax::transactions::TaxCalls,

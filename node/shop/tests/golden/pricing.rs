@@ -6,6 +6,7 @@ use shop::catalog::{ProductDetails, VariantDetails};
 use shop::ids::OrderId;
 use shop::lease::Fence;
 use shop::pricing::history::PriceHistory;
+use shop::pricing::promotion::codes::CodeCount;
 use shop::pricing::promotion::uses::Uses;
 use shop::pricing::promotion::{Guests, Promotion, PromotionKind, PromotionName, PromotionStatus};
 use shop::pricing::shipping::{ShippingBasis, ShippingTable};
@@ -13,8 +14,8 @@ use shop::pricing::tax::problems::{TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::{Share, TaxCall, TaxCallError, TaxRecord, TaxRequest};
 use shop::pricing::tax::{ExternalTax, ShippingTax, TaxProvider, TaxReason, TaxTable, VatResult};
 use shop::pricing::{
-    Area, Breakdown, Checkout, DeletePromotion, PutPromotion, ReportTaxCall, ReportTaxProblem, RulesStamp,
-    SetPrices, SetShipping, SetTax,
+    AddCodes, Area, Breakdown, Checkout, DeleteCodes, DeletePromotion, PutPromotion, PutPromotionIf,
+    ReportTaxCall, ReportTaxProblem, RulesStamp, SetPrices, SetShipping, SetTax,
 };
 use shop::user::{Address, CustomerTerms};
 use shop::{Currency, Money, Timestamp};
@@ -126,5 +127,21 @@ fn pricing() {
     found.extend(positions::<VatResult>("VatResult"));
     found.push(part("OutsideTax with a fee", &with_fee));
     found.extend(tax_transactions());
+    let narrow = Promotion {
+        excluded: example("/promotion/products"),
+        shipping_methods: vec![example(name)],
+        single_use_codes: true,
+        ..example("/promotion")
+    };
+    found.extend([
+        value("Promotion narrow", &narrow),
+        value("CodeCount", &CodeCount(2)),
+        command(PutPromotionIf {
+            revision: narrow.revision().expect("bytes"),
+            put: PutPromotion { promotion: narrow },
+        }),
+        command(AddCodes { name: example(name), codes: vec!["A".into()] }),
+        command(DeleteCodes { name: example(name) }),
+    ]);
     check("pricing", found);
 }

@@ -15,6 +15,7 @@ mod cancel_units;
 mod certificate;
 mod copied_keys;
 mod customers;
+mod discounts;
 mod failed_refunds;
 mod findings;
 mod gift_cards;
@@ -88,6 +89,7 @@ const LOGS: [(&str, Script); 30] = [
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),
     ("from7_places", places::play),
+    ("from7_discounts", discounts::play),
     ("from7_copied_keys", copied_keys::play),
     ("from7_gift_cards", gift_cards::play),
     ("from7_hosted", hosted::play),

@@ -182,3 +182,55 @@ async fn a_draft_is_tried_on_past_orders_and_changes_nothing() {
     assert_eq!(simulate(json!({"until": "2001-01-01T00:00:00Z"})).await["orders"], 0);
     assert_eq!(shop.harness.core.store_digest(), before);
 }
+
+#[tokio::test]
+async fn excluded_products_get_no_discount_and_free_shipping_keeps_to_its_method() {
+    let shop = Shop::with(&[(1000, 1), (2000, 1), (4000, 1)]).await;
+    let method = |name, price| json!({"name": name, "zone": ["*"], "price": shop.money(price)});
+    shop.change("PUT /admin/v1/shipping", json!({"methods": [method("post", 5), method("express", 9)]}))
+        .await;
+    let excluded = json!({"skus": ["S0"], "tags": ["S1"]});
+    shop.promote("half", json!({"kind": "order_percentage", "percent": "50", "excluded": excluded})).await;
+    shop.promote("free", json!({"kind": "free_shipping", "shipping_methods": ["post"]})).await;
+    assert_eq!(shop.total().await, 5000);
+    let express = shop.order(json!({"shipping_method": "express"})).await;
+    assert_eq!(express["total"]["amount"], 5009);
+    assert_eq!(express["pricing"]["promotions"][1]["status"], "other_shipping_method");
+}
+
+#[tokio::test]
+async fn generated_codes_are_used_once_exported_and_deleted_with_their_promotion() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let once = json!({"kind": "order_percentage", "percent": "10", "single_use_codes": true});
+    shop.promote("once", once.clone()).await;
+    let path = "/admin/v1/promotions/once/codes";
+    let (post, get) = (format!("POST {path}"), format!("GET {path}"));
+    let generate =
+        || shop.harness.admin(&post, &["idempotency-key: codes"], r#"{"count": 2000, "prefix": "tea"}"#);
+    let codes = generate().await.expect(200)["codes"].take();
+    assert_eq!(generate().await.expect(200)["codes"], codes);
+    shop.send(&post, json!({"count": 1, "prefix": "=1"})).await.expect(422);
+    shop.send(&post, json!({"count": 1})).await.expect(200);
+
+    let code = codes[0].as_str().unwrap();
+    let with_code = json!({"codes": [code.to_lowercase()]});
+    assert_eq!(shop.total().await, 1000);
+    assert_eq!(shop.order(with_code.clone()).await["total"]["amount"], 900);
+    assert!(shop.place(with_code).await.verdict().1.starts_with("coupon_"));
+    let csv = shop.harness.admin(&get, &[], "").await.text;
+    assert_eq!((csv.lines().count(), csv.matches(",unused").count()), (2002, 2000));
+    assert!(code.starts_with("TEA-") && !csv.contains(&format!("{code},unused")));
+    let found = shop.get(&format!("/admin/v1/promotions?q={code}&state=active")).await;
+    assert_eq!(found["data"][0]["codes"], 2001);
+
+    let stale = format!("if-match: \"r{}\"", found["data"][0]["revision"]);
+    let mut paused = found["data"][0]["promotion"].clone();
+    paused["paused"] = json!(true);
+    for status in [204, 412] {
+        let put = shop.harness.admin("PUT /admin/v1/promotions/once", &[&stale], &paused.to_string()).await;
+        assert_eq!(put.status, status);
+    }
+    assert_eq!(shop.harness.admin("DELETE /admin/v1/promotions/once", &[], "").await.status, 204);
+    shop.promote("once", once).await;
+    assert_eq!(shop.place(json!({"codes": [codes[1]]})).await.verdict().1, "coupon_not_applicable");
+}

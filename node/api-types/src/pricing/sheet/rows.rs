@@ -115,6 +115,11 @@ impl Row for Promotion {
         ("max_uses", "/max_uses", Whole),
         ("max_uses_per_customer", "/max_uses_per_customer", Whole),
         ("guests", "/guests", Word),
+        ("excluded_skus", "/excluded/skus", List(&Text)),
+        ("excluded_categories", "/excluded/categories", List(&Word)),
+        ("excluded_tags", "/excluded/tags", List(&Text)),
+        ("shipping_methods", "/shipping_methods", List(&Word)),
+        ("single_use_codes", "/single_use_codes", Truth),
     ];
 
     fn check(&mut self, checks: &mut Checks) {

@@ -375,6 +375,7 @@ fn status_text(status: PromotionStatus) -> Option<&'static str> {
         Status::SubtotalTooLow | Status::TooFewUnits => "code_minimum",
         Status::NotFirstOrder | Status::UsedByCustomer => "code_used",
         Status::SignInRequired => "code_sign_in",
+        Status::OtherShippingMethod => "code_shipping_method",
         Status::OtherCurrency | Status::OtherGroup | Status::OtherArea | Status::NoEligibleGoods => {
             "code_not_applicable"
         }

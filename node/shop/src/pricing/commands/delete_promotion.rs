@@ -6,7 +6,7 @@ use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
-use crate::pricing::promotion::{AutomaticPromotions, Promotion, Promotions, PromotionsByCode};
+use crate::pricing::promotion::{AutomaticPromotions, Promotion, Promotions, PromotionsByCode, codes};
 use crate::pricing::rules;
 use crate::rejection::{Halt, Rejection};
 
@@ -21,6 +21,14 @@ impl Execute for DeletePromotion {
         let Some(promotion) = ctx.tx.get::<Promotions>(&self.name)? else {
             return Err(Rejection::new(Code::NotFound, format!("there is no promotion {}", self.name)).into());
         };
+        // They would be valid again for a later promotion with this name.
+        if codes::count(&*ctx.tx, &self.name)? > 0 {
+            return Err(Rejection::new(
+                Code::Conflict,
+                "the promotion has single-use codes: delete them first",
+            )
+            .into());
+        }
         unlist(ctx, &promotion)?;
         ctx.tx.delete::<Promotions>(&self.name)?;
         rules::changed(ctx)?;

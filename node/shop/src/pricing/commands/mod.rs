@@ -1,7 +1,10 @@
 //! The commands that change the merchant's rules, and those that report what tax services said.
 
+mod add_codes;
+mod delete_codes;
 mod delete_promotion;
 mod put_promotion;
+mod put_promotion_if;
 mod report_tax_call;
 mod report_tax_problem;
 mod set_prices;
@@ -20,6 +23,9 @@ crate::commands! {
     "set_prices" => set_prices::SetPrices { adds_data: true, audited: true, since: 8 },
     "report_tax_call" => report_tax_call::ReportTaxCall { adds_data: false, audited: false, since: 9 },
     "report_tax_problem" => report_tax_problem::ReportTaxProblem { adds_data: false, audited: false, since: 9 },
+    "put_promotion_if" => put_promotion_if::PutPromotionIf { adds_data: true, audited: true, since: 9 },
+    "add_codes" => add_codes::AddCodes { adds_data: true, audited: true, since: 9 },
+    "delete_codes" => delete_codes::DeleteCodes { adds_data: false, audited: true, since: 9 },
 }
 
 /// Returns a table's next revision. Rejects a change that was made to another one than the current.

@@ -20,7 +20,7 @@ pub struct PutPromotion {
 
 impl Execute for PutPromotion {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let Promotion { name, code, paused, .. } = &self.promotion;
+        let Promotion { name, code, paused, single_use_codes, .. } = &self.promotion;
         if let Some(before) = ctx.tx.get::<Promotions>(name)? {
             if before == self.promotion {
                 return Ok(Outcome::Done);
@@ -37,7 +37,7 @@ impl Execute for PutPromotion {
                 .into());
             }
             ctx.tx.put::<PromotionsByCode>(code, &PromotionName(name.clone()))?;
-        } else if !paused {
+        } else if !paused && !single_use_codes {
             let others =
                 ctx.tx.scan::<AutomaticPromotions>(storage::Span::all()).collect::<Result<Vec<_>, _>>()?;
             if others.len() >= MAX_AUTOMATIC {

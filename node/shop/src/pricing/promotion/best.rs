@@ -48,9 +48,10 @@ pub(super) fn combination<'a>(
             product.iter().for_each(|discount| discount.take_off(&mut left));
             for order in &orders {
                 let goods = goods_after(order, &left);
-                let postage = delivery.price(goods);
+                let (method, postage) = (delivery.chosen(goods), delivery.price(goods));
                 for shipping in &shippings {
-                    let due = goods + sum_after(shipping, postage);
+                    let due =
+                        goods + shipping.iter().fold(postage, |sum, off| sum - off.off_shipping(method, sum));
                     if due < least {
                         (least, best) = (due, [&product[..], order, shipping].concat());
                     }

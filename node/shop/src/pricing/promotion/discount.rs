@@ -4,6 +4,7 @@
 use super::{Promotion, PromotionClass, PromotionKind};
 use crate::order::MAX_LINES;
 use crate::pricing::arithmetic::{half_up, spread};
+use crate::pricing::shipping::ShippingMethod;
 use crate::pricing::{Item, Percent};
 
 /// A set of lines, one bit for each. It iterates over their positions.
@@ -60,6 +61,11 @@ impl Discount<'_> {
     /// Returns what a discount on the order or on shipping takes off a sum.
     pub fn off_sum(&self, sum: i64) -> i64 {
         self.percent.of(sum).min(self.amount.unwrap_or(sum))
+    }
+
+    /// As [`Discount::off_sum`], for the price of a method. Discounts on the goods can change which one is the cheapest.
+    pub fn off_shipping(&self, method: Option<&ShippingMethod>, price: i64) -> i64 {
+        if self.promotion.covers(method) { self.off_sum(price) } else { 0 }
     }
 
     /// Reduces what is left of the lines.

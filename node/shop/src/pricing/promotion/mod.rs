@@ -1,6 +1,7 @@
 //! Promotions: whose conditions a cart meets, which of them together save most, and how often each was used.
 
 mod best;
+pub mod codes;
 mod conditions;
 mod discount;
 mod model;
@@ -35,10 +36,14 @@ pub(super) fn apply(
 ) -> i64 {
     let (lines, results) = (&mut priced.breakdown.lines, &mut priced.breakdown.promotions);
     let mut candidates = candidates.to_vec();
-    candidates.sort_unstable_by_key(|candidate| (candidate.promotion.kind.turn(), &candidate.promotion.name));
+    candidates.sort_unstable_by_key(|candidate| {
+        (candidate.promotion.kind.turn(), &candidate.promotion.name, &candidate.promotion.code)
+    });
+    let method = delivery.chosen(lines.iter().map(|line| line.subtotal).sum());
     let mut eligible = Vec::new();
     for Candidate { promotion, barred } in candidates {
         let met = conditions::check(promotion, results.len(), basket, lines, place);
+        let barred = barred.or((!promotion.covers(method)).then_some(PromotionStatus::OtherShippingMethod));
         match met.and_then(|discount| barred.map_or(Ok(discount), Err)) {
             Ok(discount) => {
                 eligible.push(discount);
@@ -61,7 +66,9 @@ pub(super) fn apply(
     for discount in best::combination(&eligible, &left, delivery) {
         let result = &mut results[discount.position];
         if discount.class() == PromotionClass::Shipping {
-            result.amount = discount.off_sum(delivery.price(left.iter().sum()) - shipping_discount);
+            let goods = left.iter().sum();
+            result.amount =
+                discount.off_shipping(delivery.chosen(goods), delivery.price(goods) - shipping_discount);
             shipping_discount += result.amount;
         } else {
             discount.take_off(&mut left);

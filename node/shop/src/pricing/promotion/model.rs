@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use storage::{Fault, Read, Since};
 
 use crate::catalog::{Sku, Slug};
 use crate::codes::Code;
 use crate::money::Money;
+use crate::pricing::shipping::ShippingMethod;
 use crate::pricing::{Area, Item, Percent};
 use crate::table;
 use crate::tables::Present;
@@ -24,7 +26,7 @@ table!(
 );
 
 table!(
-    /// Promotions by code.
+    /// Promotions by code, including single-use codes.
     PromotionsByCode, PROMOTIONS_BY_CODE, String => PromotionName
 );
 
@@ -46,7 +48,8 @@ pub struct Promotion {
     pub name: Slug,
     /// The title displayed to shoppers.
     pub title: Option<String>,
-    /// The code that shoppers enter, case-insensitive. A promotion without a code applies automatically.
+    /// The code that shoppers enter, case-insensitive. A promotion without a code or `single_use_codes`
+    /// applies automatically.
     pub code: Option<String>,
     #[serde(default)]
     pub paused: bool,
@@ -102,6 +105,17 @@ pub struct Promotion {
     // Older releases of shopctl refuse unknown fields, hence the skip.
     #[serde(default, with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
     pub guests: Option<Guests>,
+    /// The products that are neither discounted nor counted towards a minimum. Requires active version 9.
+    #[serde(default, with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
+    pub excluded: Selection,
+    /// The names of the shipping methods that `free_shipping` applies to. If empty, it applies to all. Requires
+    /// active version 9.
+    #[serde(default, with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
+    pub shipping_methods: Vec<Slug>,
+    /// Whether shoppers need one of the promotion's generated codes, each of which is valid for one order. Such
+    /// a promotion has no `code`. Requires active version 9.
+    #[serde(default, with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
+    pub single_use_codes: bool,
 }
 
 storage::versioned!(Promotion, 1);
@@ -195,14 +209,31 @@ pub enum PromotionStatus {
     Held,
     /// The promotion is not available to guests.
     SignInRequired,
+    OtherShippingMethod,
 }
 
-/// Returns the promotion with this code.
+/// Returns the promotion with this code. Its `code` is set even if that is a single-use code.
 pub fn by_code(read: &impl Read, code: &str) -> Result<Option<Promotion>, Fault> {
-    read.get::<PromotionsByCode>(&code.to_owned())?.map_or(Ok(None), |name| read.get::<Promotions>(&name.0))
+    let code = code.to_owned();
+    let Some(PromotionName(name)) = read.get::<PromotionsByCode>(&code)? else { return Ok(None) };
+    let code = Some(code);
+    let found = read.get::<Promotions>(&name)?.filter(|found| found.single_use_codes || found.code == code);
+    Ok(found.map(|found| Promotion { code, ..found }))
 }
 
 impl Promotion {
+    /// Returns a number that changes with the content, and is never 0. It fits into a JSON number.
+    pub fn revision(&self) -> Result<u64, Fault> {
+        let hash = Sha256::digest(storage::encode(self)?);
+        Ok(hash.iter().take(6).fold(1, |number, byte| (number << 8) | u64::from(*byte)))
+    }
+
+    /// Returns whether a discount on shipping applies to this method.
+    pub(super) fn covers(&self, method: Option<&ShippingMethod>) -> bool {
+        self.shipping_methods.is_empty()
+            || method.is_some_and(|method| self.shipping_methods.contains(&method.name))
+    }
+
     pub(crate) fn not_running(&self, now: Timestamp) -> Option<PromotionStatus> {
         let early = self.from.filter(|from| now < *from).map(|_| PromotionStatus::NotStarted);
         early.or(self.until.filter(|until| *until <= now).map(|_| PromotionStatus::Ended))
@@ -218,7 +249,7 @@ impl Promotion {
     }
 
     pub(crate) fn needs_labels(&self) -> bool {
-        [&self.products, &self.get_products]
+        [&self.products, &self.get_products, &self.excluded]
             .iter()
             .any(|goods| !goods.categories.is_empty() || !goods.tags.is_empty())
     }
@@ -259,8 +290,11 @@ impl Selection {
     }
 
     pub(super) fn has(&self, item: &Item<'_>) -> bool {
-        self.is_empty()
-            || self.skus.contains(item.sku)
+        self.is_empty() || self.names(item)
+    }
+
+    pub(super) fn names(&self, item: &Item<'_>) -> bool {
+        self.skus.contains(item.sku)
             || item.categories.iter().any(|category| self.categories.contains(category))
             || item.tags.iter().any(|tag| self.tags.contains(tag))
     }
@@ -277,6 +311,7 @@ impl PromotionStatus {
             Self::OtherCurrency => unfit("the code is not valid for this currency"),
             Self::OtherGroup => unfit("the code is not valid for this customer"),
             Self::OtherArea => unfit("the code is not valid for this destination"),
+            Self::OtherShippingMethod => unfit("the code is not valid for this shipping method"),
             Self::NoEligibleGoods => unfit("the code does not apply to these products"),
             Self::SubtotalTooLow => unfit("the code requires a higher subtotal"),
             Self::TooFewUnits => unfit("the code requires a higher quantity"),

@@ -15,7 +15,11 @@ use crate::user::CustomersByEmail;
 /// How many of a shopper's latest orders are searched for one that was confirmed.
 const LATEST_ORDERS: usize = 20;
 
-/// A promotion, and the hash of a customer's id or email address. Without a hash it counts for all shoppers.
+/// Begins the hash of a single-use code, and tells it apart from those of customers.
+const OF_A_CODE: [u8; 16] = [0; 16];
+
+/// A promotion, and the hash of a customer's id, an email address or a single-use code. Without a hash it counts for all
+/// shoppers.
 pub type Counter = (Slug, Option<[u8; 32]>);
 
 table!(
@@ -36,6 +40,11 @@ storage::versioned!(Uses, 1);
 /// Returns the uses of a promotion by all shoppers.
 pub fn of(read: &impl Read, promotion: &Slug) -> Result<Uses, Fault> {
     Ok(read.get::<PromotionUses>(&(promotion.clone(), None))?.unwrap_or_default())
+}
+
+/// Returns the uses of a single-use code.
+pub fn of_code(read: &impl Read, promotion: &Slug, code: &str) -> Result<Uses, Fault> {
+    Ok(read.get::<PromotionUses>(&code_counter(promotion, code))?.unwrap_or_default())
 }
 
 /// Returns why a shopper cannot use a promotion once more. A final reason comes before one that may pass.
@@ -73,7 +82,7 @@ pub(crate) fn of_order(
         if let Some(promotion) = rules.automatic.iter().find(|promotion| promotion.name == result.name) {
             all.extend(counters(promotion, shopper));
         } else if let Some(promotion) = read.get::<Promotions>(&result.name)? {
-            all.extend(counters(&promotion, shopper));
+            all.extend(counters(&Promotion { code: result.code.clone(), ..promotion }, shopper));
         }
     }
     Ok(all)
@@ -124,9 +133,18 @@ fn limit_per_customer(promotion: &Promotion) -> Option<u32> {
     if promotion.first_order { Some(1) } else { promotion.max_uses_per_customer }
 }
 
+fn code_counter(promotion: &Slug, code: &str) -> Counter {
+    let mut hash: [u8; 32] = Sha256::digest(code).into();
+    hash[..OF_A_CODE.len()].copy_from_slice(&OF_A_CODE);
+    (promotion.clone(), Some(hash))
+}
+
 fn counters(promotion: &Promotion, shopper: &Shopper<'_>) -> Vec<Counter> {
     let name = &promotion.name;
     let mut counters = vec![(name.clone(), None)];
+    if let Some(code) = promotion.code.as_ref().filter(|_| promotion.single_use_codes) {
+        counters.push(code_counter(name, code));
+    }
     if limit_per_customer(promotion).is_some() {
         let identities =
             [shopper.proven_email().map(str::as_bytes), shopper.customer.as_ref().map(|id| &id.0[..])];
@@ -144,6 +162,7 @@ fn exhausted(
 ) -> Result<Option<PromotionStatus>, Fault> {
     let (limit, status) = match counter.1 {
         None => (promotion.max_uses, PromotionStatus::UsedUp),
+        Some(hash) if hash.starts_with(&OF_A_CODE) => (Some(1), PromotionStatus::UsedUp),
         Some(_) => (limit_per_customer(promotion), PromotionStatus::UsedByCustomer),
     };
     let Some(limit) = limit.map(u64::from) else { return Ok(None) };

@@ -1,0 +1,117 @@
+//! Saves and deletes promotions, and manages their single-use codes.
+
+use shop::Code;
+use shop::catalog::Slug;
+use shop::pricing::promotion::codes::{self, MAX_AT_ONCE, MAX_PER_PROMOTION};
+use shop::pricing::promotion::uses::{self, Uses};
+use shop::pricing::promotion::{Promotion, Promotions};
+use shop::pricing::{DeleteCodes, DeletePromotion, PutPromotionIf};
+use shopnode_api_types::IfMatch;
+use shopnode_api_types::pricing::{CodesInput, GeneratedCodes, PromotionView, put_promotion};
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
+use storage::Read;
+
+use crate::request::derived_secret;
+
+/// An open view delays new orders, so each reads only a part of the codes.
+const CODES_IN_A_VIEW: usize = 500;
+
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn find_promotion(call: &Call, name: &Slug) -> Result<ReadResult<PromotionView>, Problem> {
+    let seen = call.read_records(|view| {
+        let missing = || Problem::new(Code::NotFound, format!("promotion {name} not found"));
+        let promotion = view.get::<Promotions>(name)?.ok_or_else(missing)?;
+        Ok(PromotionView::of(view, promotion, call.app.clock.now())?)
+    });
+    seen.await
+}
+
+/// Creates or replaces a promotion. One that does not exist has revision 0.
+///
+/// # Errors
+/// `invalid_value`, `already_exists`, `precondition_failed`, and as [`Call::execute`].
+pub async fn save_promotion(
+    call: &Call,
+    promotion: Promotion,
+    expected: IfMatch,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let put = put_promotion(promotion)?;
+    if matches!(expected, IfMatch::Any) {
+        return call.execute(put, fingerprint).await;
+    }
+    let with = |command: &mut PutPromotionIf, revision: Option<u64>| command.revision = revision.unwrap_or(0);
+    call.carry_out_if(expected, PutPromotionIf { revision: 0, put }, fingerprint, with).await
+}
+
+/// Deletes a promotion with its single-use codes.
+///
+/// # Errors
+/// `not_found`, and as [`Call::execute`].
+pub async fn delete_promotion(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
+    for _ in 0..commands_to_delete(call, &name).await? {
+        call.carry_on(DeleteCodes { name: name.clone() }).await?;
+    }
+    call.execute(DeletePromotion { name }, call.no_body()).await
+}
+
+/// Deletes all single-use codes of a promotion.
+///
+/// # Errors
+/// `not_found`, and as [`Call::execute`].
+pub async fn delete_codes(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
+    find_promotion(call, &name).await?;
+    for _ in 1..commands_to_delete(call, &name).await? {
+        call.carry_on(DeleteCodes { name: name.clone() }).await?;
+    }
+    call.execute(DeleteCodes { name }, call.no_body()).await
+}
+
+async fn commands_to_delete(call: &Call, name: &Slug) -> Result<u64, Problem> {
+    Ok(call.read_records(|view| Ok(codes::count(view, name)?)).await?.value.div_ceil(MAX_AT_ONCE as u64))
+}
+
+/// Generates single-use codes. A repeated request gets the same ones.
+///
+/// # Errors
+/// `invalid_value`, `not_found`, `conflict`, `limit_reached`, and as [`Call::execute`].
+pub async fn generate_codes(
+    call: &Call,
+    name: Slug,
+    input: &CodesInput,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, GeneratedCodes), Problem> {
+    let command = input.command(name, &derived_secret(call, fingerprint)?)?;
+    let codes = command.codes.clone();
+    Ok((call.execute(command, fingerprint).await?, GeneratedCodes { codes }))
+}
+
+/// Returns all single-use codes of a promotion as CSV. A code has no character that needs quotes.
+///
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn codes_csv(call: &Call, name: &Slug) -> Result<ReadResult<String>, Problem> {
+    let index = find_promotion(call, name).await?.index;
+    let (mut csv, mut after) = (String::from("code,status\r\n"), None);
+    for _ in 0..MAX_PER_PROMOTION.div_ceil(CODES_IN_A_VIEW as u64) {
+        let name = name.clone();
+        let step = call.app.read_local(move |view| {
+            let mut found = codes::list(view, &name, after, CODES_IN_A_VIEW)?;
+            for code in &found {
+                let status = match uses::of_code(view, &name, code)? {
+                    Uses { used: 1.., .. } => "used",
+                    Uses { held: 1.., .. } => "held",
+                    Uses { .. } => "unused",
+                };
+                csv.extend([code.as_str(), ",", status, "\r\n"]);
+            }
+            Ok((csv, found.pop()))
+        });
+        (csv, after) = step.await?.value;
+        if after.is_none() {
+            break;
+        }
+    }
+    Ok(ReadResult { value: csv, index })
+}
