@@ -27,6 +27,9 @@ pub struct OrderView {
     pub return_status: ReturnStatus,
     /// Whether the order will be canceled as soon as the payment in flight finishes.
     pub cancel_requested: bool,
+    /// Whether the order is paid through the sandbox, so that no real money moves.
+    #[serde(default)]
+    pub is_test: bool,
     pub currency: Currency,
     pub lines: Vec<LineView>,
     pub subtotal: Money,
@@ -115,6 +118,7 @@ impl OrderView {
             fulfilment_status: order.fulfilment_status(),
             return_status: order.return_status(),
             cancel_requested: order.cancel_wanted && order.status != Status::Canceled,
+            is_test: order.is_test(),
             currency: order.currency,
             lines: order.lines.iter().enumerate().map(|(at, line)| LineView::of(at, line, order)).collect(),
             subtotal: money(order.totals.subtotal),

@@ -60,6 +60,13 @@ impl Order {
             .then(|| Money::new(attempt.amount, self.currency))
     }
 
+    /// Returns whether the order is paid with the sandbox's play money, or has tried nothing else.
+    pub fn is_test(&self) -> bool {
+        let mut tests = self.attempts.iter().filter(|attempt| attempt.provider == Provider::Sandbox);
+        let has_no_other = tests.clone().count() == self.attempts.len();
+        tests.any(|attempt| has_no_other || !matches!(attempt.state, State::Declined | State::Canceled))
+    }
+
     /// Returns whether the whole total is captured. A free order is paid at once.
     pub fn is_paid(&self) -> bool {
         self.due() <= 0
