@@ -1,15 +1,20 @@
 //! `shopctl gift-card`: issues, lists, disables and renews gift cards.
 
-use shop::ids::GiftCardId;
+use reqwest::Method;
+use shop::Private;
+use shop::ids::{CustomerId, GiftCardId};
 use shop::money::Money;
 use shop::time::Timestamp;
-use shopnode_api_types::payment::gift_card::{GiftCardInput, GiftCardView, RenewalInput};
-use shopnode_api_types::pricing::{RulesQuery, sheet};
+use shopnode_api_types::payment::gift_card::{
+    GiftCardInput, GiftCardView, GiftCardsQuery, GiftDetailsInput, GiftEmailInput, RenewalInput,
+};
+use shopnode_api_types::pricing::sheet;
 
 use super::payment::amount;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table, format_money};
 
@@ -26,9 +31,40 @@ pub enum GiftCard {
         /// Expiry time, e.g. 2030-01-01 (00:00 UTC) or 2030-01-01T09:00:00+01:00 (default: never)
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         expires: Option<Timestamp>,
+        /// Customer that the card is for, e.g. cus_…
+        #[arg(long, value_name = "ID")]
+        customer: Option<CustomerId>,
+        /// Note that only staff can read
+        #[arg(long, value_name = "TEXT")]
+        note: Option<String>,
+        #[command(flatten)]
+        email: GiftEmail,
     },
     /// List gift cards with their balances, oldest first
-    List(Paging),
+    List {
+        /// Only cards whose code ends with these four characters
+        #[arg(long, value_name = "TEXT")]
+        ending: Option<String>,
+        /// Only cards of this customer
+        #[arg(long, value_name = "ID")]
+        customer: Option<CustomerId>,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Change the customer or the note of a gift card
+    Set {
+        /// Gift card id, e.g. gft_…
+        id: GiftCardId,
+        /// Customer that the card is for, e.g. cus_…
+        #[arg(long, value_name = "ID")]
+        customer: Option<CustomerId>,
+        /// Remove the customer
+        #[arg(long, conflicts_with = "customer")]
+        no_customer: bool,
+        /// Note that only staff can read. An empty text removes it
+        #[arg(long, value_name = "TEXT")]
+        note: Option<String>,
+    },
     /// Show a gift card and the orders paid with it
     Get {
         /// Gift card id, e.g. gft_…
@@ -46,29 +82,82 @@ pub enum GiftCard {
         /// New expiry time, e.g. 2030-01-01 (00:00 UTC)
         #[arg(long, value_name = "TIME", value_parser = sheet::time)]
         expires: Option<Timestamp>,
+        #[command(flatten)]
+        email: GiftEmail,
     },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct GiftEmail {
+    /// Email the code to this address
+    #[arg(long, value_name = "ADDRESS")]
+    email: Option<String>,
+    /// Text with which the email begins
+    #[arg(long, value_name = "TEXT", requires = "email")]
+    message: Option<String>,
+    /// Language of the email: en or de (default: the storefront's first language)
+    #[arg(long, requires = "email")]
+    language: Option<String>,
+}
+
+impl GiftEmail {
+    fn input(self) -> Option<GiftEmailInput> {
+        Some(GiftEmailInput {
+            to: Private(self.email?),
+            message: self.message.map(Private),
+            language: self.language,
+        })
+    }
 }
 
 impl GiftCard {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Issue { amount, expires } => {
-                let body = Payload::json(&GiftCardInput { amount, expires_at: expires })?;
+            Self::Issue { amount, expires, customer, note, email } => {
+                let body = Payload::json(&GiftCardInput {
+                    amount,
+                    expires_at: expires,
+                    customer_id: customer,
+                    note: note.map(Private),
+                    email: email.input(),
+                })?;
                 let answer = context.client.post(&GIFT_CARDS, &(), body).await?;
                 context
                     .changed(&answer, |view| ("issued; the code cannot be shown again".to_owned(), one(view)))
             }
-            Self::Renew { id, expires } => {
-                let (id, body) = (id.to_string(), Payload::json(&RenewalInput { expires_at: expires })?);
+            Self::Renew { id, expires, email } => {
+                let (id, body) = (
+                    id.to_string(),
+                    Payload::json(&RenewalInput { expires_at: expires, email: email.input() })?,
+                );
                 let answer =
                     context.client.post(&[&GIFT_CARDS[..], &[&id, "renew"]].concat(), &(), body).await?;
                 context.changed(&answer, |view| {
                     ("renewed; the old code is no longer valid".to_owned(), one(view))
                 })
             }
-            Self::List(paging) => {
-                paging::list(context, &GIFT_CARDS, paging, |limit, cursor| RulesQuery { limit, cursor }, list)
-                    .await
+            Self::List { ending, customer, paging } => {
+                let query = |limit, cursor| GiftCardsQuery {
+                    limit,
+                    cursor,
+                    sort: None,
+                    ending: ending.clone(),
+                    customer_id: customer,
+                };
+                paging::list(context, &GIFT_CARDS, paging, query, list).await
+            }
+            Self::Set { id, customer, no_customer, note } => {
+                let id = id.to_string();
+                let path = [&GIFT_CARDS[..], &[&id, "details"]].concat();
+                let card: GiftCardView =
+                    output::read(&context.client.get(&path[..path.len() - 1], &()).await?.body)?;
+                let body = Payload::json(&GiftDetailsInput {
+                    customer_id: customer.or(card.customer_id).filter(|_| !no_customer),
+                    note: note.map(Private).or(card.note),
+                })?;
+                let answer =
+                    context.client.change_if(Method::PUT, &path, body, Some(card.details_revision)).await?;
+                context.changed(&answer, |view| ("saved".to_owned(), one(view)))
             }
             Self::Get { id } => {
                 let answer = context.client.get(&[&GIFT_CARDS[..], &[&id.to_string()]].concat(), &()).await?;
@@ -114,7 +203,13 @@ fn one(card: &GiftCardView) -> Vec<Table> {
         ("expires", Cell::maybe(card.expires_at)),
         ("disabled", Cell::maybe(card.is_disabled.then_some("yes"))),
     ];
+    let customer = card.customer_id.map(|id| ("customer", Cell::of(id)));
+    let note = card.note.as_ref().map(|note| ("note", Cell::text(note.reveal())));
     vec![Table::details(
-        details.into_iter().chain(card.orders.iter().map(|order| ("order", Cell::of(order)))),
+        details
+            .into_iter()
+            .chain(customer)
+            .chain(note)
+            .chain(card.orders.iter().map(|order| ("order", Cell::of(order)))),
     )]
 }

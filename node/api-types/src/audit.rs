@@ -327,6 +327,11 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
             bytes,
             crate::payment::gift_card::GiftCardView::of,
         ),
+        tables::GIFT_CARD_DETAILS => of::<shop::payment::gift_card_details::GiftCardDetails, _>(
+            key,
+            bytes,
+            |_, stored| serde_json::json!({ "customer_id": stored.details.customer }),
+        ),
         tables::TAX => of::<tax::Tax, _>(key, bytes, |(), table| table),
         tables::SHIPPING => of::<shipping::Shipping, _>(key, bytes, |(), table| table),
         tables::STOREFRONT => of::<storefront::StorefrontTable, _>(key, bytes, |(), storefront| {

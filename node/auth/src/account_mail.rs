@@ -37,6 +37,8 @@ pub enum Message {
     AddressChanged,
     /// Invites a staff member: the secret of the invitation, as its link has it.
     Invitation(String),
+    /// A gift card. The balance and the last day on which it pays are written in the mail's language.
+    GiftCard { code: String, balance: String, last_day: Option<String>, message: Option<String> },
 }
 
 /// Seals and opens mails, and creates the tokens in their links.

@@ -175,6 +175,8 @@ prefixes! {
     GIFT_CARDS = 0xc8;
     GIFT_CARDS_BY_CODE = 0xc9;
     GIFT_CARDS_ISSUED = 0xca;
+    GIFT_CARD_DETAILS = 0xe2;
+    GIFT_CARDS_BY_CUSTOMER = 0xe3;
     PAYMENT_DEADLINES = 0xcb;
     OPEN_DISPUTES = 0xcc;
     REFUNDS_TO_SEND = 0xcf;

@@ -42,7 +42,7 @@ fn newest(harness: &Harness) -> AccountMail {
 pub fn mailed(harness: &Harness) -> String {
     match newest(harness).message {
         Message::SignInCode(code) | Message::NewAddressCode(code) => code,
-        Message::AddressChanged | Message::Invitation(_) => panic!("the newest mail has no code"),
+        _ => panic!("the newest mail has no sign-in code"),
     }
 }
 

@@ -3,22 +3,28 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use shop::codes::Code;
-use shop::ids::{GiftCardId, OrderId};
+use shop::ids::{CustomerId, GiftCardId, OrderId};
 use shop::input;
 use shop::money::Money;
 use shop::payment::IssueGiftCard;
-use shop::payment::gift_card::{GiftCard, GiftCode};
+use shop::payment::gift_card::{GiftCard, GiftCards, GiftCode};
+use shop::payment::gift_card_details::{self, Details, GiftCardsByCustomer, StoredDetails};
 use shop::private::Private;
-use shop::rejection::Rejection;
+use shop::rejection::{Halt, Rejection};
 use shop::time::Timestamp;
-use utoipa::ToSchema;
+use storage::{Fault, Read, Span, Table};
+use utoipa::{IntoParams, ToSchema};
 
-use crate::Checks;
+use crate::user::read_email;
+use crate::{Checks, Cursor, Limit, Page, Sort};
 
 /// It lacks 0, O, 1 and I, which people confuse.
 const ALPHABET: &[u8; 32] = b"23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
 /// 80 bits: nobody guesses a code.
 const CODE_CHARS: usize = 16;
+const MAX_TEXT_BYTES: usize = 2_000;
+/// The most cards that are read for one page.
+const MAX_SCANNED: usize = 10_000;
 
 /// The body of `POST /admin/v1/gift-cards`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -28,15 +34,76 @@ pub struct GiftCardInput {
     /// When the card expires. If omitted, it never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Timestamp>,
+    /// The customer that the card is for. Anyone who has the code can pay with it. Requires active version 9.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_id: Option<CustomerId>,
+    /// A note that only staff can read. Requires active version 9.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub note: Option<Private<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<GiftEmailInput>,
 }
 
 impl GiftCardInput {
-    pub fn command(self, code: GiftCode) -> Result<IssueGiftCard, Rejection> {
+    pub fn command(self, code: GiftCode) -> Result<(IssueGiftCard, Details), Rejection> {
         let mut checks = Checks::new();
         checks.money("/amount", self.amount);
         checks.finish()?;
-        Ok(IssueGiftCard { code, amount: self.amount, expires_at: self.expires_at })
+        let details = GiftDetailsInput { customer_id: self.customer_id, note: self.note }.read()?;
+        Ok((IssueGiftCard { code, amount: self.amount, expires_at: self.expires_at }, details))
     }
+}
+
+/// An email with the card's code. The shop does not keep the address. Requires active version 9.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GiftEmailInput {
+    #[schema(value_type = String, format = "email")]
+    pub to: Private<String>,
+    /// Plain text with which the email begins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub message: Option<Private<String>>,
+    /// `en` or `de`. Defaults to the storefront's first language.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
+}
+
+impl GiftEmailInput {
+    /// Returns the address and the message.
+    pub fn read(&self) -> Result<(String, Option<String>), Rejection> {
+        let mut checks = Checks::new();
+        let to = read_email(&mut checks, "/email/to", self.to.reveal());
+        let message = read_text(&mut checks, "/email/message", self.message.as_ref());
+        if self.language.as_deref().is_some_and(|tag| !matches!(tag, "en" | "de")) {
+            checks.fail("/email/language", "expected en or de");
+        }
+        checks.finish().map(|()| (to, message))
+    }
+}
+
+/// The body of `PUT /admin/v1/gift-cards/{id}/details`. A field that is omitted is cleared.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct GiftDetailsInput {
+    pub customer_id: Option<CustomerId>,
+    #[schema(value_type = Option<String>)]
+    pub note: Option<Private<String>>,
+}
+
+impl GiftDetailsInput {
+    pub fn read(self) -> Result<Details, Rejection> {
+        let mut checks = Checks::new();
+        let note = read_text(&mut checks, "/note", self.note.as_ref()).map(Private);
+        checks.finish().map(|()| Details { customer: self.customer_id, note })
+    }
+}
+
+fn read_text(checks: &mut Checks, pointer: &str, typed: Option<&Private<String>>) -> Option<String> {
+    let text = typed.map(|text| text.reveal().trim()).filter(|text| !text.is_empty())?;
+    checks.prose(pointer, text, MAX_TEXT_BYTES);
+    Some(text.to_owned())
 }
 
 /// The body of `POST /admin/v1/gift-cards/{id}/renew`.
@@ -46,6 +113,69 @@ pub struct RenewalInput {
     /// The new expiry time. If omitted, the expiry time is unchanged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<GiftEmailInput>,
+}
+
+/// The query parameters for listing gift cards.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct GiftCardsQuery {
+    pub limit: Option<Limit>,
+    pub cursor: Option<Cursor>,
+    /// Defaults to `created_at`, oldest first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sort: Option<Sort>,
+    /// The last four characters of the code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ending: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub customer_id: Option<CustomerId>,
+}
+
+impl GiftCardsQuery {
+    /// With `ending`, a page may be empty and still have a next one.
+    pub fn cards(&self, read: &impl Read) -> Result<Page<GiftCardView>, Halt> {
+        let (after, is_reversed) =
+            (self.cursor.as_ref().map(Cursor::key).transpose()?, self.sort == Some(Sort::NewestFirst));
+        let Some(customer) = self.customer_id else {
+            return self.page(read, read.scan::<GiftCards>(onward(Span::all(), after, is_reversed)));
+        };
+        let span = onward(Span::prefix(&customer), after.map(|after| (customer, after)), is_reversed);
+        let cards = read.scan::<GiftCardsByCustomer>(span).filter_map(|entry| {
+            let card = entry.and_then(|((_, id), _)| Ok(read.get::<GiftCards>(&id)?.map(|card| (id, card))));
+            card.transpose()
+        });
+        self.page(read, cards)
+    }
+
+    fn page(
+        &self,
+        read: &impl Read,
+        cards: impl Iterator<Item = Result<(GiftCardId, GiftCard), Fault>>,
+    ) -> Result<Page<GiftCardView>, Halt> {
+        let (mut data, mut last) = (Vec::new(), None);
+        for (scanned, entry) in cards.enumerate() {
+            if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
+                return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
+            }
+            let (id, card) = entry?;
+            if self.ending.as_ref().is_none_or(|ending| card.code.ending.eq_ignore_ascii_case(ending)) {
+                data.push(GiftCardView::of(id, card).with_details(read)?);
+            }
+            last = Some(id);
+        }
+        Ok(Page { data, next_cursor: None })
+    }
+}
+
+fn onward<T: Table>(span: Span<T>, after: Option<T::Key>, is_reversed: bool) -> Span<T> {
+    let span = if is_reversed { span.reversed() } else { span };
+    match after {
+        Some(after) => span.resume_after(&after),
+        None => span,
+    }
 }
 
 /// Returns a character of a code for each random byte.
@@ -90,6 +220,15 @@ pub struct GiftCardView {
     /// The last 100 orders paid with the card. See their payments for the amounts.
     pub orders: Vec<OrderId>,
     pub created_at: Timestamp,
+    #[serde(default)]
+    pub customer_id: Option<CustomerId>,
+    /// A note that only staff can read.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    pub note: Option<Private<String>>,
+    /// Counts the changes of `customer_id` and `note`.
+    #[serde(default)]
+    pub details_revision: u64,
 }
 
 impl GiftCardView {
@@ -106,7 +245,15 @@ impl GiftCardView {
             is_disabled,
             orders,
             created_at: id.created_at(),
+            customer_id: None,
+            note: None,
+            details_revision: 0,
         }
+    }
+
+    pub fn with_details(self, read: &impl Read) -> Result<Self, Fault> {
+        let StoredDetails { details, revision } = gift_card_details::get(read, self.id)?;
+        Ok(Self { customer_id: details.customer, note: details.note, details_revision: revision, ..self })
     }
 }
 

@@ -3,20 +3,18 @@
 use axum::response::Response;
 use http::StatusCode;
 use shop::ids::GiftCardId;
-use shop::pagination::Found;
-use shop::payment::DisableGiftCard;
-use shop::payment::gift_card::{self, GiftCards};
+use shop::payment::gift_card;
 use shop::user::Scope;
+use shopnode_api_types::Page;
 use shopnode_api_types::payment::gift_card::{
-    GiftBalanceView, GiftCardInput, GiftCardView, GiftCodeInput, RenewalInput, hash_of,
+    GiftBalanceView, GiftCardInput, GiftCardView, GiftCardsQuery, GiftCodeInput, GiftDetailsInput,
+    RenewalInput, hash_of,
 };
-use shopnode_api_types::{Cursor, Page};
-use shopnode_app::payments::gift_cards::{card_view, issue_card, renew_card};
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, PathId, Policy, Problem, Query, Routes};
-use storage::{Read, Span};
+use shopnode_app::payments::gift_cards::{disable_card, find_card, issue_card, renew_card, set_card_details};
+use shopnode_gateway::{
+    Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, optional_revision,
+};
 use utoipa_axum::routes;
-
-use super::admin::PageQuery;
 
 pub fn routes(routes: Routes) -> Routes {
     let shows_a_code = Policy::only(Scope::PaymentsWrite).key_required().recent();
@@ -26,10 +24,11 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(list), Policy::only(Scope::PaymentsRead))
         .add(routes!(get), Policy::only(Scope::PaymentsRead))
         .add(routes!(disable), Policy::only(Scope::PaymentsWrite))
+        .add(routes!(put_details), Policy::only(Scope::PaymentsWrite).looks_at(&[Field::Revision]))
         .add(routes!(balance), Policy::guest_or(Scope::OrdersPlace))
 }
 
-/// Issues a gift card. Its code is returned only in this response.
+/// Issues a gift card. Its code is returned only in this response, and can be emailed.
 ///
 /// A staff member without `staff:write` can issue and renew cards up to a total of `refund_limit_minor` in 24 hours.
 #[utoipa::path(
@@ -60,21 +59,16 @@ async fn renew(
     done.answer(StatusCode::OK, &view)
 }
 
-/// Lists the gift cards, oldest first.
+/// Lists the gift cards.
+///
+/// With `ending`, a page can be empty and still have a next page.
 #[utoipa::path(
     get, path = "/admin/v1/gift-cards", tag = "payments", operation_id = "list_gift_cards",
-    params(PageQuery),
+    params(GiftCardsQuery),
     responses((status = 200, description = "Gift cards", body = Page<GiftCardView>))
 )]
-async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Response, Problem> {
-    let after: Option<GiftCardId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let seen = call.read(move |view| {
-        let cards = view.scan::<GiftCards>(after.as_ref().map_or_else(Span::all, Span::after));
-        Ok(Page::of(Found::of(cards, query.limit.unwrap_or_default().get())?, |(id, card)| {
-            GiftCardView::of(id, card)
-        }))
-    });
-    seen.await?.answer()
+async fn list(call: Call, Query(query): Query<GiftCardsQuery>) -> Result<Response, Problem> {
+    call.read(move |view| Ok(query.cards(view)?)).await?.answer()
 }
 
 /// Returns a gift card.
@@ -84,7 +78,26 @@ async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Response, Pr
     responses((status = 200, description = "The card", body = GiftCardView))
 )]
 async fn get(call: Call, PathId(id): PathId<GiftCardId>) -> Result<Response, Problem> {
-    call.read_records(|view| Ok(GiftCardView::of(id, gift_card::get(view, id)?))).await?.answer()
+    find_card(&call, id).await?.answer()
+}
+
+/// Replaces the customer and the note of a gift card.
+///
+/// To avoid overwriting another change, send `details_revision` as `If-Match: "rREVISION"`.
+#[utoipa::path(
+    put, path = "/admin/v1/gift-cards/{id}/details", tag = "payments", operation_id = "put_gift_card_details",
+    params(("id" = GiftCardId, Path)),
+    request_body = GiftDetailsInput,
+    responses((status = 200, description = "The card", body = GiftCardView))
+)]
+async fn put_details(
+    call: Call,
+    PathId(id): PathId<GiftCardId>,
+    body: Json<GiftDetailsInput>,
+) -> Result<Response, Problem> {
+    let expected = optional_revision(&call.headers)?;
+    let (done, view) = set_card_details(&call, id, body.value, expected, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view)
 }
 
 /// Disables a gift card until it is renewed.
@@ -99,8 +112,8 @@ async fn disable(
     PathId(id): PathId<GiftCardId>,
     body: MaybeJson<Empty>,
 ) -> Result<Response, Problem> {
-    let done = call.execute(DisableGiftCard { id }, body.fingerprint).await?;
-    done.answer(StatusCode::OK, &card_view(&done)?)
+    let (done, view) = disable_card(&call, id, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view)
 }
 
 /// Returns the balance of a gift card.

@@ -1,36 +1,58 @@
-//! Issues and renews gift cards.
+//! Issues, renews and emails gift cards.
 
 use shop::ids::GiftCardId;
 use shop::payment::gift_card::{self, GiftCode};
-use shop::payment::{self, RenewGiftCard, gift_card_limit};
+use shop::payment::gift_card_details::Details;
+use shop::payment::{
+    self, DisableGiftCard, GiveGiftCard, GivenCard, RenewGiftCard, SetGiftCardDetails, gift_card_limit,
+};
 use shop::private::Private;
-use shop::{Money, Outcome};
-use shopnode_api_types::payment::gift_card::{GiftCardInput, GiftCardView, RenewalInput, code_of};
-use shopnode_gateway::{Call, CommandResult, Problem, unexpected};
+use shop::settings::settings;
+use shop::storefront::storefront;
+use shop::{Code, Command, Money, Outcome, Timestamp};
+use shopnode_api_types::IfMatch;
+use shopnode_api_types::payment::gift_card::{
+    GiftCardInput, GiftCardView, GiftDetailsInput, GiftEmailInput, RenewalInput, code_of,
+};
+use shopnode_api_types::settings::time_zone;
+use shopnode_auth::{AccountMail, Message};
+use shopnode_base::language::Language;
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
+use shopnode_theme::format;
 
-use crate::request::derived_secret;
+use crate::request::{derived_secret, encryption_failed};
 
-/// Issues a gift card. Only the returned view contains its code.
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn find_card(call: &Call, id: GiftCardId) -> Result<ReadResult<GiftCardView>, Problem> {
+    call.read_records(|view| Ok(GiftCardView::of(id, gift_card::get(view, id)?).with_details(view)?)).await
+}
+
+/// Issues a gift card. Only the returned view and the email contain its code.
 ///
 /// # Errors
 /// `invalid_value`, and as [`Call::execute`].
 pub async fn issue_card(
     call: &Call,
-    input: GiftCardInput,
+    mut input: GiftCardInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, GiftCardView), Problem> {
-    let (code, stored) = new_code(call, fingerprint)?;
-    let command = input.command(stored)?;
-    check_limit_before_upgrade(call, command.amount).await?;
-    let done = call.execute(command, fingerprint).await?;
-    let view = GiftCardView { code: Some(code), ..card_view(&done)? };
-    Ok((done, view))
+    let ((code, stored), email) = (new_code(call, fingerprint)?, input.email.take());
+    let (issue, details) = input.command(stored)?;
+    check_limit_before_upgrade(call, issue.amount).await?;
+    let mail = sealed_email(call, email, &code, issue.amount, issue.expires_at).await?;
+    let command: Command = if mail.is_none() && details == Details::default() {
+        issue.into()
+    } else {
+        GiveGiftCard { card: GivenCard::New(issue, details), mail }.into()
+    };
+    with_card(call, call.execute(command, fingerprint).await?, Some(code)).await
 }
 
-/// Gives a gift card a new code. Only the returned view contains it.
+/// Gives a gift card a new code. Only the returned view and the email contain it.
 ///
 /// # Errors
-/// `not_found`, and as [`Call::execute`].
+/// `not_found`, `invalid_value`, and as [`Call::execute`].
 pub async fn renew_card(
     call: &Call,
     id: GiftCardId,
@@ -38,12 +60,44 @@ pub async fn renew_card(
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, GiftCardView), Problem> {
     let (code, stored) = new_code(call, fingerprint)?;
-    let card = call.read(move |view| Ok(gift_card::get(view, id)?)).await?.value;
+    let card = find_card(call, id).await?.value;
     check_limit_before_upgrade(call, card.amount).await?;
-    let command = RenewGiftCard { id, code: stored, expires_at: input.expires_at };
-    let done = call.execute(command, fingerprint).await?;
-    let view = GiftCardView { code: Some(code), ..card_view(&done)? };
-    Ok((done, view))
+    let renew = RenewGiftCard { id, code: stored, expires_at: input.expires_at };
+    let mail =
+        sealed_email(call, input.email, &code, card.balance, input.expires_at.or(card.expires_at)).await?;
+    let command: Command = if mail.is_none() {
+        renew.into()
+    } else {
+        GiveGiftCard { card: GivenCard::Renewed(renew), mail }.into()
+    };
+    with_card(call, call.execute(command, fingerprint).await?, Some(code)).await
+}
+
+/// # Errors
+/// `not_found`, and as [`Call::execute`].
+pub async fn disable_card(
+    call: &Call,
+    id: GiftCardId,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, GiftCardView), Problem> {
+    with_card(call, call.execute(DisableGiftCard { id }, fingerprint).await?, None).await
+}
+
+/// Replaces the customer and the note of a gift card.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, `precondition_failed`, and as [`Call::execute`].
+pub async fn set_card_details(
+    call: &Call,
+    id: GiftCardId,
+    input: GiftDetailsInput,
+    expected: IfMatch,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, GiftCardView), Problem> {
+    let command = SetGiftCardDetails { id, if_revision: None, details: input.read()? };
+    let done =
+        call.carry_out_if(expected, command, fingerprint, |command, revision| command.if_revision = revision);
+    with_card(call, done.await?, None).await
 }
 
 /// Holds each single card to the member's limit, as long as apply does not add them up.
@@ -55,12 +109,54 @@ async fn check_limit_before_upgrade(call: &Call, card: Money) -> Result<(), Prob
     Ok(())
 }
 
-/// Returns the card in the outcome of a command, without its code.
-pub fn card_view(done: &CommandResult) -> Result<GiftCardView, Problem> {
-    match &done.outcome {
-        Outcome::Payment(payment::Outcome::GiftCard(id, card)) => Ok(GiftCardView::of(*id, card.clone())),
-        other => Err(unexpected(other)),
+/// Adds the card in the outcome of a command.
+async fn with_card(
+    call: &Call,
+    done: CommandResult,
+    code: Option<Private<String>>,
+) -> Result<(CommandResult, GiftCardView), Problem> {
+    let Outcome::Payment(payment::Outcome::GiftCard(id, card)) = &done.outcome else {
+        return Err(unexpected(&done.outcome));
+    };
+    let card = GiftCardView { code, ..GiftCardView::of(*id, card.clone()) };
+    let card = call.read_after(done.index, move |view| Ok(card.with_details(view)?)).await?.value;
+    Ok((done, card))
+}
+
+async fn sealed_email(
+    call: &Call,
+    email: Option<GiftEmailInput>,
+    code: &Private<String>,
+    balance: Money,
+    expires_at: Option<Timestamp>,
+) -> Result<Option<Vec<u8>>, Problem> {
+    let Some(email) = email else { return Ok(None) };
+    let (to, message) = email.read()?;
+    if !call.app.customers_sign_in {
+        let detail = "the shop cannot send email: set that up first, or pass the code on yourself";
+        return Err(Problem::at(Code::InvalidValue, "/email/to", detail));
     }
+    let seen =
+        call.read_records(|view| Ok((settings(view)?.time_zone, storefront(view)?.settings.languages)));
+    let (zone, languages) = seen.await?.value;
+    let language =
+        Language::accepted(email.language.as_ref().or(languages.first()).map_or("", String::as_str));
+    let last_day = |end: Timestamp| {
+        let last = jiff::Timestamp::from_millisecond(end.millis().cast_signed().saturating_sub(1)).ok()?;
+        Some(format::date(&time_zone(zone.as_deref()).to_datetime(last).to_string(), language))
+    };
+    let message = Message::GiftCard {
+        code: code.reveal().clone(),
+        balance: format::money(balance, language),
+        last_day: expires_at.and_then(last_day),
+        message,
+    };
+    call.app
+        .keys
+        .account_mails
+        .seal(&AccountMail { to, language, message })
+        .map(Some)
+        .map_err(encryption_failed)
 }
 
 /// Makes a code. A repeated request gets the same one.

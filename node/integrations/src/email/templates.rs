@@ -6,11 +6,13 @@
 mod app_signed_out;
 mod code;
 mod email_change;
+mod gift_card;
 mod invitation;
 
 pub use app_signed_out::render_app_signed_out;
 pub use code::render_code;
 pub use email_change::{render_address_changed, render_new_address};
+pub use gift_card::{Gift, render_gift_card};
 pub use invitation::render_invitation;
 
 /// The most characters of one value. Longer values are cut, so that a long product title does not fill the

@@ -13,6 +13,7 @@ use crate::extended::is_default;
 use crate::inventory::Stock;
 use crate::order::Orders;
 use crate::payment::NextAction;
+use crate::payment::gift_card_details::GiftCardDetails;
 use crate::pricing::promotion::Promotions;
 use crate::pricing::promotion::codes::CodeCounts;
 use crate::private::Private;
@@ -60,6 +61,7 @@ pub const TABLES: &[u8] = &[
     tables::TAX,
     tables::SHIPPING,
     tables::GIFT_CARDS,
+    tables::GIFT_CARD_DETAILS,
     tables::STOREFRONT,
     tables::PAGES,
     tables::REDIRECTS,
@@ -123,7 +125,9 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::GUARD => "guard".to_owned(),
         tables::PROMOTIONS => format!("promotions/{}", key_of::<Promotions>(key)?),
         tables::SINGLE_USE_CODE_COUNTS => format!("promotions/{}", key_of::<CodeCounts>(key)?),
-        tables::GIFT_CARDS => key_of::<payment::gift_card::GiftCards>(key)?.to_string(),
+        tables::GIFT_CARDS | tables::GIFT_CARD_DETAILS => {
+            key_of::<payment::gift_card::GiftCards>(key)?.to_string()
+        }
         tables::STOREFRONT => "storefront".to_owned(),
         tables::PAGES => format!("pages/{}", key_of::<storefront::Pages>(key)?),
         tables::REDIRECTS => "redirects".to_owned(),
@@ -197,6 +201,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
             passkey.name = Private(String::new());
         }),
         tables::GIFT_CARDS => empty::<payment::gift_card::GiftCards>(bytes, |card| card.code.hash.clear()),
+        tables::GIFT_CARD_DETAILS => empty::<GiftCardDetails>(bytes, |stored| stored.details.note = None),
         tables::STOREFRONT => empty::<storefront::StorefrontTable>(bytes, |storefront| {
             storefront.password = storefront.password.map(|_| [0; 32]);
         }),
@@ -245,6 +250,7 @@ fn private(found: &storage::Change<'_>) -> Result<Vec<String>, Fault> {
         tables::ORDERS => of_order,
         tables::CUSTOMERS => of_customer,
         tables::PASSKEYS => of_passkey,
+        tables::GIFT_CARD_DETAILS => of_gift_card,
         _ => return Ok(Vec::new()),
     };
     let of = |bytes: Option<&storage::Raw>| bytes.map_or(Ok(Members::new()), |bytes| members(bytes));
@@ -303,6 +309,11 @@ fn of_customer(bytes: &[u8]) -> Result<Members, Fault> {
         }
     }
     Ok(members)
+}
+
+fn of_gift_card(bytes: &[u8]) -> Result<Members, Fault> {
+    let note = <GiftCardDetails as Table>::Value::decode(bytes)?.details.note;
+    note.iter().map(|note| Ok(("note", storage::encode(note)?))).collect()
 }
 
 fn of_passkey(bytes: &[u8]) -> Result<Members, Fault> {

@@ -253,6 +253,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::PRICE_HISTORIES,
         tables::BY_METADATA,
         tables::GIFT_CARDS_BY_CODE,
+        tables::GIFT_CARDS_BY_CUSTOMER,
         tables::ORDERS_BY_STATUS,
         tables::ORDERS_BY_CUSTOMER,
         tables::PAYMENT_WORK,

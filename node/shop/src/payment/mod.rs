@@ -12,6 +12,7 @@ mod dispute;
 mod event;
 pub(crate) mod failed_refunds;
 pub mod gift_card;
+pub mod gift_card_details;
 pub mod gift_card_limit;
 mod hosted;
 mod manual_refunds;

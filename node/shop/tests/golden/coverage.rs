@@ -197,6 +197,8 @@ fn every_table_s_value_has_golden_bytes() {
         metadata::ByMetadata,
         payment::gift_card::GiftCards,
         payment::gift_card::GiftCardsByCode,
+        payment::gift_card_details::GiftCardDetails,
+        payment::gift_card_details::GiftCardsByCustomer,
         payment::gift_card_limit::IssuedByMember,
         payment::PaymentDeadlines,
         payment::OpenDisputes,

@@ -3,6 +3,7 @@ use shop::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::lease::Fence;
 use shop::order::{Hold, Status};
 use shop::payment::gift_card::{GiftCard, GiftCode};
+use shop::payment::gift_card_details::{Details, StoredDetails};
 use shop::payment::gift_card_limit::Issued;
 use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::payment::{
@@ -14,6 +15,7 @@ use shop::payment::{
     ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid,
     ResolveUnmatched, Sent, Source, State, Unmatched,
 };
+use shop::payment::{GiveGiftCard, GivenCard, SetGiftCardDetails};
 use shop::{Currency, Money, Private, Timestamp};
 
 use crate::order::order;
@@ -145,6 +147,8 @@ fn payments() {
         is_disabled: true,
         orders: vec![ORDER],
     };
+    let details =
+        Details { customer: Some(shop::ids::CustomerId(sixteen(4))), note: Some(Private("n".into())) };
     let refund_order = RefundOrder { order: ORDER, amount: Some(600), items: RefundItems::default() };
     let unmatched = Unmatched {
         provider: Provider::Stripe,
@@ -188,6 +192,16 @@ fn payments() {
         part("refund cause order_expired", &RefundCause::OrderExpired),
         value("GiftCard", &card),
         value("GiftCardId", &gift_card),
+        value("StoredDetails", &StoredDetails { details: details.clone(), revision: 2 }),
+        command(SetGiftCardDetails { id: gift_card, if_revision: Some(1), details: details.clone() }),
+        command(GiveGiftCard {
+            card: GivenCard::New(IssueGiftCard { code: card.code.clone(), amount, expires_at }, details),
+            mail: Some(vec![5]),
+        }),
+        part(
+            "given card renewed",
+            &GivenCard::Renewed(RenewGiftCard { id: gift_card, code: card.code.clone(), expires_at }),
+        ),
         part(
             "observe a refund",
             &shop::Command::from(observe(Source::Poll, refund_report(RefundStatus::Failed))),

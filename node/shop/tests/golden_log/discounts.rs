@@ -1,13 +1,18 @@
-//! Single-use codes, excluded products and free shipping for one method. They are refused below version 9.
+//! Single-use codes, excluded products, free shipping for one method, and the details of gift cards.
 
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use shop::catalog::CreateProduct;
 use shop::cluster::RaiseActiveVersion;
+use shop::payment::gift_card::GiftCode;
+use shop::payment::gift_card_details::Details;
+use shop::payment::{self, GiveGiftCard, GivenCard, IssueGiftCard, RenewGiftCard, SetGiftCardDetails};
 use shop::pricing::{AddCodes, DeleteCodes, DeletePromotion, PutPromotion, PutPromotionIf, SetShipping};
+use shop::user::{self, EraseCustomer};
+use shop::{Currency, Money, Outcome, Private};
 
 use crate::Entry;
-use crate::script::{Player, content, lines, order, set_up};
+use crate::script::{Player, content, customer_with, lines, order, set_up};
 
 fn of<T: DeserializeOwned>(value: Value) -> T {
     serde_json::from_value(value).expect("its type")
@@ -49,5 +54,31 @@ pub fn play() -> Vec<Entry> {
     player.refused(DeletePromotion { name: add.name.clone() }, "conflict");
     player.ok(DeleteCodes { name: add.name.clone() });
     player.ok(DeletePromotion { name: add.name });
+    give_a_card(&mut player);
     player.into_entries()
+}
+
+fn give_a_card(player: &mut Player) {
+    let Outcome::User(user::Outcome::Customer { id: customer, .. }) =
+        player.ok(customer_with("gift@example.com"))
+    else {
+        panic!("no customer")
+    };
+    let code = |hash: &str| GiftCode { hash: hash.into(), ending: "H6WN".into() };
+    let issue =
+        IssueGiftCard { code: code("first"), amount: Money::new(500, Currency::EUR), expires_at: None };
+    let details = Details { customer: Some(customer), note: Some(Private("Late parcel".into())) };
+    let give = GiveGiftCard { card: GivenCard::New(issue, details.clone()), mail: Some(vec![1]) };
+    let Outcome::Payment(payment::Outcome::GiftCard(id, _)) = player.ok(give) else { panic!("no gift card") };
+    let renew = RenewGiftCard { id, code: code("second"), expires_at: None };
+    player.ok(GiveGiftCard { card: GivenCard::Renewed(renew), mail: Some(vec![2]) });
+    let set = |if_revision| SetGiftCardDetails {
+        id,
+        if_revision,
+        details: Details { note: None, ..details.clone() },
+    };
+    player.refused(set(Some(0)), "precondition_failed");
+    player.ok(set(Some(1)));
+    player.ok(EraseCustomer { id: customer, client: None, orders_after: None });
+    player.refused(set(None), "not_found");
 }

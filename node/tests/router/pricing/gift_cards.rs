@@ -103,3 +103,35 @@ async fn the_payment_of_the_rest_decides_the_status() {
         (&json!("processing"), &eur(700))
     );
 }
+
+#[tokio::test]
+async fn a_card_s_details_are_erased_with_its_customer_and_its_balance_stays() {
+    let shop = Shop::with(&[]).await;
+    let customer = shop.customer(json!({})).await["customer_id"].take();
+    let body = json!({"amount": eur(500), "customer_id": customer, "note": " Late parcel "});
+    let (card, other) =
+        (shop.send("POST /admin/v1/gift-cards", body).await.expect(201), issue(&shop, eur(1)).await);
+    assert_eq!((&card["note"], &card["customer_id"]), (&json!("Late parcel"), &customer));
+    let customer = customer.as_str().unwrap();
+    for (query, cards) in [
+        (format!("customer_id={customer}"), json!([card["id"]])),
+        (format!("ending={}", other["ending"].as_str().unwrap().to_lowercase()), json!([other["id"]])),
+        ("sort=-created_at".to_owned(), json!([other["id"], card["id"]])),
+    ] {
+        assert_eq!(each(&shop.get(&format!("/admin/v1/gift-cards?{query}")).await["data"], "/id"), cards);
+    }
+    let path = format!("/admin/v1/gift-cards/{}", id(&card));
+    shop.harness.admin(&format!("PUT {path}/details"), &["if-match: \"r0\""], "{}").await.expect(412);
+    let wrong = json!({"amount": eur(500), "email": {"to": "nobody"}});
+    assert_eq!(
+        shop.send("POST /admin/v1/gift-cards", wrong).await.expect(422)["errors"][0]["pointer"],
+        "/email/to"
+    );
+
+    shop.change(&format!("POST /admin/v1/customers/{customer}/erase"), json!({})).await;
+    let erased = shop.get(&path).await;
+    assert_eq!(
+        [&erased["note"], &erased["customer_id"], &erased["balance"]],
+        [&Value::Null, &Value::Null, &eur(500)]
+    );
+}

@@ -14,8 +14,8 @@ use shop::staff::member;
 use shop::user::{ReportAccountMails, account_mails, customer};
 use shopnode_auth::{AccountMail, AccountMailKeys, Message};
 use shopnode_integrations::email::templates::{
-    Rendered, render_address_changed, render_app_signed_out, render_code, render_invitation,
-    render_new_address,
+    Gift, Rendered, render_address_changed, render_app_signed_out, render_code, render_gift_card,
+    render_invitation, render_new_address,
 };
 use shopnode_integrations::email::{Mail as Letter, MailError, message_id};
 use shopnode_telemetry::{adopt, mark_failed};
@@ -200,6 +200,10 @@ fn render(
         Message::AddressChanged => {
             let link = format!("{public_base}/login/undo?token={}", keys.undo_token(id));
             render_address_changed(shop, &link, language)
+        }
+        Message::GiftCard { code, balance, last_day, message } => {
+            let gift = Gift { code, balance, last_day: last_day.as_deref(), message: message.as_deref() };
+            render_gift_card(shop, public_base, &gift, language)
         }
         Message::Invitation(secret) => {
             render_invitation(shop, &format!("{public_base}/console/invitation"), secret, language)

@@ -3,6 +3,7 @@
 mod cancel_attempt;
 mod disable_gift_card;
 mod give_back_within_limit;
+mod give_gift_card;
 mod index_failed_refunds;
 mod index_states;
 mod issue_gift_card;
@@ -25,6 +26,7 @@ mod request_capture;
 mod request_refund;
 mod request_void;
 mod resolve_unmatched;
+mod set_gift_card_details;
 
 crate::commands! {
     "payment":
@@ -51,6 +53,9 @@ crate::commands! {
     "observe_dispute" => observe_dispute::ObserveDispute { adds_data: false, audited: false, since: 9 },
     "observe_session" => observe_session::ObserveSession { adds_data: false, audited: false, since: 9 },
     "cancel_attempt" => cancel_attempt::CancelAttempt { adds_data: false, audited: false, since: 9 },
+    "give_gift_card" => give_gift_card::GiveGiftCard { adds_data: true, audited: true, since: 9 },
+    "set_gift_card_details" => set_gift_card_details::SetGiftCardDetails { adds_data: true, audited: true, since: 9 },
 }
 
 pub use give_back_within_limit::LimitedCommand;
+pub use give_gift_card::GivenCard;

@@ -6,6 +6,7 @@ use crate::ctx::Ctx;
 use crate::ids::{ClientId, CustomerId, OrderId};
 use crate::oauth::{Person, end_all_grants};
 use crate::order::{self, OrdersByCustomer};
+use crate::payment::gift_card_details;
 use crate::rejection::Halt;
 use crate::user::commands::update_customer::owned;
 use crate::user::customer::relist;
@@ -37,6 +38,7 @@ impl Execute for EraseCustomer {
             for (id, change) in changes_of(&*ctx.tx, self.id)? {
                 remove_change(ctx.tx, id, &change)?;
             }
+            gift_card_details::erase(ctx.tx, self.id)?;
             customer.erased_at = Some(ctx.now);
             customer.updated_at = ctx.now;
             customer.revision += 1;
