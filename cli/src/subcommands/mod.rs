@@ -10,6 +10,7 @@ mod client;
 mod clock;
 mod customer;
 mod doctor;
+mod draft;
 mod explain;
 mod export;
 mod gift_card;
@@ -78,6 +79,8 @@ pub enum Noun {
     Shipping(pricing::Shipping),
     #[command(subcommand)]
     Order(order::Order),
+    #[command(subcommand)]
+    Draft(draft::Draft),
     #[command(subcommand)]
     Customer(customer::Customer),
     #[command(subcommand)]
@@ -167,6 +170,7 @@ impl Noun {
             Self::Tax(verb) => verb.run(context).await,
             Self::Shipping(verb) => verb.run(context).await,
             Self::Order(verb) => verb.run(context).await,
+            Self::Draft(verb) => verb.run(context).await,
             Self::Customer(verb) => verb.run(context).await,
             Self::Payment(verb) => verb.run(context).await,
             Self::Report(verb) => verb.run(context).await,

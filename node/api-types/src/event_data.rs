@@ -93,6 +93,7 @@ fn order(event: &shop::order::Event) -> Value {
         | Event::Canceled(changed)
         | Event::Expired(changed)
         | Event::Completed(changed)
+        | Event::PaymentRequested(changed)
         | Event::Reopened(changed)
         | Event::Erased(changed) => serde_json::to_value(changed),
     };

@@ -11,6 +11,7 @@ pub mod backups;
 pub mod carts;
 pub mod catalog;
 pub mod customer;
+pub mod drafts;
 pub mod exports;
 pub mod findings;
 pub mod identity_provider;

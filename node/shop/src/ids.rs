@@ -212,6 +212,8 @@ id!(/// A cart.
     CartId, "car_");
 id!(/// A line of a cart.
     CartItemId, "itm_");
+id!(/// A draft order.
+    DraftId, "dft_");
 id!(/// A customer.
     CustomerId, "cus_");
 id!(/// An API client (OAuth 2 client).
@@ -266,6 +268,7 @@ fresh!(
     VariantId,
     CartId,
     CartItemId,
+    DraftId,
     CustomerId,
     ClientId,
     ApiKeyId,

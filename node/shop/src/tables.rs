@@ -148,6 +148,8 @@ prefixes! {
     // order, continued
     GUEST_ORDERS = 0x63;
     GUEST_ORDERS_INDEXED = 0x64;
+    DRAFTS = 0xd7;
+    PLACED_DRAFTS = 0xd8;
     // certificate, continued
     ACME_REQUEST = 0xb4;
     // broker, continued

@@ -2,6 +2,7 @@
 
 mod cancel;
 mod claim;
+mod draft;
 pub(crate) mod fulfil;
 mod list;
 mod patch;
@@ -11,6 +12,7 @@ mod view;
 
 pub use cancel::*;
 pub use claim::*;
+pub use draft::*;
 pub use fulfil::*;
 pub use list::*;
 pub use patch::*;

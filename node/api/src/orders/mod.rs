@@ -1,6 +1,7 @@
 //! Routes for orders: clients place, read and cancel their own orders; staff read, cancel and ship all of them.
 
 mod admin;
+mod drafts;
 mod return_page;
 mod store;
 #[cfg(test)]
@@ -11,6 +12,7 @@ use shopnode_gateway::{Call, CommandResult, Problem, Routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let routes = return_page::routes(store::routes(routes));
+    let routes = drafts::routes(routes);
     admin::routes(routes)
 }
 

@@ -2,7 +2,7 @@
 
 use shop::order::{PlaceOrder, Wanted};
 use shop::pricing::{Occasion, Priced};
-use shop::{Code, Halt};
+use shop::{Code, Currency, Halt};
 use shopnode_api_types::pricing::{QuoteInput, QuoteView};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_integrations::tax::Purpose;
@@ -16,7 +16,7 @@ use crate::orders::placing;
 /// # Errors
 /// `invalid_value`, and as [`Call::read`].
 pub async fn create_quote(call: &Call, mut input: QuoteInput) -> Result<ReadResult<QuoteView>, Problem> {
-    let (currency, asking) = (input.currency, call.clone());
+    let currency = input.currency;
     let placing = placing(call);
     // With the address anybody could find out who has bought here. Where the total itself depends on that, a shopper
     // cannot order without knowing it.
@@ -25,7 +25,15 @@ pub async fn create_quote(call: &Call, mut input: QuoteInput) -> Result<ReadResu
     {
         input.email = None;
     }
-    let mut order = input.order(placing)?;
+    quote_order(call, input.order(placing)?, currency).await
+}
+
+pub(crate) async fn quote_order(
+    call: &Call,
+    mut order: PlaceOrder,
+    currency: Currency,
+) -> Result<ReadResult<QuoteView>, Problem> {
+    let asking = call.clone();
     let no_tax = Box::pin(tax_services::call_services(call, &mut order, &Purpose::Quote)).await?;
     let seen = call.read(move |view| {
         let mut priced = quote(&asking, view, &order)?;

@@ -83,6 +83,9 @@ struct OrderPage {
     progress: &'static str,
     payment: Payment,
     payment_methods: Vec<PaymentMethod>,
+    /// The last day of a payment link. Such an order has no cart to return to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reserved_until: Option<String>,
     /// How to make an offline payment.
     payment_due: Option<PaymentDue>,
     shipments: Vec<Shipment>,
@@ -195,7 +198,8 @@ pub async fn cancel(visit: Visit, call: Call, link: Link, form: Form) -> Result<
             .wait(PROVIDER_WAIT, &[Payment::Needed, Payment::Failed, Payment::Started, Payment::Checking])
             .await?;
     }
-    if !matches!(opened.order.status, Status::Canceled | Status::Expired) {
+    let has_ended = matches!(opened.order.status, Status::Canceled | Status::Expired);
+    if !has_ended || opened.order.lines.iter().any(shop::order::Line::is_custom) {
         return Ok(opened.redirect(""));
     }
     let to_cart = see_other(&visit.frame.link("/cart"));
@@ -301,6 +305,7 @@ impl Opened {
             progress: progress(order, delivery),
             payment: Payment::of(order),
             payment_methods: self.methods()?,
+            reserved_until: order.link_ends_at().map(day),
             payment_due: PaymentDue::of(&visit.frame, &visit.settings, order),
             shipments,
             lines,

@@ -67,6 +67,11 @@ impl Sku {
         Self(beginning.to_owned())
     }
 
+    /// Returns what stands for the SKU in a line that is no product.
+    pub(crate) fn of_custom_line() -> Self {
+        Self("-".to_owned())
+    }
+
     /// Reads a SKU exactly as it was stored. Apply uses this.
     fn exactly(text: &str) -> Result<Self, ParseSkuError> {
         is_sku(text).then(|| Self(text.to_owned())).ok_or(ParseSkuError)

@@ -81,6 +81,8 @@ pub enum Kind {
     PaymentUnderWay,
     /// The order is confirmed. It goes to the merchant's address with this [`recipient_key`](super::recipient_key).
     NewOrder(u32),
+    /// Staff ask the buyer to pay on the order's page.
+    PaymentLink,
 }
 
 impl Kind {
@@ -94,6 +96,7 @@ impl Kind {
             Self::PaymentReminder => "payment_reminder",
             Self::PaymentUnderWay => "payment_under_way",
             Self::NewOrder(_) => "new_order",
+            Self::PaymentLink => "payment_link",
         }
     }
 
@@ -102,6 +105,7 @@ impl Kind {
     pub const fn min_active_version(self) -> u32 {
         match self {
             Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_VERSION,
+            Self::PaymentLink => 9,
             Self::Canceled | Self::PartlyCanceled => 8,
             Self::PaymentReminder | Self::PaymentUnderWay | Self::NewOrder(_) => 9,
         }

@@ -79,7 +79,7 @@ fn named(command: &mut Command) -> Vec<&mut Sku> {
     match command {
         Command::Order(order::Command::PlaceOrder(place)) => match &mut place.wanted {
             Wanted::Lines { lines, .. } => lines.iter_mut().map(|line| &mut line.sku).collect(),
-            Wanted::Cart { .. } => Vec::new(),
+            Wanted::Cart { .. } | Wanted::Agreed(_) => Vec::new(),
         },
         Command::Cart(cart::Command::CreateCart(create)) => {
             create.items.iter_mut().map(|line| &mut line.sku).collect()

@@ -174,8 +174,16 @@ pub(crate) fn outstanding<'a>(lines: impl Iterator<Item = (&'a Sku, &'a [Allocat
     rows
 }
 
+impl LocationId {
+    /// The location in the allocation of a line that is no product. It has no stock.
+    pub const NOWHERE: Self = Self([0; 16]);
+}
+
 /// Adds units of one row to a list.
 pub(crate) fn add_to(rows: &mut Outstanding, sku: &Sku, location: LocationId, units: u32) {
+    if location == LocationId::NOWHERE {
+        return;
+    }
     let found =
         rows.iter_mut().find(|((row_sku, row_location), _)| row_sku == sku && *row_location == location);
     match found {

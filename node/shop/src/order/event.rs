@@ -25,6 +25,8 @@ pub enum Event {
     Erased(OrderChanged),
     /// Units that had not shipped were canceled; the rest of the order stays.
     UnitsCanceled(UnitsCanceled),
+    /// Staff have sent the buyer a link to pay the order.
+    PaymentRequested(OrderChanged),
 }
 
 /// An order was placed.
@@ -82,6 +84,7 @@ impl Event {
             | Self::Canceled(changed)
             | Self::Expired(changed)
             | Self::Completed(changed)
+            | Self::PaymentRequested(changed)
             | Self::Reopened(changed)
             | Self::Erased(changed) => changed.order_id,
         }
@@ -102,6 +105,7 @@ impl Describe for Event {
             Self::Delivered(_) => "shopnode.fulfilment.delivered.v1",
             Self::Erased(_) => "shopnode.order.erased.v1",
             Self::UnitsCanceled(_) => "shopnode.order.units_canceled.v1",
+            Self::PaymentRequested(_) => "shopnode.order.payment_requested.v1",
         };
         kind.to_owned()
     }

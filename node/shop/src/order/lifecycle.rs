@@ -58,13 +58,13 @@ pub(crate) fn reopen(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<bool, H
     }
     let lines = draft.order.lines.iter().zip(backorders);
     let demands: Vec<Demand<'_>> = lines
-        .map(|(line, backorder)| Demand { sku: &line.sku, quantity: line.quantity, backorder })
+        .map(|(line, backorder)| Demand { sku: &line.sku, quantity: line.stock_units(), backorder })
         .collect();
     let Held::All(allocations) = inventory::claim(ctx, draft.id, &demands, Claim::Commit)? else {
         return Ok(false);
     };
     for (line, allocations) in draft.order.lines.iter_mut().zip(allocations) {
-        line.allocations = allocations;
+        line.allocate(allocations);
     }
     draft.order.hold = Hold::Committed;
     draft.order.status = Status::Open;

@@ -3,9 +3,11 @@
 //! The slice owns an order's status and its totals. It never talks to a payment provider, and changes stock
 //! only through the inventory.
 
+mod agreement;
 mod by_number;
 mod commands;
 mod delivery;
+pub mod drafts;
 mod event;
 mod guest_orders;
 pub(crate) mod lifecycle;
@@ -23,9 +25,10 @@ pub mod totals;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::OrderId;
+use crate::ids::{DraftId, OrderId};
 use crate::time::Timestamp;
 
+pub use agreement::{Agreement, DraftDiscount, DraftLine};
 pub use by_number::by_number;
 pub use commands::*;
 pub use delivery::{Deliveries, Delivery};
@@ -46,6 +49,8 @@ pub enum Outcome {
     Order(OrderId, Order),
     /// Orders that a customer has claimed: id, number, and when they were placed.
     Claimed(Vec<(OrderId, u64, Timestamp)>),
+    /// A draft order was saved.
+    Draft { id: DraftId, revision: u64 },
 }
 
 impl Outcome {

@@ -177,6 +177,8 @@ fn every_table_s_value_has_golden_bytes() {
         oauth::MisuseNotices,
         order::GuestOrders,
         order::GuestOrdersIndexed,
+        order::drafts::Drafts,
+        order::drafts::PlacedDrafts,
         certificate::RequestedCertificate,
         shop::guard::GuardTable,
         email::MailedFindingsTable,

@@ -67,6 +67,7 @@ fn notification() {
         event(told(Event::Queued { order: ORDER, kind: Kind::NewOrder(70_001), seq: SEQ })),
         part("notification kind payment_reminder", &Kind::PaymentReminder),
         part("notification kind payment_under_way", &Kind::PaymentUnderWay),
+        part("notification kind payment_link", &Kind::PaymentLink),
         part("notification recipient", &shop::email::recipient_key("Ada@example.com")),
     ];
     check("notification", golden);

@@ -47,6 +47,25 @@ pub fn internal() -> shop::user::InternalDetails {
     serde_json::from_str(r#"{"tags": ["rush"], "metadata": {"erp": 7}}"#).expect("internal details")
 }
 
+fn draft() -> shop::order::drafts::DraftOrder {
+    let agreement = r#"{
+        "currency": "EUR",
+        "lines": [
+            {"sku": "TEA-1", "quantity": 2},
+            {"title": "Engraving", "quantity": 1, "unit_price": {"amount": 500, "currency": "EUR"}, "needs_shipping": false, "tax_category": "exempt"}
+        ],
+        "discount": {"percent": "10", "title": "Regular"},
+        "shipping_price": {"amount": 400, "currency": "EUR"}
+    }"#;
+    let content = shop::order::drafts::DraftContent {
+        agreement: serde_json::from_str(agreement).expect("an agreement"),
+        customer: Some(CustomerId(sixteen(3))),
+        personal: personal(),
+        checkout: Default::default(),
+    };
+    shop::order::drafts::DraftOrder { content, revision: 2, updated_at: AT }
+}
+
 fn tracking() -> Tracking {
     Tracking { carrier: "DHL".into(), number: "1".into(), url: Some("https://dhl.example/1".into()) }
 }
@@ -171,6 +190,13 @@ fn orders() {
         tell(Event::UnitsCanceled(UnitsCanceled { order_id: ORDER, number: 1001, units: 3 })),
         part("outcome order", &shop::Outcome::Order(Outcome::Order(ORDER, open.clone()))),
         part("outcome claimed", &shop::Outcome::Order(Outcome::Claimed(vec![(ORDER, 1001, AT)]))),
+        tell(Event::PaymentRequested(told())),
+        part(
+            "outcome draft",
+            &shop::Outcome::Order(Outcome::Draft { id: shop::ids::DraftId(sixteen(7)), revision: 2 }),
+        ),
+        value("DraftOrder", &draft()),
+        value("OrderId", &ORDER),
         value("Order open", &open),
         value("Order pending", &order(Status::PendingPayment, Hold::Active { expires_at: AT })),
         value("Order completed", &order(Status::Completed, Hold::Committed)),

@@ -16,6 +16,7 @@ mod certificate;
 mod copied_keys;
 mod customers;
 mod discounts;
+mod drafts;
 mod failed_refunds;
 mod findings;
 mod gift_cards;
@@ -63,7 +64,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 30] = [
+const LOGS: [(&str, Script); 31] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -76,6 +77,7 @@ const LOGS: [(&str, Script); 30] = [
     ("from7_cancel_units", cancel_units::play),
     ("log8_keys", keys::play),
     ("from7_customers", customers::play),
+    ("from7_drafts", drafts::play),
     ("from7_staff", staff::play),
     ("from7_apps", apps::play),
     ("from7_audit", audit::play),

@@ -129,6 +129,7 @@ fn draft(
         Kind::PaymentReminder if order.awaits_prepayment() => Some(facts.reminder()?),
         Kind::PaymentUnderWay if !has_ended => Some(facts.under_way()?),
         Kind::PaymentReminder | Kind::PaymentUnderWay => None,
+        Kind::PaymentLink => facts.payment_link()?,
         Kind::NewOrder(_) => Some(facts.new_order()?),
     };
     let Some(page) = page else { return Ok(Err("the email no longer applies to the order")) };

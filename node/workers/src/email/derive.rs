@@ -67,6 +67,7 @@ fn notification(event: &Event, events: &[Event]) -> Option<(Kind, OrderId)> {
         Event::Order(order::Event::Shipped(shipped)) => {
             Some((Kind::Shipped(shipped.fulfilment_id.ordinal()), shipped.order_id))
         }
+        Event::Order(order::Event::PaymentRequested(asked)) => Some((Kind::PaymentLink, asked.order_id)),
         Event::Payment(payment::Event::Clearing { order_id, .. }) => Some((Kind::PaymentUnderWay, *order_id)),
         Event::Payment(payment::Event::RefundSucceeded { order_id, refund_id, .. }) => {
             Some((Kind::Refunded(refund_id.ordinal()), *order_id))
@@ -77,11 +78,11 @@ fn notification(event: &Event, events: &[Event]) -> Option<(Kind, OrderId)> {
 
 /// Returns whether the shop had confirmed the canceled order to its customer. Such an order releases committed
 /// stock, and not only a hold. The order's record no longer shows the confirmation, and its event may be
-/// trimmed.
+/// trimmed. An order with only custom lines releases nothing, and its buyer is always told.
 fn was_confirmed(order: OrderId, events: &[Event]) -> bool {
-    events.iter().any(|event| match event {
+    !events.iter().any(|event| match event {
         Event::Inventory(inventory::Event::Moved(movement)) => {
-            movement.order_id == Some(order) && movement.change.committed < 0
+            movement.order_id == Some(order) && movement.change.held < 0
         }
         _ => false,
     })

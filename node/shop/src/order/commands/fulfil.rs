@@ -27,7 +27,7 @@ impl Execute for FulfilOrder {
         self.check(&draft.order)?;
         let lines = if self.lines.is_empty() { all_left(&draft.order) } else { self.lines.clone() };
         let rows = ship(&mut draft.order, &lines)?;
-        let units = rows.iter().map(|(_, units)| units.unsigned_abs()).sum();
+        let units = lines.iter().map(|(_, units)| u64::from(*units)).sum();
         inventory::fulfil(ctx, self.order, rows)?;
         let mut tracking = self.tracking.clone();
         if let Some(tracking) = tracking.as_mut().filter(|tracking| tracking.url.is_none())

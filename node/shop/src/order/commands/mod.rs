@@ -4,12 +4,16 @@ mod cancel;
 mod cancel_units;
 mod claim;
 mod claim_by_postal_code;
+mod delete_draft;
 mod deliver;
 mod erase;
 mod expire;
 mod fulfil;
 mod index_guest_orders;
 mod place;
+mod place_draft;
+mod request_payment;
+mod save_draft;
 mod update_details;
 
 crate::commands! {
@@ -25,11 +29,19 @@ crate::commands! {
     "index_guest_orders" => index_guest_orders::IndexGuestOrders { adds_data: false, audited: false, since: 8 },
     "claim_by_postal_code" => claim_by_postal_code::ClaimByPostalCode { adds_data: false, audited: false, since: 8 },
     "update_details" => update_details::UpdateDetails { adds_data: true, audited: true, since: 8 },
+    "save_draft" => save_draft::SaveDraft { adds_data: true, audited: true, since: 9 },
+    "delete_draft" => delete_draft::DeleteDraft { adds_data: false, audited: true, since: 9 },
+    "place_draft" => place_draft::PlaceDraft { adds_data: true, audited: true, since: 9 },
+    "request_payment" => request_payment::RequestPayment { adds_data: false, audited: true, since: 9 },
 }
 
+#[cfg(test)]
+mod draft_tests;
 #[cfg(test)]
 mod place_tests;
 
 pub use claim_by_postal_code::MAX_CLAIMED;
 pub use erase::erase;
 pub use place::{LineRequest, Wanted};
+pub use place_draft::Settlement;
+pub use request_payment::MAX_LINK_DAYS;

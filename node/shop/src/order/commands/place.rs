@@ -15,8 +15,8 @@ use crate::money::{Currency, Money};
 use crate::order::guest_orders::list_new;
 use crate::order::record::Draft;
 use crate::order::{
-    self, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer, OrdersByStatus,
-    Personal, Placed, Status,
+    self, Agreement, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer,
+    OrdersByStatus, Personal, Placed, Status,
 };
 use crate::outcome::Outcome;
 use crate::payment::{self, Choice, Provider, gift_card, offline, pay_later};
@@ -62,6 +62,8 @@ pub enum Wanted {
         cart: CartId,
         revision: Option<u64>,
     },
+    /// The lines of a draft order. Only [`PlaceDraft`](super::PlaceDraft) sets it, so it is never in the log.
+    Agreed(Box<Agreement>),
 }
 
 /// One line of a request.
@@ -92,10 +94,12 @@ impl Execute for PlaceOrder {
             _ => None,
         };
 
-        let records = read_skus(&*ctx.tx, &ordered.lines)?;
+        let records = self.records(&*ctx.tx, &ordered)?;
         let (known, rules) = (ordered.known(&records), ctx.rules.get(&*ctx.tx)?);
+        let agreed = self.agreed_rules(&rules);
+        let applied = agreed.as_ref().unwrap_or(&*rules);
         let Priced { totals, breakdown, obstacles, tax_question, .. } =
-            pricing::quote(&*ctx.tx, &rules, occasion, ordered.currency, &known, &shopper, &self.checkout)?;
+            pricing::quote(&*ctx.tx, applied, occasion, ordered.currency, &known, &shopper, &self.checkout)?;
         if breakdown.lines.len() == ordered.lines.len() {
             obstacles.into_iter().next().map_or(Ok(()), Err)?;
             self.check_total(Money::new(totals.total, ordered.currency))?;
@@ -156,17 +160,30 @@ impl PlaceOrder {
     /// Prices the order as it would be placed now, or says which lines cannot be sold. Stock is not looked at.
     pub fn quote(&self, read: &impl Read, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
         let ordered = self.ordered(read)?;
-        let records = read_skus(read, &ordered.lines)?;
+        let records = self.records(read, &ordered)?;
         check_sellable(&ordered, &records)?;
         pricing::quote(
             read,
-            rules,
+            self.agreed_rules(rules).as_ref().unwrap_or(rules),
             occasion,
             ordered.currency,
             &ordered.known(&records),
             &self.shopper(read, occasion)?,
             &self.checkout,
         )
+    }
+
+    fn records(&self, read: &impl Read, ordered: &Ordered) -> Result<Vec<Option<SkuRecord>>, Halt> {
+        match &self.wanted {
+            Wanted::Agreed(agreement) => Ok(agreement.records(read)?),
+            Wanted::Lines { .. } | Wanted::Cart { .. } => read_skus(read, &ordered.lines),
+        }
+    }
+
+    fn agreed_rules(&self, rules: &Rules) -> Option<Rules> {
+        let Wanted::Agreed(agreement) = &self.wanted else { return None };
+        let destination = self.personal.reveal().shipping_address.as_ref();
+        Some(agreement.rules(rules, self.checkout.shipping_method.as_ref(), destination))
     }
 
     fn is_by_hand(&self) -> bool {
@@ -179,6 +196,9 @@ impl PlaceOrder {
                 Ordered { cart: None, currency: *currency, lines: lines.clone() }
             }
             Wanted::Cart { cart, revision } => self.ordered_from_cart(read, *cart, *revision)?,
+            Wanted::Agreed(agreement) => {
+                Ordered { cart: None, currency: agreement.currency, lines: agreement.requests() }
+            }
         };
         if !(1..=MAX_LINES).contains(&ordered.lines.len()) {
             let detail = format!("an order must have 1 to {MAX_LINES} lines");
@@ -219,12 +239,19 @@ impl PlaceOrder {
 
     fn shopper(&self, read: &impl Read, occasion: Occasion) -> Result<Shopper<'_>, Halt> {
         let personal = self.personal.reveal();
+        // Staff may draft an order for the customer of any client.
+        let owner = match (&self.wanted, self.customer) {
+            (Wanted::Agreed(_), Some(id)) => {
+                crate::user::customer(read, id, None)?.and_then(|found| found.owner)
+            }
+            _ => self.owner,
+        };
         Ok(Shopper {
             email: Some(personal.email.as_str()).filter(|email| !email.is_empty()),
             proof: Proof::of(occasion, self.owner),
             destination: personal.shipping_address.as_ref().map(Area::of),
             residence: personal.billing_address.as_ref().map(Area::of),
-            ..Shopper::of(read, self.owner, self.customer)?
+            ..Shopper::of(read, owner, self.customer)?
         })
     }
 
@@ -299,14 +326,14 @@ fn claim_stock(
     let demands: Vec<Demand<'_>> = lines
         .map(|(line, record)| Demand {
             sku: &line.sku,
-            quantity: line.quantity,
+            quantity: line.stock_units(),
             backorder: backorder(record),
         })
         .collect();
     match inventory::claim(ctx, id, &demands, claim)? {
         Held::All(allocations) => {
             for (line, allocations) in order.lines.iter_mut().zip(allocations) {
-                line.allocations = allocations;
+                line.allocate(allocations);
             }
             Ok(())
         }

@@ -34,6 +34,7 @@ impl Execute for EraseCustomer {
         let owner = customer.owner;
         if let Some(personal) = customer.personal.take() {
             relist(ctx.tx, self.id, Some(&personal), None)?;
+            order::drafts::erase(ctx.tx, self.id)?;
             ctx.tx.delete::<CustomersByEmail>(&(personal.into_inner().email, owner))?;
             for (id, change) in changes_of(&*ctx.tx, self.id)? {
                 remove_change(ctx.tx, id, &change)?;

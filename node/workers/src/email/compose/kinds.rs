@@ -4,6 +4,7 @@ use shop::ids::RefundId;
 use shop::order::{Delivery, Status};
 use shop::payment::{self, State};
 use shopnode_integrations::email::templates::harmless;
+use shopnode_theme::format;
 use storage::Fault;
 
 use super::page::{Page, Tracking};
@@ -27,6 +28,17 @@ impl Facts<'_> {
 
     pub(super) fn under_way(&self) -> Result<Page, Fault> {
         self.with_order(self.begin("under_way", self.order.totals.total, self.say("under_way", &[])))
+    }
+
+    pub(super) fn payment_link(&self) -> Result<Option<Page>, Fault> {
+        let Ok(until) = self.order.payable_until().map(|until| until.to_string()) else { return Ok(None) };
+        let (amount, day) = (self.money(self.order.due()), format::date(&until, self.frame.language));
+        let values =
+            [("amount", amount.as_str()), ("day", &day), ("time", until.get(11..16).unwrap_or_default())];
+        let mut page = self.begin("payment_link", self.order.due(), self.say("payment_link", &values));
+        let Some(button) = page.button.as_mut() else { return Ok(None) };
+        button.label = self.say("pay_now", &values);
+        self.with_order(page).map(Some)
     }
 
     pub(super) fn reminder(&self) -> Result<Page, Fault> {

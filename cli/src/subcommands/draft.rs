@@ -1,0 +1,221 @@
+//! `shopctl draft`: prepares orders for buyers, places them, and sends payment links.
+
+use std::path::PathBuf;
+
+use reqwest::Method;
+use shop::catalog::Slug;
+use shop::ids::{DraftId, OrderId};
+use shopnode_api_types::Reference;
+use shopnode_api_types::order::{
+    DraftPayment, DraftView, DraftsQuery, PaymentLink, PaymentLinkInput, PlaceDraftInput, PlacedDraft,
+    SavedDraft,
+};
+use shopnode_api_types::pricing::QuoteView;
+
+use super::input;
+use super::order::address_line;
+use super::words::word;
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::paging::{self, Paging};
+use crate::table::{Cell, Table};
+
+const DRAFTS: [&str; 3] = ["admin", "v1", "drafts"];
+
+/// Prepare orders for buyers, and send payment links
+#[derive(Debug, clap::Subcommand)]
+pub enum Draft {
+    /// List drafts, newest first
+    List(Paging),
+    /// Show one draft
+    Get {
+        /// Draft id
+        id: DraftId,
+    },
+    /// Show what a draft would cost, without saving it
+    Quote {
+        /// JSON file with the draft's content (`-` for stdin)
+        file: PathBuf,
+    },
+    /// Create a draft
+    Create {
+        /// JSON file with the draft's content (`-` for stdin)
+        file: PathBuf,
+    },
+    /// Replace the content of a draft
+    Replace {
+        /// Draft id
+        id: DraftId,
+        /// JSON file with the draft's content (`-` for stdin)
+        file: PathBuf,
+    },
+    /// Delete a draft
+    Delete {
+        /// Draft id
+        id: DraftId,
+    },
+    /// Turn a draft into an order
+    Place {
+        /// Draft id
+        id: DraftId,
+        /// link (the buyer pays on the order's page), paid or later
+        #[arg(long, value_name = "HOW", value_parser = word::<DraftPayment>)]
+        payment: DraftPayment,
+        /// Days for which the link works (default: 7)
+        #[arg(long)]
+        days: Option<u16>,
+        /// Email the link to the buyer
+        #[arg(long)]
+        email: bool,
+        /// Offline method with which the buyer pays later
+        #[arg(long, value_name = "ID")]
+        method: Option<Slug>,
+    },
+    /// Show, extend or email the payment link of an unpaid order
+    Link {
+        /// Order number or id
+        order: Reference<OrderId>,
+        /// Make the link work for at least so many more days (default with --email: 7)
+        #[arg(long)]
+        days: Option<u16>,
+        /// Email the link to the buyer
+        #[arg(long)]
+        email: bool,
+    },
+}
+
+impl Draft {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let client = &context.client;
+        let saved = |saved: &SavedDraft| {
+            ("saved the draft".to_owned(), vec![Table::details([("id", Cell::of(saved.id))])])
+        };
+        match self {
+            Self::List(paging) => {
+                paging::list(context, &DRAFTS, paging, |limit, cursor| DraftsQuery { limit, cursor }, list)
+                    .await
+            }
+            Self::Get { id } => {
+                context.output.answer(&client.get(&of(&id.to_string(), &[]), &()).await?.body, one)
+            }
+            Self::Quote { file } => {
+                let answer = client.query(&["admin", "v1", "draft-quotes"], &input::json(&file)?).await?;
+                context.output.answer(&answer.body, quote)
+            }
+            Self::Create { file } => context
+                .changed(&client.post(&DRAFTS, &(), Payload::json(&input::json(&file)?)?).await?, saved),
+            Self::Replace { id, file } => {
+                let content = Payload::json(&input::json(&file)?)?;
+                context.changed(
+                    &client.change_if(Method::PUT, &of(&id.to_string(), &[]), content, None).await?,
+                    saved,
+                )
+            }
+            Self::Delete { id } => {
+                let id = id.to_string();
+                let answer = client.change_if(Method::DELETE, &of(&id, &[]), Payload::Nothing, None).await?;
+                context.ended(&answer, &format!("deleted draft {id}"))
+            }
+            Self::Place { id, payment, days, email, method } => {
+                let send_email = email.then_some(true);
+                let body = Payload::json(&PlaceDraftInput {
+                    payment,
+                    expected_total: None,
+                    days,
+                    send_email,
+                    method,
+                })?;
+                context.changed(&client.post(&of(&id.to_string(), &["place"]), &(), body).await?, placed)
+            }
+            Self::Link { order, days, email } => {
+                let order = order.to_string();
+                let path = ["admin", "v1", "orders", &order, "payment-link"];
+                if days.is_none() && !email {
+                    return context.output.answer(&client.get(&path, &()).await?.body, link);
+                }
+                let body = PaymentLinkInput {
+                    days: days.unwrap_or(PaymentLinkInput::default().days),
+                    send_email: email,
+                };
+                let sentence = if email { "queued the email with the link" } else { "extended the link" };
+                let answer = client.post(&path, &(), Payload::json(&body)?).await?;
+                context.changed(&answer, |found: &PaymentLink| (sentence.to_owned(), link(found)))
+            }
+        }
+    }
+}
+
+fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
+    [&DRAFTS[..], &[id], rest].concat()
+}
+
+fn email(draft: &DraftView) -> Cell {
+    Cell::maybe(draft.content.email.as_ref().map(|email| email.reveal()))
+}
+
+fn total(draft: &DraftView) -> Cell {
+    draft.total.map_or_else(|| Cell::maybe(None::<&str>), Cell::money)
+}
+
+fn list(drafts: &[DraftView]) -> Table {
+    let mut table = Table::new(&["ID", "EMAIL", "LINES", "TOTAL", "CHANGED"]);
+    for draft in drafts {
+        let lines = Cell::number(draft.content.lines.len());
+        table.row(vec![Cell::of(draft.id), email(draft), lines, total(draft), Cell::time(draft.updated_at)]);
+    }
+    table
+}
+
+fn one(draft: &DraftView) -> Vec<Table> {
+    let content = &draft.content;
+    let details = Table::details([
+        ("id", Cell::of(draft.id)),
+        ("email", email(draft)),
+        ("customer", Cell::maybe(content.customer_id)),
+        (
+            "ship to",
+            Cell::maybe(content.shipping_address.as_ref().map(|address| address_line(address.reveal()))),
+        ),
+        ("total", total(draft)),
+        ("changed", Cell::time(draft.updated_at)),
+    ]);
+    let mut lines = Table::new(&["SKU", "TITLE", "QUANTITY", "OWN PRICE"]);
+    for line in &content.lines {
+        lines.row(vec![
+            Cell::maybe(line.sku.as_ref()),
+            Cell::maybe(line.title.as_ref()),
+            Cell::number(line.quantity),
+            line.unit_price.map_or_else(|| Cell::maybe(None::<&str>), Cell::money),
+        ]);
+    }
+    vec![details, lines]
+}
+
+fn quote(quote: &QuoteView) -> Vec<Table> {
+    let amounts = [
+        ("subtotal", quote.subtotal),
+        ("discount", quote.discount),
+        ("shipping", quote.shipping),
+        ("tax", quote.tax),
+        ("total", quote.total),
+    ];
+    let obstacles = quote.obstacles.iter().map(|obstacle| ("obstacle", Cell::text(&obstacle.detail)));
+    vec![Table::details(
+        amounts.map(|(name, amount)| (name, Cell::money(amount))).into_iter().chain(obstacles),
+    )]
+}
+
+fn placed(PlacedDraft { order, payment_link }: &PlacedDraft) -> (String, Vec<Table>) {
+    let mut tables = vec![Table::details([
+        ("id", Cell::of(order.id)),
+        ("status", Cell::word(&order.status)),
+        ("total", Cell::money(order.total)),
+    ])];
+    tables.extend(payment_link.iter().flat_map(link));
+    (format!("placed order #{}", order.number), tables)
+}
+
+fn link(link: &PaymentLink) -> Vec<Table> {
+    vec![Table::details([("link", Cell::text(link.url.reveal())), ("expires", Cell::time(link.expires_at))])]
+}
