@@ -48,6 +48,15 @@ pub async fn list_orders(call: &Call, query: OrdersQuery) -> Listed<OrderView> {
 /// # Errors
 /// As [`list_orders`].
 pub async fn list_customers(call: &Call, query: CustomersQuery) -> Listed<CustomerView> {
+    if query.purchases != Some(true) {
+        return customers(call, query).await;
+    }
+    let mut seen = customers(call, query).await?;
+    crate::customer::buyers::add_purchases(call, &mut seen.value.data).await?;
+    Ok(seen)
+}
+
+async fn customers(call: &Call, query: CustomersQuery) -> Listed<CustomerView> {
     if query.needs_read_model() {
         let ids = call.query(Lane::Quick, move |db| lists::customers(db, &query)).await?;
         let item = |view: &View<'_>, id| {

@@ -8,8 +8,8 @@ use shop::ids::{ClientId, CustomerId};
 use shop::private::Private;
 use shop::time::Timestamp;
 use shopnode_api_types::pricing::sheet;
-use shopnode_api_types::user::{CustomerView, CustomersQuery};
-use shopnode_api_types::{Cursor, Limit, Reference, Sort};
+use shopnode_api_types::user::{CustomerView, CustomersQuery, Erasure, GuestsQuery, PrivacyRequest};
+use shopnode_api_types::{Cursor, Limit, Reference, Sort, merge_patch};
 
 use super::words::word;
 use crate::client::Payload;
@@ -31,6 +31,9 @@ pub enum Customer {
         filters: CustomerFilters,
         #[command(flatten)]
         counting: Counting,
+        /// Add each customer's number of orders and amount spent
+        #[arg(long)]
+        purchases: bool,
     },
     /// List the customers with a value in their metadata
     Find {
@@ -48,6 +51,19 @@ pub enum Customer {
         /// Email address or customer id
         id: Reference<CustomerId>,
     },
+    /// List or search buyers without an account, by their latest orders
+    Guests {
+        /// Search by name, company, email address or postal code
+        #[arg(long, short = 'q', value_name = "WORDS")]
+        search: Option<String>,
+    },
+    /// Create a customer who can sign in to the shop
+    Create {
+        /// Email address
+        email: String,
+        #[command(flatten)]
+        fields: set::Fields,
+    },
     Set(set::Set),
     /// Print all data about a customer, with all their orders, as one JSON document
     ///
@@ -55,14 +71,19 @@ pub enum Customer {
     Export {
         /// Email address or customer id
         id: Reference<CustomerId>,
+        /// Export everything under the email address, including drafts and orders placed as a guest
+        #[arg(long)]
+        all: bool,
     },
     /// Erase a customer's personal data, also from their orders, and keep the orders
     ///
-    /// This cannot be undone, and unshipped units can no longer be delivered. To erase an order that the customer placed
-    /// as a guest, use `shopctl order erase`.
+    /// This cannot be undone, and unshipped units can no longer be delivered.
     Erase {
         /// Email address or customer id
         id: Reference<CustomerId>,
+        /// Erase everything under the email address, including drafts and orders placed as a guest
+        #[arg(long)]
+        all: bool,
         /// Do not ask or warn
         #[arg(long)]
         yes: bool,
@@ -112,8 +133,8 @@ impl CustomerFilters {
 impl Customer {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List { filters, counting } => {
-                let filters = filters.query();
+            Self::List { filters, counting, purchases } => {
+                let filters = CustomersQuery { purchases: purchases.then_some(true), ..filters.query() };
                 let query = |limit, cursor, count| CustomersQuery { limit, cursor, count, ..filters.clone() };
                 paging::list_or_count(context, &CUSTOMERS, counting, query, view::list).await
             }
@@ -127,8 +148,30 @@ impl Customer {
                 context.output.answer(&answer.body, view::one)
             }
             Self::Set(verb) => verb.run(context).await,
-            Self::Export { id } => export(context, &id.to_string()).await,
-            Self::Erase { id, yes } => erase(context, id, yes).await,
+            Self::Guests { search } => {
+                let query = GuestsQuery { q: search.map(Private), email: None };
+                let answer = context.client.get(&["admin", "v1", "guests"], &query).await?;
+                context.output.answer(&answer.body, view::guests)
+            }
+            Self::Create { email, fields } => {
+                let body = merge_patch(json!({"email": email}), fields.patch()?.unwrap_or_else(|| json!({})));
+                let answer = context.client.post(&CUSTOMERS, &(), Payload::json(&body)?).await?;
+                context.changed(&answer, |new: &CustomerView| {
+                    (format!("created customer {}", new.id), view::one(new))
+                })
+            }
+            Self::Export { id, all: false } => export(context, &id.to_string()).await,
+            Self::Export { id, all: true } => {
+                let answer = context.client.get(&["admin", "v1", "privacy", "export"], &person(&id)).await?;
+                let document: Value = output::read(&answer.body)?;
+                context.output.line(&if context.output.is_json() {
+                    document.to_string()
+                } else {
+                    format!("{document:#}")
+                })
+            }
+            Self::Erase { id, all: false, yes } => erase(context, id, yes).await,
+            Self::Erase { id, all: true, yes } => erase_all(context, &id, yes).await,
         }
     }
 }
@@ -174,4 +217,19 @@ async fn erase(context: &Context, given: Reference<CustomerId>, yes: bool) -> Re
     }
     let answer = context.client.post(&of(&id, &["erase"]), &(), Payload::Nothing).await?;
     context.ended(&answer, &format!("erased the personal data of customer {id}"))
+}
+
+fn person(given: &Reference<CustomerId>) -> PrivacyRequest {
+    PrivacyRequest { email: Private(given.to_string()) }
+}
+
+async fn erase_all(context: &Context, given: &Reference<CustomerId>, yes: bool) -> Result<(), Failure> {
+    if !yes {
+        context.doubt(&format!("erasing everything about {given} cannot be undone"), "Erase it?").await?;
+    }
+    let path = ["admin", "v1", "privacy", "erase"];
+    let answer = context.client.post(&path, &(), Payload::json(&person(given))?).await?;
+    context.changed(&answer, |Erasure { customers, guest_orders, drafts }: &Erasure| {
+        (format!("erased {customers} customers, {guest_orders} guest orders and {drafts} drafts"), Vec::new())
+    })
 }

@@ -1,5 +1,7 @@
 //! `shopctl customer set`: changes what staff record about a customer.
 
+use std::path::PathBuf;
+
 use serde_json::{Value, json};
 use shop::ids::CustomerId;
 use shopnode_api_types::Reference;
@@ -7,14 +9,36 @@ use shopnode_api_types::Reference;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::subcommands::input;
 
-/// Change a customer's group, tax exemptions, details or internal tags
+/// Change a customer's contact details, addresses, group, tax exemptions, tags or note
 ///
 /// An empty value, such as --group '', clears a field.
 #[derive(Debug, clap::Args)]
 pub struct Set {
     /// Email address or customer id
     id: Reference<CustomerId>,
+    /// New email address. It ends the customer's sessions
+    #[arg(long, value_name = "ADDRESS")]
+    email: Option<String>,
+    #[command(flatten)]
+    fields: Fields,
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Fields {
+    /// Full name
+    #[arg(long)]
+    name: Option<String>,
+    /// Phone number
+    #[arg(long, value_name = "NUMBER")]
+    phone: Option<String>,
+    /// JSON file with an array of addresses, the default first (`-` for stdin). Replaces all addresses
+    #[arg(long, value_name = "FILE")]
+    addresses: Option<PathBuf>,
+    /// Internal note, which the customer does not see
+    #[arg(long, value_name = "TEXT")]
+    note: Option<String>,
     /// Customer group, for price rules and promotions
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
@@ -45,7 +69,10 @@ pub fn pair(text: &str) -> Result<(String, String), String> {
 
 impl Set {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let patch = self.patch();
+        let mut patch = self.fields.patch()?.unwrap_or_default();
+        if let Some(email) = &self.email {
+            patch["email"] = json!(email);
+        }
         if patch.is_null() {
             return Err(Failure::Usage("nothing to change: see `shopctl customer set --help`".into()));
         }
@@ -53,15 +80,26 @@ impl Set {
             context.client.patch(&super::of(&self.id.to_string(), &[]), Payload::json(&patch)?).await?;
         context.ended(&answer, &format!("updated customer {}", self.id))
     }
+}
 
-    /// Returns the merge patch (RFC 7396), or null if no flag is given.
-    fn patch(&self) -> Value {
+impl Fields {
+    /// Returns the merge patch (RFC 7396), if any flag is given.
+    pub fn patch(&self) -> Result<Option<Value>, Failure> {
         let mut patch = Value::Null;
+        for (field, given) in [("name", &self.name), ("phone", &self.phone)] {
+            if let Some(text) = given {
+                patch[field] = json!(filled(text));
+            }
+        }
+        if let Some(file) = &self.addresses {
+            patch["addresses"] = input::json(file)?;
+        }
         for (part, field, given) in [
             ("terms", "group", &self.group),
             ("details", "company", &self.company),
             ("details", "vat_id", &self.vat_id),
             ("details", "language", &self.language),
+            ("internal", "note", &self.note),
         ] {
             if let Some(text) = given {
                 patch[part][field] = json!(filled(text));
@@ -81,7 +119,7 @@ impl Set {
         for (key, value) in &self.metadata {
             patch["internal"]["metadata"][key] = json!(filled(value));
         }
-        patch
+        Ok(Some(patch).filter(|patch| !patch.is_null()))
     }
 }
 

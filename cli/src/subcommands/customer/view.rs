@@ -2,24 +2,47 @@
 
 use serde_json::json;
 use shop::private::Private;
-use shopnode_api_types::user::CustomerView;
+use shopnode_api_types::Page;
+use shopnode_api_types::user::{CustomerView, GuestView, Purchases};
 
 use crate::subcommands::order::address_line;
-use crate::table::{Cell, Table, Tone, format_time};
+use crate::table::{Cell, Table, Tone, format_money, format_time};
 
 pub fn list(customers: &[CustomerView]) -> Table {
-    let mut table = Table::new(&["ID", "EMAIL", "NAME", "GROUP", "COUNTRY", "CREATED"]);
+    let mut header = vec!["ID", "EMAIL", "NAME", "GROUP", "COUNTRY", "CREATED"];
+    if customers.iter().any(|customer| customer.purchases.is_some()) {
+        header.extend(["ORDERS", "SPENT"]);
+    }
+    let mut table = Table::new(&header);
     for customer in customers {
-        table.row(vec![
+        let mut row = vec![
             Cell::of(customer.id),
             email(customer),
             Cell::maybe(customer.name.as_ref().map(Private::reveal)),
             Cell::maybe(customer.terms.group.as_ref()),
             Cell::maybe(customer.addresses.reveal().first().map(|address| &address.country)),
             Cell::time(customer.created_at),
-        ]);
+        ];
+        row.extend(customer.purchases.iter().flat_map(purchases));
+        table.row(row);
     }
     table
+}
+
+pub fn guests(guests: &Page<GuestView>) -> Vec<Table> {
+    let mut table = Table::new(&["EMAIL", "NAME", "ORDERS", "SPENT"]);
+    for guest in &guests.data {
+        let [orders, spent] = purchases(&guest.purchases);
+        let name = Cell::maybe(guest.name.as_ref().map(Private::reveal));
+        table.row(vec![Cell::text(guest.email.reveal()), name, orders, spent]);
+    }
+    vec![table]
+}
+
+fn purchases(bought: &Purchases) -> [Cell; 2] {
+    let spent = Vec::from_iter(bought.spent.iter().copied().map(format_money));
+    let more = if bought.is_capped { "+" } else { "" };
+    [Cell::number(format!("{}{more}", bought.orders)), Cell::text(spent.join(", "))]
 }
 
 pub fn one(customer: &CustomerView) -> Vec<Table> {
@@ -36,6 +59,7 @@ pub fn one(customer: &CustomerView) -> Vec<Table> {
         ("note", Cell::maybe(details.note.as_ref())),
         ("internal tags", Cell::maybe((!internal.tags.is_empty()).then(|| internal.tags.join(", ")))),
     ];
+    rows.extend(internal.note.as_ref().map(|note| ("internal note", Cell::text(note))));
     let metadata = internal.metadata.0.iter().map(|(key, value)| format!("{key}={}", json!(value)));
     rows.extend(metadata.map(|entry| ("internal metadata", Cell::text(entry))));
     for exemption in &customer.terms.tax_exemptions {

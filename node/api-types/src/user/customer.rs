@@ -12,6 +12,7 @@ use shop::user::{
 };
 use utoipa::{IntoParams, ToSchema};
 
+use super::Purchases;
 use super::details::{check_internal_details, check_terms, read_buyer_details};
 use crate::user::address::{read_address, read_email, read_phone};
 use crate::{Checks, Cursor, Limit, Sort, from_value, item, merge_patch};
@@ -40,14 +41,16 @@ pub struct CustomerInput {
 impl CustomerInput {
     /// The command that creates it on behalf of this client.
     pub fn command(self, owner: Option<ClientId>) -> Result<CreateCustomer, Rejection> {
-        Ok(CreateCustomer { owner, personal: self.personal(None)? })
+        Ok(CreateCustomer { owner, personal: self.personal(None, Checks::new())? })
     }
 
     /// Values that are unchanged from `before` stay as stored, even if they fail the current validation
     /// rules.
-    fn personal(self, before: Option<&Personal>) -> Result<Private<Personal>, Rejection> {
-        let mut checks = Checks::new();
-        let email = read_email(&mut checks, "/email", self.email.reveal());
+    fn personal(self, before: Option<&Personal>, mut checks: Checks) -> Result<Private<Personal>, Rejection> {
+        let email = match self.email.into_inner() {
+            typed if before.is_some_and(|before| before.email == typed) => typed,
+            typed => read_email(&mut checks, "/email", &typed),
+        };
         let kept = before.map_or(&[][..], |before| &before.addresses);
         let typed = self.addresses.into_inner();
         checks.length("/addresses", typed.len(), 0..=MAX_ADDRESSES, "addresses");
@@ -108,14 +111,25 @@ pub fn patch_customer(
         id,
         client,
         if_revision: current.revision,
-        personal: patched.personal(Some(personal))?,
+        personal: patched.personal(Some(personal), Checks::new())?,
     })
 }
 
-/// The fields that `PATCH /admin/v1/customers/{id}` can change with a merge patch.
+/// The body of `POST /admin/v1/customers`. The body of `PATCH /admin/v1/customers/{id}` is a merge patch of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerPatch {
+    /// Required for a new customer. Changing it ends the customer's sessions.
+    #[schema(value_type = Option<String>, format = "email", max_length = 254, example = "ada@example.com")]
+    pub email: Option<Private<String>>,
+    #[schema(value_type = Option<String>, max_length = 200)]
+    pub name: Option<Private<String>>,
+    #[schema(value_type = Option<String>, max_length = 32)]
+    pub phone: Option<Private<String>>,
+    /// The customer's addresses. The first is the default.
+    #[serde(default)]
+    #[schema(value_type = Vec<Address>, max_items = 20)]
+    pub addresses: Private<Vec<Address>>,
     #[schema(value_type = BuyerDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: Private<BuyerDetails>,
@@ -127,20 +141,38 @@ pub struct CustomerPatch {
 }
 
 impl CustomerPatch {
+    /// Returns the command that creates a customer of the shop itself, who can sign in.
+    pub fn create(self) -> Result<CreateCustomer, Rejection> {
+        Ok(CreateCustomer { owner: None, personal: self.personal(None)? })
+    }
+
     /// Returns the command for a patch of the customer that was read at this revision.
     pub fn command(id: CustomerId, current: &Customer, patch: Value) -> Result<UpdateCustomer, Rejection> {
-        let Some(Private(personal)) = current.personal.clone() else {
+        let Some(Private(personal)) = &current.personal else {
             return Err(Rejection::new(Code::Conflict, format!("customer {id} is erased")));
         };
-        let before = serde_json::json!({"details": personal.details, "terms": personal.terms, "internal": personal.internal});
-        let Self { details, terms, internal: Private(internal) } = from_value(merge_patch(before, patch))?;
+        let Personal { email, name, phone, addresses, details, terms, internal } = personal;
+        let before = serde_json::json!({
+            "email": email, "name": name, "phone": phone, "addresses": addresses,
+            "details": details, "terms": terms, "internal": internal,
+        });
+        let patched: Self = from_value(merge_patch(before, patch))?;
+        Ok(UpdateCustomer {
+            id,
+            client: None,
+            if_revision: current.revision,
+            personal: patched.personal(Some(personal))?,
+        })
+    }
+
+    fn personal(self, before: Option<&Personal>) -> Result<Private<Personal>, Rejection> {
+        let Self { email, name, phone, addresses, details, terms, internal: Private(internal) } = self;
         let mut checks = Checks::new();
-        let details = read_buyer_details(details.into_inner(), &mut checks);
         check_terms(&terms, &mut checks);
         check_internal_details(&internal, &mut checks);
-        checks.finish()?;
-        let personal = Private(Personal { details, terms, internal, ..personal });
-        Ok(UpdateCustomer { id, client: None, if_revision: current.revision, personal })
+        let missing = || Rejection::at(Code::InvalidValue, "/email", "a customer needs an email address");
+        let own = CustomerInput { email: email.ok_or_else(missing)?, name, phone, addresses, details };
+        Ok(Private(Personal { terms, internal, ..own.personal(before, checks)?.into_inner() }))
     }
 }
 
@@ -170,6 +202,9 @@ pub struct CustomerView {
     #[schema(value_type = InternalDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub internal: Private<InternalDetails>,
+    /// Present only in a list with `purchases=true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub purchases: Option<Purchases>,
 }
 
 impl CustomerView {
@@ -197,6 +232,7 @@ impl CustomerView {
             details: Private(personal.map(|personal| personal.details.clone()).unwrap_or_default()),
             terms: personal.map(|personal| personal.terms.clone()).unwrap_or_default(),
             internal: Private::default(),
+            purchases: None,
         }
     }
 }
@@ -237,13 +273,16 @@ pub struct CustomersQuery {
     /// Whether to return the number of matches as `count`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<bool>,
+    /// Whether to return what each customer has bought. Requires the scope `orders:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub purchases: Option<bool>,
 }
 
 impl CustomersQuery {
     /// Returns whether the query asks for more than the indexes of the state can answer.
     pub fn needs_read_model(&self) -> bool {
-        let Self { limit, cursor, email, client_id, sort, .. } = self.clone();
-        *self != Self { limit, cursor, email, client_id, sort, ..Self::default() }
+        let Self { limit, cursor, email, client_id, sort, purchases, .. } = self.clone();
+        *self != Self { limit, cursor, email, client_id, sort, purchases, ..Self::default() }
     }
 
     /// Returns the arguments of [`shop::user::customers`]: filter, `after`, limit.

@@ -25,6 +25,7 @@ pub(crate) fn read_buyer_details(mut details: BuyerDetails, checks: &mut Checks)
 pub(crate) fn check_internal_details(internal: &InternalDetails, checks: &mut Checks) {
     check_tags(checks, "/internal/tags", &internal.tags);
     checks.metadata("/internal/metadata", &internal.metadata);
+    checks.prose("/internal/note", internal.note.as_deref().unwrap_or_default(), 5_000);
 }
 
 fn check_tags(checks: &mut Checks, pointer: &str, tags: &[String]) {

@@ -1,6 +1,7 @@
 //! Customers, their sessions, and API clients in the HTTP API.
 
 mod address;
+mod buyer;
 mod client;
 mod customer;
 mod details;
@@ -8,6 +9,7 @@ mod email;
 mod session;
 
 pub use address::*;
+pub use buyer::*;
 pub use client::*;
 pub use customer::*;
 pub(crate) use details::read_vat_id;

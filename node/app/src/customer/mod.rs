@@ -3,11 +3,13 @@
 pub mod account;
 pub mod addresses;
 pub mod apps;
+pub mod buyers;
 pub mod email;
 pub mod export;
 pub mod identity_provider;
 pub mod orders;
 pub mod passkeys;
+pub mod privacy;
 pub mod sessions;
 pub mod sign_in;
 

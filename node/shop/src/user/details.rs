@@ -1,6 +1,7 @@
 //! The optional data of buyers. It is personal data, and stored by position.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::catalog::Slug;
 use crate::metadata::Metadata;
@@ -34,6 +35,9 @@ pub struct InternalDetails {
     /// At most 50 tags, of up to 100 characters each.
     pub tags: Vec<String>,
     pub metadata: Metadata,
+    /// Text for colleagues, of at most 5,000 bytes.
+    #[serde(with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
+    pub note: Option<String>,
 }
 
 /// Customer terms that only staff can grant.

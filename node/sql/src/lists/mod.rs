@@ -3,6 +3,7 @@
 //! Each list has a function for one page, and an `each_` function for all matches, which ignores `limit`, `cursor` and `count`.
 //! All fail with `invalid_parameter` if the query makes no sense.
 
+mod buyers;
 mod customers;
 mod orders;
 mod plan;
@@ -18,6 +19,7 @@ use std::str::FromStr;
 use rusqlite::types::Value;
 use shop::{Code, input};
 
+pub use self::buyers::{guest, guest_orders, guests, purchases};
 pub use self::customers::{customers, each_customer};
 pub use self::orders::{each_order, orders};
 pub use self::products::{each_product, products};

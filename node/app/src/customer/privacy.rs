@@ -1,0 +1,137 @@
+//! Answers a privacy request for an email address, whether or not it has an account.
+
+use serde::{Deserialize, Serialize};
+use shop::ids::{CustomerId, OrderId};
+use shop::order::{self, DeleteDraft, EraseOrders, drafts};
+use shop::user::{self, Filter, Scope, normalize_email};
+use shop::{Code, Private};
+use shopnode_api_types::Limit;
+use shopnode_api_types::order::{DraftView, OrderView};
+use shopnode_api_types::user::{Erasure, PrivacyRequest};
+use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_sql::{Lane, lists};
+use utoipa::ToSchema;
+
+use super::erase_customer;
+use super::export::{CustomerExport, ExportQuery, export_customer};
+use crate::drafts::{draft_view, require};
+
+/// The most orders of one guest or customer that a request handles.
+const MAX_ORDERS: usize = 5_000;
+const AT_ONCE: u16 = 100;
+
+/// All data that the shop stores under an email address.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PrivacyExport {
+    #[schema(value_type = String, format = "email")]
+    pub email: Private<String>,
+    /// The customers with this address, each with all their orders. Every API client can have one.
+    pub customers: Vec<CustomerExport>,
+    /// The orders with this address that belong to no customer.
+    pub guest_orders: Vec<OrderView>,
+    pub drafts: Vec<DraftView>,
+}
+
+/// The records of one person.
+struct Records {
+    email: String,
+    customers: Vec<CustomerId>,
+    guest_orders: Vec<OrderId>,
+    has_more_orders: bool,
+}
+
+impl Records {
+    async fn find(call: &Call, request: PrivacyRequest) -> Result<Records, Problem> {
+        let email = normalize_email(request.email.reveal());
+        let email = email.map_err(|error| Problem::at(Code::InvalidValue, "/email", error.to_string()))?;
+        let filter = Filter { email: Some(email.clone()), ..Filter::default() };
+        let customers =
+            call.read(move |view| Ok(user::customers(view, &filter, None, AT_ONCE.into())?)).await?;
+        let customers = customers.value.items.into_iter().map(|(id, _)| id).collect();
+        // The state's index lacks the orders that API clients have placed for guests.
+        let guest = email.clone();
+        let (guest_orders, has_more_orders) =
+            call.query(Lane::Quick, move |db| lists::guest_orders(db, &guest, MAX_ORDERS)).await?.value;
+        Ok(Records { email, customers, guest_orders, has_more_orders })
+    }
+}
+
+/// Returns all data under an email address.
+///
+/// # Errors
+/// `forbidden` without the scope `orders:read`, `invalid_value`, `limit_reached`, and as [`Call::query`].
+pub async fn export_person(
+    call: &Call,
+    request: PrivacyRequest,
+) -> Result<ReadResult<PrivacyExport>, Problem> {
+    require(call, Scope::OrdersRead)?;
+    let Records { email, customers: ids, guest_orders, has_more_orders } =
+        Records::find(call, request).await?;
+    if has_more_orders {
+        return Err(too_many());
+    }
+    let mut customers = Vec::new();
+    for id in &ids {
+        customers.push(whole_customer(call, *id).await?);
+    }
+    let asking = call.clone();
+    call.read(move |view| {
+        let mut orders = Vec::new();
+        for id in guest_orders {
+            orders.extend(order::queries::get(view, id)?.map(|order| OrderView::for_staff(id, &order)));
+        }
+        let drafts = drafts::of_person(view, &ids, Some(&email))?.into_iter();
+        let drafts = drafts.map(|(id, draft)| draft_view(&asking, view, id, draft)).collect();
+        Ok(PrivacyExport { email: Private(email), customers, guest_orders: orders, drafts })
+    })
+    .await
+}
+
+async fn whole_customer(call: &Call, id: CustomerId) -> Result<CustomerExport, Problem> {
+    let page = |cursor| export_customer(call, id, ExportQuery { limit: Limit::new(AT_ONCE), cursor });
+    let mut whole = page(None).await?.value;
+    while let Some(cursor) = whole.orders.next_cursor.take() {
+        if whole.orders.data.len() >= MAX_ORDERS {
+            return Err(too_many());
+        }
+        let more = page(Some(cursor)).await?.value.orders;
+        whole.orders.data.extend(more.data);
+        whole.orders.next_cursor = more.next_cursor;
+    }
+    Ok(whole)
+}
+
+fn too_many() -> Problem {
+    let detail = format!(
+        "this address has more than {MAX_ORDERS} orders: use `shopctl customer export` and `shopctl export orders`"
+    );
+    Problem::new(Code::LimitReached, detail)
+}
+
+/// Erases all personal data under an email address. If it stops half-way, the same request erases the rest.
+///
+/// # Errors
+/// `invalid_value`, and as [`Call::query`] and [`erase_customer`].
+pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasure, Problem> {
+    let Records { email, customers, guest_orders, has_more_orders } = Records::find(call, request).await?;
+    let ids = customers.clone();
+    let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&email))?)).await?.value;
+    for (id, _) in &drafts {
+        call.carry_on(DeleteDraft { id: *id, if_revision: None }).await?;
+    }
+    for orders in guest_orders.chunks(AT_ONCE.into()) {
+        call.carry_on(EraseOrders { orders: orders.to_vec() }).await?;
+    }
+    for id in &customers {
+        erase_customer(&call.follow_up()?, *id, None).await?;
+    }
+    if has_more_orders {
+        let detail = "this address has too many orders to erase in one request: repeat it to erase the rest";
+        return Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1));
+    }
+    Ok(Erasure {
+        customers: customers.len() as u64,
+        guest_orders: guest_orders.len() as u64,
+        drafts: drafts.len() as u64,
+    })
+}

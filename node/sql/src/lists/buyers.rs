@@ -1,0 +1,129 @@
+//! What customers and guests have bought. A guest is an email address, found by the words of orders.
+
+use rusqlite::{Connection, Row};
+use shop::ids::{CustomerId, OrderId};
+use shop::{Money, Private};
+use shopnode_api_types::Limit;
+use shopnode_api_types::order::OrdersQuery;
+use shopnode_api_types::user::{GuestView, Purchases};
+
+use super::{orders, parse};
+use crate::Error;
+
+/// The most orders that are read to sum up one buyer, or to find guests.
+const MAX_READ: usize = 500;
+/// In a list, each guest is a search of its own.
+const MAX_READ_IN_LIST: usize = 100;
+const MAX_GUESTS: usize = 20;
+const MAX_ORDER_IDS: usize = 20;
+const COLUMNS: &str = "id, iif(customer_id IS NULL, email, NULL), name, status IN ('open', 'completed'), \
+                       captured - refunded, currency, created_at";
+
+struct Bought {
+    id: OrderId,
+    /// `None` for a customer's order, and after an erasure.
+    guest: Option<String>,
+    name: Option<String>,
+    is_confirmed: bool,
+    spent: Money,
+    at: shop::Timestamp,
+}
+
+impl Bought {
+    fn of(row: &Row<'_>) -> Result<Bought, Error> {
+        Ok(Bought {
+            id: parse(Some(&row.get(0)?))?,
+            guest: row.get(1)?,
+            name: row.get(2)?,
+            is_confirmed: row.get(3)?,
+            spent: Money::new(row.get(4)?, parse(Some(&row.get(5)?))?),
+            at: parse(Some(&row.get(6)?))?,
+        })
+    }
+}
+
+/// Sums up a customer's latest orders.
+pub fn purchases(db: &Connection, customer: CustomerId) -> Result<Purchases, Error> {
+    let select = format!(
+        "SELECT {COLUMNS} FROM orders INDEXED BY orders_2 WHERE customer_id = ? ORDER BY number DESC LIMIT {MAX_READ} + 1"
+    );
+    let mut statement = db.prepare_cached(&select)?;
+    let mut found =
+        statement.query_and_then([customer.to_string()], Bought::of)?.collect::<Result<Vec<_>, _>>()?;
+    let is_capped = found.len() > MAX_READ;
+    found.truncate(MAX_READ);
+    Ok(sum(&found, is_capped))
+}
+
+/// Returns the guests of the latest orders that match the words.
+pub fn guests(db: &Connection, words: Option<&str>) -> Result<Vec<GuestView>, Error> {
+    let mut emails = Vec::new();
+    for email in matching(db, words, MAX_READ)?.0.into_iter().filter_map(|order| order.guest) {
+        if emails.len() < MAX_GUESTS && !emails.contains(&email) {
+            emails.push(email);
+        }
+    }
+    emails.iter().filter_map(|email| view(db, email, MAX_READ_IN_LIST).transpose()).collect()
+}
+
+/// Returns the guest with a normalised email address.
+pub fn guest(db: &Connection, email: &str) -> Result<Option<GuestView>, Error> {
+    view(db, email, MAX_READ)
+}
+
+/// Returns a guest's orders among the latest `most` with that address, and whether there are more of those.
+pub fn guest_orders(db: &Connection, email: &str, most: usize) -> Result<(Vec<OrderId>, bool), Error> {
+    let (found, is_capped) = of_guest(db, email, most)?;
+    Ok((found.iter().map(|order| order.id).collect(), is_capped))
+}
+
+fn view(db: &Connection, email: &str, most: usize) -> Result<Option<GuestView>, Error> {
+    let (found, is_capped) = of_guest(db, email, most)?;
+    Ok((!found.is_empty()).then(|| GuestView {
+        email: Private(email.to_owned()),
+        name: found.iter().find_map(|order| order.name.clone()).map(Private),
+        purchases: sum(&found, is_capped),
+        order_ids: found.iter().take(MAX_ORDER_IDS).map(|order| order.id).collect(),
+    }))
+}
+
+fn of_guest(db: &Connection, email: &str, most: usize) -> Result<(Vec<Bought>, bool), Error> {
+    let (mut found, is_capped) = matching(db, Some(email), most)?;
+    found.retain(|order| order.guest.as_deref() == Some(email));
+    Ok((found, is_capped))
+}
+
+/// Returns about `most` of the latest orders that match the words, and whether there are more.
+fn matching(db: &Connection, words: Option<&str>, most: usize) -> Result<(Vec<Bought>, bool), Error> {
+    let q = words.map(|words| Private(words.to_owned()));
+    let mut query = OrdersQuery { q, limit: Limit::new(100), ..OrdersQuery::default() };
+    let mut select = db.prepare_cached(&format!("SELECT {COLUMNS} FROM orders WHERE id = ?"))?;
+    let mut found = Vec::new();
+    loop {
+        let page = orders(db, &query)?;
+        for id in &page.data {
+            for order in select.query_and_then([id.to_string()], Bought::of)? {
+                found.push(order?);
+            }
+        }
+        if page.next_cursor.is_none() || found.len() >= most {
+            return Ok((found, page.next_cursor.is_some()));
+        }
+        query.cursor = page.next_cursor;
+    }
+}
+
+fn sum(orders: &[Bought], is_capped: bool) -> Purchases {
+    let mut sum = Purchases { is_capped, ..Purchases::default() };
+    for order in orders {
+        if order.is_confirmed {
+            sum.orders += 1;
+            sum.last_order_at = sum.last_order_at.max(Some(order.at));
+        }
+        match sum.spent.iter_mut().find(|spent| spent.currency == order.spent.currency) {
+            Some(spent) => spent.amount = spent.amount.saturating_add(order.spent.amount),
+            None => sum.spent.push(order.spent),
+        }
+    }
+    sum
+}
