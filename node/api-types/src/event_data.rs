@@ -75,6 +75,7 @@ fn inventory(event: &shop::inventory::Event) -> Value {
     use shop::inventory::Event;
     let data = match event {
         Event::LocationCreated(created) => serde_json::to_value(created),
+        Event::LocationUpdated { location_id } => Ok(json!({"location_id": location_id})),
         Event::Moved(movement) => serde_json::to_value(movement),
         Event::Low(alert) | Event::Out(alert) | Event::Back(alert) => serde_json::to_value(alert),
     };

@@ -76,6 +76,36 @@ impl From<storage::Fault> for Halt {
     }
 }
 
+/// Collects the rejections of a command's parts, so that the sender learns of all of them at once.
+#[derive(Debug, Default)]
+pub(crate) struct Refusals(Vec<At>);
+
+impl Refusals {
+    /// Returns the result of the part at position `at` of `list`, unless it was rejected.
+    pub fn note<T>(
+        &mut self,
+        list: &str,
+        at: usize,
+        result: Result<T, Halt>,
+    ) -> Result<Option<T>, storage::Fault> {
+        match result {
+            Ok(value) => Ok(Some(value)),
+            Err(Halt::Fault(fault)) => Err(fault),
+            Err(Halt::Rejected(Rejection { code, detail, errors })) => {
+                let within = errors.first().map_or("", |error| error.pointer.as_str());
+                self.0.push(At { pointer: format!("{list}/{at}{within}"), code, detail });
+                Ok(None)
+            }
+        }
+    }
+
+    /// Rejects the command with the code of the first part that failed.
+    pub fn finish(self) -> Result<(), Rejection> {
+        let Some(At { code, detail, .. }) = self.0.first().cloned() else { return Ok(()) };
+        Rejection::of_all(code, &detail, self.0).map_or(Ok(()), Err)
+    }
+}
+
 /// Rejects a change of `object` with `precondition_failed` unless it is at the expected revision. `None` accepts any.
 pub(crate) fn check_revision(
     expected: Option<u64>,

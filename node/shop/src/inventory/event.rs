@@ -18,6 +18,9 @@ pub enum Event {
     Out(Alert),
     /// Units are available again.
     Back(Alert),
+    LocationUpdated {
+        location_id: LocationId,
+    },
 }
 
 /// A location was created.
@@ -39,6 +42,7 @@ impl Describe for Event {
     fn kind(&self) -> String {
         let kind = match self {
             Self::LocationCreated(_) => "shopnode.location.created.v1",
+            Self::LocationUpdated { .. } => "shopnode.location.updated.v1",
             Self::Moved(movement) => match movement.reason {
                 Reason::Set | Reason::Adjusted | Reason::Transferred => "shopnode.stock.adjusted.v1",
                 Reason::Held => "shopnode.hold.created.v1",
@@ -61,6 +65,7 @@ impl Describe for Event {
     fn key(&self) -> String {
         match self {
             Self::LocationCreated(created) => created.location_id.to_string(),
+            Self::LocationUpdated { location_id } => location_id.to_string(),
             Self::Moved(movement) => movement.sku.to_string(),
             Self::Low(alert) | Self::Out(alert) | Self::Back(alert) => alert.sku.to_string(),
         }

@@ -18,9 +18,10 @@ pub use event::{Alert, Event, LocationCreated};
 pub use hold::{Claim, Demand, Held, Shortage};
 pub(crate) use hold::{Outstanding, add_to, claim, commit, fulfil, outstanding, release};
 pub use model::{
-    Allocation, DEFAULT_LOW_AT, Levels, Location, LocationBook, Locations, MAX_LOCATIONS, MAX_UNITS, Stock,
-    StockRow,
+    Allocation, DEFAULT_LOW_AT, Levels, Location, LocationBook, LocationDetails, Locations, MAX_LOCATIONS,
+    MAX_UNITS, Stock, StockRow,
 };
+pub(crate) use movement::follow_sku;
 pub use movement::{Movement, Reason, fold};
 
 /// The outcomes of the inventory's commands. Append-only.
@@ -29,6 +30,7 @@ pub enum Outcome {
     LocationCreated(Location),
     /// The changed rows, as they are now.
     Stock(Vec<StockLevel>),
+    LocationUpdated(Location),
 }
 
 /// A stock row with its SKU and location.

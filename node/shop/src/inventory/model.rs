@@ -1,11 +1,14 @@
 //! The records of locations and stock.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
+use storage::since::is_omitted;
 
 use crate::catalog::Sku;
 use crate::ids::LocationId;
 use crate::table;
 use crate::time::Timestamp;
+use crate::user::Address;
 
 /// The maximum number of locations of a shop. An order may read the stock of each.
 pub const MAX_LOCATIONS: usize = 50;
@@ -49,6 +52,17 @@ pub struct Location {
     pub id: LocationId,
     pub name: String,
     pub created_at: Timestamp,
+    #[serde(default, with = "Since::<9>", skip_serializing_if = "is_omitted")]
+    pub details: LocationDetails,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LocationDetails {
+    pub address: Option<Address>,
+    /// Staff cannot add stock to a closed location.
+    pub is_closed: bool,
+    /// Counts the changes from 0.
+    pub revision: u64,
 }
 
 /// The stock levels of a SKU at a location, or a change to them.

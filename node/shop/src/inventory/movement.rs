@@ -97,6 +97,21 @@ pub(crate) fn move_stock(
     Ok(row)
 }
 
+/// Moves the units that no order has claimed to the new SKU of a variant, with their thresholds.
+pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<(), Halt> {
+    let cause = |note| Cause { reason: Reason::Transferred, order: None, note: Some(note) };
+    for location in inventory::queries::locations(&*ctx.tx)?.locations {
+        let (from, to) = ((old.clone(), location.id), (new.clone(), location.id));
+        let Some(source) = ctx.tx.get::<Stock>(&from)? else { continue };
+        let target = ctx.tx.get::<Stock>(&to)?.unwrap_or_default();
+        let target = StockRow { safety: source.safety, low_at: source.low_at, ..target };
+        let units = source.levels.free().max(0);
+        move_stock(ctx, &from, source, Levels::new(-units, 0, 0), cause(new.to_string()))?;
+        move_stock(ctx, &to, target, Levels::new(units, 0, 0), cause(old.to_string()))?;
+    }
+    Ok(())
+}
+
 fn out_of_bounds(place: &(Sku, LocationId), levels: Levels, change: Levels) -> Rejection {
     let (sku, location) = place;
     let detail = format!(

@@ -2,8 +2,8 @@ use shop::Timestamp;
 use shop::catalog::Sku;
 use shop::ids::{LocationId, OrderId};
 use shop::inventory::{
-    AdjustStock, Alert, CreateLocation, Event, Levels, Location, LocationBook, LocationCreated, Movement,
-    Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TransferStock,
+    AdjustStock, Alert, CreateLocation, Event, Levels, Location, LocationBook, LocationCreated,
+    LocationDetails, Movement, Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TransferStock,
 };
 
 use crate::{check, command, event, part, sixteen, value};
@@ -30,7 +30,9 @@ fn moved(reason: Reason) -> shop::Event {
 
 #[test]
 fn inventory() {
-    let location = Location { id: MAIN, name: "Main".into(), created_at: AT };
+    let location = Location { id: MAIN, name: "Main".into(), created_at: AT, details: Default::default() };
+    let details = LocationDetails { address: None, is_closed: true, revision: 2 };
+    let closed = Location { details, ..location.clone() };
     let row = StockRow {
         levels: Levels::new(100, 2, 3),
         safety: 4,
@@ -72,6 +74,8 @@ fn inventory() {
         part("outcome stock", &answer(Outcome::Stock(vec![level]))),
         value("LocationBook", &LocationBook { locations: vec![location] }),
         value("StockRow", &row),
+        tell(Event::LocationUpdated { location_id: MAIN }),
+        part("outcome location updated", &answer(Outcome::LocationUpdated(closed))),
     ];
     check("inventory", golden);
 }

@@ -37,6 +37,7 @@ mod script;
 mod sms;
 mod staff;
 mod staff_ways;
+mod stock_forms;
 mod storefront;
 mod tax_transactions;
 mod upgrade;
@@ -85,6 +86,7 @@ const LOGS: [(&str, Script); 31] = [
     ("from7_passkeys", passkeys::play),
     ("from7_outside_accounts", outside_accounts::play),
     ("from7_staff_ways", staff_ways::play),
+    ("from7_stock_forms", stock_forms::play),
     ("from7_guard", guard::play),
     ("from7_storefront", storefront::play),
     ("from7_findings", findings::play),

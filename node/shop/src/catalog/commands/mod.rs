@@ -4,12 +4,18 @@ mod create_category;
 mod create_product;
 mod delete_category;
 mod delete_product;
+mod edit_variants;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
 mod record_image_size;
+mod save_product;
+#[cfg(test)]
+mod stock_tests;
 mod update_category;
 mod update_product;
 mod upsert_products;
+
+pub use edit_variants::PriceEdit;
 
 crate::commands! {
     "catalog":
@@ -21,4 +27,6 @@ crate::commands! {
     "update_category" => update_category::UpdateCategory { adds_data: true, audited: true },
     "delete_category" => delete_category::DeleteCategory { adds_data: false, audited: true, since: 9 },
     "record_image_size" => record_image_size::RecordImageSize { adds_data: true, audited: false, since: 9 },
+    "save_product" => save_product::SaveProduct { adds_data: true, audited: true, since: 9 },
+    "edit_variants" => edit_variants::EditVariants { adds_data: true, audited: true, since: 9 },
 }

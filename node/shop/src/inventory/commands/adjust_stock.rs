@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use super::place::{find, keep_promises};
+use super::place::{find, keep_closed, keep_promises};
 use crate::catalog::Sku;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -28,6 +28,7 @@ impl Execute for AdjustStock {
         let place = find(ctx, &self.sku, self.location, "/location_id")?;
         let row = ctx.tx.get::<Stock>(&place)?.unwrap_or_default();
         let change = Levels::new(self.by, 0, 0);
+        keep_closed(ctx, place.1, self.by, "/location_id")?;
         keep_promises(ctx, &self.sku, &row, change, "/by")?;
         let cause = Cause { reason: Reason::Adjusted, order: None, note: self.reason.clone() };
         let row = move_stock(ctx, &place, row, change, cause)?;

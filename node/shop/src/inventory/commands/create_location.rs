@@ -29,7 +29,8 @@ impl Execute for CreateLocation {
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let id = LocationId::fresh(&mut ctx.ids);
-        let location = Location { id, name: self.name.clone(), created_at: ctx.now };
+        let location =
+            Location { id, name: self.name.clone(), created_at: ctx.now, details: Default::default() };
         book.locations.push(location.clone());
         ctx.tx.put::<Locations>(&(), &book)?;
         ctx.emit(Event::Inventory(inventory::Event::LocationCreated(LocationCreated { location_id: id })));

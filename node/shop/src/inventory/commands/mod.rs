@@ -1,11 +1,15 @@
 //! The inventory's commands.
 
 mod adjust_stock;
+mod change_stock;
 mod create_location;
 mod place;
 mod set_stock;
 mod set_thresholds;
 mod transfer_stock;
+mod update_location;
+
+pub use change_stock::StockEdit;
 
 crate::commands! {
     "inventory":
@@ -14,4 +18,6 @@ crate::commands! {
     "adjust_stock" => adjust_stock::AdjustStock { adds_data: true, audited: true },
     "transfer_stock" => transfer_stock::TransferStock { adds_data: true, audited: true },
     "set_thresholds" => set_thresholds::SetThresholds { adds_data: true, audited: true },
+    "change_stock" => change_stock::ChangeStock { adds_data: true, audited: true, since: 9 },
+    "update_location" => update_location::UpdateLocation { adds_data: true, audited: true, since: 9 },
 }

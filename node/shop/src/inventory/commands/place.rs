@@ -43,6 +43,18 @@ pub(super) fn find(
     Ok((sku.clone(), location))
 }
 
+/// Rejects a change by staff that adds units at a closed location.
+pub(super) fn keep_closed(ctx: &Ctx<'_, '_>, id: LocationId, added: i64, pointer: &str) -> Result<(), Halt> {
+    let book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
+    match book.get(id).filter(|location| location.details.is_closed && added > 0) {
+        Some(closed) => {
+            let detail = format!("the location {:?} is closed: reopen it first", closed.name);
+            Err(Rejection::at(Code::Conflict, pointer, detail).into())
+        }
+        None => Ok(()),
+    }
+}
+
 /// Rejects a change by staff that would leave fewer units than orders have claimed. It is allowed if the SKU
 /// takes backorders, or if the change adds units.
 pub(super) fn keep_promises(

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use super::place::{find, keep_promises};
+use super::place::{find, keep_closed, keep_promises};
 use crate::catalog::Sku;
 use crate::codes::Code;
 use crate::command::Execute;
@@ -48,6 +48,7 @@ fn set_row(
     on_hand: i64,
 ) -> Result<StockRow, Halt> {
     let change = Levels::new(on_hand.saturating_sub(row.levels.on_hand), 0, 0);
+    keep_closed(ctx, place.1, change.on_hand, "/location_id")?;
     keep_promises(ctx, &place.0, &row, change, "/on_hand")?;
     if change.on_hand == 0 && row.last_movement != 0 {
         return Ok(row);

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use super::place::{find, keep_promises};
+use super::place::{find, keep_closed, keep_promises};
 use crate::catalog::Sku;
 use crate::codes::Code;
 use crate::command::Execute;
@@ -38,6 +38,7 @@ impl Execute for TransferStock {
         let target = ctx.tx.get::<Stock>(&to)?.unwrap_or_default();
         let cause = Cause { reason: Reason::Transferred, order: None, note: None };
         let change = Levels::new(-self.quantity, 0, 0);
+        keep_closed(ctx, self.to, self.quantity, "/to")?;
         keep_promises(ctx, &self.sku, &source, change, "/quantity")?;
         let source = move_stock(ctx, &from, source, change, cause.clone())?;
         let target = move_stock(ctx, &to, target, Levels::new(self.quantity, 0, 0), cause)?;
