@@ -19,6 +19,7 @@ mod guard;
 mod input;
 mod job;
 mod leader;
+mod location;
 mod login;
 mod member;
 mod node;
@@ -69,6 +70,8 @@ pub enum Noun {
     Redirect(redirect::Redirect),
     #[command(subcommand)]
     Stock(stock::Stock),
+    #[command(subcommand)]
+    Location(location::Location),
     #[command(subcommand)]
     Price(pricing::Price),
     #[command(subcommand)]
@@ -164,6 +167,7 @@ impl Noun {
             Self::Page(verb) => verb.run(context).await,
             Self::Redirect(verb) => verb.run(context).await,
             Self::Stock(verb) => verb.run(context).await,
+            Self::Location(verb) => verb.run(context).await,
             Self::Price(verb) => verb.run(context).await,
             Self::GiftCard(verb) => verb.run(context).await,
             Self::Promotion(verb) => verb.run(context).await,

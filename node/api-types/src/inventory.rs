@@ -1,19 +1,22 @@
 //! Stock and locations in the HTTP API.
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use shop::broker::queries::Recorded;
 use shop::catalog::Sku;
 use shop::ids::{LocationId, OrderId};
 use shop::inventory::queries::Availability;
 use shop::inventory::{
-    AdjustStock, CreateLocation, Levels, Location, LocationBook, MAX_UNITS, Movement, Reason, SetStock,
-    SetThresholds, StockLevel, TransferStock,
+    AdjustStock, CreateLocation, Levels, Location, LocationBook, LocationDetails, MAX_UNITS, Movement,
+    Reason, SetStock, SetThresholds, StockLevel, TransferStock, UpdateLocation,
 };
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
+use shop::user::Address;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{Checks, Cursor, Limit, Reference};
+use crate::user::read_address;
+use crate::{Checks, Cursor, Limit, Reference, from_value, merge_patch};
 
 /// The body of `POST /admin/v1/stock/set`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -145,21 +148,77 @@ impl ThresholdsInput {
     }
 }
 
+/// The body of `POST /admin/v1/stock/changes`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StockChanges {
+    #[schema(min_items = 1, max_items = 1000)]
+    pub changes: Vec<StockChangeInput>,
+}
+
+/// The name of a route below `/admin/v1/stock` with its body, such as `{"adjust": {"sku": "TEA-1", "by": 12}}`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum StockChangeInput {
+    Set(SetStockInput),
+    Adjust(AdjustStockInput),
+    Transfer(TransferStockInput),
+    Thresholds(ThresholdsInput),
+}
+
+impl StockChangeInput {
+    /// Returns the name as in JSON.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Set(_) => "set",
+            Self::Adjust(_) => "adjust",
+            Self::Transfer(_) => "transfer",
+            Self::Thresholds(_) => "thresholds",
+        }
+    }
+}
+
 /// The body of `POST /admin/v1/locations`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LocationInput {
     #[schema(min_length = 1, max_length = 100, example = "Berlin")]
     pub name: String,
+    /// Requires active version 9.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<Address>,
 }
 
 impl LocationInput {
-    pub fn command(self) -> Result<CreateLocation, Rejection> {
+    /// Returns the command, and the checked address.
+    pub fn command(self) -> Result<(CreateLocation, Option<Address>), Rejection> {
         let mut checks = Checks::new();
         checks.line("/name", &self.name, 1..=100);
+        let address = self.address.map(|typed| read_address(&mut checks, "/address", &typed));
         checks.finish()?;
-        Ok(CreateLocation { name: self.name })
+        Ok((CreateLocation { name: self.name }, address))
     }
+}
+
+/// The body of `PATCH /admin/v1/locations/{id}` is a merge patch of this.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LocationPatch {
+    #[schema(required = false, min_length = 1, max_length = 100)]
+    pub name: String,
+    pub address: Option<Address>,
+    /// A closed location takes no stock. Only an empty location can be closed, and not the default one.
+    #[serde(default)]
+    pub is_closed: bool,
+}
+
+/// Returns the command for a merge patch (RFC 7396) of the location, as it was read at this revision.
+pub fn patch_location(current: &Location, patch: Value) -> Result<UpdateLocation, Rejection> {
+    let details = &current.details;
+    let target = json!({"name": current.name, "address": details.address, "is_closed": details.is_closed});
+    let LocationPatch { name, address, is_closed } = from_value(merge_patch(target, patch))?;
+    let (CreateLocation { name }, address) = LocationInput { name, address }.command()?;
+    Ok(UpdateLocation { id: current.id, if_revision: details.revision, name, address, is_closed })
 }
 
 fn check_units(checks: &mut Checks, pointer: &str, units: i64, least: i64) {
@@ -176,12 +235,20 @@ pub struct LocationView {
     /// Whether this location is used when a request specifies none.
     pub is_default: bool,
     pub created_at: Timestamp,
+    #[serde(default)]
+    pub address: Option<Address>,
+    #[serde(default)]
+    pub is_closed: bool,
+    /// The entity tag for `If-Match`.
+    #[serde(default)]
+    pub revision: u64,
 }
 
 impl LocationView {
     pub fn of(location: &Location, default: Option<LocationId>) -> Self {
-        let is_default = default == Some(location.id);
-        Self { id: location.id, name: location.name.clone(), is_default, created_at: location.created_at }
+        let Location { id, name, created_at, details } = location.clone();
+        let LocationDetails { address, is_closed, revision } = details;
+        Self { id, name, is_default: default == Some(id), created_at, address, is_closed, revision }
     }
 
     /// Returns all locations, the default one first. They are few, so the list is one page.
@@ -289,6 +356,15 @@ pub struct StockQuery {
     /// Only SKUs that contain all of these words.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub q: Option<String>,
+    /// Only the variants of the products that this search finds. Requires the scope `catalog:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
+    /// Only the stock at this location.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub location_id: Option<LocationId>,
+    /// Whether the location is open, and the SKU is a tracked variant of a product that is not archived.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_use: Option<bool>,
     /// Whether `available` is at or below `low_at`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub low: Option<bool>,

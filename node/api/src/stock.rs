@@ -3,21 +3,25 @@
 use axum::response::Response;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use shop::catalog::{ParseSkuError, Sku};
 use shop::ids::LocationId;
 use shop::inventory::{self, queries};
 use shop::user::Scope;
 use shop::{Code, Command, Outcome, input};
 use shopnode_api_types::inventory::{
-    AdjustStockInput, AvailabilityView, LocationInput, LocationView, MovementView, MovementsQuery,
-    SetStockInput, StockQuery, StockView, ThresholdsInput, TransferStockInput,
+    AdjustStockInput, AvailabilityView, LocationInput, LocationPatch, LocationView, MovementView,
+    MovementsQuery, SetStockInput, StockChanges, StockQuery, StockView, ThresholdsInput, TransferStockInput,
 };
-use shopnode_api_types::{CountedPage, Cursor, Page, Reference};
-use shopnode_app::lists::{list_stock, stock_of};
+use shopnode_api_types::{CountedPage, Page};
+use shopnode_app::lists::list_stock;
 use shopnode_app::names::{Place, resolve};
-use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Query, Routes, unexpected};
+use shopnode_app::stock::{self, change_stock, list_movements, named_location};
+use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, unexpected};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
+
+use crate::names::Named;
 
 pub fn routes(routes: Routes) -> Routes {
     let write = Policy::only(Scope::StockWrite);
@@ -29,6 +33,8 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(adjust), write.key_required())
         .add(routes!(transfer), write.key_required())
         .add(routes!(thresholds), write.key_required())
+        .add(routes!(change), write.key_required())
+        .add(routes!(patch_location), write.conditional())
         .add(routes!(locations), Policy::only(Scope::StockRead))
         .add(routes!(create_location), write)
 }
@@ -104,37 +110,20 @@ async fn list(call: Call, Query(query): Query<StockQuery>) -> Result<Response, P
     responses((status = 200, description = "Movements", body = Page<MovementView>))
 )]
 async fn movements(call: Call, Query(query): Query<MovementsQuery>) -> Result<Response, Problem> {
-    let from: Option<u64> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let limit = query.limit.unwrap_or_default().get();
-    let location = match query.location_id {
-        Some(location) => Some(resolve(&call, location, Place::Query("location_id")).await?),
-        None => None,
-    };
-    let seen = call.read(move |view| {
-        let location = location.or(queries::locations(view)?.default_location());
-        let rows = stock_of(view, &query.sku)?;
-        let row = rows.iter().find(|level| Some(level.location) == location);
-        // A cursor is a position in the event feed. It is valid only for a movement of this row.
-        let from = match (row, from) {
-            (None, _) => 0,
-            (Some(row), None) => row.row.last_movement,
-            (Some(row), Some(from)) => checked(view, row, from)?,
-        };
-        Ok(Page::of(queries::movements(view, from, limit)?, |found| MovementView::from(&found)))
-    });
-    seen.await?.answer()
+    list_movements(&call, query).await?.answer()
 }
 
-fn checked(view: &storage::View<'_>, row: &inventory::StockLevel, from: u64) -> Result<u64, Problem> {
-    let recorded = shop::broker::queries::event_at(view, from)?;
-    let of_row = recorded.is_none_or(|recorded| match recorded.event {
-        shop::Event::Inventory(inventory::Event::Moved(movement)) => {
-            movement.sku == row.sku && movement.location_id == row.location
-        }
-        _ => false,
-    });
-    let refuse = || Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
-    of_row.then_some(from).ok_or_else(refuse)
+/// Makes up to 1,000 changes of stock, in order.
+///
+/// Either all changes are made, or none.
+#[utoipa::path(
+    post, path = "/admin/v1/stock/changes", tag = "stock", operation_id = "change_stock",
+    request_body = StockChanges,
+    responses((status = 200, description = "The stock levels after each change", body = Page<StockView>))
+)]
+async fn change(call: Call, body: Json<StockChanges>) -> Result<Response, Problem> {
+    let done = change_stock(&call, body.value, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &Page { data: rows_of(&done)?, next_cursor: None })
 }
 
 /// Sets the units on hand of a SKU.
@@ -146,7 +135,7 @@ fn checked(view: &storage::View<'_>, row: &inventory::StockLevel, from: u64) -> 
     responses((status = 200, description = "The updated stock level", body = StockView))
 )]
 async fn set(call: Call, body: Json<SetStockInput>) -> Result<Response, Problem> {
-    let location = location(&call, body.value.location_id.clone()).await?;
+    let location = named_location(&call, body.value.location_id.clone()).await?;
     one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
 }
 
@@ -157,7 +146,7 @@ async fn set(call: Call, body: Json<SetStockInput>) -> Result<Response, Problem>
     responses((status = 200, description = "The updated stock level", body = StockView))
 )]
 async fn adjust(call: Call, body: Json<AdjustStockInput>) -> Result<Response, Problem> {
-    let location = location(&call, body.value.location_id.clone()).await?;
+    let location = named_location(&call, body.value.location_id.clone()).await?;
     one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
 }
 
@@ -184,7 +173,7 @@ async fn transfer(call: Call, body: Json<TransferStockInput>) -> Result<Response
     responses((status = 200, description = "The updated stock level", body = StockView))
 )]
 async fn thresholds(call: Call, body: Json<ThresholdsInput>) -> Result<Response, Problem> {
-    let location = location(&call, body.value.location_id.clone()).await?;
+    let location = named_location(&call, body.value.location_id.clone()).await?;
     one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
 }
 
@@ -206,24 +195,24 @@ async fn locations(call: Call) -> Result<Response, Problem> {
     responses((status = 201, description = "The location", body = LocationView))
 )]
 async fn create_location(call: Call, body: Json<LocationInput>) -> Result<Response, Problem> {
-    let done = call.execute(body.value.command()?, body.fingerprint).await?;
-    match &done.outcome {
-        Outcome::Inventory(inventory::Outcome::LocationCreated(location)) => {
-            // The first location is permanently the default, so a repeated request gets the same response.
-            let default =
-                call.read_after(done.index, |view| Ok(queries::locations(view)?.default_location()));
-            let view = LocationView::of(location, default.await?.value);
-            done.created("/admin/v1/locations", &view)
-        }
-        other => Err(unexpected(other)),
-    }
+    let (done, view) = stock::create_location(&call, body.value, body.fingerprint).await?;
+    done.created("/admin/v1/locations", &view)
 }
 
-async fn location(call: &Call, field: Option<Reference<LocationId>>) -> Result<Option<LocationId>, Problem> {
-    match field {
-        Some(field) => resolve(call, field, Place::Field("/location_id")).await.map(Some),
-        None => Ok(None),
-    }
+/// Updates a location with a JSON merge patch (RFC 7396).
+#[utoipa::path(
+    patch, path = "/admin/v1/locations/{id}", tag = "stock", operation_id = "patch_location",
+    params(Named<LocationId>),
+    request_body(content = LocationPatch, content_type = "application/merge-patch+json"),
+    responses((status = 200, description = "The updated location", body = LocationView))
+)]
+async fn patch_location(
+    call: Call,
+    Named(id): Named<LocationId>,
+    body: Json<Value>,
+) -> Result<Response, Problem> {
+    let (done, view) = stock::update_location(&call, id, body.value, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view)?.tagged(view.revision)
 }
 
 async fn one_row(call: &Call, command: Command, fingerprint: [u8; 32]) -> Result<Response, Problem> {

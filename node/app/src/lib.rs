@@ -28,6 +28,7 @@ pub mod reports;
 mod request;
 pub mod sql;
 pub mod staff;
+pub mod stock;
 pub mod storefront;
 pub mod telemetry;
 pub mod themes;

@@ -104,11 +104,23 @@ pub fn authorize_filters(call: &Call, query: &ProductsQuery) -> Result<(), Probl
     Ok(())
 }
 
+/// As [`authorize_filters`], for stock.
+///
+/// # Errors
+/// `forbidden` for a search of products without the scope that reads them.
+pub fn authorize_stock_filters(call: &Call, query: &StockQuery) -> Result<(), Problem> {
+    if query.product.is_some() && !call.principal.has(Scope::CatalogRead) {
+        return Err(Problem::new(Code::Forbidden, "product: these credentials lack the scope catalog:read"));
+    }
+    Ok(())
+}
+
 /// Returns a page of stock.
 ///
 /// # Errors
 /// As [`list_orders`].
 pub async fn list_stock(call: &Call, query: StockQuery) -> Listed<StockView> {
+    authorize_stock_filters(call, &query)?;
     if query.needs_read_model() {
         let keys = call.query(Lane::Quick, move |db| lists::stock(db, &query)).await?;
         let item = |view: &View<'_>, key: (Sku, LocationId)| {

@@ -5,6 +5,7 @@
 mod apps;
 mod balance;
 mod cache;
+mod catalog_changes;
 mod certificate;
 mod commerce;
 mod content;

@@ -695,6 +695,8 @@ const WANT_A_KEY: [&str; 21] = [
     "cancel_order",
     "cancel_own_order",
     "capture_payment",
+    "change_stock",
+    "change_variants",
     "deliver_fulfilment",
     "fulfil_order",
     "import_products",
@@ -718,6 +720,7 @@ const WANT_A_KEY: [&str; 21] = [
 const WANT_NONE: &[&str] = &[
     "add_cart_item",
     "add_my_address",
+    "change_products",
     "check_read_model",
     "claim_order",
     "claim_orders",

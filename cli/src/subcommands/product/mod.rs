@@ -1,6 +1,8 @@
 //! `shopctl product`: imports, lists, shows and changes products.
 
+mod change;
 mod copy_images;
+mod create;
 mod filters;
 mod image;
 mod import;
@@ -23,7 +25,11 @@ use crate::paging::{self, Counting};
 pub enum Product {
     Import(import::Import),
     Image(image::Image),
+    Create(Box<create::Create>),
     Set(Box<set::Set>),
+    Variant(create::Variant),
+    Change(Box<change::Change>),
+    Reprice(change::Reprice),
     CopyImages(copy_images::CopyImages),
     /// List, search or count products, newest first
     List {
@@ -44,6 +50,10 @@ impl Product {
         match self {
             Self::Import(verb) => verb.run(context).await,
             Self::Image(verb) => verb.run(context).await,
+            Self::Create(verb) => verb.run(context).await,
+            Self::Variant(verb) => verb.run(context).await,
+            Self::Change(verb) => verb.run(context).await,
+            Self::Reprice(verb) => verb.run(context).await,
             Self::Set(verb) => verb.run(context).await,
             Self::CopyImages(verb) => verb.run(context).await,
             Self::List { filters, counting } => {

@@ -6,9 +6,11 @@ use shop::catalog::Sku;
 use shop::ids::LocationId;
 use shopnode_api_types::Reference;
 use shopnode_api_types::inventory::{
-    AdjustStockInput, MovementView, MovementsQuery, SetStockInput, StockQuery, StockView,
+    AdjustStockInput, MovementView, MovementsQuery, SetStockInput, StockChangeInput, StockChanges,
+    StockQuery, StockView, ThresholdsInput, TransferStockInput,
 };
 
+use super::input::pair;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
@@ -53,6 +55,37 @@ pub enum Stock {
         /// Only if the current quantity on hand equals this; otherwise fail with stock_changed
         #[arg(long, value_name = "UNITS")]
         if_on_hand: Option<i64>,
+        #[command(flatten)]
+        place: Place,
+    },
+    /// Book a delivery: all of its lines, or none
+    Receive {
+        /// Delivered units, e.g. TEA-1=24
+        #[arg(required = true, value_name = "SKU=UNITS", value_parser = delivered)]
+        lines: Vec<(Sku, u32)>,
+        #[command(flatten)]
+        place: Place,
+    },
+    /// Move units to another location
+    Move {
+        #[arg(value_parser = word::<Sku>)]
+        sku: Sku,
+        quantity: i64,
+        #[arg(long, value_name = "NAME|ID")]
+        from: Reference<LocationId>,
+        #[arg(long, value_name = "NAME|ID")]
+        to: Reference<LocationId>,
+    },
+    /// Set when the stock of a SKU is low, and how much of it is withheld from sale
+    Thresholds {
+        #[arg(value_parser = word::<Sku>)]
+        sku: Sku,
+        /// The stock is low at this many available units or fewer
+        #[arg(long, value_name = "UNITS", required_unless_present = "safety")]
+        low_at: Option<i64>,
+        /// Units withheld from sale
+        #[arg(long, value_name = "UNITS")]
+        safety: Option<i64>,
         #[command(flatten)]
         place: Place,
     },
@@ -108,6 +141,22 @@ impl Stock {
                 let body = SetStockInput { sku, location_id: place.location, on_hand, if_on_hand };
                 change(context, "set", Payload::json(&body)?).await
             }
+            Self::Receive { lines, place } => {
+                let line = |(sku, units): (Sku, u32)| {
+                    let (location_id, reason) = (place.location.clone(), Some("delivery".to_owned()));
+                    StockChangeInput::Adjust(AdjustStockInput { sku, location_id, by: units.into(), reason })
+                };
+                let body = StockChanges { changes: lines.into_iter().map(line).collect() };
+                change_several(context, "changes", Payload::json(&body)?, "booked the delivery").await
+            }
+            Self::Move { sku, quantity, from, to } => {
+                let body = TransferStockInput { sku, from_location_id: from, to_location_id: to, quantity };
+                change_several(context, "transfer", Payload::json(&body)?, "moved the stock").await
+            }
+            Self::Thresholds { sku, low_at, safety, place } => {
+                let body = ThresholdsInput { sku, location_id: place.location, safety, low_at };
+                change(context, "thresholds", Payload::json(&body)?).await
+            }
             Self::Movements { sku, place, paging } => {
                 let path = [&STOCK[..], &["movements"]].concat();
                 let query = |limit, cursor| MovementsQuery {
@@ -148,4 +197,16 @@ async fn change(context: &Context, verb: &str, body: Payload) -> Result<(), Fail
         );
         (sentence, vec![view::levels(std::slice::from_ref(level))])
     })
+}
+
+async fn change_several(context: &Context, verb: &str, body: Payload, sentence: &str) -> Result<(), Failure> {
+    let answer = context.client.post(&[&STOCK[..], &[verb]].concat(), &(), body).await?;
+    context.changed(&answer, |page: &shopnode_api_types::Page<StockView>| {
+        (sentence.to_owned(), vec![view::levels(&page.data)])
+    })
+}
+
+fn delivered(text: &str) -> Result<(Sku, u32), String> {
+    let (sku, units) = pair(text)?;
+    Ok((word(&sku)?, units.parse().map_err(|_| "expected a SKU, `=` and a number of units")?))
 }

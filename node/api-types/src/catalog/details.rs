@@ -95,8 +95,11 @@ pub(super) fn remove_stale(stored: &ProductDetails, patched: &mut ProductInput) 
     let ProductInput { details, variants, images, .. } = patched;
     let skus: BTreeSet<&Sku> = variants.iter().map(|variant| &variant.sku).collect();
     let values: BTreeSet<&String> = variants.iter().flat_map(|variant| variant.options.values()).collect();
+    let renamed: BTreeMap<&Sku, &Sku> =
+        variants.iter().filter_map(|variant| Some((variant.previous_sku.as_ref()?, &variant.sku))).collect();
     for (url, shown) in &mut details.image_variants {
         if stored.image_variants.get(url) == Some(&*shown) {
+            *shown = shown.iter().map(|sku| renamed.get(sku).copied().unwrap_or(sku).clone()).collect();
             shown.retain(|sku| skus.contains(sku) && images.contains(url));
         }
     }

@@ -1,6 +1,7 @@
 //! The catalogue in the HTTP API: request bodies that become commands, and views of records.
 
 mod category;
+mod changes;
 mod colour;
 mod description;
 mod details;
@@ -10,9 +11,11 @@ mod list;
 mod product;
 mod search;
 mod synonyms;
+mod variant;
 mod view;
 
 pub use category::*;
+pub use changes::*;
 pub(crate) use colour::colour;
 pub use description::*;
 pub(crate) use details::{check_seo, read_html_translations, read_product_details, read_variant_details};
@@ -22,4 +25,5 @@ pub use list::*;
 pub use product::*;
 pub use search::*;
 pub use synonyms::*;
+pub use variant::*;
 pub use view::*;

@@ -12,6 +12,7 @@ use shop::money::Money;
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
 
+use super::VariantStock;
 use super::details::{read_product_details, read_variant_details};
 use crate::{Checks, from_value, item, member, merge_patch};
 
@@ -74,12 +75,27 @@ pub struct VariantInput {
     /// In a patch, details that are omitted keep their current values.
     #[serde(default)]
     pub details: VariantDetails,
+    /// Sets the units on hand. Locations that are omitted keep their stock. Requires the scope `stock:write`, and active
+    /// version 9.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 50)]
+    pub stock: Vec<VariantStock>,
+    /// The SKU that the variant had before this request. The units that no order has claimed move to `sku`. Has the same
+    /// requirements as `stock`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_sku: Option<Sku>,
 }
 
 impl ProductInput {
     /// Returns the command that creates the product, or `invalid_value` with all invalid fields.
     pub fn command(self) -> Result<CreateProduct, Rejection> {
         Ok(CreateProduct { content: self.content()? })
+    }
+
+    /// Returns the command that replaces the product, as it was read at this revision.
+    pub fn replacing(mut self, id: ProductId, current: &Product) -> Result<UpdateProduct, Rejection> {
+        super::details::remove_stale(&current.details, &mut self);
+        Ok(UpdateProduct { id, if_revision: current.revision, content: self.content()? })
     }
 
     /// Returns the checked content of the product.
@@ -211,23 +227,27 @@ fn check_lines(checks: &mut Checks, pointer: &str, lines: &[String], most: usize
     }
 }
 
-/// Returns the command for a merge patch (RFC 7396) of the product, as it was read at this revision.
-pub fn patch_product(id: ProductId, current: &Product, mut patch: Value) -> Result<UpdateProduct, Rejection> {
+/// Returns the product after a merge patch (RFC 7396).
+pub fn patched_product(current: &Product, mut patch: Value) -> Result<ProductInput, Rejection> {
     super::details::keep_unsaid(current, &mut patch);
-    let before = from_product(current);
-    let target = serde_json::to_value(&before).unwrap_or(Value::Null);
-    let mut patched: ProductInput = from_value(merge_patch(target, patch))?;
-    super::details::remove_stale(&current.details, &mut patched);
-    Ok(UpdateProduct { id, if_revision: current.revision, content: patched.content()? })
+    let target = serde_json::to_value(from_product(current)).unwrap_or(Value::Null);
+    from_value(merge_patch(target, patch))
 }
 
-fn from_product(product: &Product) -> ProductInput {
+/// Returns the command for a merge patch of the product, as it was read at this revision.
+pub fn patch_product(id: ProductId, current: &Product, patch: Value) -> Result<UpdateProduct, Rejection> {
+    patched_product(current, patch)?.replacing(id, current)
+}
+
+pub(super) fn from_product(product: &Product) -> ProductInput {
     let variant = |variant: &Variant| VariantInput {
         sku: variant.sku.clone(),
         options: product.options.iter().cloned().zip(variant.options.iter().cloned()).collect(),
         prices: variant.prices.clone(),
         backorder: variant.backorder,
         details: variant.details.clone(),
+        stock: Vec::new(),
+        previous_sku: None,
     };
     ProductInput {
         title: product.title.clone(),

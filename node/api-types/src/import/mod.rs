@@ -49,6 +49,7 @@ pub use origin::Origin;
 pub use places::{Place, Places};
 pub use products::{Part, Products};
 use shop::catalog::Content;
+pub(crate) use sku::derive_sku;
 pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
 pub(crate) use variant_images::images_by_sku;

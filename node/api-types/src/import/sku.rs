@@ -13,7 +13,7 @@ const KEPT_LEN: usize = MAX_SKU_LEN - 9;
 /// Makes the SKU of a variant without one, from handle and option values: `green-tea-100-g`. It is the same
 /// in each import of the same file. Eight characters of hash replace what does not fit: letters beyond ASCII,
 /// and excess length.
-pub(super) fn derive_sku(handle: &str, options: &[String]) -> Option<Sku> {
+pub(crate) fn derive_sku(handle: &str, options: &[String]) -> Option<Sku> {
     let full = options.iter().fold(handle.to_owned(), |name, option| format!("{name}-{option}"));
     let name: String = full.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).collect();
     let lossy = full.chars().any(|c| !c.is_ascii_alphanumeric() && c != '-' && c != ' ');

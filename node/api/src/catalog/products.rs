@@ -6,12 +6,15 @@ use serde_json::Value;
 use shop::catalog::{DeleteProduct, Outcome, product};
 use shop::ids::ProductId;
 use shop::user::Scope;
-use shopnode_api_types::CountedPage;
-use shopnode_api_types::catalog::{ProductInput, ProductView, ProductsQuery};
-use shopnode_app::catalog::products::{create_product, product_not_found, shown_to, update_product};
+use shopnode_api_types::catalog::{ProductInput, ProductView, ProductsQuery, VariantInput};
+use shopnode_api_types::{CountedPage, Reference};
+use shopnode_app::catalog::products::{
+    create_product, product_not_found, shown_to, update_product, update_variant,
+};
 use shopnode_app::lists::list_products;
+use shopnode_app::names::{Place, resolve};
 use shopnode_gateway::{
-    Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
+    Call, CommandResult, Json, PathIds, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
 };
 use utoipa_axum::routes;
 
@@ -23,6 +26,7 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(create), Policy::only(Scope::CatalogWrite))
         .add(routes!(get), Policy::only(Scope::CatalogRead))
         .add(routes!(patch), Policy::only(Scope::CatalogWrite).conditional())
+        .add(routes!(patch_variant), Policy::only(Scope::CatalogWrite).conditional())
         .add(routes!(delete), Policy::only(Scope::CatalogWrite).conditional())
 }
 
@@ -73,6 +77,26 @@ async fn get(call: Call, Named(id): Named<ProductId>) -> Result<Response, Proble
 )]
 async fn patch(call: Call, Named(id): Named<ProductId>, body: Json<Value>) -> Result<Response, Problem> {
     let done = update_product(&call, id, body.value, body.fingerprint).await?;
+    let view = view_of(&done)?;
+    done.answer(StatusCode::OK, &view)?.tagged(view.revision)
+}
+
+/// Updates one variant with a JSON merge patch (RFC 7396).
+///
+/// `If-Match` names the product's revision. If the SKU changes, the variant's stock moves to the new one.
+#[utoipa::path(
+    patch, path = "/admin/v1/products/{id}/variants/{variant}", tag = "catalog", operation_id = "patch_variant",
+    params(Named<ProductId>, ("variant" = String, Path, description = "The variant's id or SKU")),
+    request_body(content = VariantInput, content_type = "application/merge-patch+json", description = "The fields to update; null removes a field"),
+    responses((status = 200, description = "The updated product", body = ProductView))
+)]
+async fn patch_variant(
+    call: Call,
+    PathIds(product, variant): PathIds<Reference<ProductId>, String>,
+    body: Json<Value>,
+) -> Result<Response, Problem> {
+    let id = resolve(&call, product, Place::Path).await?;
+    let done = update_variant(&call, id, &variant, body.value, body.fingerprint).await?;
     let view = view_of(&done)?;
     done.answer(StatusCode::OK, &view)?.tagged(view.revision)
 }

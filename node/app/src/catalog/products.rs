@@ -1,17 +1,23 @@
 //! Saves products, and decides which of their fields a caller sees.
 
 use serde_json::Value;
-use shop::catalog::{OldSlugs, Product, Slug, Status, product, product_id};
+use shop::catalog::{
+    Content, CreateProduct, OldSlugs, Product, SaveProduct, Slug, Status, UpdateProduct, product, product_id,
+};
 use shop::ids::ProductId;
 use shop::inventory::queries::availability;
 use shop::user::Scope;
 use shop::{Code, Timestamp};
-use shopnode_api_types::catalog::{ProductInput, ProductView, patch_product};
+use shopnode_api_types::catalog::{
+    ProductInput, ProductView, VariantStock, patch_variant, patched_product, variant_position,
+};
+use shopnode_api_types::inventory::SetStockInput;
 use shopnode_cluster::replica::changes::{PRODUCTS, STOCK, stock_tag};
 use shopnode_gateway::{Call, CommandResult, Problem, expected_revision};
 use storage::{Read, View};
 
 use super::images::confirm_images;
+use crate::stock::{authorize_stock, below, item_of, named_location, repoint};
 
 /// The most variants whose stock has a tag each. Proxies limit the size of headers.
 const MAX_STOCK_TAGS: usize = 50;
@@ -29,9 +35,7 @@ pub async fn create_product(
     input: ProductInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let command = input.command()?;
-    confirm_images(call, &command.content).await?;
-    call.execute(command, fingerprint).await
+    save(call, None, input.clone().content()?, &input, fingerprint).await
 }
 
 /// Updates a product with a merge patch. The request must have `If-Match`.
@@ -44,14 +48,102 @@ pub async fn update_product(
     input: Value,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let expected = expected_revision(&call.headers)?;
-    let current = call.read(move |view| product(view, id)?.ok_or_else(product_not_found)).await?;
-    let mut command = patch_product(id, &current.value, input)?;
-    confirm_images(call, &command.content).await?;
+    let current = find_product(call, id).await?;
+    replace_product(call, id, &current, patched_product(&current, input)?, fingerprint).await
+}
+
+/// Updates one variant, named by its id or SKU, with a merge patch.
+///
+/// # Errors
+/// As [`update_product`].
+pub async fn update_variant(
+    call: &Call,
+    id: ProductId,
+    variant: &str,
+    patch: Value,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let current = find_product(call, id).await?;
+    let at = variant_position(&current, variant)?;
+    let saved = replace_product(call, id, &current, patch_variant(&current, at, patch)?, fingerprint).await;
+    saved.map_err(|problem| {
+        repoint(problem, |pointer| item_of(pointer, "/variants").map(|(_, within)| within.to_owned()))
+    })
+}
+
+/// Returns a product as it is stored.
+///
+/// # Errors
+/// `not_found`.
+pub async fn find_product(call: &Call, id: ProductId) -> Result<Product, Problem> {
+    Ok(call.read(move |view| product(view, id)?.ok_or_else(product_not_found)).await?.value)
+}
+
+/// Saves `input`, which was made from `current`. The request must have `If-Match`.
+///
+/// # Errors
+/// As [`update_product`].
+pub async fn replace_product(
+    call: &Call,
+    id: ProductId,
+    current: &Product,
+    input: ProductInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
     // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
     // revision is now.
-    command.if_revision = expected.revision(command.if_revision);
-    call.execute(command, fingerprint).await
+    let revision = expected_revision(&call.headers)?.revision(current.revision);
+    let content = input.clone().replacing(id, current)?.content;
+    save(call, Some((id, revision)), content, &input, fingerprint).await
+}
+
+async fn save(
+    call: &Call,
+    replaces: Option<(ProductId, u64)>,
+    content: Content,
+    input: &ProductInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let (mut stock, mut renamed, mut counted_at, mut renamed_at) =
+        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for (at, variant) in input.variants.iter().enumerate() {
+        let previous = variant.previous_sku.as_ref().filter(|previous| **previous != variant.sku);
+        if let Some(previous) = previous {
+            renamed.push((previous.clone(), variant.sku.clone()));
+            renamed_at.push(format!("/variants/{at}/previous_sku"));
+        }
+        for (number, VariantStock { location_id, on_hand, if_on_hand }) in
+            variant.stock.iter().cloned().enumerate()
+        {
+            let pointer = format!("/variants/{at}/stock/{number}");
+            let location =
+                named_location(call, location_id).await.map_err(|problem| below(&pointer, problem))?;
+            let sku = previous.unwrap_or(&variant.sku).clone();
+            let count = SetStockInput { sku, location_id: None, on_hand, if_on_hand }.command(location);
+            stock.push(count.map_err(|rejection| below(&pointer, rejection))?);
+            counted_at.push(pointer);
+        }
+    }
+    confirm_images(call, &content).await?;
+    // Without stock, the command is one that every active version has.
+    if stock.is_empty() && renamed.is_empty() {
+        return match replaces {
+            Some((id, if_revision)) => {
+                call.execute(UpdateProduct { id, if_revision, content }, fingerprint).await
+            }
+            None => call.execute(CreateProduct { content }, fingerprint).await,
+        };
+    }
+    authorize_stock(call)?;
+    call.execute(SaveProduct { replaces, content, stock, renamed }, fingerprint).await.map_err(|problem| {
+        repoint(problem, |pointer| {
+            let place = |list, places: &[String]| {
+                let (at, within) = item_of(pointer, list)?;
+                Some(format!("{}{within}", places.get(at)?))
+            };
+            place("/stock", &counted_at).or_else(|| place("/renamed", &renamed_at))
+        })
+    })
 }
 
 /// Returns how the caller sees products. A client that only reads the catalogue learns no costs.

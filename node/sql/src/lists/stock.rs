@@ -5,12 +5,17 @@ use shop::catalog::Sku;
 use shop::ids::LocationId;
 use shop::input;
 use shopnode_api_types::CountedPage;
+use shopnode_api_types::catalog::ProductsQuery;
 use shopnode_api_types::inventory::StockQuery;
 
-use super::parse;
 use super::plan::{Keys, List};
 use super::search::text_of;
+use super::{each_product, parse};
 use crate::Error;
+
+const IS_IN_USE: &str = "(stock.location_id NOT IN (SELECT id FROM locations WHERE is_closed) AND EXISTS (
+    SELECT 1 FROM variants AS v CROSS JOIN products AS p ON p.id = v.product_id
+    WHERE v.sku = stock.sku AND v.tracks_stock AND p.status != 'archived'))";
 
 /// Returns a page of stock.
 pub fn stock(db: &Connection, query: &StockQuery) -> Result<CountedPage<(Sku, LocationId)>, Error> {
@@ -48,6 +53,27 @@ fn list(db: &Connection, query: &StockQuery) -> Result<List, Error> {
     for word in text_of(query.q.as_ref())?.unwrap_or_default().split_whitespace() {
         let test = format!("instr(lower(sku), lower({})) > 0", list.bind(word));
         list.filter(test, None);
+    }
+    if let Some(location) = query.location_id {
+        let test = format!("location_id = {}", list.bind(location));
+        list.filter(test, None);
+    }
+    if let Some(text) = text_of(query.product.as_ref())? {
+        let mut ids = Vec::new();
+        each_product(db, &ProductsQuery { q: Some(text.to_owned()), ..ProductsQuery::default() }, |id| {
+            ids.push(id.to_string());
+            Ok(())
+        })?;
+        let ids = list.bind(serde_json::Value::from(ids).to_string());
+        list.filter(
+            format!(
+                "sku IN (SELECT v.sku FROM json_each({ids}) CROSS JOIN variants AS v ON v.product_id = value)"
+            ),
+            None,
+        );
+    }
+    if let Some(is_in_use) = query.in_use {
+        list.filter(format!("{}{IS_IN_USE}", if is_in_use { "" } else { "NOT " }), None);
     }
     Ok(list)
 }

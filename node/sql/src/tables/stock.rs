@@ -32,6 +32,7 @@ table! {
         id TEXT = location.id,
         name TEXT = &location.name,
         created_at TEXT = location.created_at,
+        is_closed INTEGER = location.details.is_closed,
     }
 }
 

@@ -1,0 +1,131 @@
+//! `shopctl product create` and `shopctl product variant`: a product with its stock, and one variant of it.
+
+use std::path::{Path, PathBuf};
+
+use reqwest::Method;
+use serde_json::{Value, json};
+use shop::Money;
+use shop::catalog::{Sku, Status};
+use shopnode_api_types::catalog::{ProductView, generated_sku};
+
+use super::{image_url, view};
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::output;
+use crate::subcommands::input::{Patch, pair};
+use crate::subcommands::payment::amount;
+use crate::subcommands::words::word;
+
+/// Create a product with its variants, images and stock
+#[derive(Debug, clap::Args)]
+pub struct Create {
+    #[arg(required_unless_present = "file")]
+    title: Option<String>,
+    /// Price of each variant, e.g. 12.50EUR. Repeat it for more currencies
+    #[arg(long, value_parser = amount::parse, required_unless_present = "file")]
+    price: Vec<Money>,
+    /// An option and its values, e.g. Size=S,M,L. Each combination of values becomes a variant
+    #[arg(long, value_name = "NAME=VALUES", value_parser = pair)]
+    option: Vec<(String, String)>,
+    /// SKU, or the start of each variant's SKU (default: derived from the title)
+    #[arg(long, value_parser = word::<Sku>)]
+    sku: Option<Sku>,
+    /// Units on hand of each variant, at the default location
+    #[arg(long, value_name = "UNITS")]
+    stock: Option<i64>,
+    /// Image file or URL. Repeat it for more images
+    #[arg(long, value_name = "FILE")]
+    image: Vec<String>,
+    #[arg(long)]
+    description: Option<String>,
+    /// draft, published or archived (default: draft)
+    #[arg(long, value_parser = word::<Status>)]
+    status: Option<Status>,
+    /// The product as JSON, as the API takes it (`-` for stdin)
+    #[arg(long, conflicts_with_all = ["price", "option", "sku", "stock"])]
+    file: Option<PathBuf>,
+}
+
+impl Create {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let mut body = Patch::of(self.file.as_deref())?;
+        if self.file.is_none() {
+            body.set(&["variants"], Some(self.variants().map_err(Failure::Usage)?));
+            body.set(&["options"], Some(Vec::from_iter(self.option.iter().map(|(name, _)| name.as_str()))));
+        }
+        let mut images = Vec::new();
+        for image in &self.image {
+            images.push(image_url(context, Path::new(""), image).await?);
+        }
+        body.set(&["images"], (!images.is_empty()).then_some(images));
+        body.set(&["title"], self.title);
+        body.set(&["description"], self.description.filter(|text| !text.is_empty()));
+        body.set(&["status"], self.status.map(Status::as_str));
+        let answer = context.client.post(&["admin", "v1", "products"], &(), Payload::json(&body.0)?).await?;
+        context.changed(&answer, |product: &ProductView| {
+            (format!("created the product {}", product.slug), view::one(product))
+        })
+    }
+
+    fn variants(&self) -> Result<Vec<Value>, String> {
+        let values = |text: &String| text.split(',').map(|value| value.trim().to_owned()).collect();
+        let lists: Vec<Vec<String>> = self.option.iter().map(|(_, text)| values(text)).collect();
+        let name = self.sku.as_ref().map(Sku::as_str).or(self.title.as_deref()).unwrap_or_default();
+        let variant = |values: Vec<String>| {
+            let sku = self.sku.clone().filter(|_| values.is_empty()).or_else(|| generated_sku(name, &values));
+            let options: Value = self.option.iter().map(|(name, _)| name.clone()).zip(values).collect();
+            let stock = Vec::from_iter(self.stock.map(|on_hand| json!({"on_hand": on_hand})));
+            let sku = sku.ok_or("no SKU can be derived from the title: pass --sku")?;
+            Ok(json!({"sku": sku, "options": options, "prices": self.price, "stock": stock}))
+        };
+        shopnode_api_types::catalog::combinations(&lists)?.into_iter().map(variant).collect()
+    }
+}
+
+/// Change one variant, and leave the others as they are
+#[derive(Debug, clap::Args)]
+pub struct Variant {
+    #[arg(value_parser = word::<Sku>)]
+    sku: Sku,
+    /// Price, e.g. 12.50EUR. Prices in other currencies stay
+    #[arg(long, value_parser = amount::parse)]
+    price: Vec<Money>,
+    /// New SKU. The stock moves to it
+    #[arg(long, value_name = "SKU")]
+    rename: Option<String>,
+    /// An empty value removes the barcode
+    #[arg(long)]
+    barcode: Option<String>,
+    #[arg(long, value_name = "GRAMS")]
+    weight: Option<u32>,
+    /// JSON merge patch of any fields of the variant (`-` for stdin)
+    #[arg(long)]
+    file: Option<PathBuf>,
+}
+
+impl Variant {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let mut patch = Patch::of(self.file.as_deref())?;
+        let answer = context.client.get(&["admin", "v1", "products", self.sku.as_str()], &()).await?;
+        let product: ProductView = output::read(&answer.body)?;
+        let variant = product.variants.iter().find(|variant| variant.sku == self.sku);
+        let variant =
+            variant.ok_or_else(|| Failure::Failed(format!("no variant has the SKU {}", self.sku)))?;
+        if !self.price.is_empty() {
+            let kept =
+                variant.prices.iter().filter(|old| self.price.iter().all(|new| new.currency != old.currency));
+            patch.set(&["prices"], Some(json!(Vec::from_iter(self.price.iter().chain(kept)))));
+        }
+        patch.set(&["sku"], self.rename);
+        patch.set(&["details", "barcode"], self.barcode);
+        patch.set(&["details", "weight_grams"], self.weight);
+        let (id, variant, body) =
+            (product.id.to_string(), variant.id.to_string(), Payload::json(&patch.finish()?)?);
+        let path = ["admin", "v1", "products", &id, "variants", &variant];
+        let answer = context.client.change_if(Method::PATCH, &path, body, Some(product.revision)).await?;
+        context.changed(&answer, |product: &ProductView| {
+            (format!("updated the variant {}", self.sku), view::one(product))
+        })
+    }
+}

@@ -1,0 +1,237 @@
+//! Changes of many products or variants in one request.
+
+use std::str::FromStr;
+
+use serde::{Deserialize, Deserializer, Serialize};
+use shop::catalog::{Content, PriceEdit, Sku, Slug, Status};
+use shop::ids::ProductId;
+use shop::money::{Currency, Money};
+use shop::pricing::{Percent, PriceRule};
+use shop::rejection::Rejection;
+use shop::time::Timestamp;
+use utoipa::ToSchema;
+
+use super::check_content;
+use crate::inventory::SetStockInput;
+use crate::pricing::check_price_rules;
+use crate::{Checks, Reference, item, member};
+
+pub const MAX_CHANGED_PRODUCTS: usize = 100;
+/// So many prices, and as many counts, fit into one command.
+pub const MAX_CHANGED_VALUES: usize = 1_000;
+
+/// The body of `POST /admin/v1/product-changes`. Fields that are omitted change nothing.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProductChanges {
+    /// The ID, the slug or a SKU of each product.
+    #[schema(value_type = Vec<String>, min_items = 1, max_items = 100)]
+    pub products: Vec<Reference<ProductId>>,
+    pub status: Option<Status>,
+    pub add_tags: Vec<String>,
+    pub remove_tags: Vec<String>,
+    /// An existing category. It becomes the main one of products that have none.
+    pub add_category: Option<Slug>,
+    pub remove_category: Option<Slug>,
+    pub sale: Option<Sale>,
+    /// The price list whose rules are removed.
+    pub end_sale: Option<Slug>,
+}
+
+/// A lower price for every variant. It replaces the rules of its price list.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Sale {
+    pub list: Slug,
+    /// The reduction of the prices in all currencies, rounded half up. Specify this or `price`.
+    pub percent_off: Option<Percent>,
+    pub price: Option<Money>,
+    pub from: Option<Timestamp>,
+    pub until: Option<Timestamp>,
+}
+
+/// The result for one product.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ProductChanged {
+    /// The product as the request named it.
+    pub product: String,
+    /// Null if there is no such product.
+    pub title: Option<String>,
+    /// False if the product was already as requested, or has an `error`.
+    pub is_changed: bool,
+    pub error: Option<String>,
+}
+
+impl ProductChanges {
+    /// Checks what is the same for all products.
+    pub fn check(&self, now: Timestamp) -> Result<(), Rejection> {
+        let mut checks = Checks::new();
+        checks.length("/products", self.products.len(), 1..=MAX_CHANGED_PRODUCTS, "products");
+        if *self == (Self { products: self.products.clone(), ..Self::default() }) {
+            checks.fail("", "specify what to change");
+        }
+        if let Some(sale) = &self.sale {
+            if sale.percent_off.is_some() == sale.price.is_some() {
+                checks.fail("/sale/percent_off", "enter either a percentage or a sale price");
+            }
+            sale.price.into_iter().for_each(|price| checks.money("/sale/price", price));
+            if sale.until.is_some_and(|until| until <= sale.from.unwrap_or(now).max(now)) {
+                checks.fail("/sale/until", "the end must be in the future, and after the start");
+            }
+        }
+        checks.finish()
+    }
+
+    /// Returns a product's content after the changes. Applying them again changes nothing more.
+    pub fn apply(&self, mut content: Content) -> Result<Content, Rejection> {
+        let mut checks = Checks::new();
+        let is_among =
+            |tags: &[String], tag: &str| tags.iter().any(|other| other.to_lowercase() == tag.to_lowercase());
+        content.status = self.status.unwrap_or(content.status);
+        content.tags.retain(|tag| !is_among(&self.remove_tags, tag));
+        for tag in &self.add_tags {
+            if !is_among(&content.tags, tag) {
+                content.tags.push(tag.clone());
+            }
+        }
+        if let Some(slug) = &self.remove_category {
+            content.category.take_if(|main| main == slug);
+            content.details.categories.retain(|other| other != slug);
+        }
+        if let Some(slug) =
+            self.add_category.as_ref().filter(|slug| !content.details.categories.contains(slug))
+            && content.category.get_or_insert_with(|| slug.clone()) != slug
+        {
+            content.details.categories.push(slug.clone());
+            checks.length("/details/categories", content.details.categories.len(), 0..=50, "categories");
+        }
+        for variant in &mut content.variants {
+            let rules = &mut variant.details.price_rules;
+            rules.retain(|rule| Some(&rule.list) != self.end_sale.as_ref());
+            let Some(sale) = &self.sale else { continue };
+            rules.retain(|rule| rule.list != sale.list);
+            let added: Vec<_> = variant.prices.iter().filter_map(|price| sale.rule(*price)).collect();
+            if added.is_empty() && !variant.prices.is_empty() {
+                checks.fail(
+                    "/sale",
+                    format!("the sale price is not below the price of {:?}", variant.sku.as_str()),
+                );
+            }
+            rules.extend(added);
+            rules.sort_by(|one, other| one.list.cmp(&other.list));
+            check_price_rules(&mut checks, "/sale", rules);
+        }
+        check_content(&content, &mut checks);
+        checks.finish().map(|()| content)
+    }
+}
+
+impl Sale {
+    fn rule(&self, regular: Money) -> Option<PriceRule> {
+        let reduced =
+            self.percent_off.map(|off| Money::new(regular.amount - off.of(regular.amount), regular.currency));
+        let price = reduced
+            .or(self.price)
+            .filter(|price| price.currency == regular.currency && price.amount < regular.amount)?;
+        let (list, from, until) = (self.list.clone(), self.from, self.until);
+        Some(PriceRule { price, list, from, until, min_quantity: None, group: None, areas: Vec::new() })
+    }
+}
+
+/// The body of `POST /admin/v1/variant-changes`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct VariantChanges {
+    #[schema(max_items = 1000)]
+    pub prices: Vec<PriceChange>,
+    /// Requires the scope `stock:write`.
+    #[schema(max_items = 1000)]
+    pub stock: Vec<SetStockInput>,
+}
+
+/// A change of one price. It has one of `amount`, `percent` and `remove`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PriceChange {
+    pub sku: Sku,
+    pub currency: Currency,
+    /// Whether to change the compare-at price instead of the price.
+    #[serde(default)]
+    pub compare_at: bool,
+    /// The new price in minor units.
+    pub amount: Option<i64>,
+    /// A change from -100 to 100 per cent, rounded half up.
+    #[schema(example = "-12.5")]
+    pub percent: Option<String>,
+    #[serde(default)]
+    pub remove: bool,
+    /// The expected price, or null to expect none. If it differs, the request is rejected with `precondition_failed`.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
+    pub if_amount: Option<Option<i64>>,
+}
+
+fn present<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Option<i64>>, D::Error> {
+    Option::deserialize(source).map(Some)
+}
+
+impl PriceChange {
+    /// Returns the edit. `current` is the variant's price now, and `at` the position of this change.
+    pub fn edit(self, current: Option<i64>, at: usize, checks: &mut Checks) -> PriceEdit {
+        let pointer = item("/prices", at);
+        let (mut amount, mut if_amount) = (self.amount, self.if_amount);
+        if [amount.is_some(), self.percent.is_some(), self.remove]
+            .into_iter()
+            .filter(|is_said| *is_said)
+            .count()
+            != 1
+        {
+            checks.fail(pointer.clone(), "specify one of `amount`, `percent` and `remove`");
+        }
+        if let Some(percent) = &self.percent {
+            let base = *if_amount.get_or_insert(current);
+            if base.is_none() {
+                checks.fail(
+                    member(&pointer, "sku"),
+                    format!("{} has no such price in {}", self.sku, self.currency),
+                );
+            }
+            let base = base.inspect(|base| checks.money(&pointer, Money::new(*base, self.currency)));
+            let change = checks.parse::<PercentChange>(&member(&pointer, "percent"), percent);
+            amount = change.zip(base).filter(|_| checks.is_clean()).map(|(change, base)| change.of(base));
+        }
+        amount.into_iter().for_each(|amount| checks.money(&pointer, Money::new(amount, self.currency)));
+        PriceEdit {
+            sku: self.sku,
+            currency: self.currency,
+            is_compare_at: self.compare_at,
+            amount,
+            if_amount,
+        }
+    }
+}
+
+/// A percentage with a sign.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PercentChange {
+    is_decrease: bool,
+    size: Percent,
+}
+
+impl PercentChange {
+    /// Returns the changed amount.
+    pub fn of(self, amount: i64) -> i64 {
+        if self.is_decrease { amount - self.size.of(amount) } else { amount + self.size.of(amount) }
+    }
+}
+
+impl FromStr for PercentChange {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let decrease = text.strip_prefix(['-', '\u{2212}']);
+        let size = decrease.or(text.strip_prefix('+')).unwrap_or(text).parse();
+        let size = size.map_err(|_| "enter a percentage between -100 and 100")?;
+        Ok(Self { is_decrease: decrease.is_some(), size })
+    }
+}
