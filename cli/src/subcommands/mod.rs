@@ -34,6 +34,7 @@ mod read_model;
 mod redirect;
 mod report;
 mod role;
+mod saved_view;
 mod settings;
 mod signing_key;
 mod sms;
@@ -131,6 +132,8 @@ pub enum Noun {
     Audit(audit::Audit),
     Sql(sql::Sql),
     #[command(subcommand)]
+    View(saved_view::View),
+    #[command(subcommand)]
     Export(export::Export),
     #[command(subcommand)]
     Backup(backup::Backup),
@@ -198,6 +201,7 @@ impl Noun {
             Self::Upgrade(verb) => verb.run(context).await,
             Self::Audit(verb) => verb.run(context).await,
             Self::Sql(verb) => verb.run(context).await,
+            Self::View(verb) => verb.run(context).await,
             Self::Export(verb) => verb.run(context).await,
             Self::Backup(verb) => verb.run(context).await,
             Self::Guard(verb) => verb.run(context).await,

@@ -43,6 +43,7 @@ pub mod staff;
 pub mod storefront;
 pub mod theme;
 pub mod user;
+pub mod views;
 
 pub use body::{from_body, from_value, misread, without_content};
 pub use checks::{Checks, item, member};

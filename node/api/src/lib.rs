@@ -35,6 +35,7 @@ mod telemetry;
 mod testing;
 mod themes;
 mod users;
+mod views;
 mod waiting_room;
 
 use shop::Code;
@@ -68,6 +69,7 @@ fn all(app: &App) -> Routes {
     let routes = join_tokens::routes(routes);
     let routes = audit::routes(routes);
     let routes = sql::routes(routes);
+    let routes = views::routes(routes);
     let routes = waiting_room::routes(routes);
     let routes = telemetry::routes(routes);
     let routes = grafana::routes(routes);

@@ -33,3 +33,4 @@ pub mod storefront;
 pub mod telemetry;
 pub mod themes;
 pub mod upgrade;
+pub mod views;

@@ -181,6 +181,7 @@ slices! {
     Passkey: passkey,
     Pricing: pricing,
     Storefront: storefront,
+    View: views,
 }
 
 impl Command {

@@ -50,6 +50,7 @@ pub mod testing;
 pub mod time;
 pub mod user;
 pub mod version;
+pub mod views;
 
 pub use actor::Actor;
 pub use apply::{EntryInfo, Reply, Shop};

@@ -192,6 +192,8 @@ prefixes! {
     THEMES = 0x4b;
     THEME_FILES = 0x4c;
     LIVE_THEME = 0x4d;
+    // views
+    VIEWS = 0xd0;
 }
 
 /// The value of an index whose keys hold everything.

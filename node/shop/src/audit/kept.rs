@@ -67,6 +67,7 @@ pub const TABLES: &[u8] = &[
     tables::REDIRECTS,
     tables::LIVE_THEME,
     tables::THEMES,
+    tables::VIEWS,
 ];
 
 /// Makes the trail's record of a change.
@@ -133,6 +134,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::REDIRECTS => "redirects".to_owned(),
         tables::LIVE_THEME => "themes/live".to_owned(),
         tables::THEMES => format!("themes/{}", key_of::<storefront::Themes>(key)?),
+        tables::VIEWS => format!("views/{}", key_of::<crate::views::Views>(key)?.0),
         tables::TAX => "tax".to_owned(),
         tables::SHIPPING => "shipping".to_owned(),
         other => tables::called(other),

@@ -204,6 +204,7 @@ fn every_table_s_value_has_golden_bytes() {
         payment::gift_card_limit::IssuedByMember,
         payment::PaymentDeadlines,
         payment::OpenDisputes,
+        shop::views::Views,
     ];
     let lines = lines();
     let has_line = |value: &str| {

@@ -202,6 +202,7 @@ fn orders() {
         value("Order completed", &order(Status::Completed, Hold::Committed)),
         value("Order canceled", &order(Status::Canceled, Hold::Released)),
         value("Order expired", &order(Status::Expired, Hold::Expired)),
+        value("ViewQuery", &shop::views::ViewQuery("country=DE".into())),
         part("keys of statuses", &Status::ALL.map(Status::key)),
         part("payment id", &PaymentId::of(ORDER, 3)),
     ];
