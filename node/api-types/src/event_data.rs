@@ -89,6 +89,10 @@ fn order(event: &shop::order::Event) -> Value {
         Event::Shipped(shipped) => serde_json::to_value(shipped),
         Event::Delivered(delivered) => serde_json::to_value(delivered),
         Event::UnitsCanceled(canceled) => serde_json::to_value(canceled),
+        Event::CancelOptions(options) => serde_json::to_value(options),
+        Event::Corrected(corrected) => serde_json::to_value(corrected),
+        Event::TrackingChanged(changed) => serde_json::to_value(changed),
+        Event::EmailResent(resent) => serde_json::to_value(resent),
         Event::Confirmed(changed)
         | Event::CancelRequested(changed)
         | Event::Canceled(changed)

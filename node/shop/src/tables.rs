@@ -194,6 +194,8 @@ prefixes! {
     LIVE_THEME = 0x4d;
     // views
     VIEWS = 0xd0;
+    // order, continued
+    ORDER_NOTES = 0xd1;
 }
 
 /// The value of an index whose keys hold everything.

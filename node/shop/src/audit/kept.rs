@@ -68,6 +68,7 @@ pub const TABLES: &[u8] = &[
     tables::LIVE_THEME,
     tables::THEMES,
     tables::VIEWS,
+    tables::ORDER_NOTES,
 ];
 
 /// Makes the trail's record of a change.
@@ -89,7 +90,7 @@ pub fn change(found: &storage::Change<'_>) -> Result<Change, Fault> {
 /// Returns the name of the object that a record describes: its id, or its path below `/admin/v1`.
 pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
     Ok(match table {
-        tables::ORDERS => key_of::<Orders>(key)?.to_string(),
+        tables::ORDERS | tables::ORDER_NOTES => key_of::<Orders>(key)?.to_string(),
         tables::CUSTOMERS => key_of::<Customers>(key)?.to_string(),
         tables::PRODUCTS => key_of::<catalog::Products>(key)?.to_string(),
         tables::CATEGORIES => format!("categories/{}", key_of::<catalog::Categories>(key)?),

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::event::Describe;
 use crate::ids::{CustomerId, FulfilmentId, OrderId};
 use crate::money::Money;
+use crate::order::CancelReason;
 
 /// Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +28,11 @@ pub enum Event {
     UnitsCanceled(UnitsCanceled),
     /// Staff have sent the buyer a link to pay the order.
     PaymentRequested(OrderChanged),
+    /// What staff chose for the cancellation in the same command.
+    CancelOptions(CancelOptions),
+    Corrected(Corrected),
+    TrackingChanged(TrackingChanged),
+    EmailResent(EmailResent),
 }
 
 /// An order was placed.
@@ -71,6 +77,41 @@ pub struct Delivered {
     pub fulfilment_id: FulfilmentId,
 }
 
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CancelOptions {
+    pub order_id: OrderId,
+    pub number: u64,
+    pub reason: Option<CancelReason>,
+    pub notify: bool,
+    pub restock: bool,
+}
+
+/// Staff have corrected an address, the email address or the phone number.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Corrected {
+    pub order_id: OrderId,
+    pub number: u64,
+    /// The names of the changed fields.
+    pub fields: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrackingChanged {
+    pub order_id: OrderId,
+    pub number: u64,
+    pub fulfilment_id: FulfilmentId,
+    pub notify: bool,
+}
+
+/// An email is queued again, under the number of this event.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EmailResent {
+    pub order_id: OrderId,
+    pub number: u64,
+    /// The event that caused the first email.
+    pub original_seq: Option<u64>,
+}
+
 impl Event {
     /// Returns the id of the event's order.
     pub fn order(&self) -> OrderId {
@@ -79,6 +120,10 @@ impl Event {
             Self::Shipped(shipped) => shipped.order_id,
             Self::Delivered(delivered) => delivered.order_id,
             Self::UnitsCanceled(canceled) => canceled.order_id,
+            Self::CancelOptions(options) => options.order_id,
+            Self::Corrected(corrected) => corrected.order_id,
+            Self::TrackingChanged(changed) => changed.order_id,
+            Self::EmailResent(resent) => resent.order_id,
             Self::Confirmed(changed)
             | Self::CancelRequested(changed)
             | Self::Canceled(changed)
@@ -103,6 +148,10 @@ impl Describe for Event {
             Self::Reopened(_) => "shopnode.order.reopened.v1",
             Self::Shipped(_) => "shopnode.fulfilment.shipped.v1",
             Self::Delivered(_) => "shopnode.fulfilment.delivered.v1",
+            Self::TrackingChanged(_) => "shopnode.fulfilment.tracking_changed.v1",
+            Self::CancelOptions(_) => "shopnode.order.cancel_options.v1",
+            Self::Corrected(_) => "shopnode.order.corrected.v1",
+            Self::EmailResent(_) => "shopnode.order.email_resent.v1",
             Self::Erased(_) => "shopnode.order.erased.v1",
             Self::UnitsCanceled(_) => "shopnode.order.units_canceled.v1",
             Self::PaymentRequested(_) => "shopnode.order.payment_requested.v1",
@@ -112,7 +161,7 @@ impl Describe for Event {
 
     fn topic(&self) -> &str {
         match self {
-            Self::Shipped(_) | Self::Delivered(_) => "fulfilments",
+            Self::Shipped(_) | Self::Delivered(_) | Self::TrackingChanged(_) => "fulfilments",
             _ => "orders",
         }
     }

@@ -12,6 +12,7 @@ mod event;
 mod guest_orders;
 pub(crate) mod lifecycle;
 mod model;
+pub mod notes;
 #[cfg(test)]
 mod properties;
 pub mod queries;
@@ -32,12 +33,15 @@ pub use agreement::{Agreement, DraftDiscount, DraftLine};
 pub use by_number::by_number;
 pub use commands::*;
 pub use delivery::{Deliveries, Delivery};
-pub use event::{Delivered, Event, OrderChanged, Placed, Shipped, UnitsCanceled};
+pub use event::{
+    CancelOptions, Corrected, Delivered, EmailResent, Event, OrderChanged, Placed, Shipped, TrackingChanged,
+    UnitsCanceled,
+};
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};
 pub use model::{
-    Fulfilment, FulfilmentStatus, Hold, Line, MAX_FULFILMENTS, MAX_HISTORY, MAX_LINES, MAX_QUANTITY, Order,
-    Orders, OrdersByCustomer, OrdersByStatus, PaymentOrdinal, PaymentStatus, Personal, ReturnStatus, Status,
-    Tracking, payment_id,
+    CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, MAX_FULFILMENTS, MAX_HISTORY, MAX_LINES,
+    MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, PaymentOrdinal, PaymentStatus, Personal,
+    ReturnStatus, Status, Tracking, payment_id,
 };
 pub use totals::Totals;
 

@@ -129,6 +129,18 @@ pub enum Hold {
     Expired,
 }
 
+/// Why staff canceled an order. Customers never see it. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CancelReason {
+    Customer,
+    Inventory,
+    Fraud,
+    Unpaid,
+    Mistake,
+    Other,
+}
+
 /// An order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
@@ -162,10 +174,11 @@ pub struct Order {
     pub pricing: Option<Box<Breakdown>>,
     /// The counters of promotions in which the order counts.
     pub promotion_uses: Vec<Counter>,
+    pub cancel_reason: Option<CancelReason>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
-    hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal);
+    hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9);
 
 storage::versioned!(Order, 1);
 

@@ -134,6 +134,10 @@ fn note(order: &mut Order, first_seq: u64) {
     order.history.push(first_seq);
 }
 
+pub(super) fn erased(order: &Order) -> Rejection {
+    Rejection::new(Code::Conflict, format!("the personal data of order {} is erased", order.number))
+}
+
 pub(crate) fn not_found(id: OrderId) -> Rejection {
     Rejection::new(Code::NotFound, format!("there is no order {id}"))
 }

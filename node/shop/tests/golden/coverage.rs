@@ -205,6 +205,7 @@ fn every_table_s_value_has_golden_bytes() {
         payment::PaymentDeadlines,
         payment::OpenDisputes,
         shop::views::Views,
+        order::notes::OrderNotes,
     ];
     let lines = lines();
     let has_line = |value: &str| {

@@ -4,11 +4,12 @@ use shop::ids::{
 };
 use shop::inventory::Allocation;
 use shop::lease::Fence;
+use shop::order::notes::{Note, Notes, Receipt};
 use shop::order::{
-    CancelOrder, CancelUnits, ClaimByPostalCode, ClaimOrder, DeliverFulfilment, Delivered, EraseOrders,
-    Event, ExpireOrder, FulfilOrder, Fulfilment, Hold, IndexGuestOrders, Line, LineRequest, Order,
-    OrderChanged, Outcome, Personal, PlaceOrder, Placed, Shipped, Status, Totals, Tracking, UnitsCanceled,
-    Wanted,
+    CancelOptions, CancelOrder, CancelReason, CancelUnits, ClaimByPostalCode, ClaimOrder, Corrected,
+    DeliverFulfilment, Delivered, EmailResent, EraseOrders, Event, ExpireOrder, FulfilOrder, Fulfilment,
+    Hold, IndexGuestOrders, Line, LineRequest, Order, OrderChanged, Outcome, Personal, PlaceOrder, Placed,
+    Shipped, Status, Totals, Tracking, TrackingChanged, UnitsCanceled, Wanted,
 };
 use shop::payment::{CaptureMode, Choice, Provider};
 use shop::user::Address;
@@ -97,6 +98,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         totals: Totals { subtotal: 1998, discount: 1, tax: 2, shipping: 3, total: 2002 },
         hold,
         cancel_wanted: true,
+        cancel_reason: None,
         attempts: vec![attempt()],
         refunds: vec![refund()],
         fulfilments: vec![Fulfilment {
@@ -145,6 +147,9 @@ fn orders() {
     };
     let from_cart = place(Wanted::Cart { cart: CartId(sixteen(4)), revision: Some(2) });
     let open = order(Status::Open, Hold::Committed);
+    let reason = Some(CancelReason::Fraud);
+    let receipt = Some(Receipt { payment: PaymentId::of(ORDER, 1), received_on: Some("2027-01-31".into()) });
+    let note = Note { id: 2, author: shop::Actor::System, at: AT, text: Private("Ada".into()), receipt };
     let golden = vec![
         command(place(Wanted::Lines { currency: Currency::EUR, lines })),
         part("place from a cart", &shop::Command::from(from_cart)),
@@ -202,6 +207,23 @@ fn orders() {
         value("Order completed", &order(Status::Completed, Hold::Committed)),
         value("Order canceled", &order(Status::Canceled, Hold::Released)),
         value("Order expired", &order(Status::Expired, Hold::Expired)),
+        tell(Event::CancelOptions(CancelOptions {
+            order_id: ORDER,
+            number: 1001,
+            reason,
+            notify: true,
+            restock: false,
+        })),
+        tell(Event::Corrected(Corrected { order_id: ORDER, number: 1001, fields: vec!["email".into()] })),
+        tell(Event::TrackingChanged(TrackingChanged {
+            order_id: ORDER,
+            number: 1001,
+            fulfilment_id,
+            notify: true,
+        })),
+        tell(Event::EmailResent(EmailResent { order_id: ORDER, number: 1001, original_seq: Some(5) })),
+        value("Order with a reason", &Order { cancel_reason: reason, ..open.clone() }),
+        value("Notes", &Notes { last_id: 3, notes: vec![note] }),
         value("ViewQuery", &shop::views::ViewQuery("country=DE".into())),
         part("keys of statuses", &Status::ALL.map(Status::key)),
         part("payment id", &PaymentId::of(ORDER, 3)),

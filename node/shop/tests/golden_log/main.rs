@@ -14,6 +14,7 @@ mod audit;
 mod cancel_units;
 mod certificate;
 mod copied_keys;
+mod corrections;
 mod customers;
 mod discounts;
 mod drafts;
@@ -65,7 +66,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 31] = [
+const LOGS: [(&str, Script); 33] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -79,6 +80,7 @@ const LOGS: [(&str, Script); 31] = [
     ("log8_keys", keys::play),
     ("from7_customers", customers::play),
     ("from7_drafts", drafts::play),
+    ("from7_corrections", corrections::play),
     ("from7_staff", staff::play),
     ("from7_apps", apps::play),
     ("from7_audit", audit::play),

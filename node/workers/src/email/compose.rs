@@ -82,6 +82,14 @@ pub fn mail(view: &View<'_>, seq: u64, notification: &Notification, site: &Site<
     }))
 }
 
+/// Composes an email for staff to read. It has no links, because the customer's link can pay and cancel the order.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn for_staff(view: &View<'_>, seq: u64, notification: &Notification, themes: &Themes) -> Composed<Mail> {
+    mail(view, seq, notification, &Site { themes, domain: "", base: None, token: None })
+}
+
 fn draft(
     view: &View<'_>,
     seq: u64,
@@ -105,6 +113,10 @@ fn draft(
         _ => (personal.email.clone(), personal.details.language.as_deref()),
     };
     let frame = frame(view, &settings, storefront, language, site.base.unwrap_or_default())?;
+    let seq = match queries::event_at(view, seq)?.map(|cause| cause.event) {
+        Some(Event::Order(shop::order::Event::EmailResent(resent))) => resent.original_seq.unwrap_or(seq),
+        _ => seq,
+    };
     let batch = queries::batches_after(view, seq.saturating_sub(1))?.next().transpose()?;
     let facts = Facts {
         view,

@@ -38,8 +38,10 @@ pub fn after(
         if now.since(batch.at) >= NEWS_MILLIS {
             return Ok(None);
         }
-        let item = notification(event, &batch.events).map(|(kind, order)| Item { seq, kind, order });
-        Ok(item.filter(|item| item.kind.min_active_version() <= active_version))
+        let Some((kind, order)) = notification(event, &batch.events) else { return Ok(None) };
+        let is_due =
+            kind.min_active_version() <= active_version && !is_muted(view, kind, order, &batch.events)?;
+        Ok(is_due.then_some(Item { seq, kind, order }))
     })?;
     Ok((found, failed_refunds))
 }
@@ -68,12 +70,27 @@ fn notification(event: &Event, events: &[Event]) -> Option<(Kind, OrderId)> {
             Some((Kind::Shipped(shipped.fulfilment_id.ordinal()), shipped.order_id))
         }
         Event::Order(order::Event::PaymentRequested(asked)) => Some((Kind::PaymentLink, asked.order_id)),
+        Event::Order(order::Event::TrackingChanged(changed)) if changed.notify => {
+            Some((Kind::Shipped(changed.fulfilment_id.ordinal()), changed.order_id))
+        }
         Event::Payment(payment::Event::Clearing { order_id, .. }) => Some((Kind::PaymentUnderWay, *order_id)),
         Event::Payment(payment::Event::RefundSucceeded { order_id, refund_id, .. }) => {
             Some((Kind::Refunded(refund_id.ordinal()), *order_id))
         }
         _ => None,
     }
+}
+
+/// Returns whether the email is about a cancellation for which staff chose not to notify the customer, or about its refund.
+fn is_muted(view: &View<'_>, kind: Kind, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
+    let mutes = |event: &Event| matches!(event, Event::Order(order::Event::CancelOptions(options)) if !options.notify);
+    let Kind::Refunded(ordinal) = kind else { return Ok(events.iter().any(mutes)) };
+    let Some(found) = order::queries::get(view, id)? else { return Ok(false) };
+    let creates = |event: &Event| matches!(event, Event::Payment(payment::Event::RefundCreated { refund_id, .. }) if refund_id.ordinal() == ordinal);
+    Ok(order::queries::timeline(view, id, &found)?.iter().any(|step| {
+        let events = || step.events.iter().map(|recorded| &recorded.event);
+        events().any(creates) && events().any(mutes)
+    }))
 }
 
 /// Returns whether the shop had confirmed the canceled order to its customer. Such an order releases committed

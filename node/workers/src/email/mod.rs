@@ -32,6 +32,7 @@ use tracing::{Instrument, debug, info_span, warn};
 
 use self::account::PutOff;
 use self::compose::Site;
+pub use self::compose::for_staff;
 pub use self::findings::FindingMails;
 use shopnode_auth::AccountMailKeys;
 use shopnode_cluster::peers::ExternalService;

@@ -1,9 +1,11 @@
 use serde::{Deserialize, Serialize};
+use storage::Read;
 
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::metadata::{self, Holder};
+use crate::order::notes::OrderNotes;
 use crate::order::record::Draft;
 use crate::order::{self, lifecycle};
 use crate::outcome::Outcome;
@@ -36,6 +38,9 @@ pub fn erase(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<bool, Halt> {
     };
     metadata::relist(ctx.tx, Holder::Order, id.0, Some(&personal.reveal().details.metadata), None)?;
     metadata::relist(ctx.tx, Holder::InternalOrder, id.0, Some(&personal.reveal().internal.metadata), None)?;
+    if ctx.tx.contains::<OrderNotes>(&id)? {
+        ctx.tx.delete::<OrderNotes>(&id)?;
+    }
     lifecycle::emit(ctx, &draft, order::Event::Erased);
     draft.save(ctx)?;
     Ok(true)

@@ -29,12 +29,7 @@ impl Execute for FulfilOrder {
         let rows = ship(&mut draft.order, &lines)?;
         let units = lines.iter().map(|(_, units)| u64::from(*units)).sum();
         inventory::fulfil(ctx, self.order, rows)?;
-        let mut tracking = self.tracking.clone();
-        if let Some(tracking) = tracking.as_mut().filter(|tracking| tracking.url.is_none())
-            && let Some(table) = &ctx.rules.get(&*ctx.tx)?.shipping
-        {
-            tracking.url = table.tracking_url(&tracking.carrier, &tracking.number);
-        }
+        let tracking = with_url(ctx, self.tracking.clone())?;
         draft.order.fulfilments.push(Fulfilment { lines, tracking, shipped_at: ctx.now, delivered_at: None });
         let fulfilment_id = FulfilmentId::of(self.order, draft.order.fulfilments.len() as u8);
         ctx.emit(Event::Order(order::Event::Shipped(Shipped {
@@ -72,6 +67,16 @@ impl FulfilOrder {
         }
         Ok(())
     }
+}
+
+/// Adds the carrier's link to tracking that has none.
+pub(super) fn with_url(ctx: &Ctx<'_, '_>, mut tracking: Option<Tracking>) -> Result<Option<Tracking>, Halt> {
+    if let Some(tracking) = tracking.as_mut().filter(|tracking| tracking.url.is_none())
+        && let Some(table) = &ctx.rules.get(&*ctx.tx)?.shipping
+    {
+        tracking.url = table.tracking_url(&tracking.carrier, &tracking.number);
+    }
+    Ok(tracking)
 }
 
 /// Returns all units that have not shipped, by the positions of their lines.

@@ -1,10 +1,14 @@
 //! The commands of orders.
 
+mod add_note;
 mod cancel;
 mod cancel_units;
+mod cancel_with_options;
 mod claim;
 mod claim_by_postal_code;
 mod delete_draft;
+mod correct_contact;
+mod delete_note;
 mod deliver;
 mod erase;
 mod expire;
@@ -14,6 +18,9 @@ mod place;
 mod place_draft;
 mod request_payment;
 mod save_draft;
+mod record_payment;
+mod resend_email;
+mod set_tracking;
 mod update_details;
 
 crate::commands! {
@@ -33,14 +40,24 @@ crate::commands! {
     "delete_draft" => delete_draft::DeleteDraft { adds_data: false, audited: true, since: 9 },
     "place_draft" => place_draft::PlaceDraft { adds_data: true, audited: true, since: 9 },
     "request_payment" => request_payment::RequestPayment { adds_data: false, audited: true, since: 9 },
+    "add_note" => add_note::AddNote { adds_data: true, audited: true, since: 9 },
+    "delete_note" => delete_note::DeleteNote { adds_data: false, audited: true, since: 9 },
+    "record_payment" => record_payment::RecordPayment { adds_data: false, audited: true, since: 9 },
+    "cancel_with_options" => cancel_with_options::CancelWithOptions { adds_data: false, audited: true, since: 9 },
+    "correct_contact" => correct_contact::CorrectContact { adds_data: false, audited: true, since: 9 },
+    "set_tracking" => set_tracking::SetTracking { adds_data: false, audited: true, since: 9 },
+    "resend_email" => resend_email::ResendEmail { adds_data: true, audited: true, since: 9 },
 }
 
 #[cfg(test)]
 mod draft_tests;
 #[cfg(test)]
 mod place_tests;
+#[cfg(test)]
+mod staff_tests;
 
 pub use claim_by_postal_code::MAX_CLAIMED;
+pub use correct_contact::Contact;
 pub use erase::erase;
 pub use place::{LineRequest, Wanted};
 pub use place_draft::Settlement;

@@ -123,6 +123,7 @@ impl Execute for PlaceOrder {
             pricing: breakdown.for_order(),
             hold: if certain { Hold::Committed } else { Hold::Active { expires_at: held_until } },
             cancel_wanted: false,
+            cancel_reason: None,
             attempts: Vec::new(),
             refunds: Vec::new(),
             fulfilments: Vec::new(),

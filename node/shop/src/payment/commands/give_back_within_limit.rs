@@ -4,7 +4,7 @@ use super::{RefundOrder, RequestRefund};
 use crate::codes::Code;
 use crate::command::{Command, Execute};
 use crate::ctx::Ctx;
-use crate::order::{self, CancelOrder, CancelUnits};
+use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions};
 use crate::outcome::Outcome;
 use crate::payment;
 use crate::rejection::{Halt, Rejection};
@@ -25,6 +25,7 @@ pub enum LimitedCommand {
     Cancel(CancelOrder),
     CancelUnits(CancelUnits),
     RefundOrder(RefundOrder),
+    CancelWithOptions(CancelWithOptions),
 }
 
 impl LimitedCommand {
@@ -40,6 +41,7 @@ impl From<LimitedCommand> for Command {
             LimitedCommand::Refund(command) => command.into(),
             LimitedCommand::Cancel(command) => command.into(),
             LimitedCommand::CancelUnits(command) => command.into(),
+            LimitedCommand::CancelWithOptions(command) => command.into(),
             LimitedCommand::RefundOrder(command) => command.into(),
         }
     }
@@ -51,6 +53,7 @@ impl Execute for GiveBackWithinLimit {
             LimitedCommand::Refund(command) => command.execute(ctx),
             LimitedCommand::Cancel(command) => command.execute(ctx),
             LimitedCommand::CancelUnits(command) => command.execute(ctx),
+            LimitedCommand::CancelWithOptions(command) => command.execute(ctx),
             LimitedCommand::RefundOrder(command) => command.execute(ctx),
         }?;
         let given_back = match &outcome {

@@ -1,0 +1,134 @@
+use serde::{Deserialize, Serialize};
+use storage::Read;
+
+use crate::catalog::Skus;
+use crate::command::Execute;
+use crate::ids::OrderId;
+use crate::order::record::{Draft, erased};
+use crate::order::{self, Corrected, Order};
+use crate::pricing::tax::TaxProvider;
+use crate::pricing::{Area, Basket, Checkout, Item, Priced, price};
+use crate::private::Private;
+use crate::rejection::check_revision;
+use crate::user::Address;
+use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
+
+/// Corrects how the customer is reached. An order's amounts never change with it, so an address for which the tax or the
+/// shipping would differ is rejected, unless `keep_amounts` is set.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CorrectContact {
+    pub order: OrderId,
+    pub if_revision: u64,
+    pub contact: Private<Contact>,
+    pub keep_amounts: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Contact {
+    pub email: String,
+    pub phone: Option<String>,
+    pub shipping_address: Option<Address>,
+    pub billing_address: Option<Address>,
+}
+
+/// The places of the shipping address and of the billing address.
+type Places = [Option<Area>; 2];
+
+fn places(addresses: [&Option<Address>; 2]) -> Places {
+    addresses.map(|address| address.as_ref().map(Area::of))
+}
+
+impl Execute for CorrectContact {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let mut draft = Draft::load(ctx, self.order)?;
+        check_revision(Some(self.if_revision), draft.order.revision, format_args!("order {}", self.order))?;
+        let Some(Private(mut personal)) = draft.order.personal.clone() else {
+            return Err(erased(&draft.order).into());
+        };
+        let Contact { email, phone, shipping_address, billing_address } = self.contact.reveal().clone();
+        if personal.shipping_address.is_some() && shipping_address.is_none() {
+            let detail = "a shipping address can be corrected, but not removed";
+            return Err(Rejection::at(Code::InvalidValue, "/shipping_address", detail).into());
+        }
+        let before = places([&personal.shipping_address, &personal.billing_address]);
+        let after = places([&shipping_address, &billing_address]);
+        if before != after && !self.keep_amounts {
+            check_amounts(ctx, &draft.order, &before, &after)?;
+        }
+        let fields = [
+            ("email", email != personal.email),
+            ("phone", phone != personal.phone),
+            ("shipping_address", shipping_address != personal.shipping_address),
+            ("billing_address", billing_address != personal.billing_address),
+        ];
+        let fields = fields.into_iter().filter(|(_, is_changed)| *is_changed);
+        let fields: Vec<String> = fields.map(|(name, _)| name.to_owned()).collect();
+        if !fields.is_empty() {
+            (personal.email, personal.phone) = (email, phone);
+            (personal.shipping_address, personal.billing_address) = (shipping_address, billing_address);
+            draft.order.personal = Some(Private(personal));
+            let corrected = Corrected { order_id: self.order, number: draft.order.number, fields };
+            ctx.emit(Event::Order(order::Event::Corrected(corrected)));
+            draft.save(ctx)?;
+        }
+        Ok(Outcome::Done)
+    }
+}
+
+/// Prices the order for both addresses by today's rules, so that only the address makes a difference.
+fn check_amounts(ctx: &Ctx<'_, '_>, order: &Order, before: &Places, after: &Places) -> Result<(), Halt> {
+    let rules = ctx.rules.get(&*ctx.tx)?;
+    let mut variants = Vec::new();
+    for line in &order.lines {
+        variants.push(ctx.tx.get::<Skus>(&line.sku)?.map(|record| record.details).unwrap_or_default());
+    }
+    let pricing = order.pricing.as_deref();
+    let checkout = Checkout {
+        shipping_method: pricing.and_then(|pricing| Some(pricing.shipping.as_ref()?.method.clone())),
+        vat_check: pricing.and_then(|pricing| pricing.vat_check.clone()),
+        ..Checkout::default()
+    };
+    let price_for = |[destination, residence]: &Places| {
+        let items = order.lines.iter().zip(&variants).map(|(line, details)| Item {
+            sku: &line.sku,
+            quantity: line.quantity,
+            base_price: line.unit_price,
+            details,
+            categories: &[],
+            tags: &[],
+        });
+        let basket = Basket {
+            now: ctx.now,
+            active_version: ctx.active_version,
+            currency: order.currency,
+            items: items.collect(),
+            destination: destination.as_ref(),
+            residence: residence.as_ref(),
+            group: None,
+            exemptions: &[],
+            checkout: &checkout,
+        };
+        price(&basket, &rules, &[])
+    };
+    let (old, new) = (price_for(before)?, price_for(after)?);
+    let is_incomplete =
+        |found: &&Rejection| found.code == Code::InvalidValue && !old.obstacles.contains(found);
+    if let Some(incomplete) = new.obstacles.iter().find(is_incomplete) {
+        return Err(incomplete.clone().into());
+    }
+    let shipping = |priced: &Priced| priced.breakdown.shipping.as_ref().map(|charge| charge.price);
+    let reasons = |priced: &Priced| Vec::from_iter(priced.breakdown.lines.iter().map(|line| line.tax_reason));
+    let cause = if shipping(&old).is_some() && shipping(&new).is_none() {
+        "the order's shipping method does not deliver to this address"
+    } else if shipping(&old) != shipping(&new) {
+        "shipping to this address has a different price"
+    } else if old.breakdown.taxes != new.breakdown.taxes || reasons(&old) != reasons(&new) {
+        "this address is taxed differently"
+    } else if rules.tax.as_ref().is_some_and(|table| table.provider != TaxProvider::Own) {
+        "the tax provider may tax this address differently"
+    } else {
+        return Ok(());
+    };
+    let detail = format!("{cause}: confirm that the amounts stay as they are, or cancel and order again");
+    Err(Rejection::at(Code::Conflict, "/keep_amounts", detail).into())
+}

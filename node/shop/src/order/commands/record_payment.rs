@@ -1,0 +1,33 @@
+use serde::{Deserialize, Serialize};
+
+use crate::command::Execute;
+use crate::ids::OrderId;
+use crate::order::notes::{self, Receipt};
+use crate::order::record::{Draft, erased};
+use crate::payment::{self, MarkPaid};
+use crate::private::Private;
+use crate::{Ctx, Halt, Outcome};
+
+/// As [`MarkPaid`], and keeps the payment's reference and date as a note. A reference may name the payer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordPayment {
+    pub order: OrderId,
+    pub reference: Private<String>,
+    /// A date such as `2027-01-31`.
+    pub received_on: Option<String>,
+}
+
+impl Execute for RecordPayment {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let order = Draft::load(ctx, self.order)?.order;
+        if order.personal.is_none() && !self.reference.reveal().is_empty() {
+            return Err(erased(&order).into());
+        }
+        let outcome = MarkPaid { order: self.order }.execute(ctx)?;
+        if let Outcome::Payment(payment::Outcome::Attempt(payment, _)) = &outcome {
+            let receipt = Receipt { payment: *payment, received_on: self.received_on.clone() };
+            notes::add(ctx, self.order, self.reference.clone(), Some(receipt))?;
+        }
+        Ok(outcome)
+    }
+}

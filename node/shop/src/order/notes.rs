@@ -1,0 +1,68 @@
+//! The notes that staff keep about an order. They are a record of their own, so nothing that a customer reads can
+//! contain them or change with them.
+
+use serde::{Deserialize, Serialize};
+use storage::{Fault, Read};
+
+use crate::actor::Actor;
+use crate::ids::{OrderId, PaymentId};
+use crate::private::Private;
+use crate::time::Timestamp;
+use crate::{Code, Ctx, Halt, Rejection, table};
+
+/// The most notes of one order. A payment can still be recorded.
+pub const MAX_NOTES: usize = 50;
+
+table!(
+    /// The notes of each order that has or had any. Erasing the order deletes them.
+    OrderNotes, ORDER_NOTES, OrderId => Notes
+);
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Notes {
+    /// The id of the latest note. A deleted note's id is not used again.
+    pub last_id: u32,
+    /// Oldest first.
+    pub notes: Vec<Note>,
+}
+
+storage::versioned!(Notes, 1);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Note {
+    pub id: u32,
+    pub author: Actor,
+    pub at: Timestamp,
+    pub text: Private<String>,
+    /// Set if the note records a payment. `text` is then its reference, and may be empty.
+    pub receipt: Option<Receipt>,
+}
+
+/// A payment that arrived outside the shop.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Receipt {
+    pub payment: PaymentId,
+    /// A date such as `2027-01-31`.
+    pub received_on: Option<String>,
+}
+
+pub fn notes(read: &impl Read, order: OrderId) -> Result<Notes, Fault> {
+    Ok(read.get::<OrderNotes>(&order)?.unwrap_or_default())
+}
+
+/// Adds a note by the command's actor.
+pub(super) fn add(
+    ctx: &mut Ctx<'_, '_>,
+    order: OrderId,
+    text: Private<String>,
+    receipt: Option<Receipt>,
+) -> Result<(), Halt> {
+    let mut all = notes(&*ctx.tx, order)?;
+    if receipt.is_none() && all.notes.len() >= MAX_NOTES {
+        let detail = format!("an order can have at most {MAX_NOTES} notes: delete one first");
+        return Err(Rejection::new(Code::LimitReached, detail).into());
+    }
+    all.last_id = all.last_id.saturating_add(1);
+    all.notes.push(Note { id: all.last_id, author: ctx.actor, at: ctx.now, text, receipt });
+    Ok(ctx.tx.put::<OrderNotes>(&order, &all)?)
+}
