@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use shop::email::{Notification, State, Status};
 use shop::ids::OrderId;
+use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
 use utoipa::{IntoParams, ToSchema};
@@ -27,6 +28,26 @@ impl NotificationsQuery {
         let before = self.cursor.as_ref().map(Cursor::key).transpose()?;
         Ok((self.status, before, self.limit.unwrap_or_default().get()))
     }
+}
+
+/// The body of `POST /admin/v1/orders/{id}/resend`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ResendInput {
+    /// The `cause_seq` of one of the order's emails. Defaults to the order confirmation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notification_id: Option<u64>,
+}
+
+/// An email as it would be sent now, without its links.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NotificationText {
+    pub notification: NotificationView,
+    #[schema(value_type = String)]
+    pub to: Private<String>,
+    pub subject: String,
+    #[schema(value_type = String)]
+    pub text: Private<String>,
 }
 
 /// An email notification, as the admin API shows it.

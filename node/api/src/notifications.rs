@@ -4,13 +4,15 @@ use axum::response::Response;
 use shop::email::{RetryNotification, queries};
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::email::{NotificationView, NotificationsQuery};
+use shopnode_api_types::email::{NotificationText, NotificationView, NotificationsQuery};
+use shopnode_app::orders::history::read_email;
 use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
         .add(routes!(list), Policy::only(Scope::OrdersRead))
+        .add(routes!(text), Policy::only(Scope::OrdersRead))
         .add(routes!(retry), Policy::only(Scope::OrdersWrite))
 }
 
@@ -27,6 +29,18 @@ async fn list(call: Call, Query(query): Query<NotificationsQuery>) -> Result<Res
         Ok(Page::of(found, |(seq, notification)| NotificationView::from((seq, &notification))))
     });
     seen.await?.answer()
+}
+
+/// Returns the text of an email, without its links.
+///
+/// The shop does not store what it sent. The text is composed from the order and the theme as they are now.
+#[utoipa::path(
+    get, path = "/admin/v1/notifications/{id}/text", tag = "notifications", operation_id = "get_notification_text",
+    params(("id" = u64, Path, description = "The notification's `cause_seq`")),
+    responses((status = 200, description = "The email", body = NotificationText))
+)]
+async fn text(call: Call, PathId(seq): PathId<u64>) -> Result<Response, Problem> {
+    read_email(&call, seq).await?.answer()
 }
 
 /// Retries a failed email, with the attempt count reset.

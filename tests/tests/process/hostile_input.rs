@@ -380,6 +380,8 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
         ("two lines", changed(&parcel, "/tracking/number", json!("a\r\nb")), &[422], "/tracking/number"),
         ("no carrier", changed(&parcel, "/tracking/carrier", json!("")), &[422], "/tracking/carrier"),
     ];
+    let batch = json!({"orders": [{"order": format!("ord_{NONE}")}]});
+    let no_orders = vec![("no orders", changed(&batch, "/orders", json!([])), &[422][..], "/orders")];
     let mut routes = vec![
         post_if_any(format!("/admin/v1/payments/{paid}/refunds"), 201, amount.clone(), bad_amounts(&amount)),
         post_if_any(format!("/admin/v1/orders/{order}/refunds"), 200, amount.clone(), bad_amounts(&amount)),
@@ -396,6 +398,7 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
             bad_amounts(&amount),
         ),
         post_if_any(format!("/admin/v1/orders/{order}/fulfilments"), 201, parcel.clone(), cases),
+        post("/admin/v1/fulfilments", 200, batch.clone(), no_orders),
     ];
     for (path, body) in [
         (format!("/admin/v1/payments/pay_{NONE}/refunds"), &amount),
@@ -407,6 +410,8 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
         (format!("/admin/v1/fulfilments/ful_{NONE}/deliver"), &json!({})),
         (format!("/admin/v1/fulfilments/{order}/deliver"), &json!({})),
         (format!("/admin/v1/refunds/{order}/mark-sent"), &json!({})),
+        (format!("/admin/v1/orders/ord_{NONE}/notes"), &json!({"text": "Call first"})),
+        (format!("/admin/v1/orders/ord_{NONE}/resend"), &json!({})),
     ] {
         let cases = vec![("foreign id", body.to_string().into_bytes(), &[404][..], "")];
         routes.push(Route { method: Method::POST, path, valid: body.clone(), taken: 404, cases });

@@ -6,7 +6,7 @@ use shop::order::{FulfilmentStatus, PaymentStatus, Status};
 use shop::private::Private;
 use shop::time::Timestamp;
 use shopnode_api_types::AnyOf;
-use shopnode_api_types::order::{OrderSort, OrdersQuery, RefundFilter};
+use shopnode_api_types::order::{OrderSort, OrdersQuery, OrdersView, RefundFilter};
 use shopnode_api_types::pricing::sheet;
 
 use crate::failure::Failure;
@@ -18,6 +18,9 @@ pub struct OrderFilters {
     /// Search by number, name, company, email address, SKU, postal code or tracking number
     #[arg(long, short = 'q', value_name = "WORDS")]
     search: Option<String>,
+    /// Only orders that wait for staff: to_ship, unpaid or payment_problems
+    #[arg(long, value_parser = word::<OrdersView>)]
+    view: Option<OrdersView>,
     /// Filter by status: pending_payment, open, completed, canceled or expired
     #[arg(long, value_parser = word::<Status>)]
     status: Option<Status>,
@@ -73,6 +76,7 @@ impl OrderFilters {
         let refund = self.refund_failed.then_some(RefundFilter::Failed);
         Ok(OrdersQuery {
             q: self.search.map(Private),
+            view: self.view,
             status: self.status,
             payment_status: AnyOf::unless_empty(self.payment_status),
             fulfilment_status: AnyOf::unless_empty(self.fulfilment_status),

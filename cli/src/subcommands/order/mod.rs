@@ -1,6 +1,9 @@
 //! `shopctl order`: lists, shows, cancels, ships and erases orders.
 
+mod batch;
+mod correct;
 mod filters;
+mod notes;
 mod ship;
 mod timeline;
 mod view;
@@ -10,15 +13,20 @@ use std::fmt::Display;
 
 use shop::ids::OrderId;
 use shop::money::Money;
-use shop::order::Status;
+use shop::order::{CancelReason, Status};
+use shop::private::Private;
 use shopnode_api_types::Reference;
-use shopnode_api_types::order::{CancelInput, FulfilmentLineInput, OrderView, OrdersQuery, TimelineStepView};
+use shopnode_api_types::email::ResendInput;
+use shopnode_api_types::order::{
+    CancelInput, FulfilmentLineInput, MarkPaidInput, OrderView, OrdersQuery, TimelineStepView,
+};
 use shopnode_api_types::payment::{AttemptView, OrderRefundInput, RefundView};
 
 pub use self::filters::OrderFilters;
 pub use self::view::address_line;
 pub use self::warnings::Confirm;
 use super::payment::{self, amount};
+use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -57,6 +65,15 @@ pub enum Order {
         /// Cancel only these units, e.g. 0=2: the line number from `order get`, and the quantity
         #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
         lines: Vec<FulfilmentLineInput>,
+        /// Why it is canceled, for staff only: customer, inventory, fraud, unpaid, mistake or other
+        #[arg(long, value_parser = word::<CancelReason>)]
+        reason: Option<CancelReason>,
+        /// Send the customer no email about the cancellation or its refund
+        #[arg(long)]
+        no_email: bool,
+        /// Remove the units from the stock on hand, instead of selling them again
+        #[arg(long)]
+        no_restock: bool,
         #[command(flatten)]
         confirm: Confirm,
     },
@@ -64,6 +81,12 @@ pub enum Order {
     MarkPaid {
         /// Order number or id
         id: Reference<OrderId>,
+        /// The reference on the bank statement or the receipt
+        #[arg(long)]
+        reference: Option<String>,
+        /// The date on which the money arrived, e.g. 2027-01-31
+        #[arg(long, value_name = "DATE")]
+        received_on: Option<String>,
     },
     /// Refund an order across all its payments. Gift cards are refunded last
     ///
@@ -86,6 +109,20 @@ pub enum Order {
         confirm: Confirm,
     },
     Ship(ship::Ship),
+    ShipMany(batch::ShipMany),
+    Pack(batch::Pack),
+    Correct(correct::Correct),
+    Track(correct::Track),
+    #[command(subcommand)]
+    Note(notes::Note),
+    /// Send the confirmation, or another email about an order, again
+    Resend {
+        /// Order number or id
+        id: Reference<OrderId>,
+        /// The email's sequence number, as shown by `order timeline` (default: the confirmation)
+        #[arg(long, value_name = "SEQ")]
+        notification: Option<u64>,
+    },
     /// Show each step of an order with the index of its log entry
     Timeline {
         /// Order number or id
@@ -121,9 +158,11 @@ impl Order {
                 to_do.iter().for_each(|sentence| context.output.say(sentence));
                 Ok(())
             }
-            Self::MarkPaid { id } => {
-                let answer =
-                    context.client.post(&of(&id.to_string(), &["mark-paid"]), &(), Payload::Nothing).await?;
+            Self::MarkPaid { id, reference, received_on } => {
+                let input = MarkPaidInput { reference: reference.map(Private), received_on };
+                let body =
+                    if input == MarkPaidInput::default() { Payload::Nothing } else { Payload::json(&input)? };
+                let answer = context.client.post(&of(&id.to_string(), &["mark-paid"]), &(), body).await?;
                 context.changed(&answer, |order: &OrderView| {
                     (format!("order {} is marked as paid", order.number), view::changed(order))
                 })
@@ -138,11 +177,19 @@ impl Order {
                     (with_open_refunds(sentence, order), vec![payment::view::refunds(&order.refunds)])
                 })
             }
-            Self::Cancel { id, rest, lines, confirm } => {
+            Self::Cancel { id, rest, lines, reason, no_email, no_restock, confirm } => {
                 confirm.despite_disputes(context, &id.to_string(), "Cancel it anyway?").await?;
                 let is_whole = !rest && lines.is_empty();
-                let input = CancelInput { lines: (!lines.is_empty()).then_some(lines), rest };
-                let body = if is_whole { Payload::Nothing } else { Payload::json(&input)? };
+                let (notify, restock) = (no_email.then_some(false), no_restock.then_some(false));
+                let input = CancelInput {
+                    lines: (!lines.is_empty()).then_some(lines),
+                    rest,
+                    reason,
+                    notify,
+                    restock,
+                };
+                let body =
+                    if input == CancelInput::default() { Payload::Nothing } else { Payload::json(&input)? };
                 let answer = context.client.post(&of(&id.to_string(), &["cancel"]), &(), body).await?;
                 context.changed(&answer, |order: &OrderView| {
                     if is_whole || order.status == Status::Canceled {
@@ -153,6 +200,16 @@ impl Order {
                 })
             }
             Self::Ship(verb) => verb.run(context).await,
+            Self::ShipMany(verb) => verb.run(context).await,
+            Self::Pack(verb) => verb.run(context).await,
+            Self::Correct(verb) => verb.run(context).await,
+            Self::Track(verb) => verb.run(context).await,
+            Self::Note(verb) => verb.run(context).await,
+            Self::Resend { id, notification } => {
+                let body = Payload::json(&ResendInput { notification_id: notification })?;
+                let answer = context.client.post(&of(&id.to_string(), &["resend"]), &(), body).await?;
+                context.ended(&answer, &format!("the email about order {id} is queued"))
+            }
             Self::Timeline { id } => {
                 let answer = context.client.get(&of(&id.to_string(), &["timeline"]), &()).await?;
                 context

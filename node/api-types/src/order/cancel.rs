@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 use shop::actor::Caller;
 use shop::ids::OrderId;
-use shop::order::{CancelOrder, CancelUnits};
+use shop::order::{CancelOrder, CancelReason, CancelUnits, CancelWithOptions};
 use shop::payment::LimitedCommand;
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
@@ -21,6 +21,15 @@ pub struct CancelInput {
     /// Cancels all units that have not shipped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rest: bool,
+    /// Why it is canceled. Only staff see it. Requires active version 9, like the following fields.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<CancelReason>,
+    /// If false, the customer gets no email about the cancellation or its refunds. Defaults to true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notify: Option<bool>,
+    /// If false, the units are also removed from the stock on hand. Defaults to true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
 }
 
 impl CancelInput {
@@ -34,6 +43,18 @@ impl CancelInput {
             }
         }
         checks.finish()?;
+        let (reason, notify, restock) =
+            (self.reason, self.notify != Some(false), self.restock != Some(false));
+        if reason.is_some() || !notify || !restock {
+            let lines = (self.rest || self.lines.is_some()).then(|| positions(self.lines));
+            return Ok(LimitedCommand::CancelWithOptions(CancelWithOptions {
+                order,
+                lines,
+                reason,
+                notify,
+                restock,
+            }));
+        }
         Ok(match self.lines {
             None if !self.rest => LimitedCommand::Cancel(CancelOrder { order, caller: Caller::Staff }),
             lines => LimitedCommand::CancelUnits(CancelUnits { order, lines: positions(lines) }),

@@ -1,6 +1,6 @@
 use serde::{Deserialize, Serialize};
-use shop::ids::OrderId;
-use shop::order::{FulfilOrder, MAX_LINES, MAX_QUANTITY, Tracking};
+use shop::ids::{FulfilmentId, OrderId};
+use shop::order::{FulfilOrder, MAX_LINES, MAX_QUANTITY, SetTracking, Tracking};
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
 
@@ -37,17 +37,42 @@ impl FulfilmentInput {
         if let Some(lines) = &self.lines {
             check_lines(&mut checks, lines);
         }
-        if let Some(tracking) = &self.tracking {
-            checks.line("/tracking/carrier", &tracking.carrier, 1..=64);
-            checks.line("/tracking/number", &tracking.number, 1..=128);
-            checks.optional_line("/tracking/url", tracking.url.as_deref(), 1..=512);
-            let url = tracking.url.as_deref().unwrap_or("https://");
-            if !url.starts_with("https://") && !url.starts_with("http://") {
-                checks.fail("/tracking/url", "expected a URL that starts with https://");
-            }
-        }
+        check_tracking(&mut checks, self.tracking.as_ref());
         checks.finish()?;
         Ok(FulfilOrder { order, lines: positions(self.lines), tracking: self.tracking })
+    }
+}
+
+/// The body of `PUT /admin/v1/fulfilments/{id}/tracking`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TrackingInput {
+    /// Null removes the tracking. Without `url`, the carrier's link from the shipping table is used.
+    #[serde(deserialize_with = "Option::deserialize")]
+    #[schema(required)]
+    pub tracking: Option<Tracking>,
+    /// Whether the customer gets the shipment's email again if the tracking changes.
+    #[serde(default)]
+    pub notify: bool,
+}
+
+impl TrackingInput {
+    pub fn command(self, fulfilment: FulfilmentId) -> Result<SetTracking, Rejection> {
+        let mut checks = Checks::new();
+        check_tracking(&mut checks, self.tracking.as_ref());
+        checks.finish()?;
+        Ok(SetTracking { fulfilment, tracking: self.tracking, notify: self.notify })
+    }
+}
+
+fn check_tracking(checks: &mut Checks, tracking: Option<&Tracking>) {
+    let Some(tracking) = tracking else { return };
+    checks.line("/tracking/carrier", &tracking.carrier, 1..=64);
+    checks.line("/tracking/number", &tracking.number, 1..=128);
+    checks.optional_line("/tracking/url", tracking.url.as_deref(), 1..=512);
+    let url = tracking.url.as_deref().unwrap_or("https://");
+    if !url.starts_with("https://") && !url.starts_with("http://") {
+        checks.fail("/tracking/url", "expected a URL that starts with https://");
     }
 }
 

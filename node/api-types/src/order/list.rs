@@ -19,6 +19,11 @@ pub struct OrdersQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
+    /// `to_ship`: open orders with units that may be shipped now. `unpaid`: orders whose money has not been captured.
+    /// `payment_problems`: orders with an open dispute, an ended authorization, or a refund that failed or must be sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub view: Option<OrdersView>,
     /// Only orders with this status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<Status>,
@@ -136,6 +141,15 @@ impl OrderSort {
     pub fn is_descending(self) -> bool {
         matches!(self, Self::NewestFirst | Self::HighestNumber | Self::HighestTotal)
     }
+}
+
+/// The orders that wait for staff.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum OrdersView {
+    ToShip,
+    Unpaid,
+    PaymentProblems,
 }
 
 /// Filters orders by the state of their refunds.

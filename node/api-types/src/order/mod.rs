@@ -1,21 +1,29 @@
 //! Orders in the HTTP API.
 
+mod batch;
 mod cancel;
 mod claim;
+mod contact;
 mod draft;
 pub(crate) mod fulfil;
 mod list;
+mod note;
 mod patch;
 mod place;
 mod timeline;
+mod tracking_list;
 mod view;
 
+pub use batch::*;
 pub use cancel::*;
 pub use claim::*;
+pub use contact::*;
 pub use draft::*;
 pub use fulfil::*;
 pub use list::*;
+pub use note::*;
 pub use patch::*;
 pub use place::*;
 pub use timeline::*;
+pub use tracking_list::*;
 pub use view::*;

@@ -16,6 +16,9 @@ pub struct TimelineStepView {
     pub at: Timestamp,
     /// The principal: `system`, `guest`, `worker`, `provider`, or the id of a client, an API key or a customer.
     pub actor: String,
+    /// The name of the staff member, client or API key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor_name: Option<String>,
     pub request_id: RequestId,
     /// The trace id of the command, for `GET /admin/v1/traces/{id}`.
     #[serde(default)]
@@ -38,6 +41,7 @@ impl TimelineStepView {
             index: step.index,
             at: step.at,
             actor: step.actor.to_string(),
+            actor_name: None,
             request_id: step.request,
             trace_id: step.events.first().and_then(|event| event.trace).map(|trace| trace.id_text()),
             events: step.events.iter().map(|recorded| CloudEvent::of(store, recorded)).collect(),

@@ -3,7 +3,8 @@ use shop::catalog::Sku;
 use shop::ids::{CartId, ClientId, CustomerId, FulfilmentId, OrderId, ProductId, VariantId};
 use shop::money::{Currency, Money};
 use shop::order::{
-    Fulfilment, FulfilmentStatus, Hold, Line, Order, PaymentStatus, ReturnStatus, Status, Tracking,
+    CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, Order, PaymentStatus, ReturnStatus, Status,
+    Tracking,
 };
 use shop::pricing::Breakdown;
 use shop::private::Private;
@@ -27,6 +28,9 @@ pub struct OrderView {
     pub return_status: ReturnStatus,
     /// Whether the order will be canceled as soon as the payment in flight finishes.
     pub cancel_requested: bool,
+    /// Why staff canceled the order. Returned only when staff read the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_reason: Option<CancelReason>,
     /// Whether the order is paid through the sandbox, so that no real money moves.
     #[serde(default)]
     pub is_test: bool,
@@ -99,7 +103,8 @@ impl OrderView {
     /// Makes the view for staff, which has the internal details.
     pub fn for_staff(id: OrderId, order: &Order) -> Self {
         let internal = order.personal.as_ref().map(|personal| personal.reveal().internal.clone());
-        Self { internal: Private(internal.unwrap_or_default()), ..Self::of(id, order) }
+        let cancel_reason = order.cancel_reason.filter(|_| order.cancel_wanted);
+        Self { internal: Private(internal.unwrap_or_default()), cancel_reason, ..Self::of(id, order) }
     }
 
     /// Makes the view that the order's customer may see, without a token.
@@ -119,6 +124,7 @@ impl OrderView {
             return_status: order.return_status(),
             cancel_requested: order.cancel_wanted && order.status != Status::Canceled,
             is_test: order.is_test(),
+            cancel_reason: None,
             currency: order.currency,
             lines: order.lines.iter().enumerate().map(|(at, line)| LineView::of(at, line, order)).collect(),
             subtotal: money(order.totals.subtotal),

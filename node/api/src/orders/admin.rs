@@ -11,9 +11,8 @@ use shopnode_api_types::order::{
 };
 use shopnode_api_types::{CountedPage, Page};
 use shopnode_app::lists::list_orders;
-use shopnode_app::orders::{erase_order, order_not_found, order_of, update_order};
+use shopnode_app::orders::{erase_order, history, order_not_found, order_of, update_order};
 use shopnode_app::payments::execute_refund;
-use shopnode_base::terms::STORE;
 use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
 
@@ -65,9 +64,7 @@ async fn get(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem>
 async fn timeline(call: Call, Named(id): Named<OrderId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
-        let steps = queries::timeline(view, id, &order)?;
-        let data = steps.iter().map(|step| TimelineStepView::of(STORE.0, step)).collect();
-        Ok(Page { data, next_cursor: None })
+        Ok(Page { data: history::timeline(view, id, &order)?, next_cursor: None })
     });
     seen.await?.answer()
 }

@@ -1,8 +1,11 @@
 //! Routes for orders: clients place, read and cancel their own orders; staff read, cancel and ship all of them.
 
 mod admin;
+mod corrections;
 mod drafts;
+mod notes;
 mod return_page;
+mod shipping;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -13,6 +16,7 @@ use shopnode_gateway::{Call, CommandResult, Problem, Routes};
 pub fn routes(routes: Routes) -> Routes {
     let routes = return_page::routes(store::routes(routes));
     let routes = drafts::routes(routes);
+    let routes = shipping::routes(notes::routes(corrections::routes(routes)));
     admin::routes(routes)
 }
 

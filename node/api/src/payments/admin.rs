@@ -8,6 +8,7 @@ use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::order::{self, queries as orders};
 use shop::payment::{self, RequestVoid, ResolveUnmatched, State, queries};
 use shop::user::Scope;
+use shopnode_api_types::order::MarkPaidInput;
 use shopnode_api_types::payment::{
     AttemptView, CaptureInput, OrderRefundInput, RefundInput, RefundView, UnmatchedView, WarningView,
 };
@@ -195,15 +196,16 @@ async fn refund_order(
 #[utoipa::path(
     post, path = "/admin/v1/orders/{id}/mark-paid", tag = "payments", operation_id = "mark_order_paid",
     params(Named<OrderId>),
-    request_body = Option<Empty>,
+    request_body = Option<MarkPaidInput>,
     responses((status = 200, description = "The updated order", body = shopnode_api_types::order::OrderView))
 )]
 async fn mark_paid(
     call: Call,
     Named(order): Named<OrderId>,
-    body: MaybeJson<Empty>,
+    body: MaybeJson<MarkPaidInput>,
 ) -> Result<Response, Problem> {
-    let done = call.execute(payment::MarkPaid { order }, body.fingerprint).await?;
+    let command = body.value.unwrap_or_default().command(order, call.app.clock.now())?;
+    let done = call.execute(command, body.fingerprint).await?;
     let (id, order) = match &done.outcome {
         Outcome::Payment(payment::Outcome::Attempt(id, order)) => (id.order(), order),
         Outcome::Order(order::Outcome::Order(id, order)) => (*id, order),

@@ -1,6 +1,10 @@
 //! Places, reads, pays, cancels, updates and erases orders, and decides who may access an order.
 
 mod client_library;
+pub mod corrections;
+pub mod history;
+pub mod packing;
+pub mod shipments;
 
 use serde_json::Value;
 use shop::actor::Caller;

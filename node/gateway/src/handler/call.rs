@@ -104,6 +104,15 @@ impl Call {
         Ok(Authorized { request: self.app.fresh_request()?, key: None, ..Authorized::clone(self) }.into())
     }
 
+    /// Returns a call for one item of a batch. If the request is repeated with its key, so is each item.
+    ///
+    /// # Errors
+    /// As [`Call::follow_up`].
+    pub fn for_item(&self, item: impl std::fmt::Display) -> Result<Call, Problem> {
+        let key = self.key.as_ref().map(|key| format!("{key} {item}"));
+        Ok(Authorized { request: self.app.fresh_request()?, key, ..Authorized::clone(self) }.into())
+    }
+
     /// Counts a form that places or pays an order. Its path alone does not tell, because `edge.upstream` may serve the same.
     ///
     /// # Errors

@@ -5,7 +5,7 @@ use serde::Serialize;
 use shop::Timestamp;
 use shop::ids::OrderId;
 use shop::order::{FulfilmentStatus, PaymentStatus, Status};
-use shopnode_api_types::order::{OrderSort, OrdersQuery};
+use shopnode_api_types::order::{OrderSort, OrdersQuery, OrdersView};
 use shopnode_api_types::{AnyOf, CountedPage};
 
 use super::plan::{COVERED, JOINED, Keys, List, SCATTERED, Source, all_of, indexed};
@@ -13,7 +13,7 @@ use super::search::{Index, rowids, text_of};
 use super::{country, invalid, parse};
 use crate::Error;
 use crate::schema::json;
-use crate::tables::lists::{refund_mark, tracking_mark};
+use crate::tables::lists::{ON_HOLD, PAYMENT_PROBLEM, refund_mark, tracking_mark};
 
 /// The indexes of `orders`, which are named by their position.
 const BY_CUSTOMER: &str = "orders_2";
@@ -70,11 +70,19 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
         let test = format!("customer_id = {}", list.bind(customer));
         list.filter_by(BY_CUSTOMER, test, SCATTERED, by_number);
     }
-    if let Some(refund) = query.refund {
-        let mark = list.bind(refund_mark(refund));
+    let problems = (query.view == Some(OrdersView::PaymentProblems)).then_some(PAYMENT_PROBLEM);
+    for mark in query.refund.map(refund_mark).into_iter().chain(problems) {
+        let mark = list.bind(mark);
         let rows =
             format!("(SELECT number AS at FROM order_marks INDEXED BY order_marks_0 WHERE mark = {mark})");
         list.filter(format!("+at IN {rows}"), joined(rows));
+    }
+    if query.view == Some(OrdersView::ToShip) {
+        let mark = list.bind(ON_HOLD);
+        let held = format!(
+            "SELECT 1 FROM order_marks AS held INDEXED BY order_marks_0 WHERE mark = {mark} AND held.number = at"
+        );
+        list.filter(format!("NOT EXISTS ({held})"), None);
     }
     if let Some(test) = state(&mut list, query) {
         // The index is sorted for each state. With a limit, SQLite leaves a state at its first order that is too late.
@@ -118,23 +126,52 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
 fn state(list: &mut List, query: &OrdersQuery) -> Option<String> {
     let status = query.status.map(|status| AnyOf(vec![status]));
     let (payment, fulfilment) = (query.payment_status.as_ref(), query.fulfilment_status.as_ref());
-    if query.currency.is_none() && status.is_none() && payment.is_none() && fulfilment.is_none() {
+    let view = query.view.filter(|view| *view != OrdersView::PaymentProblems);
+    if query.currency.is_none()
+        && status.is_none()
+        && payment.is_none()
+        && fulfilment.is_none()
+        && view.is_none()
+    {
         return None;
     }
-    let payments = every!(PaymentStatus: None Processing Authorized PartiallyPaid Paid PartiallyRefunded Refunded Disputed);
+    let mut statuses = Status::ALL.to_vec();
+    let mut payments = every!(PaymentStatus: None Processing Authorized PartiallyPaid Paid PartiallyRefunded Refunded Disputed).to_vec();
+    let mut fulfilments = every!(FulfilmentStatus: Unfulfilled Partial Fulfilled Delivered).to_vec();
+    let mut rest = "";
+    match view {
+        Some(OrdersView::ToShip) => {
+            statuses = vec![Status::Open];
+            payments.retain(|status| !matches!(status, PaymentStatus::Refunded | PaymentStatus::Disputed));
+            fulfilments = vec![FulfilmentStatus::Unfulfilled, FulfilmentStatus::Partial];
+        }
+        Some(OrdersView::Unpaid) => {
+            statuses = vec![Status::PendingPayment, Status::Open];
+            payments = vec![
+                PaymentStatus::None,
+                PaymentStatus::Processing,
+                PaymentStatus::Authorized,
+                PaymentStatus::PartiallyPaid,
+            ];
+            // A free order has no payment.
+            rest = " AND +total > 0";
+        }
+        Some(OrdersView::PaymentProblems) | None => {}
+    }
     Some(format!(
-        "currency IN ({}) AND status IN ({}) AND payment_status IN ({}) AND fulfilment_status IN ({})",
+        "currency IN ({}) AND status IN ({}) AND payment_status IN ({}) AND fulfilment_status IN ({}){rest}",
         query.currency.map_or_else(|| CURRENCIES.to_owned(), |currency| list.bind(currency)),
-        names(&Status::ALL, status.as_ref()),
+        names(&statuses, status.as_ref()),
         names(&payments, payment),
-        names(&every!(FulfilmentStatus: Unfulfilled Partial Fulfilled Delivered), fulfilment),
+        names(&fulfilments, fulfilment),
     ))
 }
 
-/// Returns the wanted variants of an enum as SQL literals.
+/// Returns the wanted variants of an enum as SQL literals. SQLite cannot use an index for an empty list, so that has one
+/// value that nothing has.
 fn names<T: Serialize + PartialEq>(all: &[T], wanted: Option<&AnyOf<T>>) -> String {
     let wanted = all.iter().filter(|value| wanted.is_none_or(|wanted| wanted.0.contains(value)));
-    wanted.filter_map(json).map(|name| format!("'{name}'")).collect::<Vec<_>>().join(", ")
+    format!("'{}'", wanted.filter_map(json).collect::<Vec<_>>().join("', '"))
 }
 
 fn totals(list: &mut List, query: &OrdersQuery) -> Result<Vec<String>, Error> {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use shop::catalog::Product;
 use shop::ids::OrderId;
-use shop::order::Order;
-use shop::payment::{has_failed_refund, is_to_send};
+use shop::order::{Order, Status};
+use shop::payment::{Warning, has_failed_refund, is_to_send};
 use shop::user::{self, Address};
 use shopnode_api_types::order::RefundFilter;
 
@@ -27,7 +27,7 @@ table! {
 }
 
 table! {
-    /// What an order gets later, if at all: tracking numbers, and refunds that need attention.
+    /// What an order gets later, if at all: tracking numbers, and payments that need attention.
     ORDER_MARKS { name: "order_marks", owner: &["order_id"], key: &["order_id", "mark"], indexes: &["(mark, number)"] }
     fn add_mark(id: OrderId, order: &Order, mark: String) {
         order_id TEXT = id,
@@ -50,6 +50,10 @@ table! {
         words TEXT = tokens.finish(),
     }
 }
+
+/// The mark of an open order that cannot be shipped yet.
+pub(crate) const ON_HOLD: &str = "on hold";
+pub(crate) const PAYMENT_PROBLEM: &str = "payment problem";
 
 pub(crate) fn refund_mark(refund: RefundFilter) -> &'static str {
     match refund {
@@ -76,12 +80,20 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
 
     let tracked = order.fulfilments.iter().filter_map(|fulfilment| fulfilment.tracking.as_ref());
     let mut marks: BTreeSet<_> = tracked.filter_map(|tracking| tracking_mark(&tracking.number)).collect();
-    if has_failed_refund(order) {
-        marks.insert(refund_mark(RefundFilter::Failed).to_owned());
-    }
-    if order.refunds.iter().any(|refund| is_to_send(order, refund)) {
-        marks.insert(refund_mark(RefundFilter::ToSend).to_owned());
-    }
+    let (failed, to_send) =
+        (has_failed_refund(order), order.refunds.iter().any(|refund| is_to_send(order, refund)));
+    let is_problem = |warning: &Warning| match warning {
+        Warning::Disputed { dispute, .. } => dispute.status.is_open(),
+        Warning::AuthorizationEnded { .. } => true,
+        Warning::NotCaptured { .. } | Warning::BalanceDue { .. } => false,
+    };
+    let states = [
+        (refund_mark(RefundFilter::Failed), failed),
+        (refund_mark(RefundFilter::ToSend), to_send),
+        (PAYMENT_PROBLEM, failed || to_send || Warning::all(id, order).iter().any(is_problem)),
+        (ON_HOLD, order.status == Status::Open && (order.cancel_wanted || order.awaits_prepayment())),
+    ];
+    marks.extend(states.into_iter().filter(|(_, applies)| *applies).map(|(mark, _)| mark.to_owned()));
     marks.into_iter().for_each(|mark| add_mark(rows, id, order, mark));
 }
 

@@ -1,0 +1,100 @@
+use serde::{Deserialize, Serialize};
+use shop::ids::{OrderId, PaymentId};
+use shop::order::notes::Note;
+use shop::order::{AddNote, RecordPayment};
+use shop::payment::MarkPaid;
+use shop::private::Private;
+use shop::rejection::Rejection;
+use shop::time::Timestamp;
+use shop::{Command, input};
+use utoipa::ToSchema;
+
+use crate::Checks;
+
+const MAX_NOTE_BYTES: usize = 2_000;
+
+/// The body of `POST /admin/v1/orders/{id}/notes`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NoteInput {
+    /// At most 2,000 bytes.
+    #[schema(value_type = String, min_length = 1)]
+    pub text: Private<String>,
+}
+
+impl NoteInput {
+    pub fn command(self, order: OrderId) -> Result<AddNote, Rejection> {
+        let (mut checks, text) = (Checks::new(), self.text.reveal().trim());
+        if text.is_empty() {
+            checks.fail("/text", "a note needs a text");
+        }
+        checks.prose("/text", text, MAX_NOTE_BYTES);
+        checks.finish()?;
+        Ok(AddNote { order, text: Private(text.to_owned()) })
+    }
+}
+
+/// A note that only staff can read.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NoteView {
+    pub id: u32,
+    /// The id of a staff member, a client or an API key.
+    pub author: String,
+    /// Null if the author was removed.
+    pub author_name: Option<String>,
+    /// For a note about a payment, its reference.
+    #[schema(value_type = String)]
+    pub text: Private<String>,
+    /// The payment that the note records.
+    pub payment_id: Option<PaymentId>,
+    /// The date on which that payment arrived.
+    pub received_on: Option<String>,
+    pub created_at: Timestamp,
+}
+
+impl NoteView {
+    pub fn of(note: Note, author_name: Option<String>) -> Self {
+        let Note { id, author, at, text, receipt } = note;
+        let payment_id = receipt.as_ref().map(|receipt| receipt.payment);
+        let received_on = receipt.and_then(|receipt| receipt.received_on);
+        Self { id, author: author.to_string(), author_name, text, payment_id, received_on, created_at: at }
+    }
+}
+
+/// The body of `POST /admin/v1/orders/{id}/mark-paid`. Its fields are kept as a note, and require active version 9.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct MarkPaidInput {
+    /// The reference on the bank statement or the receipt.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 200)]
+    pub reference: Option<Private<String>>,
+    /// The date on which the money arrived. Reports count the payment when it is recorded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date, example = "2027-01-31")]
+    pub received_on: Option<String>,
+}
+
+impl MarkPaidInput {
+    pub fn command(self, order: OrderId, now: Timestamp) -> Result<Command, Rejection> {
+        if self == Self::default() {
+            return Ok(MarkPaid { order }.into());
+        }
+        let (mut checks, reference) =
+            (Checks::new(), input::line(self.reference.unwrap_or_default().reveal()));
+        checks.line("/reference", &reference, 0..=200);
+        // The latest date anywhere on earth.
+        let latest = now.plus_millis(14 * 60 * 60 * 1_000).to_string();
+        let is_date =
+            |text: &str| text.parse::<jiff::civil::Date>().is_ok_and(|date| date.to_string() == text);
+        match self.received_on.as_deref() {
+            Some(text) if !is_date(text) || text < "2000" => {
+                checks.fail("/received_on", input::refused(text, "expected a date, such as 2027-01-31"));
+            }
+            Some(text) if text > latest.as_str() => checks.fail("/received_on", "the date is in the future"),
+            _ => {}
+        }
+        checks.finish()?;
+        Ok(RecordPayment { order, reference: Private(reference), received_on: self.received_on }.into())
+    }
+}

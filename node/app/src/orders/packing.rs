@@ -1,0 +1,126 @@
+//! Pick lists and packing slips.
+
+use std::collections::BTreeMap;
+
+use shop::catalog::{Sku, product};
+use shop::ids::{LocationId, OrderId};
+use shop::order::{Deliveries, Delivery, Line, Order, Status, queries};
+use shop::user::Scope;
+use shop::{Code, Private, inventory};
+use shopnode_api_types::Reference;
+use shopnode_api_types::order::{MAX_BATCH, PackedItem, PackingList, PackingSlip, Pick};
+use shopnode_gateway::{Call, Problem, ReadResult};
+use storage::{Fault, View};
+
+use crate::names::{Place, resolve};
+
+/// Returns the image of a line's variant, or else of its product.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn image_of(view: &View<'_>, line: &Line) -> Result<Option<String>, Fault> {
+    let Some(product) = product(view, line.product)? else { return Ok(None) };
+    let shows_it =
+        |url: &&String| product.details.image_variants.get(*url).is_some_and(|skus| skus.contains(&line.sku));
+    Ok(product.images.iter().find(shows_it).or(product.images.first()).cloned())
+}
+
+/// Returns the ids of orders that are named by id or number, separated by commas.
+///
+/// # Errors
+/// `invalid_parameter`.
+pub async fn named_orders(call: &Call, names: &str) -> Result<Vec<OrderId>, Problem> {
+    let invalid = |detail: String| Problem::new(Code::InvalidParameter, format!("orders: {detail}"));
+    let names: Vec<&str> = names.split(',').collect();
+    if names.len() > MAX_BATCH {
+        return Err(invalid(format!("at most {MAX_BATCH} orders are allowed")));
+    }
+    let mut ids = Vec::new();
+    for name in names {
+        let reference = name.parse::<Reference<OrderId>>().map_err(|error| invalid(error.to_string()))?;
+        let id = resolve(call, reference, Place::Query("orders")).await?;
+        if !ids.contains(&id) {
+            ids.push(id);
+        }
+    }
+    Ok(ids)
+}
+
+/// Returns the pick list and the packing slips of orders. Slips have no prices, and no notes of staff.
+///
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<PackingList>, Problem> {
+    let (sees_images, sees_stock) =
+        (call.principal.has(Scope::CatalogRead), call.principal.has(Scope::StockRead));
+    call.read(move |view| {
+        let locations = inventory::queries::locations(view)?;
+        let mut picks = BTreeMap::<(LocationId, Sku), Pick>::new();
+        let (mut slips, mut skipped) = (Vec::new(), Vec::new());
+        for id in ids {
+            let missing = || Problem::new(Code::NotFound, format!("there is no order {id}"));
+            let order = queries::get(view, id)?.ok_or_else(missing)?;
+            let mut items = Vec::new();
+            for (line, quantity) in to_pack(view, &order)? {
+                let item = PackedItem {
+                    sku: line.sku.clone(),
+                    title: line.title.clone(),
+                    options: (!line.options.is_empty()).then(|| line.options.clone()),
+                    image: if sees_images { image_of(view, line)? } else { None },
+                    quantity,
+                };
+                for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
+                    let pick = picks.entry((from.location, line.sku.clone())).or_insert_with(|| Pick {
+                        location: locations
+                            .get(from.location)
+                            .filter(|_| sees_stock)
+                            .map(|at| at.name.clone()),
+                        item: PackedItem { quantity: 0, ..item.clone() },
+                        orders: Vec::new(),
+                    });
+                    pick.item.quantity += from.outstanding();
+                    pick.orders.push((order.number, from.outstanding()));
+                }
+                items.push(item);
+            }
+            if items.is_empty() {
+                skipped.push(order.number);
+            } else {
+                slips.push(slip(id, &order, items));
+            }
+        }
+        Ok(PackingList { picks: picks.into_values().collect(), slips, skipped })
+    })
+    .await
+}
+
+/// Returns the goods that are left to ship. Once all have shipped, it returns those of the latest shipment.
+fn to_pack<'a>(view: &View<'_>, order: &'a Order) -> Result<Vec<(&'a Line, u32)>, Fault> {
+    if !matches!(order.status, Status::Open | Status::Completed) || order.cancel_wanted {
+        return Ok(Vec::new());
+    }
+    let deliveries = Deliveries::of(view, order)?;
+    let goods = (0..).zip(&order.lines).filter(|(at, _)| deliveries.of_line(*at) != Delivery::Nothing);
+    let is_shipped = goods.clone().all(|(_, line)| line.outstanding() == 0);
+    let latest =
+        order.fulfilments.iter().rfind(|parcel| deliveries.of_fulfilment(parcel) != Delivery::Nothing);
+    let latest = latest.filter(|_| is_shipped);
+    let units = goods.map(|(at, line)| (line, latest.map_or(line.outstanding(), |parcel| parcel.units(at))));
+    Ok(units.filter(|(_, units)| *units > 0).collect())
+}
+
+fn slip(order_id: OrderId, order: &Order, items: Vec<PackedItem>) -> PackingSlip {
+    let personal = order.personal.as_ref().map(Private::reveal);
+    let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
+    PackingSlip {
+        order_id,
+        number: order.number,
+        created_at: order.created_at,
+        shipping_address: personal.and_then(|personal| personal.shipping_address.clone()).map(Private),
+        billing_address: personal.and_then(|personal| personal.billing_address.clone()).map(Private),
+        method: charge.map(|charge| charge.title.clone().unwrap_or_else(|| charge.method.to_string())),
+        is_pickup: charge.is_some_and(|charge| charge.is_pickup),
+        note: personal.and_then(|personal| personal.details.note.clone()).map(Private),
+        items,
+    }
+}

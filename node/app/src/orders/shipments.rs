@@ -1,0 +1,48 @@
+//! Ships many orders at once.
+
+use futures::future::join_all;
+use shopnode_api_types::order::{FulfilmentInput, MAX_BATCH, ShipmentError, ShipmentInput, ShipmentResult};
+use shopnode_api_types::{Checks, item};
+use shopnode_gateway::{Call, Problem};
+
+use crate::names::{Place, resolve};
+
+/// Commands that are proposed together share a write to the log.
+const AT_ONCE: usize = 50;
+
+/// Ships all that is left of each order, and returns their results in the same order. One failure does not stop the others.
+///
+/// # Errors
+/// `invalid_value` for an empty or too large batch, or an order that is named twice.
+pub async fn ship_orders(
+    call: &Call,
+    shipments: &[ShipmentInput],
+    fingerprint: [u8; 32],
+) -> Result<Vec<ShipmentResult>, Problem> {
+    let mut checks = Checks::new();
+    checks.length("/orders", shipments.len(), 1..=MAX_BATCH, "orders");
+    for (at, shipment) in shipments.iter().enumerate().take(MAX_BATCH) {
+        if shipments[..at].iter().any(|earlier| earlier.order == shipment.order) {
+            checks.fail(format!("{}/order", item("/orders", at)), "the order is named twice");
+        }
+    }
+    checks.finish()?;
+    let mut results = Vec::new();
+    for some in shipments.chunks(AT_ONCE) {
+        let sent = Vec::from_iter(some.iter().map(|shipment| ship(call, shipment, fingerprint)));
+        for (shipment, result) in some.iter().zip(join_all(sent).await) {
+            let error = result.err().map(|problem| ShipmentError {
+                code: problem.code().as_str().to_owned(),
+                detail: problem.detail().to_owned(),
+            });
+            results.push(ShipmentResult { order: shipment.order.to_string(), error });
+        }
+    }
+    Ok(results)
+}
+
+async fn ship(call: &Call, shipment: &ShipmentInput, fingerprint: [u8; 32]) -> Result<(), Problem> {
+    let order = resolve(call, shipment.order.clone(), Place::Path).await?;
+    let command = FulfilmentInput { lines: None, tracking: shipment.tracking.clone() }.command(order)?;
+    call.for_item(&shipment.order)?.execute(command, fingerprint).await.map(drop)
+}
