@@ -35,6 +35,7 @@ mod redirect;
 mod report;
 mod role;
 mod saved_view;
+mod search;
 mod settings;
 mod signing_key;
 mod sms;
@@ -59,6 +60,7 @@ use crate::failure::Failure;
 #[derive(Debug, clap::Subcommand)]
 pub enum Noun {
     Status(status::Status),
+    Search(search::Search),
     #[command(subcommand)]
     Product(product::Product),
     #[command(subcommand, visible_alias = "collection")]
@@ -164,6 +166,7 @@ impl Noun {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Status(verb) => verb.run(context).await,
+            Self::Search(verb) => verb.run(context).await,
             Self::Product(verb) => verb.run(context).await,
             Self::Category(verb) => verb.run(context).await,
             Self::Storefront(verb) => verb.run(context).await,

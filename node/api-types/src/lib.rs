@@ -18,6 +18,7 @@ mod etag;
 mod event_data;
 pub mod explain;
 pub mod export;
+pub mod find;
 pub mod guard;
 pub mod import;
 pub mod inventory;

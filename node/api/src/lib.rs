@@ -12,6 +12,7 @@ mod catalog;
 mod cluster;
 mod errors;
 mod exports;
+mod find;
 mod grafana;
 mod imports;
 mod join_tokens;
@@ -62,6 +63,7 @@ fn all(app: &App) -> Routes {
     let routes = metadata::routes(routes);
     let routes = payments::routes(routes);
     let routes = reports::routes(routes);
+    let routes = find::routes(routes);
     let routes = notifications::routes(routes);
     let routes = sms::routes(routes);
     let routes = broker::routes(routes);

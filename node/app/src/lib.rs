@@ -13,6 +13,7 @@ pub mod catalog;
 pub mod customer;
 pub mod drafts;
 pub mod exports;
+pub mod find;
 pub mod findings;
 pub mod identity_provider;
 pub mod imports;

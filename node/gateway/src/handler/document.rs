@@ -299,7 +299,7 @@ fn security(access: Access) -> Vec<SecurityRequirement> {
             names.into_iter().chain([SecurityRequirement::new(OAUTH, [Scope::Account.as_str()])]).collect()
         }
         Access::GuestOr(scope) => std::iter::once(nobody).chain(by(scope)).collect(),
-        Access::Member => {
+        Access::Member | Access::AnyStaff => {
             [STAFF_SESSION, BEARER].map(|name| SecurityRequirement::new(name, Vec::<String>::new())).to_vec()
         }
         Access::Only(scope) | Access::Staff(scope) => {

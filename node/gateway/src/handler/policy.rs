@@ -21,6 +21,8 @@ pub enum Access {
     /// Staff that hold the scope: a key without a client, or a client with every scope. A partner may see its own
     /// customers, but not those of others.
     Staff(Scope),
+    /// Staff with any scopes. The handler shows only what those allow.
+    AnyStaff,
     /// A customer who is signed in. No app can take their place.
     Customer,
     /// A staff member who is signed in, with any role.
@@ -109,6 +111,11 @@ impl Policy {
     /// For the shop's own staff, with `scope`.
     pub const fn staff(scope: Scope) -> Self {
         Self::new(Access::Staff(scope), Consistency::Linearizable)
+    }
+
+    /// For the shop's own staff, whatever their scopes are.
+    pub const fn any_staff() -> Self {
+        Self::new(Access::AnyStaff, Consistency::Linearizable)
     }
 
     /// For customers who are signed in.

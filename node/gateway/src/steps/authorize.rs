@@ -33,26 +33,34 @@ pub fn authorize(access: Access, principal: &Principal) -> Result<(), Problem> {
             let detail = "apps cannot use this route: sign in to the console";
             return Err(Problem::new(Code::Forbidden, detail));
         }
-        (Access::Member, Principal::Guest) => {
+        (Access::Member | Access::AnyStaff, Principal::Guest) => {
             return Err(unauthenticated("sign in first: POST /admin/v1/session", ""));
         }
         (Access::Member, _) => {
             return Err(Problem::new(Code::Forbidden, "this route requires a signed-in staff member"));
         }
+        (Access::AnyStaff, _) => return require_staff(principal),
         (Access::Only(scope) | Access::Staff(scope), Principal::Guest) => {
             let detail = format!("this route requires credentials with the scope {scope}");
             return Err(unauthenticated(&detail, ""));
         }
         (Access::GuestOr(scope) | Access::Only(scope) | Access::Staff(scope), _) => scope,
     };
-    if matches!(access, Access::Staff(_)) && !principal.is_staff() {
-        return Err(Problem::new(Code::Forbidden, "this route is restricted to the shop's staff"));
+    if matches!(access, Access::Staff(_)) {
+        require_staff(principal)?;
     }
     if principal.has(scope) {
         return Ok(());
     }
     let problem = Problem::new(Code::Forbidden, format!("these credentials lack the scope {scope}"));
     Err(challenge(problem, &format!(", error=\"insufficient_scope\", scope=\"{scope}\"")))
+}
+
+fn require_staff(principal: &Principal) -> Result<(), Problem> {
+    if principal.is_staff() {
+        return Ok(());
+    }
+    Err(Problem::new(Code::Forbidden, "this route is restricted to the shop's staff"))
 }
 
 /// Returns a 401 with the challenge that it requires (RFC 9110, section 11.6.1). `error` is a code of RFC 6750, or empty if the

@@ -1,0 +1,177 @@
+//! One search across everything that staff look for. Each type needs the scope of its own list.
+
+use std::collections::BTreeSet;
+
+use shop::catalog::{self, Product, Sku};
+use shop::ids::{CustomerId, OrderId, ProductId};
+use shop::order::{self, Order};
+use shop::pricing::promotion::Promotions;
+use shop::private::Private;
+use shop::storefront::Pages;
+use shop::user::{self, Customer, Scope, Scopes};
+use shop::{Code, input};
+use shopnode_api_types::Limit;
+use shopnode_api_types::catalog::ProductsQuery;
+use shopnode_api_types::find::{FindQuery, Match, MatchType, Matches};
+use shopnode_api_types::order::OrdersQuery;
+use shopnode_api_types::user::{CustomerView, CustomersQuery};
+use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_sql::{Connection, Error, Lane, lists};
+use storage::{Fault, Read, Span, View};
+
+use crate::names::Nameable;
+
+const MAX_CHARS: usize = 256;
+/// Promotions and pages have no index of words. This many of each are read.
+const MAX_SCANNED: usize = 2_000;
+
+/// What the read model has found.
+#[derive(Default)]
+struct Indexed {
+    orders: Vec<OrderId>,
+    customers: Vec<CustomerId>,
+    products: Vec<ProductId>,
+    has_more: BTreeSet<MatchType>,
+}
+
+/// Searches everything that the caller may read. The caller must be staff.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`Call::read`].
+pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, Problem> {
+    let text = query.q.reveal().trim().to_owned();
+    if !(1..=MAX_CHARS).contains(&text.chars().count()) {
+        return Err(Problem::new(Code::InvalidParameter, format!("q: use 1 to {MAX_CHARS} characters")));
+    }
+    let (scopes, limit, words) = (call.principal.scopes(), query.limit.unwrap_or_default(), text.clone());
+    let indexed = match call.query(Lane::Quick, move |db| indexed(db, scopes, &words, limit)).await {
+        Ok(found) => Some(found.value),
+        Err(problem) if matches!(problem.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => None,
+        Err(problem) => return Err(problem),
+    };
+    call.read(move |view| {
+        let is_incomplete = indexed.is_none();
+        let indexed = indexed.unwrap_or_default();
+        let mut found = exact(view, scopes, &text)?;
+        found.extend(records(view, &indexed, &text)?);
+        found.extend(scanned(view, scopes, &text)?);
+        found.sort_by_key(|found| (found.kind, !found.is_exact));
+
+        let (mut data, mut has_more) = (Vec::<Match>::new(), indexed.has_more);
+        for next in found {
+            let others = || data.iter().filter(|other| other.kind == next.kind);
+            match (others().any(|other| other.id == next.id), others().count() < limit.get()) {
+                (true, _) => {}
+                (false, true) => data.push(next),
+                (false, false) => _ = has_more.insert(next.kind),
+            }
+        }
+        Ok(Matches { data, has_more: has_more.into_iter().collect(), is_incomplete })
+    })
+    .await
+}
+
+fn indexed(db: &Connection, scopes: Scopes, text: &str, limit: Limit) -> Result<Indexed, Error> {
+    let (mut found, q, limit) = (Indexed::default(), || Some(Private(text.to_owned())), Some(limit));
+    if scopes.allows(Scope::OrdersRead) {
+        let page = lists::orders(db, &OrdersQuery { q: q(), limit, ..OrdersQuery::default() })?;
+        found.has_more.extend(page.next_cursor.map(|_| MatchType::Order));
+        found.orders = page.data;
+    }
+    if scopes.allows(Scope::CustomersRead) {
+        let page = lists::customers(db, &CustomersQuery { q: q(), limit, ..CustomersQuery::default() })?;
+        found.has_more.extend(page.next_cursor.map(|_| MatchType::Customer));
+        found.customers = page.data;
+    }
+    if scopes.allows(Scope::CatalogRead) {
+        let query = ProductsQuery { q: Some(text.to_owned()), limit, ..ProductsQuery::default() };
+        let page = lists::products(db, &query)?;
+        found.has_more.extend(page.next_cursor.map(|_| MatchType::Product));
+        found.products = page.data;
+    }
+    Ok(found)
+}
+
+/// Returns what the state's own indexes find. The read model's first page might not have these.
+fn exact(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fault> {
+    let mut named = Indexed::default();
+    if scopes.allows(Scope::OrdersRead) {
+        named.orders = OrderId::named(view, text)?;
+    }
+    if scopes.allows(Scope::CustomersRead) {
+        named.customers = CustomerId::named(view, text)?;
+    }
+    if scopes.allows(Scope::CatalogRead)
+        && let Ok(typed) = text.parse::<Sku>()
+        && let Some(sku) = input::sku(view, &typed)?
+    {
+        named.products.extend(catalog::sku(view, &sku)?.map(|record| record.product));
+    }
+    Ok(records(view, &named, text)?.into_iter().map(|found| Match { is_exact: true, ..found }).collect())
+}
+
+fn records(view: &View<'_>, ids: &Indexed, text: &str) -> Result<Vec<Match>, Fault> {
+    let mut found = Vec::new();
+    for id in &ids.orders {
+        found.extend(order::queries::get(view, *id)?.map(|order| of_order(*id, &order)));
+    }
+    for id in &ids.customers {
+        found.extend(user::customer(view, *id, None)?.map(|customer| of_customer(*id, &customer)));
+    }
+    for id in &ids.products {
+        found.extend(catalog::product(view, *id)?.map(|product| of_product(*id, product, text)));
+    }
+    Ok(found)
+}
+
+fn scanned(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fault> {
+    let (mut found, typed) = (Vec::new(), text.to_lowercase());
+    let has_words = |texts: &[&str]| {
+        let all = texts.join(" ").to_lowercase();
+        typed.split_whitespace().all(|word| all.contains(word))
+    };
+    if scopes.allows(Scope::CatalogWrite) {
+        for entry in view.scan::<Promotions>(Span::all()).take(MAX_SCANNED) {
+            let (name, promotion) = entry?;
+            let (title, code) = (promotion.title.unwrap_or_else(|| name.to_string()), promotion.code);
+            if has_words(&[name.as_str(), &title, code.as_deref().unwrap_or_default()]) {
+                let is_exact = code.as_ref().is_some_and(|code| code.to_lowercase() == typed);
+                found.push(Match { is_exact, ..titled(MatchType::Promotion, name, title, code) });
+            }
+        }
+    }
+    if scopes.allows(Scope::CatalogRead) {
+        for entry in view.scan::<Pages>(Span::all()).take(MAX_SCANNED) {
+            let (slug, page) = entry?;
+            if has_words(&[slug.as_str(), &page.content.title]) {
+                found.push(titled(MatchType::Page, slug, page.content.title, None));
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn titled(kind: MatchType, id: impl ToString, title: String, detail: Option<String>) -> Match {
+    let (id, title, detail) = (id.to_string(), Private(title), detail.map(Private));
+    Match { kind, id, title, detail, total: None, image: None, is_exact: false }
+}
+
+fn of_order(id: OrderId, order: &Order) -> Match {
+    let buyer = order.personal.as_ref().map(Private::reveal).map(|personal| {
+        let address = personal.shipping_address.as_ref().or(personal.billing_address.as_ref());
+        address.map_or(&personal.email, |address| &address.name).clone()
+    });
+    Match { total: Some(order.total()), ..titled(MatchType::Order, id, format!("#{}", order.number), buyer) }
+}
+
+fn of_customer(id: CustomerId, customer: &Customer) -> Match {
+    let CustomerView { name, email, .. } = CustomerView::for_staff(id, customer);
+    let [name, email] = [name, email].map(|text| text.map(|text| text.reveal().clone()));
+    titled(MatchType::Customer, id, name.or_else(|| email.clone()).unwrap_or_default(), email)
+}
+
+fn of_product(id: ProductId, product: Product, text: &str) -> Match {
+    let is_exact = product.variants.iter().any(|variant| variant.details.barcode.as_deref() == Some(text));
+    let image = product.images.into_iter().next();
+    Match { is_exact, image, ..titled(MatchType::Product, id, product.title, product.vendor) }
+}
