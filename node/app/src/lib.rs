@@ -10,6 +10,7 @@ pub mod backlog;
 pub mod backups;
 pub mod carts;
 pub mod catalog;
+pub mod clients;
 pub mod customer;
 pub mod drafts;
 pub mod exports;

@@ -2,11 +2,11 @@
 
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
-use shop::Code;
 use shop::pricing::SetTax;
 use shop::pricing::shipping::{Shipping, ShippingTable};
-use shop::pricing::tax::{Tax, TaxProvider, TaxTable};
+use shop::pricing::tax::{Tax, TaxTable};
 use shop::user::Scope;
+use shopnode_app::pricing::tax_table::put_tax_table;
 use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
 use storage::Read;
 use utoipa_axum::routes;
@@ -41,15 +41,7 @@ async fn get_tax(call: Call) -> Result<Response, Problem> {
     responses((status = 204, description = "The tax table applies from the next order on"))
 )]
 async fn put_tax(call: Call, body: Json<TaxTable>) -> Result<Response, Problem> {
-    if body.value.provider != TaxProvider::Own && call.app.tax.provider.is_none() {
-        return Err(Problem::at(
-            Code::InvalidValue,
-            "/provider",
-            "Stripe Tax requires `payments.stripe.key_file` on every node",
-        ));
-    }
-    let command = shopnode_api_types::pricing::set_tax(body.value, call.app.health.active_version())?;
-    Ok(call.execute(command, body.fingerprint).await?.no_content())
+    Ok(put_tax_table(&call, body.value, body.fingerprint).await?.no_content())
 }
 
 /// Deletes the tax table, so that the shop charges no tax.

@@ -2,23 +2,20 @@
 //! if it repeats that request with the same `Idempotency-Key`.
 
 use axum::response::Response;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use shop::Code;
 use shop::ids::{ApiKeyId, ClientId};
-use shop::oauth::{CreateApp, SetApp, app};
-use shop::user::{Client, Outcome, RevokeApiKey, RevokeClient, Scope, api_key, client, clients};
+use shop::oauth::SetApp;
+use shop::user::{Scope, client};
 use shopnode_api_types::Page;
 use shopnode_api_types::oauth::AppSettings;
 use shopnode_api_types::user::{
-    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery, check_may_grant,
+    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery,
 };
-use shopnode_auth::{ApiKeySecret, PasswordError};
-use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, unexpected};
-use shopnode_telemetry::Redacted;
-use storage::View;
+use shopnode_app::clients::{
+    check_may_change, create_api_key, create_client, list_clients, revoke_api_key, revoke_client, view_of,
+};
+use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
-use zeroize::Zeroizing;
 
 use crate::names::Named;
 
@@ -40,12 +37,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "Clients", body = Page<ClientView>))
 )]
 async fn list(call: Call, Query(query): Query<ClientsQuery>) -> Result<Response, Problem> {
-    let (after, limit) = query.read()?;
-    let seen = call.read(move |view| {
-        let found = clients(view, after, limit)?.try_map(|(id, client)| view_of(view, id, &client))?;
-        Ok(Page::of(found, |view| view))
-    });
-    seen.await?.answer()
+    list_clients(&call, query).await?.answer()
 }
 
 /// Creates an API client.
@@ -57,27 +49,8 @@ async fn list(call: Call, Query(query): Query<ClientsQuery>) -> Result<Response,
     responses((status = 201, description = "The client and its secret", body = ClientCreated))
 )]
 async fn create(call: Call, body: Json<ClientInput>) -> Result<Response, Problem> {
-    check_may_grant(call.principal.scopes(), body.value.scopes)?;
-    let (name, scopes) = (body.value.name.clone(), body.value.scopes);
-    let app = body.value.app.clone().map(|app| app.app("/app")).transpose()?;
-    let (mut client_secret, mut hash) = (String::new(), String::new());
-    if !app.as_ref().is_some_and(|app| app.is_public) {
-        let secret = URL_SAFE_NO_PAD.encode(minted(&call, body.fingerprint)?.as_slice());
-        hash = call.app.keys.passwords.hash(Redacted::new(secret.clone())).await.map_err(busy)?;
-        client_secret = secret;
-    }
-    let client = body.value.command(hash)?;
-    let done = match app {
-        Some(app) => call.execute(CreateApp { client, app }, body.fingerprint).await?,
-        None => call.execute(client, body.fingerprint).await?,
-    };
-    match &done.outcome {
-        shop::Outcome::User(Outcome::Client { id }) => {
-            let created = ClientCreated { client_id: *id, client_secret, name, scopes };
-            done.created(&format!("/admin/v1/clients/{id}"), &created)
-        }
-        other => Err(unexpected(other)),
-    }
+    let (done, created) = create_client(&call, body.value, body.fingerprint).await?;
+    done.created(&format!("/admin/v1/clients/{}", created.client_id), &created)
 }
 
 /// Returns an API client with its keys.
@@ -102,9 +75,7 @@ async fn get(call: Call, Named(id): Named<ClientId>) -> Result<Response, Problem
     responses((status = 204, description = "The client was revoked"))
 )]
 async fn revoke(call: Call, Named(id): Named<ClientId>) -> Result<Response, Problem> {
-    let found = call.read_records(|view| Ok(client(view, id)?)).await?.value;
-    found.map_or(Ok(()), |client| check_may_change(&call, "client", client.scopes))?;
-    Ok(call.execute(RevokeClient { id }, call.no_body()).await?.no_content())
+    Ok(revoke_client(&call, id).await?.no_content())
 }
 
 /// Replaces a client's app settings, which control how users sign in to it.
@@ -148,18 +119,8 @@ async fn create_key(
     Named(client): Named<ClientId>,
     body: Json<ApiKeyInput>,
 ) -> Result<Response, Problem> {
-    check_may_grant(call.principal.scopes(), body.value.scopes)?;
-    let ApiKeyInput { name, scopes, expires_at } = body.value.clone();
-    let secret = ApiKeySecret::new(minted(&call, body.fingerprint)?);
-    let command = body.value.command(Some(client), secret.hash())?;
-    let done = call.execute(command, body.fingerprint).await?;
-    match &done.outcome {
-        shop::Outcome::User(Outcome::ApiKey { id }) => {
-            let created = ApiKeyCreated { id: *id, key: secret.text(*id), name, scopes, expires_at };
-            done.created(&format!("/admin/v1/keys/{id}"), &created)
-        }
-        other => Err(unexpected(other)),
-    }
+    let (done, created) = create_api_key(&call, client, body.value, body.fingerprint).await?;
+    done.created(&format!("/admin/v1/keys/{}", created.id), &created)
 }
 
 /// Revokes an API key immediately.
@@ -169,37 +130,7 @@ async fn create_key(
     responses((status = 204, description = "The key was revoked"))
 )]
 async fn revoke_key(call: Call, Named(id): Named<ApiKeyId>) -> Result<Response, Problem> {
-    let found = call.read_records(|view| Ok(api_key(view, id)?)).await?.value;
-    found.map_or(Ok(()), |key| check_may_change(&call, "key", key.scopes))?;
-    Ok(call.execute(RevokeApiKey { id }, call.no_body()).await?.no_content())
-}
-
-/// Refuses to change credentials that may do more than the caller, such as the admin's key.
-fn check_may_change(call: &Call, subject: &str, scopes: shop::user::Scopes) -> Result<(), Problem> {
-    check_may_grant(call.principal.scopes(), scopes)
-        .map_err(|_| Problem::new(Code::Forbidden, format!("this {subject} has scopes that you do not have")))
-}
-
-fn view_of(view: &View<'_>, id: ClientId, client: &Client) -> Result<ClientView, storage::Fault> {
-    let mut keys = Vec::new();
-    for id in &client.keys {
-        keys.extend(api_key(view, *id)?.map(|key| (*id, key)));
-    }
-    Ok(ClientView::of(id, client, &keys, app(view, id)?))
-}
-
-fn minted(call: &Call, fingerprint: [u8; 32]) -> Result<Zeroizing<[u8; 32]>, Problem> {
-    call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "failed to generate a secret");
-        Problem::new(Code::Internal, "failed to generate a secret")
-    })
-}
-
-fn busy(error: PasswordError) -> Problem {
-    match error {
-        PasswordError::Busy => Problem::new(Code::Overloaded, error.to_string()).retry_after(1),
-        PasswordError::Failed => Problem::new(Code::Internal, error.to_string()),
-    }
+    Ok(revoke_api_key(&call, id).await?.no_content())
 }
 
 #[cfg(test)]

@@ -4,3 +4,4 @@ pub mod promotions;
 pub mod quotes;
 pub mod simulations;
 pub(crate) mod tax_services;
+pub mod tax_table;
