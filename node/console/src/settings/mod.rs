@@ -1,7 +1,66 @@
 //! Settings of the shop, tax, shipping, staff and API clients.
 
-use shopnode_gateway::Routes;
+mod clients;
+mod general;
+mod shipping;
+mod staff;
+mod tax;
+
+use axum::response::{IntoResponse, Response};
+use serde_json::{Value, json};
+use shop::Code;
+use shop::user::Scope;
+use shopnode_gateway::{Policy, Problem, Routes, recent_staff};
+
+use crate::kit::{ConsoleRoutes, Form, Page, Screen};
+
+/// The largest logo, and the rest of its form.
+const WITH_LOGO_BYTES: usize = storage::MAX_BLOB_BYTES + (64 << 10);
 
 pub fn routes(routes: Routes) -> Routes {
+    let [tables, staff, clients] =
+        [Scope::SettingsWrite, Scope::StaffWrite, Scope::ClientsWrite].map(Policy::staff);
+    let general = Policy::only(Scope::SettingsWrite);
     routes
+        .get("/console/settings/shop", general::show, general)
+        .post(
+            "/console/settings/shop",
+            general::save,
+            Policy { body_bytes: Some(WITH_LOGO_BYTES), ..general },
+        )
+        .get("/console/settings/tax", tax::show, tables)
+        .post("/console/settings/tax", tax::save, tables)
+        .get("/console/settings/shipping", shipping::show, tables)
+        .post("/console/settings/shipping", shipping::save, tables)
+        .get("/console/settings/staff", staff::show, staff)
+        .post("/console/settings/staff", staff::change, staff.recent())
+        .get("/console/settings/staff/roles", staff::show_roles, staff)
+        .post("/console/settings/staff/roles", staff::change_role, staff.recent())
+        .get("/console/settings/clients", clients::show, clients)
+        .post("/console/settings/clients", clients::change, clients.recent())
+}
+
+/// Checks that the form showed this revision. Its command must still name the revision, because it may change meanwhile.
+fn check_revision(form: &Form, current: u64) -> Result<(), Problem> {
+    if form.text("_revision").parse() == Ok(current) {
+        return Ok(());
+    }
+    Err(Problem::new(Code::PreconditionFailed, "the settings have changed"))
+}
+
+/// Tells a template whether the member has to sign in again before they change access.
+fn sign_in(page: &Page) -> Value {
+    json!({"is_recent": recent_staff(&page.call.principal, page.call.app.clock.now()).is_ok()})
+}
+
+/// Responds to a form that makes a secret. A redirect could not show it. A reload sends the same key, and gets the same secret.
+fn with_secret(screen: Screen, form: &Form, made: Result<Value, Problem>) -> Response {
+    match made {
+        Ok(content) => screen.and(content).into_response(),
+        Err(problem) => screen.with_form(form, Some(problem)).into_response(),
+    }
+}
+
+fn unknown_action() -> Problem {
+    Problem::new(Code::MalformedBody, "the form is damaged: load its page again")
 }

@@ -1,0 +1,191 @@
+//! Shipping methods with their zones, and carriers' tracking links. The form has names of countries in place of their codes.
+
+use std::collections::BTreeMap;
+
+use axum::response::Response;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use shop::catalog::Slug;
+use shop::pricing::shipping::{Shipping, ShippingBasis, ShippingTable};
+use shop::storefront::storefront;
+use shop::{Currency, Money};
+use shopnode_api_types::import::{Decimal, minor_units, units};
+use shopnode_api_types::pricing::set_shipping;
+use shopnode_api_types::{Checks, from_value};
+use shopnode_base::language::Language;
+use shopnode_gateway::{Call, Problem};
+use shopnode_theme::countries::{countries, country_name};
+use shopnode_theme::format::decimal;
+use storage::Read;
+
+use super::{check_revision, is_saved};
+use crate::kit::{Form, Page, Screen, done};
+
+/// What `EU` stands for in a zone.
+const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
+
+#[derive(Serialize, Deserialize)]
+struct Carrier {
+    name: String,
+    url: String,
+}
+
+#[derive(Deserialize)]
+struct Carriers {
+    #[serde(default)]
+    carriers: Vec<Carrier>,
+}
+
+async fn stored(call: &Call) -> Result<ShippingTable, Problem> {
+    Ok(call.read(|view| Ok(view.get::<Shipping>(&())?.unwrap_or_default())).await?.value)
+}
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let table = stored(&page.call).await?;
+    let offered = page.call.app.read_now(|view| Ok(storefront(view)?.settings.currencies))?.value;
+    let mut currencies = vec![page.settings.currency];
+    for currency in offered.into_iter().chain(table.methods.iter().map(|method| method.price.currency)) {
+        if !currencies.contains(&currency) {
+            currencies.push(currency);
+        }
+    }
+    let content = json!({"table": record(&table, page.language), "currencies": currencies, "currency": currency(&page)});
+    Ok(page.show("settings/shipping.html", content))
+}
+
+fn currency(page: &Page) -> Currency {
+    page.parameter("currency").and_then(|code| code.parse().ok()).unwrap_or(page.settings.currency)
+}
+
+pub async fn save(page: Page, form: Form) -> Response {
+    let (language, path) = (page.language, format!("{}?currency={}", form.call.path, currency(&page)));
+    let saved = async {
+        if is_saved(&form).await? {
+            return Ok(done(path, "saved"));
+        }
+        let current = stored(&form.call).await?;
+        check_revision(&form, current.revision.unwrap_or(0))?;
+        let table = table(form.changed(&record(&current, language))?, language)?;
+        let table = ShippingTable { revision: Some(current.revision.unwrap_or(0)), ..table };
+        form.call.execute(set_shipping(table)?, form.fingerprint).await?;
+        Ok(done(path, "saved"))
+    };
+    form.submit(saved, show(page)).await
+}
+
+/// Returns the table as the form shows it.
+fn record(table: &ShippingTable, language: Language) -> Value {
+    let named = |area: String| {
+        let name = if area.len() == 2 { country_name(language, &area) } else { &area };
+        // Commas separate the areas of a zone.
+        if name.contains(',') { area.clone() } else { name.to_owned() }
+    };
+    let mut record = json!(table);
+    for (at, method) in table.methods.iter().enumerate() {
+        record["methods"][at]["zone"] = method.zone.iter().map(|area| named(area.to_string())).collect();
+        record["methods"][at]["pickup_at"] =
+            json!(method.pickup_at.as_ref().map(|area| named(area.to_string())));
+        for (step, tier) in method.tiers.iter().enumerate() {
+            let amount = decimal(Money::new(tier.from, method.price.currency));
+            record["methods"][at]["tiers"][step]["from"] = match (method.basis, language) {
+                (ShippingBasis::Subtotal, Language::German) => amount.replace('.', ",").into(),
+                (ShippingBasis::Subtotal, _) => amount.into(),
+                _ => tier.from.to_string().into(),
+            };
+        }
+    }
+    let carrier = |(name, url): (&String, &String)| json!(Carrier { name: name.clone(), url: url.clone() });
+    record["carriers"] = table.carriers.iter().map(carrier).collect();
+    record
+}
+
+/// The reverse of [`record`]. A new method gets the name of another with its title, or else one made of the title.
+fn table(mut record: Value, language: Language) -> Result<ShippingTable, Problem> {
+    let (mut checks, mut carriers) = (Checks::new(), BTreeMap::new());
+    let all = record["methods"].as_array().cloned().unwrap_or_default();
+    let methods = record.get_mut("methods").and_then(Value::as_array_mut);
+    for (at, method) in methods.into_iter().flatten().enumerate() {
+        let typed = method["zone"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let areas = typed.flat_map(|typed| match typed.eq_ignore_ascii_case("EU") {
+            true => EU.split(' ').collect(),
+            false => vec![code(typed)],
+        });
+        method["zone"] = json!(areas.collect::<Vec<_>>());
+        method["pickup_at"] = json!(method["pickup_at"].as_str().map(code));
+        if method["zone"][0].is_null() == method["pickup_at"].is_null() {
+            checks
+                .fail(format!("/methods/{at}/zone"), "enter either where you deliver, or a place for pickup");
+        }
+        if method["name"].is_null() {
+            let twin =
+                all.iter().find(|other| other["title"] == method["title"] && other["name"].is_string());
+            match method["title"].as_str().and_then(Slug::derive) {
+                Some(name) => method["name"] = twin.map_or_else(|| json!(name), |twin| twin["name"].clone()),
+                None => checks.fail(format!("/methods/{at}/title"), "fill in this field"),
+            }
+        }
+        read_steps(method, &format!("/methods/{at}"), language, &mut checks);
+    }
+    for (at, Carrier { name, url }) in
+        from_value::<Carriers>(record.clone())?.carriers.into_iter().enumerate()
+    {
+        if carriers.insert(name, url).is_some() {
+            checks.fail(format!("/carriers/{at}/name"), "this carrier is listed twice");
+        }
+    }
+    checks.finish()?;
+    record["carriers"] = json!(carriers);
+    Ok(from_value(record)?)
+}
+
+/// Reads where each price step starts. It is typed as text, because the same form may change whether it is an amount or a count.
+fn read_steps(method: &mut Value, pointer: &str, language: Language, checks: &mut Checks) {
+    let sign = Some(if language == Language::German { Decimal::Comma } else { Decimal::Point });
+    let currency = method["price"]["currency"].as_str().and_then(|code| code.parse::<Currency>().ok());
+    let currency = currency.filter(|_| method["basis"] == "subtotal");
+    for (at, tier) in method.get_mut("tiers").and_then(Value::as_array_mut).into_iter().flatten().enumerate()
+    {
+        let Some(typed) = tier["from"].as_str() else { continue };
+        match currency.map_or_else(|| units(typed, sign), |currency| minor_units(typed, currency, sign)) {
+            Ok(from) => tier["from"] = from.into(),
+            Err(detail) => checks.fail(format!("{pointer}/tiers/{at}/from"), detail),
+        }
+    }
+}
+
+/// Returns the code of a country's name in either language. Any other text stays as it is.
+fn code(typed: &str) -> &str {
+    let (lowercase, languages) = (typed.to_lowercase(), [Language::English, Language::German]);
+    let mut known = languages.into_iter().flat_map(countries);
+    known.find(|country| country.name.to_lowercase() == lowercase).map_or(typed, |country| country.code)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use shopnode_base::language::Language;
+
+    use super::{record, table};
+
+    #[test]
+    fn a_table_is_read_as_typed_and_shown_as_it_reads_back() {
+        let price = json!({"amount": 490, "currency": "EUR"});
+        let read = |zone: &[&str], basis: &str| {
+            let tiers = [json!({"from": "50", "price": price})];
+            let method =
+                json!({"title": "Next day", "zone": zone, "price": price, "basis": basis, "tiers": tiers});
+            table(json!({"methods": [method]}), Language::English)
+        };
+        for (basis, from) in [("weight", 50), ("subtotal", 5_000)] {
+            let read = read(&["schweiz", "United Kingdom", "US-CA", "no", "EU"], basis).unwrap();
+            let method = &read.methods[0];
+            let areas: Vec<_> = method.zone.iter().map(ToString::to_string).collect();
+            assert_eq!((method.name.as_str(), areas.len(), method.tiers[0].from), ("next-day", 31, from));
+            assert_eq!(areas[..5], ["CH", "GB", "US-CA", "NO", "AT"]);
+            for language in [Language::English, Language::German] {
+                assert_eq!(table(record(&read, language), language).unwrap(), read);
+            }
+        }
+        assert_eq!(read(&["Atlantis"], "weight").unwrap_err().errors()[0].pointer, "/methods/0/zone/0");
+    }
+}

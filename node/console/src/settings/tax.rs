@@ -1,0 +1,131 @@
+//! Tax: a few questions that set it up, and the rates that follow from them.
+
+use axum::response::Response;
+use serde_json::json;
+use shop::Code;
+use shop::pricing::tax::{ShippingTax, Tax, TaxRate, TaxTable};
+use shop::pricing::{Area, SetTax};
+use shop::storefront::storefront;
+use shopnode_api_types::from_value;
+use shopnode_app::pricing::tax_table::put_tax_table;
+use shopnode_gateway::{Call, Problem};
+use storage::Read;
+
+use super::{check_revision, is_saved};
+use crate::kit::{Form, Page, Screen, done};
+
+/// The most rates in the form. A table by postal code has thousands.
+const MAX_SHOWN: usize = 300;
+
+async fn stored(call: &Call) -> Result<Option<TaxTable>, Problem> {
+    Ok(call.read(|view| Ok(view.get::<Tax>(&())?)).await?.value)
+}
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let Some(table) = stored(&page.call).await? else {
+        let identity = page.call.app.read_now(|view| Ok(storefront(view)?.settings.identity))?.value;
+        let home = identity.address.as_ref().map(Area::of).filter(|home| !home.is_everywhere());
+        let region = home.as_ref().filter(|home| matches!(home.country(), "US" | "CA")).map(Area::region);
+        let country = home.as_ref().map(Area::country);
+        let content = json!({"table": null, "country": country, "region": region, "vat_id": identity.vat_id});
+        return Ok(page.show("settings/tax.html", content));
+    };
+    let is_charged = |rate: &TaxRate| {
+        let members = table.eu.members.iter().filter(|_| table.one_stop_shop);
+        let mut areas =
+            table.registrations.iter().map(|known| &known.area).chain([&table.home]).chain(members);
+        areas.any(|area| area.country() == rate.area.country())
+    };
+    let (mut charged, mut others): (Vec<_>, Vec<_>) =
+        table.rates.iter().enumerate().partition(|(_, rate)| is_charged(rate));
+    charged.sort_by_key(|(_, rate)| (rate.area.country() != table.home.country(), rate.area.clone()));
+    charged.truncate(MAX_SHOWN);
+    others.truncate(MAX_SHOWN - charged.len());
+    let content = json!({
+        "table": table, "country": table.home.country(), "region": table.home.region(), "vat_id": null,
+        "charged": charged, "others": others, "left_out": table.rates.len().saturating_sub(MAX_SHOWN),
+    });
+    Ok(page.show("settings/tax.html", content))
+}
+
+pub async fn save(page: Page, form: Form) -> Response {
+    let saved = async {
+        if is_saved(&form).await? {
+            return Ok(done(&form.call.path, "saved"));
+        }
+        let current = stored(&form.call).await?;
+        check_revision(&form, current.as_ref().and_then(|table| table.revision).unwrap_or(0))?;
+        if form.action() == "delete" {
+            form.call.execute(SetTax { table: None }, form.fingerprint).await?;
+            return Ok(done(&form.call.path, "deleted"));
+        }
+        let table = match &current {
+            Some(current) => changed(&form, current)?,
+            None => first(&form)?,
+        };
+        let stored = put_tax_table(&form.call, table, form.fingerprint).await;
+        stored.map_err(|problem| problem.renamed("/home", "/_country"))?;
+        Ok(done(&form.call.path, "saved"))
+    };
+    form.submit(saved, show(page)).await
+}
+
+fn home(form: &Form) -> Result<Area, Problem> {
+    let (country, region) = (form.parse::<Area>("_country")?, form.text("_region"));
+    if !country.lacks_region() && region.is_empty() {
+        return Ok(country);
+    }
+    let home =
+        format!("{country}-{region}").parse().ok().filter(|_| country.lacks_region() && !region.is_empty());
+    let detail = "enter the state or province for the USA and Canada, and leave it empty elsewhere";
+    home.ok_or_else(|| Problem::at(Code::InvalidValue, "/_region", detail))
+}
+
+fn changed(form: &Form, current: &TaxTable) -> Result<TaxTable, Problem> {
+    let table: TaxTable = from_value(form.changed(current)?)?;
+    // The stored place may have a postal code, which the form lacks.
+    let is_same =
+        (form.text("_country"), form.text("_region")) == (current.home.country(), current.home.region());
+    Ok(if is_same { table } else { TaxTable { home: home(form)?, ..table } })
+}
+
+/// Returns the table for the first answers. It has the standard rates that the shop knows.
+fn first(form: &Form) -> Result<TaxTable, Problem> {
+    if form.text("_country").is_empty() {
+        return Err(Problem::at(Code::InvalidValue, "/_country", "fill in this field"));
+    }
+    let (mut answers, area) = (form.json()?, home(form)?);
+    (answers["home"], answers["revision"]) = (json!(area), json!(0));
+    let mut table: TaxTable = from_value(answers)?;
+    table.correct();
+    let typed = form.text("_percent").trim_end_matches('%').trim().replace(',', ".");
+    let refused = |detail: &str| Problem::at(Code::InvalidValue, "/_percent", detail);
+    if typed.is_empty() {
+        let is_known = table.has_standard_rate(&area, form.call.app.health.active_version());
+        return if is_known { Ok(table) } else { Err(refused("enter the standard rate of this place")) };
+    }
+    let percent = typed.parse().map_err(|detail: String| refused(&detail))?;
+    let mut own: Vec<_> =
+        table.rates.iter_mut().filter(|rate| rate.area == area && rate.category.is_none()).collect();
+    match own.as_mut_slice() {
+        [] => {
+            let (name, shipping) = ("Tax".to_owned(), ShippingTax::default());
+            table.rates.push(TaxRate {
+                area,
+                category: None,
+                name,
+                percent,
+                from: None,
+                shipping,
+                regional: false,
+            });
+        }
+        [rate] => rate.percent = percent,
+        _ => {
+            return Err(refused(
+                "this place has several taxes: leave the rate empty, and change them afterwards",
+            ));
+        }
+    }
+    Ok(table)
+}
