@@ -41,7 +41,6 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     environment.add_filter("with", with);
     environment.add_filter("date", |time: &str, lang: &str| format::date(time, Language::accepted(lang)));
     environment.add_filter("money", money);
-    environment.add_filter("figure", figure);
     for (name, source) in TEMPLATES {
         if let Err(error) = environment.add_template(name, source) {
             tracing::error!(name, %error, "a template is invalid");
@@ -94,19 +93,6 @@ fn with(text: &str, values: Kwargs) -> Result<String, Error> {
     Ok(filled)
 }
 
-/// Writes a measured number with the digits that matter: `1234`, `12.3`, `0.12`.
-fn figure(value: f64, lang: &str) -> String {
-    let scale = if value >= 100.0 {
-        1.0
-    } else if value >= 10.0 {
-        10.0
-    } else {
-        100.0
-    };
-    let text = ((value * scale).round() / scale).to_string();
-    if lang == "de" { text.replace('.', ",") } else { text }
-}
-
 /// Writes an amount of money: `9.99 EUR`, `9,99 EUR`.
 fn money(money: Serde<Money>, lang: &str) -> String {
     // The line must not break between the two.
@@ -152,9 +138,7 @@ mod tests {
     #[test]
     fn every_page_is_whole_in_every_language() {
         let examples = examples();
-        for (template, _) in TEMPLATES.iter().filter(|(name, _)| {
-            !["base.html", "form.html", "console/frame.html", "console/parts.html"].contains(name)
-        }) {
+        for (template, _) in TEMPLATES.iter().filter(|(name, _)| !["base.html", "form.html"].contains(name)) {
             for (language, _) in MESSAGES {
                 for content in &examples[*template] {
                     let page = render(template, language, "Tea", None, content)

@@ -2,18 +2,14 @@
 
 use std::fmt::Write;
 
-use axum::response::Response;
-use axum::routing::get;
-use http::Uri;
 use serde::Serialize;
 use serde_json::json;
-use shop::user::Scope;
 use shopnode_app::telemetry::metrics::{self, MetricsRangeView};
-use shopnode_gateway::{Call, Policy, Problem, Routes};
+use shopnode_gateway::Problem;
 
-use super::frame::{asked, framed};
+use crate::kit::{Page, Screen};
 
-/// The name of the title in `[console.chart]`, and the series.
+/// The name by which the template finds the title, and the series.
 const CHARTS: [(&str, &[&str]); 8] = [
     ("requests", &["requests_per_second"]),
     ("errors", &["errors_per_second"]),
@@ -27,17 +23,13 @@ const CHARTS: [(&str, &[&str]); 8] = [
 /// The width and the height of the `viewBox`.
 const SIZE: f64 = 1_000.0;
 
-pub fn routes(routes: Routes) -> Routes {
-    routes.page("/console/charts", &["since", "until", "node"], get(show), Policy::only(Scope::ClusterRead))
-}
-
-async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
+pub async fn show(page: Page) -> Result<Screen, Problem> {
     let content = async {
-        let range = metrics::range(&call.app, &asked(&uri)?).await?;
+        let range = metrics::range(&page.call.app, &page.query(&[])?).await?;
         let charts = CHARTS.map(|(name, series)| chart(name, series, &range));
         Ok(json!({"charts": charts, "since": range.since, "until": range.until, "missing": range.missing}))
     };
-    framed(&call, &uri, "console/charts.html", content.await)
+    page.list("system/charts.html", content.await)
 }
 
 #[derive(Serialize)]

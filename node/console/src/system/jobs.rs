@@ -1,39 +1,23 @@
-//! The console's background work: recent jobs, and the dead letters, which are the mails and text messages that were given
-//! up.
+//! Background work: recent jobs, and the emails and SMS messages that could not be delivered.
 
 use axum::response::Response;
-use axum::routing::{get, post};
-use http::Uri;
 use serde_json::json;
 use shop::user::Scope;
 use shop::{Code, Command, email, sms};
-use shopnode_api_types::Page;
+use shopnode_api_types::Page as List;
 use shopnode_api_types::email::NotificationView;
 use shopnode_api_types::job::JobView;
 use shopnode_api_types::sms::SmsView;
 use shopnode_app::jobs::may_see_job;
-use shopnode_gateway::{Call, Policy, Problem, Routes};
+use shopnode_gateway::Problem;
 
-use super::frame::framed;
-use crate::{Form, see_other};
+use crate::kit::{Form, Page, Screen, done};
 
 const NEWEST: usize = 50;
 
-pub fn routes(routes: Routes) -> Routes {
-    routes.page("/console/jobs", &["retried"], get(show), Policy::only(Scope::OrdersRead)).page(
-        "/console/jobs/retry",
-        &[],
-        post(retry),
-        Policy::only(Scope::OrdersWrite).form(),
-    )
-}
-
-async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
-    // The same scopes as in the API.
-    let [sees_jobs, may_retry] =
-        [Scope::CatalogRead, Scope::OrdersWrite].map(|scope| call.principal.has(scope));
-    let principal = call.principal;
-    let seen = call.read(move |view| {
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let (sees_jobs, principal) = (page.may(Scope::CatalogRead), page.call.principal);
+    let seen = page.call.read(move |view| {
         let mut jobs = sees_jobs.then(|| shop::job::jobs(view, None, NEWEST)).transpose()?;
         if let Some(jobs) = &mut jobs {
             jobs.items.retain(|(_, job)| may_see_job(&principal, job));
@@ -41,23 +25,27 @@ async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
         let mails = email::queries::list(view, Some(email::Status::Failed), None, NEWEST)?;
         let texts = sms::queries::list(view, Some(sms::Status::Failed), None, NEWEST)?;
         Ok(json!({
-            "jobs": jobs.map(|jobs| Page::of(jobs, |(id, job)| JobView::of(id, job))),
-            "notification": Page::of(mails, |(seq, mail)| NotificationView::from((seq, &mail))),
-            "sms": Page::of(texts, |(seq, text)| SmsView::from((seq, &text))),
-            "may_retry": may_retry,
+            "jobs": jobs.map(|jobs| List::of(jobs, |(id, job)| JobView::of(id, job))),
+            "failed": {
+                "notification": List::of(mails, |(seq, mail)| NotificationView::from((seq, &mail))),
+                "sms": List::of(texts, |(seq, text)| SmsView::from((seq, &text))),
+            },
         }))
     });
-    framed(&call, &uri, "console/jobs.html", Ok(seen.await?.value))
+    Ok(page.show("system/jobs.html", seen.await?.value))
 }
 
-async fn retry(call: Call, form: Form) -> Result<Response, Problem> {
-    let command: Command = match form.has("sms") {
-        true => sms::RetryMessage { seq: form.parse("sms")? }.into(),
-        false => email::RetryNotification { seq: form.parse("notification")? }.into(),
+pub async fn retry(page: Page, form: Form) -> Response {
+    let retried = async {
+        let command: Command = match form.text("sms").is_empty() {
+            true => email::RetryNotification { seq: form.parse("notification")? }.into(),
+            false => sms::RetryMessage { seq: form.parse("sms")? }.into(),
+        };
+        match form.call.execute(command, form.fingerprint).await {
+            // A conflict means that a colleague was first.
+            Err(problem) if problem.code() != Code::Conflict => Err(problem),
+            _ => Ok(done(&form.call.path, "retried")),
+        }
     };
-    match call.execute(command, form.fingerprint()).await {
-        // A conflict means that a colleague or a second click was first.
-        Err(problem) if problem.code() != Code::Conflict => Err(problem),
-        _ => Ok(see_other("/console/jobs?retried=1")),
-    }
+    form.submit(retried, show(page)).await
 }

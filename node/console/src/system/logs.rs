@@ -1,52 +1,26 @@
-//! The console's searches of logs and traces, and one trace as a waterfall.
+//! Searches of logs and traces, and one trace as a waterfall.
 
-use axum::response::Response;
-use axum::routing::get;
-use http::Uri;
 use serde_json::json;
-use shop::user::Scope;
 use shopnode_app::telemetry::{logs, traces};
-use shopnode_gateway::{Call, PathId, Policy, Problem, Routes};
+use shopnode_gateway::{PathId, Problem};
 
-use super::frame::{asked, framed};
+use crate::kit::{Page, Screen};
 
-const FIELDS: [&str; 12] = [
-    "since",
-    "until",
-    "node",
-    "request_id",
-    "trace_id",
-    "order",
-    "sku",
-    "text",
-    "cursor",
-    "level",
-    "failed",
-    "min_ms",
-];
 /// The most rows of a waterfall. An import has more; `shopctl trace` shows them.
 const MAX_SPANS: usize = 300;
 
-pub fn routes(routes: Routes) -> Routes {
-    let policy = Policy::only(Scope::LogsRead);
-    routes
-        .page("/console/logs", &FIELDS, get(lines), policy)
-        .page("/console/traces", &FIELDS, get(spans), policy)
-        .page("/console/traces/{id}", &[], get(waterfall), policy)
+pub async fn lines(page: Page) -> Result<Screen, Problem> {
+    let content = async { logs::search(&page.call.app, &page.query(&[])?, &page.query(&[])?).await };
+    page.list("system/logs.html", content.await)
 }
 
-async fn lines(call: Call, uri: Uri) -> Result<Response, Problem> {
-    let content = async { logs::search(&call.app, &asked(&uri)?, &asked(&uri)?).await };
-    framed(&call, &uri, "console/logs.html", content.await)
+pub async fn spans(page: Page) -> Result<Screen, Problem> {
+    let content = async { traces::search(&page.call.app, &page.query(&[])?, &page.query(&[])?).await };
+    page.list("system/traces.html", content.await)
 }
 
-async fn spans(call: Call, uri: Uri) -> Result<Response, Problem> {
-    let content = async { traces::search(&call.app, &asked(&uri)?, &asked(&uri)?).await };
-    framed(&call, &uri, "console/traces.html", content.await)
-}
-
-async fn waterfall(call: Call, uri: Uri, PathId(id): PathId<String>) -> Result<Response, Problem> {
-    let content = traces::find(&call.app, &id).await.map(|trace| {
+pub async fn waterfall(page: Page, PathId(id): PathId<String>) -> Result<Screen, Problem> {
+    let content = traces::find(&page.call.app, &id).await.map(|trace| {
         let (spans, others) = trace.spans.split_at(trace.spans.len().min(MAX_SPANS));
         let start_us = spans.iter().map(|span| span.time_us).min().unwrap_or(0);
         let length_us = spans.iter().map(|span| span.time_us - start_us + span.duration_us).fold(1, u64::max);
@@ -55,5 +29,5 @@ async fn waterfall(call: Call, uri: Uri, PathId(id): PathId<String>) -> Result<R
             "start_us": start_us, "length_us": length_us,
         })
     });
-    framed(&call, &uri, "console/trace.html", content)
+    page.list("system/trace.html", content)
 }
