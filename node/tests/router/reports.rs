@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::Harness;
 
 /// Opens a shop that has sold two of ten units at 9.99 EUR, which cost 4.00 EUR each.
-async fn shop() -> Harness {
+pub async fn shop() -> Harness {
     let harness = Harness::new();
     harness.core.active_version.store(shop::VERSIONS.most, Ordering::Relaxed);
     let eur = |amount: i64| json!({"amount": amount, "currency": "EUR"});
@@ -34,7 +34,7 @@ async fn shop() -> Harness {
     harness
 }
 
-fn key(harness: &Harness, scopes: &str) -> String {
+pub fn key(harness: &Harness, scopes: &str) -> String {
     format!("authorization: Bearer {}", harness.key(None, scopes.parse().unwrap()))
 }
 

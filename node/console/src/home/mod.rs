@@ -1,7 +1,100 @@
 //! The home page, and the search for everything.
 
-use shopnode_gateway::Routes;
+mod checklist;
+mod search;
+
+use jiff::ToSpan;
+use serde_json::{Value, json};
+use shop::user::Scope;
+use shop::{Code, Timestamp};
+use shopnode_api_types::Limit;
+use shopnode_api_types::order::OrdersQuery;
+use shopnode_api_types::report::SalesReportQuery;
+use shopnode_app::lists::list_orders;
+use shopnode_app::{findings, reports};
+use shopnode_gateway::{Policy, Problem, Routes};
+
+use crate::kit::{ConsoleRoutes, Page, Screen};
+use crate::reports::chart::{points, today};
+use crate::{orders, stock};
+
+const NEWEST_ORDERS: u16 = 5;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes
+    routes.get("/console", show, Policy::any_staff()).get(
+        "/console/search",
+        search::show,
+        Policy::any_staff(),
+    )
+}
+
+async fn show(page: Page) -> Result<Screen, Problem> {
+    let count = |view| part(&page, Scope::OrdersRead, orders::count(&page, view));
+    let (to_ship, unpaid, payment_problems, low_stock, sales, newest, findings, checklist, sample) = tokio::join!(
+        count("to_ship"),
+        count("unpaid"),
+        count("payment_problems"),
+        part(&page, Scope::StockRead, stock::low_count(&page)),
+        part(&page, Scope::OrdersRead, sales(&page)),
+        part(&page, Scope::OrdersRead, newest_orders(&page)),
+        part(&page, Scope::ClusterRead, findings::find(&page.call.app)),
+        part(&page, Scope::SettingsWrite, checklist::steps(&page)),
+        part(&page, Scope::SettingsWrite, checklist::sample(&page)),
+    );
+    let content = json!({
+        "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
+        "sales": sales?, "newest": newest?, "findings": findings?, "checklist": checklist?, "sample": sample?,
+        "has_sandbox": page.call.app.providers().sandbox,
+    });
+    Ok(page.show("home/home.html", content))
+}
+
+/// Reads one part of the page, if the member may see it. The page must open during an outage, so a part that needs a quorum
+/// or the read model may be missing.
+fn part<'a, T>(
+    page: &'a Page,
+    scope: Scope,
+    read: impl Future<Output = Result<T, Problem>> + Send + 'a,
+) -> impl Future<Output = Result<Option<T>, Problem>> + Send + 'a {
+    let read = page.may(scope).then(|| Box::pin(read));
+    async move {
+        let Some(read) = read else { return Ok(None) };
+        match read.await {
+            Err(problem)
+                if problem.status().is_server_error() || problem.code() == Code::QueryLimitExceeded =>
+            {
+                Ok(None)
+            }
+            other => other.map(Some),
+        }
+    }
+}
+
+/// Returns the sales of the last 30 days. If they would hold up the page, it asks for them afterwards with `sales=true`.
+async fn sales(page: &Page) -> Result<Value, Problem> {
+    if page.parameter("sales").is_none() && has_many_orders(page).await? {
+        return Ok(json!({"is_deferred": true}));
+    }
+    let from = Some(today(page).saturating_sub(29.days()).to_string());
+    let report =
+        reports::sales(&page.call, SalesReportQuery { from, ..SalesReportQuery::default() }).await?.value;
+    let currency = page.settings.currency;
+    let (own, others): (Vec<_>, Vec<_>) = report.totals.iter().partition(|total| total.currency == currency);
+    let total = own.first().map(|total| total.figures).unwrap_or_default();
+    Ok(
+        json!({"period": report.period, "total": total, "others": others, "days": points(page, &report, currency)?}),
+    )
+}
+
+/// Returns whether the last 30 days have more orders than a list counts.
+async fn has_many_orders(page: &Page) -> Result<bool, Problem> {
+    let from = Timestamp::from_millis(page.call.app.clock.now().millis().saturating_sub(30 * 86_400_000));
+    let query =
+        OrdersQuery { from: Some(from), count: Some(true), limit: Limit::new(1), ..OrdersQuery::default() };
+    Ok(list_orders(&page.call, query).await?.value.count_capped == Some(true))
+}
+
+async fn newest_orders(page: &Page) -> Result<Value, Problem> {
+    let query = OrdersQuery { limit: Limit::new(NEWEST_ORDERS), ..OrdersQuery::default() };
+    Ok(json!(list_orders(&page.call, query).await?.value.data))
 }

@@ -134,7 +134,7 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
     remember(visit, cart.as_ref().map(|cart| &cart.view), visit.personal(status, "pages/cart.html", &page)?)
 }
 
-/// Adds the variant that the product's form names.
+/// Adds the variant that the product's form names. With the field `checkout`, it skips the cart's page.
 pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let Ok(id) = form.text("product").parse::<ProductId>() else { return not_found(&visit).await };
     let (reader, choice) = (visit.clone(), form.clone());
@@ -165,8 +165,9 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
         }
         None => create(&call, visit.frame.currency, vec![item]).await,
     };
+    let next = if form.has("checkout") { "/checkout" } else { "/cart" };
     match added {
-        Ok(cart) => remember(&visit, Some(&cart), see_other(&visit.frame.link("/cart"))),
+        Ok(cart) => remember(&visit, Some(&cart), see_other(&visit.frame.link(next))),
         Err(problem) => product::refused(&visit, &call, id, form, refusal(problem)?).await,
     }
 }

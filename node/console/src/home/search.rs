@@ -1,0 +1,55 @@
+//! The search for everything. The template adds the console's own pages.
+
+use axum::response::{IntoResponse, Response};
+use serde_json::json;
+use shop::private::Private;
+use shopnode_api_types::Limit;
+use shopnode_api_types::find::{FindQuery, Match, MatchType, Matches};
+use shopnode_app::find::find;
+use shopnode_gateway::Problem;
+use shopnode_pages::see_other;
+use shopnode_theme::format::encoded;
+
+use crate::kit::Page;
+
+const TEMPLATE: &str = "home/search.html";
+
+pub async fn show(page: Page) -> Result<Response, Problem> {
+    let Some(words) = page.parameter("q") else { return Ok(page.show(TEMPLATE, json!({})).into_response()) };
+    // Suggestions appear while the member types.
+    let is_brief = page.parameter("brief") == Some("true");
+    let query = FindQuery { q: Private(words.to_owned()), limit: Limit::new(if is_brief { 4 } else { 10 }) };
+    let found = find(&page.call, query).await.map(|found| found.value);
+    if let Some(meant) = found.as_ref().ok().filter(|_| !is_brief).and_then(meant) {
+        return Ok(see_other(&address(meant)));
+    }
+    let content = found.map(|Matches { data, has_more, is_incomplete }| {
+        let matches: Vec<_> = data.iter().map(|found| (address(found), found)).collect();
+        json!({"matches": matches, "has_more": has_more, "is_incomplete": is_incomplete})
+    });
+    Ok(page.list(TEMPLATE, content)?.into_response())
+}
+
+/// Returns the only exact match, or else the only match.
+fn meant(matches: &Matches) -> Option<&Match> {
+    let exact: Vec<_> = matches.data.iter().filter(|found| found.is_exact).collect();
+    match (exact.as_slice(), matches.data.as_slice()) {
+        ([only], _) => Some(*only),
+        // "Shipping" may as well mean the console's page.
+        (_, [only]) if only.kind != MatchType::Page => Some(only),
+        _ => None,
+    }
+}
+
+fn address(found: &Match) -> String {
+    let list = match found.kind {
+        MatchType::Order => "orders",
+        MatchType::Customer => "customers",
+        MatchType::Product => "products",
+        MatchType::Promotion => "discounts",
+        MatchType::Page => "pages",
+    };
+    // Ids need no encoding, but a slug may have any letter.
+    let id = if found.id.is_ascii() { found.id.clone() } else { encoded(&found.id).to_string() };
+    format!("/console/{list}/{id}")
+}

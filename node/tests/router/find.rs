@@ -1,0 +1,54 @@
+//! The search for everything, and the console's home page.
+
+use crate::reports::{key, shop};
+
+#[tokio::test]
+async fn a_search_finds_only_what_the_scopes_allow() {
+    let harness = shop().await;
+    for (scopes, words, expected) in [
+        ("*", "007", "order false, product true"),
+        ("orders:read", "007", "order false"),
+        ("catalog:read", "007", "product true"),
+        ("stock:read", "007", ""),
+        ("*", "%231001", "order true"),
+        ("*", "ada", "order false"),
+        ("*", "%22+OR+*", ""),
+    ] {
+        let line = format!("GET /admin/v1/search?q={words}");
+        let found = harness.call(&line, &[&key(&harness, scopes)], "").await.expect(200);
+        let matches = found["data"].as_array().unwrap().iter();
+        let matches: Vec<_> =
+            matches.map(|it| format!("{} {}", it["type"].as_str().unwrap(), it["is_exact"])).collect();
+        assert_eq!(matches.join(", "), expected, "{scopes}: {words}");
+    }
+    let partner = format!("authorization: Bearer {}", harness.client("orders:read").1);
+    harness.call("GET /admin/v1/search?q=007", &[&partner], "").await.expect(403);
+    harness.call("GET /admin/v1/search?q=007", &[], "").await.expect(401);
+    harness.admin("GET /admin/v1/search?q=+", &[], "").await.expect(400);
+}
+
+#[tokio::test]
+async fn the_console_opens_an_exact_match_but_only_suggests_it_while_typing() {
+    let harness = shop().await;
+    let opened = harness.admin("GET /console/search?q=007", &[], "").await;
+    assert!(opened.header("location").starts_with("/console/products/prd_"), "{}", opened.text);
+    let suggested = harness.admin("GET /console/search?q=007&brief=true", &[], "").await;
+    assert!(suggested.text.contains("#1001") && suggested.text.contains("=Tea"), "{}", suggested.text);
+}
+
+#[tokio::test]
+async fn the_home_page_ticks_its_checklist_and_hides_what_the_scopes_do_not_allow() {
+    let harness = shop().await;
+    let ticked =
+        async || harness.admin("GET /console", &[], "").await.text.matches("<li class=\"done\">").count();
+    let before = ticked().await;
+    harness
+        .admin("PUT /admin/v1/tax", &[], r#"{"home": "DE", "prices_include_tax": true}"#)
+        .await
+        .expect(204);
+    assert_eq!(ticked().await, before + 1);
+
+    let page = harness.call("GET /console", &[&key(&harness, "stock:read")], "").await.text;
+    assert!(page.contains("Low stock"), "{page}");
+    assert!(["19.98", "To ship", "Set up your shop"].iter().all(|hidden| !page.contains(hidden)), "{page}");
+}
