@@ -182,6 +182,7 @@ slices! {
     Pricing: pricing,
     Storefront: storefront,
     View: views,
+    Import: import,
 }
 
 impl Command {

@@ -24,6 +24,7 @@ pub mod extended;
 pub mod guard;
 pub mod idempotency;
 pub mod ids;
+pub mod import;
 pub mod input;
 pub mod inventory;
 pub mod job;

@@ -171,6 +171,10 @@ prefixes! {
     TAX_PROBLEMS = 0xb7;
     SINGLE_USE_CODES = 0xe0;
     SINGLE_USE_CODE_COUNTS = 0xe1;
+    // import
+    IMPORTS = 0xdc;
+    IMPORT_ITEMS = 0xdd;
+    IMPORTS_BY_EXPIRY = 0xde;
     // metadata
     BY_METADATA = 0xc0;
     // payment, continued

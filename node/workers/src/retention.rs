@@ -1,6 +1,7 @@
 //! Deletes records whose retention period has ended: stored idempotent responses, abandoned carts, finished
-//! notifications and text messages, ended sessions and codes, old entries of the audit trail, and events that every worker has
-//! read. Before that, it completes the indexes of failed refunds and of guests' orders for orders older than the indexes.
+//! notifications and text messages, ended sessions and codes, old entries of the audit trail, expired imports, and events that
+//! every worker has read. Before that, it completes the indexes of failed refunds and of guests' orders for orders older than
+//! the indexes.
 //!
 //! One sweep follows another after a long pause. Each step is one bounded command, and apply decides by log
 //! time which records go.
@@ -14,6 +15,7 @@ use shop::cart::{self, TrimCarts};
 use shop::email::{self, TrimNotifications};
 use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::ids::CartId;
+use shop::import::{self, TrimImports};
 use shop::lease::Fence;
 use shop::order::{IndexGuestOrders, guest_orders_are_indexed};
 use shop::outbox::cursor;
@@ -48,6 +50,7 @@ enum Stage {
     Texts { after: u64 },
     Accounts,
     Trail,
+    Imports,
     Events,
 }
 
@@ -62,6 +65,7 @@ impl Stage {
                 | (Stage::Texts { .. }, Stage::Texts { .. })
                 | (Stage::Accounts, Stage::Accounts)
                 | (Stage::Trail, Stage::Trail)
+                | (Stage::Imports, Stage::Imports)
         )
     }
 }
@@ -157,10 +161,18 @@ impl Retention {
                 let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
                 let is_due = context.read(move |view| audit::queries::is_due(view, time)).await?;
                 if !is_due || !context.knows(&step) {
-                    return Ok(Some(Stage::Events));
+                    return Ok(Some(Stage::Imports));
                 }
                 context.submit(step, None).await?;
                 Some(Stage::Trail)
+            }
+            Stage::Imports => {
+                let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
+                if context.read(move |view| import::queries::first_expired(view, time)).await?.is_none() {
+                    return Ok(Some(Stage::Events));
+                }
+                context.submit(TrimImports { fence }, None).await?;
+                Some(Stage::Imports)
             }
             Stage::Events => {
                 let below = context.read(seen_by_all).await?.saturating_add(1);

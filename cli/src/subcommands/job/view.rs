@@ -43,6 +43,11 @@ pub fn one(job: &JobView) -> Vec<Table> {
             ("copied", Cell::number(progress.created)),
             ("errors", errors_told(progress.failed)),
         ]),
+        JobKind::ImportUndo => lines.extend([
+            ("done", counted("records")),
+            ("restored", Cell::number(progress.updated)),
+            ("skipped", errors_told(progress.failed)),
+        ]),
         JobKind::Backup | JobKind::BackupVerification => lines.push(("done", counted("records"))),
     }
     let detail = if job.status == JobStatus::Completed { "result" } else { "why" };
@@ -53,7 +58,8 @@ pub fn one(job: &JobView) -> Vec<Table> {
     ]);
     let details = Table::details(lines);
     let errors = match job.kind {
-        JobKind::ImageCopy => not_copied(&job.errors),
+        JobKind::ImageCopy => details_only("NOT COPIED", &job.errors),
+        JobKind::ImportUndo => details_only("SKIPPED", &job.errors),
         _ => places("WHAT IS WRONG", &job.errors),
     };
     let told = [errors, places("WARNING", &job.warnings)];
@@ -61,7 +67,7 @@ pub fn one(job: &JobView) -> Vec<Table> {
 }
 
 /// Makes the table of errors or warnings, by their places in the file.
-fn places(what: &'static str, told: &[JobError]) -> Table {
+pub fn places(what: &'static str, told: &[JobError]) -> Table {
     let mut table = Table::new(&["ROW", "COLUMN", what]);
     for JobError { row, column, detail } in told {
         let row = if *row == 0 { Cell::text("-") } else { Cell::number(*row) };
@@ -71,8 +77,8 @@ fn places(what: &'static str, told: &[JobError]) -> Table {
     table
 }
 
-fn not_copied(errors: &[JobError]) -> Table {
-    let mut table = Table::new(&["NOT COPIED"]);
+fn details_only(what: &'static str, errors: &[JobError]) -> Table {
+    let mut table = Table::new(&[what]);
     for error in errors {
         table.row(vec![Cell::text(&error.detail)]);
     }

@@ -93,7 +93,9 @@ fn resume(app: &App, id: JobId, job: &Job) -> Result<bool, Problem> {
 fn advice(kind: JobKind) -> &'static str {
     match kind {
         JobKind::ProductImport => SEND_AGAIN,
-        JobKind::Backup | JobKind::BackupVerification | JobKind::ImageCopy => BEGIN_AGAIN,
+        JobKind::Backup | JobKind::BackupVerification | JobKind::ImageCopy | JobKind::ImportUndo => {
+            BEGIN_AGAIN
+        }
     }
 }
 

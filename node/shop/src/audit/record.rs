@@ -8,9 +8,9 @@ use super::kept;
 use crate::actor::Actor;
 use crate::audit::{self, Changes, Entry, MAX_CHANGES, Subject, Trail, TrailBySubject};
 use crate::command::{Command, Envelope};
-use crate::payment;
 use crate::tables::{self, Present};
 use crate::time::Timestamp;
+use crate::{import, payment};
 
 /// The active version from which on there is a trail.
 pub const AUDITED_SINCE: u32 = 8;
@@ -83,6 +83,8 @@ pub(super) fn told_as(command: &Command) -> &'static str {
     match command {
         Command::Audit(audit::Command::TellOperation(told)) => told.operation.name(),
         Command::Payment(payment::Command::GiveBackWithinLimit(limited)) => limited.change.name(),
+        Command::Import(import::Command::CreateImport(_)) => "broker.create_job",
+        Command::Import(import::Command::Step(step)) => step.command.name(),
         command => command.name(),
     }
 }

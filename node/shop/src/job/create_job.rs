@@ -26,6 +26,12 @@ pub struct CreateJob {
 
 impl Execute for CreateJob {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
+        Ok(Outcome::Job { id: self.create(ctx)? }.into())
+    }
+}
+
+impl CreateJob {
+    pub(crate) fn create(&self, ctx: &mut Ctx<'_, '_>) -> Result<JobId, Halt> {
         let oldest: Vec<(JobId, Job)> =
             ctx.tx.scan::<Jobs>(Span::all()).take(REMOVED_AT_ONCE).collect::<Result<_, _>>()?;
         for (id, job) in oldest {
@@ -47,7 +53,7 @@ impl Execute for CreateJob {
             finished_at: None,
         };
         ctx.tx.insert::<Jobs>(&id, &job)?;
-        Ok(Outcome::Job { id }.into())
+        Ok(id)
     }
 }
 

@@ -37,6 +37,8 @@ pub enum JobKind {
     /// Copies images from other hosts into the shop. `total` and `done` count the products, collections and pages to
     /// check, and `updated` those that changed. `created` and `failed` count images. Requires active version 9.
     ImageCopy,
+    /// Undoes an import. `updated` counts the restored records, and `failed` the skipped ones. Requires active version 9.
+    ImportUndo,
 }
 
 /// The status of a job. Stored by position: append only.

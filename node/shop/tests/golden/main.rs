@@ -17,6 +17,7 @@ mod cluster;
 mod coverage;
 mod frame;
 mod grant;
+mod import;
 mod inventory;
 mod notification;
 mod order;

@@ -23,6 +23,7 @@ mod findings;
 mod gift_cards;
 mod guard;
 mod hosted;
+mod imports;
 mod indexes;
 mod kept_errors;
 mod keys;
@@ -66,7 +67,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 33] = [
+const LOGS: [(&str, Script); 35] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -91,6 +92,7 @@ const LOGS: [(&str, Script); 33] = [
     ("from7_stock_forms", stock_forms::play),
     ("from7_guard", guard::play),
     ("from7_storefront", storefront::play),
+    ("from7_imports", imports::play),
     ("from7_findings", findings::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),

@@ -3,12 +3,15 @@
 mod set_retention;
 mod tell_operation;
 mod trim;
+mod undo_change;
 
 crate::commands! {
     "audit":
     "set_retention" => set_retention::SetRetention { adds_data: false, audited: true, since: 8 },
     "trim" => trim::TrimTrail { adds_data: false, audited: false, since: 8 },
     "tell_operation" => tell_operation::TellOperation { adds_data: false, audited: true, since: 8 },
+    "undo" => undo_change::UndoChange { adds_data: true, audited: true, since: 9 },
 }
 
 pub use tell_operation::Operation;
+pub(crate) use undo_change::execute_inner;

@@ -1,0 +1,26 @@
+//! The commands of imports, one file each.
+
+mod add_items;
+mod create;
+mod step;
+mod trim;
+mod undo_step;
+
+crate::commands! {
+    "import":
+    "create" => create::CreateImport { adds_data: true, audited: true, since: 9 },
+    "add_items" => add_items::AddItems { adds_data: true, audited: false, since: 9 },
+    "step" => step::Step { adds_data: true, audited: true, since: 9 },
+    "undo" => undo_step::UndoStep { adds_data: true, audited: true, since: 9 },
+    "trim" => trim::TrimImports { adds_data: false, audited: false, since: 9 },
+}
+
+use crate::ids::JobId;
+use crate::import::{Import, queries};
+use crate::{Code, Ctx, Halt, Rejection};
+
+/// Returns an import that has not expired.
+fn find(ctx: &Ctx<'_, '_>, id: JobId) -> Result<Import, Halt> {
+    let found = queries::import(&*ctx.tx, id)?.filter(|import| ctx.now < import.expires_at);
+    found.ok_or_else(|| Rejection::new(Code::NotFound, "this import does not exist, or has expired").into())
+}

@@ -1,0 +1,52 @@
+use serde::{Deserialize, Serialize};
+
+use super::find;
+use crate::audit::execute_inner;
+use crate::command::Execute;
+use crate::ids::JobId;
+use crate::import::{Imports, Item, Items, Part, Written};
+use crate::{Command, Ctx, Halt, Outcome, tables};
+
+/// The tables whose records an undo restores. The others that an import writes follow from these.
+const RECORDED: [u8; 6] = [
+    tables::PRODUCTS,
+    tables::CATEGORIES,
+    tables::STOCK,
+    tables::PAGES,
+    tables::REDIRECTS,
+    tables::STOREFRONT,
+];
+
+/// Executes a command of an import, and stores the records that it changes as they were before and after.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Step {
+    pub id: JobId,
+    pub command: Box<Command>,
+}
+
+impl Execute for Step {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let mut import = find(ctx, self.id)?;
+        let outcome = execute_inner(ctx, &self.command)?;
+        let changes = ctx.tx.changes().filter(|change| change.before != change.after);
+        let written: Vec<Written> = changes
+            .filter(|change| RECORDED.contains(&change.prefix))
+            .map(|change| Written {
+                table: change.prefix,
+                key: change.key.to_vec(),
+                before: change.before.map(|bytes| bytes.to_vec()),
+                after: change.after.map(|bytes| bytes.to_vec()),
+            })
+            .collect();
+        if written.is_empty() {
+            return Ok(outcome);
+        }
+        for written in written {
+            ctx.tx.put::<Items>(&(self.id, Part::Changes as u8, import.written), &Item::Written(written))?;
+            import.written = import.written.saturating_add(1);
+        }
+        import.left = import.written;
+        ctx.tx.put::<Imports>(&self.id, &import)?;
+        Ok(outcome)
+    }
+}

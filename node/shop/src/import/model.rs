@@ -1,0 +1,92 @@
+//! The records of imports.
+
+use serde::{Deserialize, Serialize};
+
+use crate::actor::Actor;
+use crate::ids::JobId;
+use crate::job::JobError;
+use crate::table;
+use crate::tables::Present;
+use crate::time::Timestamp;
+
+/// How long a dry run is kept, in log time: one day. After that, its preview says little about the shop.
+pub const PREVIEW_KEPT_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+/// How long an import can be undone, in log time: 30 days.
+pub const IMPORT_KEPT_MILLIS: u64 = 30 * PREVIEW_KEPT_MILLIS;
+
+table!(
+    /// Dry runs, imports and their undos, by job.
+    Imports, IMPORTS, JobId => Import
+);
+
+table!(
+    /// The items of each import, by [`Part`] and number.
+    Items, IMPORT_ITEMS, (JobId, u8, u32) => Item
+);
+
+table!(
+    /// Imports by the time at which they are deleted, in milliseconds.
+    ImportsByExpiry, IMPORTS_BY_EXPIRY, (u64, JobId) => Present
+);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Import {
+    pub actor: Actor,
+    /// The name of the file.
+    pub name: Option<String>,
+    /// How the file is read, as JSON. Only the node reads it.
+    pub options: String,
+    pub expires_at: Timestamp,
+    /// The job that follows this one: the import of a dry run, or the undo of an import.
+    pub next: Option<JobId>,
+    /// The number of records that the import has written.
+    pub written: u32,
+    /// The number of those that no undo has passed yet. An undo goes from the last to the first.
+    pub left: u32,
+}
+
+storage::versioned!(Import, 1);
+
+/// A list of an import's items. Stored by position: append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Part {
+    File,
+    Changes,
+    Errors,
+}
+
+/// Stored by position: append only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Item {
+    /// A piece of the file.
+    Piece(Vec<u8>),
+    /// A change that a dry run has found, as JSON. Only the node reads it.
+    Preview(String),
+    Written(Written),
+    /// The job itself has only its first errors.
+    Error(JobError),
+}
+
+storage::versioned!(Item, 1);
+
+impl Item {
+    pub fn part(&self) -> Part {
+        match self {
+            Self::Piece(_) => Part::File,
+            Self::Preview(_) | Self::Written(_) => Part::Changes,
+            Self::Error(_) => Part::Errors,
+        }
+    }
+}
+
+/// A record that an import has changed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Written {
+    /// The prefix of the record's table.
+    pub table: u8,
+    /// The encoded key.
+    pub key: Vec<u8>,
+    /// The stored bytes; `None` if there was no record.
+    pub before: Option<Vec<u8>>,
+    pub after: Option<Vec<u8>>,
+}

@@ -1,0 +1,52 @@
+//! Reads imports and their items.
+
+use storage::{Fault, Read, Span};
+
+use crate::ids::JobId;
+use crate::import::{Import, Imports, ImportsByExpiry, Item, Items, Part};
+use crate::pagination::Found;
+use crate::time::Timestamp;
+
+pub fn import(read: &impl Read, id: JobId) -> Result<Option<Import>, Fault> {
+    read.get::<Imports>(&id)
+}
+
+/// Returns dry runs, imports and undos, newest first.
+pub fn imports(
+    read: &impl Read,
+    after: Option<JobId>,
+    limit: usize,
+) -> Result<Found<(JobId, Import), JobId>, Fault> {
+    let span = Span::<Imports>::all().reversed();
+    let span = match after {
+        Some(after) => span.resume_after(&after),
+        None => span,
+    };
+    Found::of(read.scan(span), limit)
+}
+
+pub fn item(read: &impl Read, id: JobId, part: Part, number: u32) -> Result<Option<Item>, Fault> {
+    read.get::<Items>(&(id, part as u8, number))
+}
+
+/// Returns the items of a part with their numbers, in order.
+pub fn items(
+    read: &impl Read,
+    id: JobId,
+    part: Part,
+    after: Option<u32>,
+    limit: usize,
+) -> Result<Found<(u32, Item), u32>, Fault> {
+    let span = Span::<Items>::prefix(&(id, part as u8));
+    let span = match after {
+        Some(after) => span.resume_after(&(id, part as u8, after)),
+        None => span,
+    };
+    Found::of(read.scan(span).map(|row| row.map(|((_, _, number), item)| (number, item))), limit)
+}
+
+/// Returns the key of the import that expired first, if any has.
+pub fn first_expired(read: &impl Read, now: Timestamp) -> Result<Option<(u64, JobId)>, Fault> {
+    let first = read.scan::<ImportsByExpiry>(Span::all()).next().transpose()?;
+    Ok(first.map(|(key, _)| key).filter(|(expires_at, _)| *expires_at <= now.millis()))
+}
