@@ -16,6 +16,7 @@ mod export;
 mod gift_card;
 mod group;
 mod guard;
+mod import;
 mod input;
 mod job;
 mod leader;
@@ -136,6 +137,8 @@ pub enum Noun {
     #[command(subcommand)]
     View(saved_view::View),
     #[command(subcommand)]
+    Import(import::Import),
+    #[command(subcommand)]
     Export(export::Export),
     #[command(subcommand)]
     Backup(backup::Backup),
@@ -208,6 +211,7 @@ impl Noun {
             Self::Export(verb) => verb.run(context).await,
             Self::Backup(verb) => verb.run(context).await,
             Self::Guard(verb) => verb.run(context).await,
+            Self::Import(verb) => verb.run(context).await,
             Self::Job(verb) => verb.run(context).await,
             Self::Cache(verb) => verb.run(context).await,
             Self::Doctor(verb) => verb.run(context).await,

@@ -22,7 +22,7 @@ use crate::{Cursor, Limit, item, member};
 
 /// Fields that are not compared: those that every write changes, copies of other fields, and those that the
 /// audit trail has cleared.
-const LEFT_OUT: [&str; 10] = [
+pub(crate) const LEFT_OUT: [&str; 10] = [
     "updated_at",
     "revision",
     "payment_attempt",
@@ -120,7 +120,7 @@ impl AuditEntryView {
     }
 }
 
-fn name_of(read: &impl Read, actor: Actor) -> Result<Option<String>, Fault> {
+pub(crate) fn name_of(read: &impl Read, actor: Actor) -> Result<Option<String>, Fault> {
     Ok(match actor {
         Actor::Client(id) => user::client(read, id)?.map(|client| client.name),
         Actor::ApiKey(id) => user::api_key(read, id)?.map(|key| key.name),
@@ -224,7 +224,7 @@ fn differences(pointer: &str, before: &Value, after: &Value, found: &mut Vec<Aud
 }
 
 /// Returns a record as the API shows it.
-fn shown(change: &Change, kept: &Kept) -> Result<Value, Fault> {
+pub(crate) fn shown(change: &Change, kept: &Kept) -> Result<Value, Fault> {
     match kept {
         Kept::Absent | Kept::Omitted => Ok(Value::Object(serde_json::Map::new())),
         Kept::Record(bytes) => view(change.table, &change.key, bytes),

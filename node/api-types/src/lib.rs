@@ -10,6 +10,7 @@ mod body;
 pub mod broker;
 pub mod cart;
 pub mod catalog;
+pub mod change;
 mod checks;
 mod cloud_event;
 pub mod cluster;

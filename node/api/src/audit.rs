@@ -4,21 +4,20 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::Code;
 use shop::audit::{SetRetention, queries};
-use shop::ids::{ApiKeyId, ClientId, OrderId, ProductId, StaffId};
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::audit::{
     AuditChangeView, AuditEntryDetail, AuditEntryView, AuditQuery, AuditRetention,
 };
-use shopnode_app::names::{Nameable, ambiguous};
+use shopnode_app::audit::{entry_not_found, list_entries, undo_change};
 use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes};
-use storage::View;
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
         .add(routes!(list), Policy::staff(Scope::AuditRead))
         .add(routes!(get), Policy::staff(Scope::AuditRead))
+        .add(routes!(undo), Policy::staff(Scope::CatalogRead).key_required())
         .add(routes!(get_retention), Policy::staff(Scope::AuditRead))
         .add(routes!(put_retention), Policy::staff(Scope::SettingsWrite).recent())
 }
@@ -32,43 +31,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "Entries of the audit trail", body = Page<AuditEntryView>))
 )]
 async fn list(call: Call, Query(query): Query<AuditQuery>) -> Result<Response, Problem> {
-    let (mut filter, before, limit) = query.read()?;
-    let seen = call.read(move |view| {
-        filter.actor = filter.actor.map(|actor| actor_id(view, actor)).transpose()?;
-        filter.object = filter.object.map(|object| object_id(view, object)).transpose()?;
-        let found = queries::list(view, filter, before, limit)?;
-        let found = found.try_map(|(index, entry)| AuditEntryView::of(view, index, &entry))?;
-        Ok(Page::of(found, |entry| entry))
-    });
-    seen.await?.answer()
-}
-
-/// Returns the id of the staff member, client or key with this name. Other text is an id.
-fn actor_id(view: &View<'_>, text: String) -> Result<String, Problem> {
-    let found = [ids::<StaffId>(view, &text)?, ids::<ClientId>(view, &text)?, ids::<ApiKeyId>(view, &text)?];
-    id_or(text, "actor", &found.concat())
-}
-
-/// Returns the id for `1001`, `orders/1001`, `products/SLUG` and `products/SKU`. A slug needs its path, because
-/// objects such as `shipping` have none.
-fn object_id(view: &View<'_>, text: String) -> Result<String, Problem> {
-    let found = match text.strip_prefix("products/") {
-        Some(name) => ids::<ProductId>(view, name)?,
-        None => ids::<OrderId>(view, text.trim_start_matches("orders/"))?,
-    };
-    id_or(text, "object", &found)
-}
-
-fn ids<T: Nameable>(view: &View<'_>, name: &str) -> Result<Vec<String>, Problem> {
-    Ok(T::named(view, name)?.iter().map(T::to_string).collect())
-}
-
-fn id_or(text: String, noun: &str, found: &[String]) -> Result<String, Problem> {
-    match found {
-        [] => Ok(text),
-        [id] => Ok(id.clone()),
-        several => Err(ambiguous(noun, several)),
-    }
+    list_entries(&call, query).await?.answer()
 }
 
 /// Returns an audit trail entry with the fields that changed.
@@ -81,14 +44,29 @@ fn id_or(text: String, noun: &str, found: &[String]) -> Result<String, Problem> 
 )]
 async fn get(call: Call, PathId(index): PathId<u64>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
-        let Some((entry, changes)) = queries::entry(view, index)? else {
-            return Err(Problem::new(Code::NotFound, format!("audit trail entry {index} not found")));
-        };
+        let (entry, changes) = queries::entry(view, index)?.ok_or_else(|| entry_not_found(index))?;
         let entry = AuditEntryView::of(view, index, &entry)?;
         let changes = changes.iter().map(AuditChangeView::of).collect::<Result<_, _>>()?;
         Ok(AuditEntryDetail { entry, changes })
     });
     seen.await?.answer()
+}
+
+/// Undoes a change: it restores the fields that the entry has changed, and keeps later changes of other fields.
+///
+/// Changes of products, prices, categories, pages, redirects, stock on hand, promotions, shipping, tax and the storefront's
+/// settings can be undone. Also requires the scope of the change itself, and `audit:read` unless the change is the caller's own.
+/// Requires active version 9.
+#[utoipa::path(
+    post, path = "/admin/v1/audit/{index}/undo", tag = "audit", operation_id = "undo_audit_entry",
+    params(("index" = u64, Path, description = "The entry's `index`, which is the `Shopnode-Index` of the change")),
+    responses(
+        (status = 204, description = "The fields have their old values"),
+        (status = 409, description = "`conflict`: one of the fields was changed again, or this change cannot be undone")
+    )
+)]
+async fn undo(call: Call, PathId(index): PathId<u64>) -> Result<Response, Problem> {
+    Ok(undo_change(&call, index).await?.no_content())
 }
 
 /// Returns the retention period of the audit trail.

@@ -123,6 +123,8 @@ fn keep(spool: &Spool, job: JobId) {
         hints: Hints::default(),
         keep_stock: false,
         copy_images: None,
+        is_recorded: false,
+        keep_file: false,
     };
     spool.keep(&arriving, job, &about).unwrap();
 }

@@ -13,6 +13,7 @@ mod credentials;
 mod document;
 mod errors;
 mod exports;
+mod find;
 mod guard;
 mod idempotency;
 mod image_copies;
@@ -39,6 +40,7 @@ mod storefront;
 mod themes;
 mod tls;
 mod typed;
+mod undo;
 mod upstream;
 
 use axum::response::Response;

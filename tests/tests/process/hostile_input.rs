@@ -695,7 +695,7 @@ async fn bad_bodies_of_money_staff_and_people_are_refused_and_change_nothing() -
 }
 
 /// Operations that change money or stock, by `operationId`. They need an idempotency key.
-const WANT_A_KEY: [&str; 21] = [
+const WANT_A_KEY: &[&str] = &[
     "adjust_stock",
     "cancel_order",
     "cancel_own_order",
@@ -717,7 +717,10 @@ const WANT_A_KEY: [&str; 21] = [
     "resolve_unmatched_payment",
     "set_stock",
     "set_stock_thresholds",
+    "start_import",
     "transfer_stock",
+    "undo_audit_entry",
+    "undo_import",
     "void_payment",
 ];
 

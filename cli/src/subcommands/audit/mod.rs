@@ -53,6 +53,11 @@ enum Verb {
         /// Index of the entry, as shown in the list
         index: u64,
     },
+    /// Restore the fields that an entry has changed, unless one of them was changed again
+    Undo {
+        /// Index of the entry, as shown in the list
+        index: u64,
+    },
     /// Show or change the retention period of audit entries
     Retention {
         /// Retention period in days, 90 to 3650
@@ -69,6 +74,12 @@ impl Audit {
                 let [admin, version, audit] = AUDIT;
                 let answer = context.client.get(&[admin, version, audit, &index.to_string()], &()).await?;
                 context.output.answer(&answer.body, |entry: &AuditEntryDetail| view::entry(entry))
+            }
+            Some(Verb::Undo { index }) => {
+                let [admin, version, audit] = AUDIT;
+                let path = [admin, version, audit, &index.to_string(), "undo"];
+                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                context.ended(&answer, &format!("entry {index} is undone"))
             }
             Some(Verb::Retention { days }) => {
                 let [admin, version, audit] = AUDIT;

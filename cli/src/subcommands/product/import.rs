@@ -6,9 +6,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Serialize;
+use shop::ids::JobId;
 use shop::job::JobStatus;
+use shopnode_api_types::Page;
+use shopnode_api_types::change::RecordChange;
 use shopnode_api_types::import::{ContentKind, Decimal, MAX_FILE_BYTES};
-use shopnode_api_types::job::{JobAccepted, JobView};
+use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
 use shopnode_api_types::spreadsheet::Encoding;
 
 use crate::client::Payload;
@@ -16,6 +19,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::interrupt::Meaning;
 use crate::output;
+use crate::subcommands::import;
 use crate::subcommands::job::{view, watch};
 use crate::subcommands::words::word;
 
@@ -54,6 +58,10 @@ struct Options {
     #[arg(long)]
     dry_run: bool,
 
+    /// As --dry-run, and also list old and new values. The shop keeps the file for `import start`
+    #[arg(long, conflicts_with = "dry_run")]
+    preview: bool,
+
     /// Whether to copy images from other hosts into the shop afterwards (default: true, unless the storefront is off)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     copy_images: Option<bool>,
@@ -82,6 +90,9 @@ struct ImportQuery {
     encoding: Option<Encoding>,
     decimal: Option<Decimal>,
     copy_images: Option<bool>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    keep_file: bool,
+    name: Option<String>,
 }
 
 impl Import {
@@ -107,11 +118,14 @@ impl Options {
         let payload = payload(file)?;
         let query = ImportQuery {
             kind,
-            dry_run: self.dry_run,
+            dry_run: self.dry_run || self.preview,
             keep_stock,
             encoding: self.encoding,
             decimal: self.decimal,
             copy_images: self.copy_images,
+            keep_file: self.preview,
+            // Older nodes reject this parameter.
+            name: file.file_name().filter(|_| self.preview).map(|name| name.to_string_lossy().into_owned()),
         };
         let answer = context.client.post(&["admin", "v1", "imports"], &query, payload).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
@@ -133,8 +147,28 @@ impl Options {
             }
         };
         context.output.answer(&answer.body, |job: &JobView| view::one(job))?;
+        if self.preview && !context.output.is_json() {
+            show_preview(context, id).await?;
+        }
         verdict(&output::read(&answer.body)?)
     }
+}
+
+/// Prints the first changes of a dry run, and how to go on.
+async fn show_preview(context: &Context, id: JobId) -> Result<(), Failure> {
+    let path = ["admin", "v1", "imports", &id.to_string(), "changes"];
+    let answer = context.client.get(&path, &JobsQuery::default()).await?;
+    let changes: Page<RecordChange> = output::read(&answer.body)?;
+    if changes.data.is_empty() {
+        return Ok(());
+    }
+    context.output.line("")?;
+    context.output.tables(&[import::changes(&changes.data)])?;
+    if changes.next_cursor.is_some() {
+        context.output.say(&format!("to see all changes: `shopctl import changes {id} --all`"));
+    }
+    context.output.say(&format!("to import the file: `shopctl import start {id}`"));
+    Ok(())
 }
 
 /// Returns the body of the request. A file is read while it is sent. Input from a pipe is kept in memory,

@@ -112,6 +112,14 @@ impl Found {
     }
 }
 
+/// Returns what copying images has made of `content`, if `known` is the result.
+pub(crate) fn with_copies_of(mut content: Content, known: &Content) -> Content {
+    let copied = &known.details.copied_images;
+    content.map_images(&mut |url| copied.get(&short_hash(url)).cloned());
+    content.details.copied_images.clone_from(copied);
+    content
+}
+
 fn map_url(url: &mut String, replace: Replace<'_>) {
     if let Some(copy) = replace(url) {
         *url = copy;

@@ -36,9 +36,11 @@ mod survey;
 mod tests;
 mod unsaid;
 mod variant_images;
+mod view;
 
 pub use amount::{Decimal, minor_units, units};
 pub use content::{ContentFile, ContentKind, MAX_CONTENT_BYTES, Plan, Shop, Step};
+pub(crate) use copies::with_copies_of;
 pub use copies::{Copies, HasImages};
 pub(crate) use details::EXEMPT;
 pub(crate) use group::TITLE_OPTION;
@@ -53,11 +55,14 @@ pub(crate) use sku::derive_sku;
 pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
 pub(crate) use variant_images::images_by_sku;
+pub use view::{ImportOptions, ImportView, MAX_KEPT_BYTES};
 
 /// The largest file: 256 MiB.
 pub const MAX_FILE_BYTES: u64 = 256 * 1024 * 1024;
 /// The maximum number of rows in a file.
 pub const MAX_ROWS: u32 = 500_000;
+/// The most errors of an import that the shop keeps, and the most changes in a preview.
+pub const MAX_KEPT_ITEMS: u32 = 10_000;
 
 /// A product of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -17,6 +17,7 @@ use shopnode_gateway::{Call, Problem};
 use tokio::task::spawn_blocking;
 
 use super::images::copy_after;
+use super::recorder::Recorder;
 use super::summary::{Source, Summary};
 use super::{ImportQuery, store_failed};
 use crate::jobs::{JobResult, RunningJob};
@@ -47,17 +48,30 @@ pub(super) async fn read(mut file: File, kind: ContentKind, hints: Hints) -> Res
     read.await.map_err(io::Error::other).and_then(|read| read).map_err(store_failed)
 }
 
-pub(super) async fn run(job: RunningJob, file: ContentFile, query: ImportQuery) -> JobResult {
-    import(&job, Arc::new(file), query).await.unwrap_or_else(|problem| {
+/// `kept` is the file itself, if the shop keeps it after this dry run.
+pub(super) async fn run(
+    job: RunningJob,
+    file: ContentFile,
+    query: ImportQuery,
+    kept: Option<File>,
+) -> JobResult {
+    import(&job, Arc::new(file), query, kept).await.unwrap_or_else(|problem| {
         tracing::error!(code = problem.code().as_str(), "import failed");
         Err(format!("{}: upload the file again to continue", problem.code()))
     })
 }
 
-async fn import(job: &RunningJob, file: Arc<ContentFile>, query: ImportQuery) -> Result<JobResult, Problem> {
+async fn import(
+    job: &RunningJob,
+    file: Arc<ContentFile>,
+    query: ImportQuery,
+    kept: Option<File>,
+) -> Result<JobResult, Problem> {
+    let mut recorder = Recorder::new(job.clone(), true, 0);
     if !file.errors.is_empty() {
         let progress =
             Progress { total: 1, done: 1, failed: file.errors.len() as u32, ..Progress::default() };
+        recorder.errors(&file.errors).await?;
         job.report(progress, file.errors.clone()).await?;
         return Ok(Err("the file cannot be read: nothing was imported".to_owned()));
     }
@@ -72,9 +86,13 @@ async fn import(job: &RunningJob, file: Arc<ContentFile>, query: ImportQuery) ->
         });
         let Plan { steps, unchanged, has_foreign_images: has_more, mut notes } = plan.await?.value;
         has_foreign_images |= has_more;
+        if query.dry_run {
+            let commands = steps.iter().map(|step| step.command.clone()).collect();
+            recorder.preview(commands).await?;
+        }
         for Step { command, row, created, updated } in steps {
             if !query.dry_run
-                && let Err(rejection) = job.submit(command).await?
+                && let Err(rejection) = recorder.write(command).await?
             {
                 notes.fail(row, "", rejection.detail.to_string());
                 continue;
@@ -85,9 +103,13 @@ async fn import(job: &RunningJob, file: Arc<ContentFile>, query: ImportQuery) ->
         progress.unchanged += unchanged;
         progress.failed += notes.error_count;
         progress.done = progress.total.min((first + file.batch_size()) as u32);
+        recorder.errors(&notes.errors).await?;
         let room = summary.note(&notes);
         notes.errors.extend(notes.warnings.into_iter().take(room).map(JobError::into_warning));
         job.report(progress, notes.errors).await?;
+    }
+    if let Some(file) = kept {
+        recorder.keep(file).await?;
     }
     if has_foreign_images {
         summary.images = copy_after(job, query.copy_images, query.dry_run).await?;

@@ -3,13 +3,19 @@
 //! The node stores the file on disk until the job finishes. It imports the file in batches through the log, so a crash
 //! loses no finished batch. A client may upload the same file again: the products stay the same, and the stock is set
 //! to the file's quantities.
+//!
+//! A dry run can leave its file in the replicated state, so that any node can start the import without another upload.
 
 mod content;
 mod images;
 mod merge;
+mod queries;
 mod read;
+mod recorder;
 mod run;
+mod source;
 mod summary;
+mod undo;
 
 use std::io::{self, Seek};
 use std::sync::Arc;
@@ -18,23 +24,29 @@ use http::HeaderMap;
 use http::header::CONTENT_TYPE;
 use serde::{Deserialize, Serialize};
 use sha2::Digest;
-use shop::Code;
 use shop::ids::JobId;
+use shop::import::{CreateImport, IMPORTS_SINCE};
 use shop::job::{CreateJob, Job, JobKind, Progress};
 use shop::settings::settings;
-use shopnode_api_types::import::{ContentKind, Decimal, Hints, Survey};
+use shop::{Code, Command};
+use shopnode_api_types::import::{ContentKind, Decimal, Hints, ImportOptions, MAX_KEPT_BYTES, Survey};
 use shopnode_api_types::spreadsheet::Encoding;
 use shopnode_gateway::state::spool::About;
-use shopnode_gateway::{App, Call, Problem, Upload};
+use shopnode_gateway::{App, Call, Problem};
 use tokio::task::spawn_blocking;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::jobs::{RunningJob, StartedJob, start_job};
 pub use images::{image_copier, start_image_copy};
+pub use queries::{find_import, list_changes, list_errors, list_imports};
 use run::Work;
+pub use source::FileSource;
+pub use undo::undo_import;
+
+const MAX_NAME_CHARS: usize = 200;
 
 /// The query of `POST /admin/v1/imports`.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct ImportQuery {
@@ -55,10 +67,15 @@ pub struct ImportQuery {
     /// Whether a job copies the shop's images from other hosts into the shop after the import. Default: true, unless the
     /// storefront's `access` is `off`.
     pub copy_images: Option<bool>,
+    /// Keep the file of this dry run for a day, so that `POST /admin/v1/imports/{id}/start` can import it. The file can have
+    /// at most 32 MiB. Requires active version 9.
+    pub keep_file: bool,
+    /// The name of the file, for the list of imports.
+    pub name: Option<String>,
 }
 
 impl ImportQuery {
-    fn hints(self, headers: &HeaderMap) -> Hints {
+    fn hints(&self, headers: &HeaderMap) -> Hints {
         Hints { encoding: self.encoding, charset: charset(headers), decimal: self.decimal }
     }
 }
@@ -71,24 +88,66 @@ fn charset(headers: &HeaderMap) -> Option<Encoding> {
     label.trim().trim_matches('"').parse().ok().filter(|named| *named != Encoding::default())
 }
 
-/// Saves an uploaded file, and starts the job that imports it.
+/// Saves a file, and starts the job that imports it.
 ///
 /// # Errors
 /// `not_ready` if this node cannot store the file, and as [`Call::execute`].
-pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Result<StartedJob, Problem> {
+pub async fn start_import(
+    call: &Call,
+    query: ImportQuery,
+    source: FileSource,
+) -> Result<StartedJob, Problem> {
+    let hints = query.hints(&call.headers);
+    start(call, query, hints, source).await
+}
+
+/// Imports the file of a dry run, with the same options. The file is compared with the shop as it is now.
+///
+/// # Errors
+/// `not_found`, `conflict` if the shop has not kept the file or its import has started, and as [`start_import`].
+pub async fn start_previewed(call: &Call, id: JobId) -> Result<StartedJob, Problem> {
+    let (import, has_file) = call.read(move |view| source::find_kept(view, id)).await?.value;
+    if !has_file {
+        let detail = "the shop has no file for this dry run: upload the file again";
+        return Err(Problem::new(Code::Conflict, detail));
+    }
+    let ImportOptions { kind, hints, keep_stock, copy_images } = ImportOptions::of(&import)?;
+    let query = ImportQuery { kind, keep_stock, copy_images, name: import.name, ..ImportQuery::default() };
+    start(call, query, hints, FileSource::Kept(id)).await
+}
+
+fn check(call: &Call, query: &ImportQuery) -> Result<(), Problem> {
     if let Some(kind) = query.kind {
         content::check(call, kind)?;
     }
     if query.copy_images == Some(true) {
         images::check_possible(&call.app)?;
     }
+    if query.keep_file && !query.dry_run {
+        return Err(Problem::new(Code::InvalidParameter, "keep_file: only a dry run can keep its file"));
+    }
+    if query.keep_file && call.app.health.active_version() < IMPORTS_SINCE {
+        let detail = format!("a preview needs active version {IMPORTS_SINCE}: finish the upgrade first");
+        return Err(Problem::new(Code::LevelTooLow, detail));
+    }
+    Ok(())
+}
+
+async fn start(
+    call: &Call,
+    query: ImportQuery,
+    hints: Hints,
+    source: FileSource,
+) -> Result<StartedJob, Problem> {
+    check(call, &query)?;
     let place = call.app.jobs.begin_import().await?;
     let (arriving, file) = call.app.spool.begin(call.request).map_err(store_failed)?;
     let mut file = tokio::fs::File::from_std(file);
-    let mut digest = upload.save(&mut file).await?;
-    let hints = query.hints(&call.headers);
+    let follows = if let FileSource::Kept(id) = source { Some(id) } else { None };
+    let mut digest = source.save(&call.app, &mut file).await?;
     // A dry run and an import are two requests, also under one key. So are two ways to read a file.
-    digest.update([u8::from(query.dry_run) | u8::from(query.keep_stock) << 1]);
+    digest
+        .update([u8::from(query.dry_run) | u8::from(query.keep_stock) << 1 | u8::from(query.keep_file) << 2]);
     if hints != Hints::default() {
         digest.update(format!("{hints:?}"));
     }
@@ -96,13 +155,24 @@ pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Re
         digest.update([u8::from(copy_images)]);
     }
     let mut file = file.into_std().await;
-    if let Some(kind) = query.kind {
+    if query.keep_file && file.metadata().map_err(store_failed)?.len() > MAX_KEPT_BYTES {
+        let detail = format!("the file is larger than {} MiB: split it", MAX_KEPT_BYTES >> 20);
+        return Err(Problem::new(Code::InvalidValue, detail));
+    }
+    let ImportQuery { kind, dry_run, keep_stock, copy_images, keep_file, .. } = query;
+    let is_recorded = call.app.health.active_version() >= IMPORTS_SINCE;
+    let name = query.name.as_ref().map(|name| name.chars().take(MAX_NAME_CHARS).collect::<String>());
+    let create = move |total: u32| -> Command {
+        let job = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
+        let options = serde_json::json!(ImportOptions { kind, hints, keep_stock, copy_images }).to_string();
+        if is_recorded { CreateImport { job, name, options, follows }.into() } else { job.into() }
+    };
+    if let Some(kind) = kind {
         digest.update(format!("{kind:?}"));
+        let kept = keep_file.then(|| file.try_clone()).transpose().map_err(store_failed)?;
         let file = content::read(file, kind, hints).await?;
-        let (dry_run, total) = (query.dry_run, file.count() as u32);
-        let command = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
-        return start_job(call, place, digest.finalize().into(), command, |job| {
-            content::run(job, file, query)
+        return start_job(call, place, digest.finalize().into(), create(file.count() as u32), |job| {
+            content::run(job, file, query, kept)
         })
         .await;
     }
@@ -113,15 +183,9 @@ pub async fn start_import(call: &Call, query: ImportQuery, upload: Upload) -> Re
     let surveyed = survey.await.map_err(io::Error::other).and_then(|survey| survey);
     let survey = surveyed.map_err(store_failed)?;
     let currency = call.read(|view| Ok(settings(view)?.currency)).await?.value;
-    let about = About {
-        actor: call.principal.actor(),
-        currency,
-        hints,
-        keep_stock: query.keep_stock,
-        copy_images: query.copy_images,
-    };
-    let (dry_run, total) = (query.dry_run, survey.items);
-    let command = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
+    let actor = call.principal.actor();
+    let about = About { actor, currency, hints, keep_stock, copy_images, is_recorded, keep_file };
+    let command = create(survey.items);
     start_job(call, place, digest.finalize().into(), command, |job| async move {
         let (spool, id) = (job.app.spool.clone(), job.id);
         let kept = spawn_blocking(move || spool.keep(&arriving, id, &about)).await;

@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
+use shop::job::JobError;
 use shop::money::Currency;
-use shopnode_api_types::import::{Found, Inventory, Listed, Notes, Products, Survey};
+use shopnode_api_types::import::{Found, Inventory, Listed, MAX_KEPT_ITEMS, Notes, Products, Survey};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
 /// The size from which a batch takes no further product: products, variants, and items in all.
@@ -21,7 +22,9 @@ pub struct Batch {
     pub products: Vec<Found>,
     pub inventories: Vec<Inventory>,
     pub listed: Vec<Listed>,
+    /// Without its errors, because it would keep only the first.
     pub notes: Notes,
+    pub errors: Vec<JobError>,
     /// Products that have an error.
     pub refused: u32,
     /// The number of the survey's items in this batch.
@@ -48,7 +51,7 @@ fn read(
 ) -> io::Result<()> {
     let mut products = Products::of(file, survey, currency)?;
     let mut batch = Batch::default();
-    while let Some(part) = products.next_part()? {
+    while let Some(mut part) = products.next_part()? {
         // Lines that belong to no product stay with the batch before: progress cannot report a batch without items.
         let is_full = batch.products.len() >= MAX_PRODUCTS
             || batch.listed.len() >= MAX_LISTED
@@ -59,6 +62,8 @@ fn read(
             return Ok(());
         }
         batch.items += part.items;
+        batch.errors.append(&mut part.notes.errors);
+        batch.errors.truncate(MAX_KEPT_ITEMS as usize);
         batch.notes.add(part.notes);
         match (part.product, part.inventory) {
             (Some(found), _) => {

@@ -13,7 +13,7 @@ use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::storefront::STOREFRONT_SINCE;
-use shop::{Code, Rejection};
+use shop::{Code, Command, Rejection};
 use shopnode_api_types::import::{
     Counted, Edits, Found, HasImages, Inventory, Listed, Notes, Place, Places, Survey,
 };
@@ -25,6 +25,7 @@ use storage::{BlobHash, View};
 use super::images::copy_after;
 use super::merge::{self, Compared, Matched, Merged};
 use super::read::{Batch, batches};
+use super::recorder::Recorder;
 use super::summary::{Source, Summary};
 use crate::catalog::images::image_not_found;
 use crate::jobs::{JobResult, RunningJob};
@@ -50,7 +51,9 @@ pub(super) struct Work {
 
 /// Imports the file of the job.
 pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
+    let errors = if work.dry_run { 0 } else { work.before.failed };
     let mut run = Run {
+        recorder: Recorder::new(job.clone(), work.about.is_recorded, errors),
         job,
         dry_run: work.dry_run,
         progress: Progress::default(),
@@ -70,6 +73,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
 
 struct Run {
     job: RunningJob,
+    recorder: Recorder,
     dry_run: bool,
     progress: Progress,
     /// Errors that no report contains yet.
@@ -135,6 +139,9 @@ impl Run {
             };
             return Ok(Err(survey.read_as().map_or(why.to_owned(), |read_as| format!("{why}; {read_as}"))));
         }
+        if about.keep_file {
+            self.recorder.keep(self.job.app.spool.open(self.job.id).map_err(unreadable)?).await?;
+        }
         if self.has_foreign_images {
             self.summary.images = copy_after(&self.job, about.copy_images, self.dry_run).await?;
         }
@@ -145,6 +152,7 @@ impl Run {
     async fn batch(&mut self, batch: Batch, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
         self.places.clear();
         self.refused.clear();
+        self.unreported.extend(batch.errors);
         self.note(batch.notes);
         // The import keeps all changes that staff have made until now. Only a change between this read and the write is
         // lost.
@@ -170,7 +178,10 @@ impl Run {
         }
         let products = self.with_their_images(products).await?;
         if self.dry_run {
-            self.preview(products).await?;
+            self.preview(products.clone()).await?;
+            let products =
+                products.into_iter().filter(|content| !self.refused.contains(&content.slug)).collect();
+            self.recorder.preview(vec![UpsertProducts { products }.into()]).await?;
         } else {
             for chunk in UpsertProducts::chunks(products) {
                 self.products(chunk).await?;
@@ -220,7 +231,9 @@ impl Run {
             self.places.insert(content.slug.clone(), places);
             contents.push(content);
         }
-        if !self.dry_run {
+        if self.dry_run {
+            self.recorder.preview(vec![UpsertProducts { products: contents }.into()]).await?;
+        } else {
             for chunk in UpsertProducts::chunks(contents) {
                 self.products(chunk).await?;
             }
@@ -242,7 +255,10 @@ impl Run {
         self.summary.outdated += outdated;
         self.summary.count(commands.iter().map(|(_, command)| command.on_hand));
         let rows = commands.iter().map(|((row, _), _)| *row).collect();
-        if !self.dry_run {
+        if self.dry_run {
+            let commands = commands.into_iter().map(|(_, command)| Command::from(command)).collect();
+            self.recorder.preview(commands).await?;
+        } else {
             self.stock(commands).await?;
         }
         Ok(rows)
@@ -290,7 +306,7 @@ impl Run {
         if !self.dry_run {
             for category in categories {
                 // If the category is still missing after this, its products are rejected with that reason.
-                let _ = self.job.submit(category).await?;
+                let _ = self.recorder.write(category).await?;
             }
         }
         for (found, rejection) in refused {
@@ -388,7 +404,7 @@ impl Run {
     async fn products(&mut self, chunk: UpsertProducts) -> Result<(), Problem> {
         let mut left = vec![chunk];
         while let Some(chunk) = left.pop() {
-            let refused = match self.job.submit(chunk.clone()).await? {
+            let refused = match self.recorder.write(chunk.clone()).await? {
                 Ok(shop::Outcome::Catalog(Outcome::Upserted { products })) => {
                     let of = |change| products.iter().filter(|upserted| upserted.change == change).count();
                     self.progress.created += of(Change::Created) as u32;
@@ -413,7 +429,7 @@ impl Run {
         let (places, commands): (Vec<Place>, Vec<SetStock>) = commands.into_iter().unzip();
         let this = &*self;
         let results: Vec<_> = futures::stream::iter(commands)
-            .map(|command| async move { (command.sku.clone(), this.job.submit(command).await) })
+            .map(|command| async move { (command.sku.clone(), this.recorder.write(command).await) })
             .buffered(AT_ONCE)
             .collect()
             .await;
@@ -439,7 +455,8 @@ impl Run {
         if self.progress.done == 0 {
             return Ok(());
         }
-        // The shop keeps no more errors than this.
+        self.recorder.errors(&self.unreported).await?;
+        // The job keeps no more errors than this.
         self.unreported.truncate(MAX_JOB_ERRORS);
         self.job.report(self.progress, std::mem::take(&mut self.unreported)).await
     }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use shop::broker::Outcome;
 use shop::ids::{JobId, RequestId};
-use shop::job::{CreateJob, FinishJob, JobError, JobStatus, Progress, ReportJob};
+use shop::job::{FinishJob, JobError, JobStatus, Progress, ReportJob};
 use shop::{Actor, Code, Command, Rejection};
 use shopnode_gateway::{App, Call, CommandResult, Problem, unexpected};
 use shopnode_telemetry::{adopt, mark_failed};
@@ -28,7 +28,7 @@ pub async fn start_job<W>(
     call: &Call,
     place: OwnedSemaphorePermit,
     fingerprint: [u8; 32],
-    command: CreateJob,
+    command: impl Into<Command>,
     work: impl FnOnce(RunningJob) -> W,
 ) -> Result<StartedJob, Problem>
 where

@@ -29,6 +29,12 @@ pub struct About {
     /// Whether images are copied afterwards. `None` leaves it to the storefront's settings.
     #[serde(default)]
     pub copy_images: Option<bool>,
+    /// Whether the shop keeps a record of the import. It does from active version 9 on.
+    #[serde(default)]
+    pub is_recorded: bool,
+    /// Whether the shop keeps the file after a dry run.
+    #[serde(default)]
+    pub keep_file: bool,
 }
 
 /// A file that belongs to no job yet. It is removed when this value is dropped.

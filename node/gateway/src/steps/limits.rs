@@ -66,7 +66,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
     };
     let turn = if slot.is_some() { app.load.wait_for_turn(importance).await } else { None };
     let timeout = Duration::from_millis(app.http.request_timeout_ms);
-    let is_file = request.uri().path() == IMPORTS || request.uri().path().starts_with(EXPORTS);
+    let is_file = FILE_ROUTES.iter().any(|start| request.uri().path().starts_with(start));
     let mut timeout = if is_file { timeout.max(UPLOAD_TIME) } else { timeout };
     let start =
         request.extensions().get::<Arrival>().map_or_else(std::time::Instant::now, |arrival| arrival.at);
@@ -120,10 +120,9 @@ fn under_way(app: &App) -> usize {
     (MAX_CONCURRENT_REQUESTS - app.admission.available_permits()).saturating_sub(waiting)
 }
 
-/// The route that accepts such files.
-pub const IMPORTS: &str = "/admin/v1/imports";
-/// The routes that may take as long to prepare a file. Sending it has no deadline.
-const EXPORTS: &str = "/admin/v1/exports/";
+/// The routes that accept such files, and those that may take as long to prepare one. Sending it has no deadline.
+const FILE_ROUTES: [&str; 4] =
+    ["/admin/v1/imports", "/admin/v1/exports/", "/console/imports", "/console/exports/"];
 
 fn is_probe(uri: &Uri) -> bool {
     matches!(uri.path(), "/livez" | "/readyz" | "/metrics")

@@ -1,0 +1,17 @@
+//! Changes of records as merchants see them, and how to take them back. Previews of imports, imports and the audit trail all
+//! use it.
+//!
+//! A record is compared as a JSON document of what its author sets. A product's variants are keyed by SKU there, so a change of
+//! one does not depend on the others.
+
+mod difference;
+mod preview;
+mod product;
+mod subject;
+#[cfg(test)]
+mod tests;
+mod undo;
+
+pub use difference::{FieldChange, RecordChange};
+pub use preview::preview;
+pub use undo::{Undo, undo_entry, undo_written};

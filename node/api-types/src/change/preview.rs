@@ -1,0 +1,66 @@
+//! What the commands of an import would change.
+
+use serde_json::{Value, json};
+use shop::{Command, catalog, inventory, storefront};
+use storage::{Fault, Read};
+
+use super::difference::RecordChange;
+use super::subject::{Subject, category_document, product_document};
+
+/// Returns the changes that a command would make now, if the shop accepts it.
+pub fn preview(read: &impl Read, command: &Command) -> Result<Vec<RecordChange>, Fault> {
+    let mut changes = Vec::new();
+    // `after` has the members that the command replaces.
+    let compare = |subject: Subject, after: Value| {
+        let before = subject.current(read)?.document;
+        let mut whole = before.as_object().cloned().unwrap_or_default();
+        whole.extend(after.as_object().cloned().unwrap_or_default());
+        let after = Value::Object(whole);
+        let is_changed = before != after;
+        is_changed.then(|| RecordChange::of(read, &subject, &before, &after)).transpose()
+    };
+    match command {
+        Command::Catalog(catalog::Command::UpsertProducts(upsert)) => {
+            for content in &upsert.products {
+                let after = product_document(content.clone());
+                changes.extend(match catalog::product_id(read, &content.slug)? {
+                    Some(id) => compare(Subject::Product(id), after)?,
+                    None => {
+                        let (object, name) = (format!("products/{}", content.slug), content.title.clone());
+                        Some(RecordChange::new("product", object, name, &Value::Null, &after))
+                    }
+                });
+            }
+        }
+        Command::Catalog(catalog::Command::CreateCategory(create)) => {
+            let after = category_document(&create.title, &create.details);
+            changes.extend(compare(Subject::Category(create.slug.clone()), after)?);
+        }
+        Command::Catalog(catalog::Command::UpdateCategory(update)) => {
+            let after = match &update.details {
+                Some(details) => category_document(&update.title, details),
+                None => json!({"title": update.title}),
+            };
+            changes.extend(compare(Subject::Category(update.slug.clone()), after)?);
+        }
+        Command::Inventory(inventory::Command::SetStock(set)) => {
+            if let Some(location) = set.location.or(inventory::queries::locations(read)?.default_location()) {
+                let after = json!({"on_hand": set.on_hand});
+                changes.extend(compare(Subject::Stock(set.sku.clone(), location), after)?);
+            }
+        }
+        Command::Storefront(storefront::Command::PutPage(put)) => {
+            changes.extend(compare(Subject::Page(put.slug.clone()), json!(put.content))?);
+        }
+        Command::Storefront(storefront::Command::SetRedirects(set)) => {
+            for (path, target) in &set.redirects {
+                changes.extend(compare(Subject::Redirect(path.clone()), json!(target))?);
+            }
+        }
+        Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
+            changes.extend(compare(Subject::Storefront, json!(update.settings))?);
+        }
+        _ => {}
+    }
+    Ok(changes)
+}
