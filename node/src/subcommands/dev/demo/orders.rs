@@ -1,4 +1,4 @@
-//! The demo's orders. Each is left in another state.
+//! The demo's orders in every state, a draft and a gift card.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ enum Stage {
 }
 
 /// The oldest is first. None has the SKU of the printed order, so that its stock shows only what the user did.
-const ORDERS: [(Stage, [&str; 2]); 11] = [
+const ORDERS: [(Stage, [&str; 2]); 20] = [
     (Stage::Delivered, ["CER-01-1", "COF-02-2"]),
     (Stage::Refunded, ["CLO-11-2", "SOA-01-1"]),
     (Stage::PartlyRefunded, ["CAN-04-1", "CHO-03-2"]),
@@ -42,11 +42,20 @@ const ORDERS: [(Stage, [&str; 2]); 11] = [
     (Stage::Invoice, ["COF-16-3", "CER-11-1"]),
     (Stage::Prepayment, ["SOA-19-2", "CAN-22-1"]),
     (Stage::Declined, ["GAM-10-1", "TEA-13-1"]),
+    (Stage::Delivered, ["COF-02-2", "CHO-03-2"]),
+    (Stage::Shipped, ["CER-01-1", "TEA-04-2"]),
+    (Stage::Shipped, ["CAN-04-1", "SOA-01-1"]),
+    (Stage::Shipped, ["STA-01-2", "GAM-02-1"]),
+    (Stage::Paid, ["CER-01-1", "COF-02-2"]),
+    (Stage::Paid, ["GAR-02-1", "CLO-11-2"]),
+    (Stage::Paid, ["TEA-04-2", "CHO-06-1"]),
+    (Stage::Paid, ["KIT-19-1", "CER-11-1"]),
+    (Stage::Paid, ["CER-19-2", "COF-02-2"]),
 ];
 
 pub async fn place_orders(api: &Api) -> Result<()> {
-    let mut placed = Vec::new();
-    for ((stage, skus), customer) in ORDERS.into_iter().zip(customers()) {
+    let (mut placed, customers) = (Vec::new(), customers());
+    for ((stage, skus), customer) in ORDERS.into_iter().zip(customers.iter().cycle()) {
         let person = customer.personal.reveal();
         let address = person.addresses.first().context("a customer has no address")?;
         let payment = match stage {
@@ -57,7 +66,7 @@ pub async fn place_orders(api: &Api) -> Result<()> {
             _ => json!({"provider": "sandbox", "method": "card_ok"}),
         };
         let known = api.get(&format!("/admin/v1/customers?email={}", person.email)).await?;
-        let codes: &[&str] = if stage == Stage::Delivered { &["WELCOME10"] } else { &[] };
+        let codes: &[&str] = if placed.is_empty() { &["WELCOME10"] } else { &[] };
         let order = json!({
             "currency": "EUR", "email": person.email, "customer_id": known["data"][0]["id"],
             "lines": skus.map(|sku| json!({"sku": sku, "quantity": 1})), "codes": codes,
@@ -66,24 +75,44 @@ pub async fn place_orders(api: &Api) -> Result<()> {
         });
         placed.push((stage, text(&api.post("/store/v1/orders", &order).await?, "/id")?.to_owned()));
     }
-    try_join_all(placed.iter().map(|(stage, id)| advance(api, *stage, id))).await.map(drop)
+    try_join_all(placed.iter().map(|(stage, id)| advance(api, *stage, id))).await?;
+    add_draft_and_gift_card(api).await
+}
+
+async fn add_draft_and_gift_card(api: &Api) -> Result<()> {
+    let customer = api.get("/admin/v1/customers?email=grace.hopper@example.com").await?["data"][0].take();
+    let euros = |amount: i64| json!({"amount": amount, "currency": "EUR"});
+    let draft = json!({
+        "currency": "EUR", "customer_id": customer["id"], "email": customer["email"],
+        "shipping_address": customer["addresses"][0],
+        "lines": [
+            {"sku": "CER-01-1", "quantity": 6},
+            {"title": "Gift wrapping", "quantity": 6, "unit_price": euros(250)},
+        ],
+    });
+    api.post("/admin/v1/drafts", &draft).await?;
+    let card = json!({"amount": euros(2_500), "customer_id": customer["id"], "note": "For a late parcel"});
+    api.post("/admin/v1/gift-cards", &card).await.map(drop)
 }
 
 async fn advance(api: &Api, stage: Stage, id: &str) -> Result<()> {
     let path = format!("/admin/v1/orders/{id}");
     let first_line = json!([{"line": 0, "quantity": 1}]);
+    if stage == Stage::PartlyShipped {
+        let note = json!({"text": "The second item follows on Monday. The customer knows."});
+        api.post(&format!("{path}/notes"), &note).await?;
+    }
     if matches!(stage, Stage::Authorized | Stage::Invoice | Stage::Prepayment | Stage::Declined) {
         return Ok(());
     }
-    until_paid(api, &path).await?;
+    let number = until_paid(api, &path).await?["number"].take();
     match stage {
         Stage::Paid => return Ok(()),
         Stage::Canceled => return api.post(&format!("{path}/cancel"), &json!({})).await.map(drop),
         _ => {}
     }
     let lines = if stage == Stage::PartlyShipped { first_line.clone() } else { Value::Null };
-    let tracking =
-        json!({"carrier": "Example Post", "number": format!("EX00340434{}", 5_021 + stage as u32)});
+    let tracking = json!({"carrier": "Example Post", "number": format!("EX00340434{number}")});
     api.post(&format!("{path}/fulfilments"), &json!({"lines": lines, "tracking": tracking})).await?;
     if matches!(stage, Stage::Shipped | Stage::PartlyShipped) {
         return Ok(());
@@ -99,10 +128,11 @@ async fn advance(api: &Api, stage: Stage, id: &str) -> Result<()> {
     api.post(&format!("{path}/refunds"), &refund).await.map(drop)
 }
 
-async fn until_paid(api: &Api, path: &str) -> Result<()> {
+async fn until_paid(api: &Api, path: &str) -> Result<Value> {
     for _ in 0..CHECKS {
-        if api.get(path).await?["payment_status"] == "paid" {
-            return Ok(());
+        let order = api.get(path).await?;
+        if order["payment_status"] == "paid" {
+            return Ok(order);
         }
         tokio::time::sleep(PAUSE).await;
     }
@@ -116,8 +146,10 @@ mod tests {
     #[test]
     fn all_that_is_ordered_is_in_stock() {
         let stock = super::super::demo().unwrap().stock;
-        for wanted in ORDERS.into_iter().flat_map(|(_, skus)| skus) {
-            assert!(stock.iter().any(|(sku, units)| sku.as_str() == wanted && *units > 0), "{wanted}");
+        let all: Vec<_> = ORDERS.into_iter().flat_map(|(_, skus)| skus).collect();
+        for wanted in &all {
+            let count = all.iter().filter(|sku| *sku == wanted).count() as i64;
+            assert!(stock.iter().any(|(sku, units)| sku.as_str() == *wanted && *units >= count), "{wanted}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The demo's settings, tax, shipping, promotion, collections and pages, as `shop.toml` has them.
+//! The demo's settings, tax, shipping, promotion, collections, pages and SQL queries, as `shop.toml` has them.
 
 use std::collections::BTreeMap;
 
@@ -27,6 +27,7 @@ struct Bodies {
     storefront: Value,
     collections: Vec<Value>,
     pages: BTreeMap<String, Value>,
+    queries: BTreeMap<String, Value>,
 }
 
 fn bodies() -> Result<Bodies> {
@@ -38,7 +39,8 @@ fn bodies() -> Result<Bodies> {
 
 /// Sends the requests. It can be repeated after a failure.
 pub async fn set_up(api: &Api) -> Result<()> {
-    let Bodies { settings, tax, shipping, promotion, storefront, collections, pages, .. } = bodies()?;
+    let Bodies { settings, tax, shipping, promotion, storefront, collections, pages, queries, .. } =
+        bodies()?;
     let promotion_path = format!("/admin/v1/promotions/{}", text(&promotion, "/name")?);
     let page = |(slug, page)| async move {
         let path = format!("/admin/v1/pages/{slug}");
@@ -47,12 +49,14 @@ pub async fn set_up(api: &Api) -> Result<()> {
         }
         anyhow::Ok(())
     };
+    let query = |(name, query)| async move { api.put(&format!("/admin/v1/views/sql/{name}"), query).await };
     tokio::try_join!(
         api.patch("/admin/v1/settings", &settings),
         api.put("/admin/v1/tax", &tax),
         api.put("/admin/v1/shipping", &shipping),
         api.put(&promotion_path, &promotion),
         try_join_all(pages.iter().map(page)),
+        try_join_all(queries.iter().map(query)),
         add_collections(api, collections),
     )?;
     api.patch("/admin/v1/storefront", &storefront).await?;
