@@ -3,19 +3,19 @@
 use std::io::{self, Write};
 
 use axum::response::Response;
-use http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, HeaderValue};
-use shop::Code;
+use http::header::CONTENT_LENGTH;
 use shop::user::Scope;
 use shopnode_api_types::catalog::ProductsQuery;
-use shopnode_api_types::export::{self, CSV, PaymentsExportQuery, SQLITE, Sheet};
+use shopnode_api_types::export::{self, CSV, PaymentsExportQuery, SQLITE};
 use shopnode_api_types::inventory::StockQuery;
 use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::user::CustomersQuery;
-use shopnode_app::exports::{SqliteExport, export_csv, export_sqlite};
-use shopnode_app::lists::authorize_filters;
-use shopnode_gateway::{BodyWriter, Call, Policy, Problem, Query, Routes, streamed};
+use shopnode_app::exports::{
+    CsvExport, SqliteExport, export_csv, export_customers, export_order_lines, export_orders,
+    export_products, export_sqlite, export_stock,
+};
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download};
 use shopnode_sql::export::{each_gift_card, each_payment};
-use shopnode_sql::{Connection, Error, lists};
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -39,8 +39,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn orders(call: Call, Query(query): Query<OrdersQuery>) -> Result<Response, Problem> {
-    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    csv(&call, &export::ORDERS, move |db, add| lists::each_order(db, &query, add)).await
+    Ok(csv(export_orders(&call, query).await?))
 }
 
 /// Exports orders as CSV, one row for each line.
@@ -52,8 +51,7 @@ async fn orders(call: Call, Query(query): Query<OrdersQuery>) -> Result<Response
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn order_lines(call: Call, Query(query): Query<OrdersQuery>) -> Result<Response, Problem> {
-    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    csv(&call, &export::ORDER_LINES, move |db, add| lists::each_order(db, &query, add)).await
+    Ok(csv(export_order_lines(&call, query).await?))
 }
 
 /// Exports customers as CSV.
@@ -65,8 +63,7 @@ async fn order_lines(call: Call, Query(query): Query<OrdersQuery>) -> Result<Res
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn customers(call: Call, Query(query): Query<CustomersQuery>) -> Result<Response, Problem> {
-    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    csv(&call, &export::CUSTOMERS, move |db, add| lists::each_customer(db, &query, add)).await
+    Ok(csv(export_customers(&call, query).await?))
 }
 
 /// Exports products as CSV in Shopify's format. The file can be edited and imported.
@@ -79,9 +76,7 @@ async fn customers(call: Call, Query(query): Query<CustomersQuery>) -> Result<Re
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn products(call: Call, Query(query): Query<ProductsQuery>) -> Result<Response, Problem> {
-    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    authorize_filters(&call, &query)?;
-    csv(&call, &export::PRODUCTS, move |db, add| lists::each_product(db, &query, add)).await
+    Ok(csv(export_products(&call, query).await?))
 }
 
 /// Exports stock by SKU and location as CSV. The file can be edited and imported.
@@ -93,8 +88,7 @@ async fn products(call: Call, Query(query): Query<ProductsQuery>) -> Result<Resp
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn stock(call: Call, Query(query): Query<StockQuery>) -> Result<Response, Problem> {
-    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    csv(&call, &export::STOCK, move |db, add| lists::each_stock(db, &query, add)).await
+    Ok(csv(export_stock(&call, query).await?))
 }
 
 /// Exports payment attempts as CSV, newest order first.
@@ -104,7 +98,7 @@ async fn stock(call: Call, Query(query): Query<StockQuery>) -> Result<Response, 
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn payments(call: Call, Query(query): Query<PaymentsExportQuery>) -> Result<Response, Problem> {
-    csv(&call, &export::PAYMENTS, move |db, add| each_payment(db, query.status, add)).await
+    Ok(csv(export_csv(&call, &export::PAYMENTS, move |db, add| each_payment(db, query.status, add)).await?))
 }
 
 /// Exports gift cards as CSV, without their codes.
@@ -113,7 +107,7 @@ async fn payments(call: Call, Query(query): Query<PaymentsExportQuery>) -> Resul
     responses((status = 200, description = "The file", body = String, content_type = "text/csv"))
 )]
 async fn gift_cards(call: Call) -> Result<Response, Problem> {
-    csv(&call, &export::GIFT_CARDS, |db, add| each_gift_card(db, add)).await
+    Ok(csv(export_csv(&call, &export::GIFT_CARDS, |db, add| each_gift_card(db, add)).await?))
 }
 
 /// Exports a consistent copy of the SQL tables as an SQLite database.
@@ -138,36 +132,6 @@ async fn sqlite(call: Call) -> Result<Response, Problem> {
     Ok(response)
 }
 
-fn refuse_paging(is_paged: bool) -> Result<(), Problem> {
-    let detail =
-        "an export has all matching records, so it takes no limit, cursor or count: narrow it with a filter";
-    if is_paged { Err(Problem::new(Code::InvalidParameter, detail)) } else { Ok(()) }
-}
-
-async fn csv<K: Send + 'static>(
-    call: &Call,
-    sheet: &'static Sheet<K>,
-    each: impl FnOnce(&Connection, &mut dyn FnMut(K) -> Result<(), Error>) -> Result<(), Error> + Send + 'static,
-) -> Result<Response, Problem> {
-    let export = export_csv(call, sheet, each).await?;
-    let (name, index) = (export.file_name.clone(), export.index);
-    Ok(download(CSV, &name, index, move |out| export.write(out)))
-}
-
-fn download(
-    content_type: &'static str,
-    file_name: &str,
-    index: u64,
-    write: impl FnOnce(BodyWriter) -> io::Result<()> + Send + 'static,
-) -> Response {
-    let mut response = streamed(content_type, index, |out| async move {
-        tokio::task::spawn_blocking(move || write(out))
-            .await
-            .map_err(io::Error::other)
-            .and_then(|written| written)
-    });
-    if let Ok(value) = HeaderValue::from_str(&format!("attachment; filename=\"{file_name}\"")) {
-        response.headers_mut().insert(CONTENT_DISPOSITION, value);
-    }
-    response
+fn csv(export: CsvExport) -> Response {
+    download(CSV, &export.file_name, export.index, export.write)
 }

@@ -1,28 +1,84 @@
 //! Exports: lists as CSV files, and the read model as an SQLite database.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::sync::Arc;
 
 use shop::Code;
 use shop::settings::settings;
-use shopnode_api_types::export::{Context, Csv, Sheet};
+use shopnode_api_types::catalog::ProductsQuery;
+use shopnode_api_types::export::{self, Context, Csv, Sheet};
+use shopnode_api_types::inventory::StockQuery;
+use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::settings::time_zone;
-use shopnode_gateway::{App, Call, Problem, ReadResult};
-use shopnode_sql::{Connection, Error, Lane};
+use shopnode_api_types::user::CustomersQuery;
+use shopnode_gateway::{BodyWriter, Call, Problem, ReadResult};
+use shopnode_sql::{Connection, Error, Lane, lists};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::lists::{authorize_filters, authorize_stock_filters};
+
 /// A CSV file whose records are chosen, and that has yet to be written.
-pub struct CsvExport<K: 'static> {
+pub struct CsvExport {
     /// Such as `orders-2027-01-31.csv`.
     pub file_name: String,
     /// The log index at which the records were chosen.
     pub index: u64,
-    sheet: &'static Sheet<K>,
-    keys: Vec<K>,
-    context: Context,
-    app: App,
-    _place: OwnedSemaphorePermit,
+    /// Writes the file, with each record as it is now. Call it on a blocking thread.
+    pub write: Box<dyn FnOnce(BodyWriter) -> io::Result<()> + Send>,
+}
+
+/// Begins an export of orders.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`export_csv`].
+pub async fn export_orders(call: &Call, query: OrdersQuery) -> Result<CsvExport, Problem> {
+    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
+    export_csv(call, &export::ORDERS, move |db, add| lists::each_order(db, &query, add)).await
+}
+
+/// Begins an export of the lines of orders.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`export_csv`].
+pub async fn export_order_lines(call: &Call, query: OrdersQuery) -> Result<CsvExport, Problem> {
+    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
+    export_csv(call, &export::ORDER_LINES, move |db, add| lists::each_order(db, &query, add)).await
+}
+
+/// Begins an export of customers.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`export_csv`].
+pub async fn export_customers(call: &Call, query: CustomersQuery) -> Result<CsvExport, Problem> {
+    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
+    export_csv(call, &export::CUSTOMERS, move |db, add| lists::each_customer(db, &query, add)).await
+}
+
+/// Begins an export of products.
+///
+/// # Errors
+/// `invalid_parameter`, `forbidden`, and as [`export_csv`].
+pub async fn export_products(call: &Call, query: ProductsQuery) -> Result<CsvExport, Problem> {
+    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
+    authorize_filters(call, &query)?;
+    export_csv(call, &export::PRODUCTS, move |db, add| lists::each_product(db, &query, add)).await
+}
+
+/// Begins an export of stock.
+///
+/// # Errors
+/// `invalid_parameter`, `forbidden`, and as [`export_csv`].
+pub async fn export_stock(call: &Call, query: StockQuery) -> Result<CsvExport, Problem> {
+    refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
+    authorize_stock_filters(call, &query)?;
+    export_csv(call, &export::STOCK, move |db, add| lists::each_stock(db, &query, add)).await
+}
+
+fn refuse_paging(is_paged: bool) -> Result<(), Problem> {
+    let detail =
+        "an export has all matching records, so it takes no limit, cursor or count: narrow it with a filter";
+    if is_paged { Err(Problem::new(Code::InvalidParameter, detail)) } else { Ok(()) }
 }
 
 /// Begins an export of the records whose keys `each` passes on. Only the keys are kept, so a slow download holds no snapshot open.
@@ -33,7 +89,7 @@ pub async fn export_csv<K: Send + 'static>(
     call: &Call,
     sheet: &'static Sheet<K>,
     each: impl FnOnce(&Connection, &mut dyn FnMut(K) -> Result<(), Error>) -> Result<(), Error> + Send + 'static,
-) -> Result<CsvExport<K>, Problem> {
+) -> Result<CsvExport, Problem> {
     let place = take(&call.app.csv_exports, "this node is running too many exports")?;
     let chosen = call.query(Lane::Long, move |db| {
         let mut keys = Vec::new();
@@ -49,26 +105,21 @@ pub async fn export_csv<K: Send + 'static>(
     let now = jiff::Timestamp::from_millisecond(call.app.clock.now().millis() as i64).unwrap_or_default();
     let file_name = format!("{}-{}.csv", sheet.name, zone.to_datetime(now).date());
     let context = Context { scopes: call.principal.scopes(), zone, currency: settings.currency };
-    Ok(CsvExport { file_name, index, sheet, keys, context, app: call.app.clone(), _place: place })
-}
-
-impl<K> CsvExport<K> {
-    /// Writes the file, with each record as it is now. Call it on a blocking thread.
-    ///
-    /// # Errors
-    /// If `out` or the state fails.
-    pub fn write(self, out: impl Write) -> io::Result<()> {
+    let app = call.app.clone();
+    let write = move |out: BodyWriter| {
+        let _place = place;
         let mut csv = Csv::new(out)?;
-        csv.row(self.sheet.header(&self.context))?;
-        for key in &self.keys {
+        csv.row(sheet.header(&context))?;
+        for key in &keys {
             // The view ends before the rows are written, because commits wait for it.
-            let rows = self.app.read_now(|view| Ok(self.sheet.rows(view, key, &self.context)?));
+            let rows = app.read_now(|view| Ok(sheet.rows(view, key, &context)?));
             for row in rows.map_err(|problem| io::Error::other(problem.code().as_str()))?.value {
                 csv.row(row)?;
             }
         }
         csv.finish().map(drop)
-    }
+    };
+    Ok(CsvExport { file_name, index, write: Box::new(write) })
 }
 
 /// A finished SQLite database.

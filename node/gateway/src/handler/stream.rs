@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
-use http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue};
+use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tracing::Instrument;
@@ -65,5 +65,24 @@ where
         (CACHE_CONTROL, HeaderValue::from_static("no-store")),
         (INDEX, HeaderValue::from(index)),
     ]);
+    response
+}
+
+/// As [`streamed`], for a file that the browser saves. `write` runs on a blocking thread.
+pub fn download(
+    content_type: &'static str,
+    file_name: &str,
+    index: u64,
+    write: impl FnOnce(BodyWriter) -> io::Result<()> + Send + 'static,
+) -> Response {
+    let mut response = streamed(content_type, index, |out| async move {
+        tokio::task::spawn_blocking(move || write(out))
+            .await
+            .map_err(io::Error::other)
+            .and_then(|written| written)
+    });
+    if let Ok(value) = HeaderValue::from_str(&format!("attachment; filename=\"{file_name}\"")) {
+        response.headers_mut().insert(CONTENT_DISPOSITION, value);
+    }
     response
 }
