@@ -4,6 +4,7 @@ mod content;
 mod customers;
 mod discounts;
 mod drafts;
+mod exports;
 mod history;
 mod home;
 mod imports;
@@ -26,6 +27,7 @@ pub fn routes(routes: Routes) -> Routes {
         customers::routes,
         discounts::routes,
         drafts::routes,
+        exports::routes,
         history::routes,
         home::routes,
         imports::routes,

@@ -1,7 +1,84 @@
 //! The audit trail, and undoing changes.
 
-use shopnode_gateway::Routes;
+use axum::response::Response;
+use jiff::civil::Date;
+use serde_json::{Value, json};
+use shop::ids::OrderId;
+use shop::user::Scope;
+use shop::{Code, Timestamp};
+use shopnode_api_types::Limit;
+use shopnode_api_types::audit::AuditQuery;
+use shopnode_app::audit::{find_history, list_history, undo_change};
+use shopnode_app::names::Nameable;
+use shopnode_gateway::{PathId, Policy, Problem, Routes};
+use shopnode_pages::local_path;
+
+use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
+
+const ON_A_PAGE: u16 = 25;
+const ON_A_CARD: u16 = 5;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
+        .get("/console/history", list, Policy::staff(Scope::AuditRead))
+        .get("/console/history/{index}", show, Policy::staff(Scope::AuditRead))
+        .post("/console/undo", undo, Policy::staff(Scope::CatalogRead))
+}
+
+/// Returns the latest changes of an object, for the macro `card` of `history/parts.html`. It is null if the member may not see
+/// them.
+pub async fn recent(page: &Page, object: &str) -> Result<Value, Problem> {
+    if !page.may(Scope::AuditRead) {
+        return Ok(Value::Null);
+    }
+    let query =
+        AuditQuery { object: Some(object.to_owned()), limit: Limit::new(ON_A_CARD), ..AuditQuery::default() };
+    Ok(json!({"object": object, "data": list_history(&page.call, query).await?.data}))
+}
+
+async fn list(page: Page) -> Result<Screen, Problem> {
+    let content = async {
+        let mut query: AuditQuery = page.query(&["q", "from", "to"])?;
+        query.limit = Limit::new(ON_A_PAGE);
+        query.since = start_of(&page, "from", Ok)?.or(query.since);
+        query.until = start_of(&page, "to", Date::tomorrow)?.or(query.until);
+        if let Some(name) = page.parameter("q") {
+            let number = name.trim_start_matches('#');
+            let orders = page.call.read_records(|view| Ok(OrderId::named(view, number)?)).await?.value;
+            query.object =
+                Some(orders.first().map_or_else(|| format!("products/{name}"), OrderId::to_string));
+        }
+        Ok::<_, Problem>(json!({"entries": list_history(&page.call, query).await?}))
+    };
+    page.list("history/list.html", content.await)
+}
+
+/// Returns the time at which a day begins in the shop's zone. `shift` makes that day of the parameter's.
+fn start_of(
+    page: &Page,
+    parameter: &str,
+    shift: fn(Date) -> Result<Date, jiff::Error>,
+) -> Result<Option<Timestamp>, Problem> {
+    let Some(text) = page.parameter(parameter) else { return Ok(None) };
+    let start = text.parse().and_then(shift).and_then(|day| day.to_zoned(page.zone.clone()));
+    let start = start.map_err(|_| Problem::new(Code::InvalidParameter, "enter a date"))?;
+    Ok(Some(Timestamp::from_millis(start.timestamp().as_millisecond().try_into().unwrap_or(0))))
+}
+
+async fn show(page: Page, PathId(index): PathId<u64>) -> Result<Screen, Problem> {
+    Ok(page.show("history/entry.html", json!({"entry": find_history(&page.call, index).await?})))
+}
+
+async fn undo(page: Page, form: Form) -> Response {
+    let undone = async {
+        undo_change(&form.call, form.parse("index")?).await?;
+        Ok(done(local_path(form.text("next")).unwrap_or("/console"), "undone"))
+    };
+    let entry = async {
+        if !page.may(Scope::AuditRead) {
+            return Ok(page.show("history/refused.html", json!({})));
+        }
+        show(page, PathId(form.parse("index")?)).await
+    };
+    form.submit(undone, entry).await
 }

@@ -1,7 +1,112 @@
-//! Imports.
+//! Imports: a file's preview, its import, and the undo.
 
-use shopnode_gateway::Routes;
+use std::time::Duration;
+
+use axum::response::Response;
+use serde_json::json;
+use shop::Code;
+use shop::ids::JobId;
+use shop::job::{JobStatus, job};
+use shop::user::Scope;
+use shopnode_api_types::Limit;
+use shopnode_api_types::import::MAX_KEPT_BYTES;
+use shopnode_api_types::job::JobsQuery;
+use shopnode_app::imports::{
+    FileSource, ImportQuery, find_import, list_changes, list_errors, list_imports, start_import,
+    start_previewed, undo_import,
+};
+use shopnode_app::jobs::StartedJob;
+use shopnode_gateway::{Call, Media, PathId, Policy, Problem, Routes};
+
+use crate::kit::{ConsoleRoutes, Form, Page, Screen};
+
+const LIST: &str = "/console/imports";
+const ON_A_PAGE: u16 = 50;
+/// The file, and room for the other fields.
+const UPLOAD_BYTES: usize = MAX_KEPT_BYTES as usize + (64 << 10);
+/// A form waits this long for its job, so that the page of a small file has the result at once.
+const LOOKS: usize = 20;
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 pub fn routes(routes: Routes) -> Routes {
+    let policy = Policy::only(Scope::CatalogWrite);
     routes
+        .get(LIST, list, policy)
+        .post(LIST, upload, policy.reads(Media::Any, Some(UPLOAD_BYTES)))
+        .get("/console/imports/{id}", show, policy)
+        .post("/console/imports/{id}/start", start, policy)
+        .post("/console/imports/{id}/undo", undo, policy)
+}
+
+/// Reads the cursor. `own` is the page's other parameter.
+fn paged(page: &Page, own: &str) -> Result<JobsQuery, Problem> {
+    Ok(JobsQuery { limit: Limit::new(ON_A_PAGE), ..page.query(&[own])? })
+}
+
+async fn list(page: Page) -> Result<Screen, Problem> {
+    let mut imports = list_imports(&page.call, paged(&page, "kind")?).await?.value;
+    imports.data.retain(|import| import.started_as.is_none());
+    Ok(page.show("imports/list.html", json!({"imports": imports, "max_megabytes": MAX_KEPT_BYTES >> 20})))
+}
+
+async fn show(page: Page, PathId(id): PathId<JobId>) -> Result<Screen, Problem> {
+    let (call, query) = (&page.call, paged(&page, "show")?);
+    let import = find_import(call, id).await?.value;
+    let skipping = import.undo.as_ref().filter(|undo| undo.progress.failed > 0).map(|undo| undo.id);
+    let progress = import.job.progress;
+    let has_only_errors = progress.failed > 0 && progress.created == 0 && progress.updated == 0;
+    let (shown, rows) = match (page.parameter("show"), skipping) {
+        (None | Some("skipped"), Some(undo)) => {
+            ("skipped", json!(list_errors(call, undo, query).await?.value))
+        }
+        (Some("warnings"), _) => ("warnings", json!({"data": import.job.warnings})),
+        (asked, _) if asked.map_or(has_only_errors, |asked| asked == "errors") => {
+            ("errors", json!(list_errors(call, id, query).await?.value))
+        }
+        _ => ("changes", json!(list_changes(call, id, query).await?.value)),
+    };
+    Ok(page.show("imports/import.html", json!({"it": import, "shown": shown, "rows": rows})))
+}
+
+async fn upload(page: Page, form: Form) -> Response {
+    let started = async {
+        let file = form.files("file").next().filter(|file| !file.bytes.is_empty());
+        let file =
+            file.ok_or_else(|| Problem::at(Code::InvalidValue, "/_file", "choose a file that is not empty"))?;
+        let is_preview = form.action() != "import";
+        let name = Some(file.name.clone());
+        let query = ImportQuery { dry_run: is_preview, keep_file: is_preview, name, ..form.read()? };
+        let job = start_import(&form.call, query, FileSource::Bytes(file.bytes.clone())).await?;
+        Ok(page_after(&form.call, &job, job.id).await)
+    };
+    form.submit(started, list(page)).await
+}
+
+async fn start(page: Page, PathId(id): PathId<JobId>, form: Form) -> Response {
+    let started = async {
+        let job = start_previewed(&form.call, id).await?;
+        Ok(page_after(&form.call, &job, job.id).await)
+    };
+    form.submit(started, show(page, PathId(id))).await
+}
+
+async fn undo(page: Page, PathId(id): PathId<JobId>, form: Form) -> Response {
+    let started = async {
+        let job = undo_import(&form.call, id).await?;
+        Ok(page_after(&form.call, &job, id).await)
+    };
+    form.submit(started, show(page, PathId(id))).await
+}
+
+/// Waits briefly for a job, and returns the address of an import.
+async fn page_after(call: &Call, started: &StartedJob, import: JobId) -> String {
+    let id = started.id;
+    for _ in 0..LOOKS {
+        let seen = call.read_after(started.done.index, move |view| Ok(job(view, id)?)).await;
+        if !seen.is_ok_and(|seen| seen.value.is_some_and(|job| job.status == JobStatus::Running)) {
+            break;
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+    format!("{LIST}/{import}")
 }

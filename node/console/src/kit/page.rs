@@ -14,7 +14,7 @@ use minijinja::value::{Object, Serde, Value};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shop::settings::{Settings, settings};
-use shop::staff::queries::member;
+use shop::staff::member;
 use shop::user::Scope;
 use shop::{Actor, Code, Timestamp};
 use shopnode_api_types::settings::time_zone;

@@ -1,0 +1,47 @@
+//! Downloads a list as a CSV file. The query is that of the list in the API.
+
+use axum::response::Response;
+use shop::user::Scope;
+use shopnode_api_types::export::CSV;
+use shopnode_app::exports::{
+    CsvExport, export_customers, export_order_lines, export_orders, export_products, export_stock,
+};
+use shopnode_gateway::{Policy, Problem, Routes, download};
+
+use crate::kit::{ConsoleRoutes, Page};
+
+/// A file has all pages of its list.
+const PAGING: &[&str] = &["cursor", "limit"];
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .get("/console/exports/orders", orders, Policy::only(Scope::OrdersRead).download())
+        .get("/console/exports/order-lines", order_lines, Policy::only(Scope::OrdersRead).download())
+        .get("/console/exports/customers", customers, Policy::staff(Scope::CustomersRead).download())
+        .get("/console/exports/products", products, Policy::only(Scope::CatalogRead).download())
+        .get("/console/exports/stock", stock, Policy::only(Scope::StockRead).download())
+}
+
+async fn orders(page: Page) -> Result<Response, Problem> {
+    export_orders(&page.call, page.query(PAGING)?).await.map(csv)
+}
+
+async fn order_lines(page: Page) -> Result<Response, Problem> {
+    export_order_lines(&page.call, page.query(PAGING)?).await.map(csv)
+}
+
+async fn customers(page: Page) -> Result<Response, Problem> {
+    export_customers(&page.call, page.query(PAGING)?).await.map(csv)
+}
+
+async fn products(page: Page) -> Result<Response, Problem> {
+    export_products(&page.call, page.query(PAGING)?).await.map(csv)
+}
+
+async fn stock(page: Page) -> Result<Response, Problem> {
+    export_stock(&page.call, page.query(PAGING)?).await.map(csv)
+}
+
+fn csv(export: CsvExport) -> Response {
+    download(CSV, &export.file_name, export.index, export.write)
+}
