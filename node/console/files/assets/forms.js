@@ -38,7 +38,10 @@ async function preview(form) {
   if (!fresh) return
   for (const part of form.querySelectorAll('[data-preview]')) {
     const other = fresh.querySelector(`#${CSS.escape(part.id)}`)
-    if (other && !other.isEqualNode(part)) part.replaceWith(other)
+    if (!other || other.isEqualNode(part)) continue
+    const focused = part.contains(document.activeElement) ? document.activeElement?.id : ''
+    part.replaceWith(other)
+    if (focused) document.getElementById(focused)?.focus()
   }
   form.removeAttribute('aria-busy')
 }
