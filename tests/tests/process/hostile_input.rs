@@ -615,6 +615,32 @@ fn of_people(customer: &str, client: &str) -> Vec<Route> {
     ]
 }
 
+/// Returns the routes of drafts, and those with which staff add and erase customers.
+fn of_buyers() -> Vec<Route> {
+    let draft = json!({"currency": "EUR", "lines": [{"sku": "TEA-1", "quantity": 2}]});
+    let lines = || {
+        let mut cases = bad_lines(&draft, "/lines/0/sku", "/lines/0/quantity");
+        cases.retain(|(what, ..)| *what != "foreign SKU");
+        let (dollars, at) = (json!({"amount": 5, "currency": "USD"}), "/lines/0/unit_price");
+        cases.push(("another currency", changed(&draft, at, dollars), &[422], at));
+        cases.push((
+            "no product and no title",
+            changed(&draft, "/lines/0/sku", Value::Null),
+            &[422],
+            "/lines/0",
+        ));
+        cases
+    };
+    let person = json!({"email": "grace@example.com"});
+    let emails = || vec![("no address", changed(&person, "/email", json!("grace")), &[422][..], "/email")];
+    vec![
+        post("/admin/v1/drafts", 201, draft.clone(), lines()),
+        post("/admin/v1/draft-quotes", 200, draft.clone(), lines()),
+        post("/admin/v1/customers", 201, person.clone(), emails()),
+        post("/admin/v1/privacy/erase", 200, person.clone(), emails()),
+    ]
+}
+
 async fn send(admin: &Api, route: &Route, body: Vec<u8>) -> Result<Answer> {
     let request = admin
         .request(route.method.clone(), &route.path)
@@ -667,6 +693,7 @@ async fn bad_bodies_of_money_staff_and_people_are_refused_and_change_nothing() -
 
     let mut routes = of_an_order(&paid, &authorized)?;
     routes.extend(of_the_house(&here, &there["id"]));
+    routes.extend(of_buyers());
     routes.extend(of_people(
         customer["id"].as_str().context("id")?,
         client["client_id"].as_str().context("client_id")?,
@@ -710,10 +737,12 @@ const WANT_A_KEY: &[&str] = &[
     "mark_refund_sent",
     "pay_order",
     "place_cart",
+    "place_draft",
     "place_order",
     "refund_order",
     "renew_gift_card",
     "refund_payment",
+    "request_payment",
     "resolve_unmatched_payment",
     "set_stock",
     "set_stock_thresholds",
@@ -727,6 +756,7 @@ const WANT_A_KEY: &[&str] = &[
 /// Operations that need no key.
 const WANT_NONE: &[&str] = &[
     "add_cart_item",
+    "add_customer",
     "add_my_address",
     "change_products",
     "check_read_model",
@@ -742,6 +772,7 @@ const WANT_NONE: &[&str] = &[
     "create_category",
     "create_client",
     "create_customer",
+    "create_draft",
     "create_join_token",
     "create_location",
     "create_product",
@@ -754,6 +785,7 @@ const WANT_NONE: &[&str] = &[
     "enable_staff",
     "erase_customer",
     "erase_order",
+    "erase_person",
     "finalize_upgrade",
     "generate_promotion_codes",
     "get_gift_card_balance",
@@ -804,6 +836,7 @@ const WANT_NONE: &[&str] = &[
     "request_staff_passkey_options",
     "sign_in_staff_with_passkey",
     "quote",
+    "quote_draft",
     "simulate",
 ];
 

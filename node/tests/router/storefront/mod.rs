@@ -3,6 +3,7 @@
 mod access;
 mod cache;
 mod checkout;
+mod drafts;
 mod examples;
 mod found;
 
