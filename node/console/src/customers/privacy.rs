@@ -1,0 +1,73 @@
+//! Privacy requests: what the shop has under an email address, as a download, and its erasure.
+
+use axum::response::{IntoResponse, Response};
+use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
+use serde_json::{Value, json};
+use shop::user::{Scope, normalize_email};
+use shop::{Code, Private};
+use shopnode_api_types::user::{CustomersQuery, PrivacyRequest};
+use shopnode_app::customer::privacy::{erase_person, export_person};
+use shopnode_app::lists::list_customers;
+use shopnode_gateway::Problem;
+
+use super::LIST;
+use super::record::find_guest;
+use crate::kit::{Form, Page, Screen, done};
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    screen(&page, page.parameter("email").unwrap_or_default()).await
+}
+
+pub async fn look_up(page: Page, form: Form) -> Result<Screen, Problem> {
+    Ok(screen(&page, form.text("email")).await?.with_form(&form, None))
+}
+
+async fn screen(page: &Page, typed: &str) -> Result<Screen, Problem> {
+    let found = match normalize_email(typed) {
+        Ok(email) => found(page, email).await?,
+        Err(_) => Value::Null,
+    };
+    Ok(page.show("customers/privacy.html", json!({"typed": typed, "found": found})))
+}
+
+async fn found(page: &Page, email: String) -> Result<Value, Problem> {
+    let sees_orders = page.may(Scope::OrdersRead);
+    let query = CustomersQuery {
+        email: Some(Private(email.clone())),
+        purchases: Some(sees_orders),
+        ..CustomersQuery::default()
+    };
+    let customers = list_customers(&page.call, query).await?.value.data;
+    let (mut guest, mut drafts) = (None, 0);
+    if sees_orders {
+        guest = find_guest(page, &email).await?;
+        let (ids, email) = (Vec::from_iter(customers.iter().map(|customer| customer.id)), email.clone());
+        let own = page.call.read(move |view| Ok(shop::order::drafts::of_person(view, &ids, Some(&email))?));
+        drafts = own.await?.value.len();
+    }
+    Ok(json!({"email": email, "customers": customers, "guest": guest, "drafts": drafts}))
+}
+
+pub async fn export(page: Page) -> Result<Response, Problem> {
+    let data = export_person(&page.call, page.query(&[])?).await?.value;
+    let text = serde_json::to_string_pretty(&data);
+    let text = text.map_err(|_| Problem::new(Code::Internal, "the data has no JSON form"))?;
+    let headers = [
+        (CONTENT_TYPE, "application/json"),
+        (CONTENT_DISPOSITION, "attachment; filename=\"personal-data.json\""),
+        (CACHE_CONTROL, "no-store"),
+    ];
+    Ok((headers, text).into_response())
+}
+
+pub async fn erase(page: Page, form: Form) -> Response {
+    let erased = async {
+        // The box names the address whose records the page showed.
+        let email = normalize_email(form.text("email")).ok().filter(|email| email == form.text("confirmed"));
+        let unconfirmed =
+            || Problem::new(Code::InvalidValue, "confirm that this address's data should be erased");
+        erase_person(&form.call, PrivacyRequest { email: Private(email.ok_or_else(unconfirmed)?) }).await?;
+        Ok(done(LIST, "erased"))
+    };
+    form.submit(erased, screen(&page, form.text("email"))).await
+}
