@@ -105,7 +105,7 @@ codes! {
     // Disks.
     DiskFull, "disk_full", 507, "The nodes' disks are nearly full: the request was not accepted", "Free up disk space or enlarge the disks. `shopctl status` lists the affected nodes. The shop then resumes automatically, and you can retry with the same key. Reads, cancellations and refunds still work in the meantime.";
     // Customers who sign in.
-    SignInOff, "sign_in_off", 409, "Customer sign-in is not enabled for this shop", "On every node, set `http.public_url` to the shop's https:// URL, set `mail.smtp_url`, and restart the node.";
+    SignInOff, "sign_in_off", 409, "Customer sign-in is not enabled for this shop", "On every node, set `http.public_url` to the shop's https:// URL, and restart the node. Set a mail server with `shopctl email connect`, or in `mail.smtp_url`.";
     SignInCodeInvalid, "sign_in_code_invalid", 422, "The code is incorrect, was already used or has expired", "Enter the code from the most recent email on the device that requested it, or request a new code.";
     CrossSite, "cross_site", 403, "The request did not come from the shop's own pages", "Send the request from the shop's own pages. Clients other than browsers send the session as `Authorization: Bearer`.";
     EmailChanged, "email_changed", 409, "The email address of this account has changed", "Sign in with the new address. If you did not make this change, use the link in the email that notified you of it.";

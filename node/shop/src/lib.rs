@@ -40,6 +40,7 @@ pub mod passkey;
 pub mod payment;
 pub mod pricing;
 pub mod private;
+pub mod providers;
 pub mod rejection;
 pub mod settings;
 pub mod sms;

@@ -186,6 +186,10 @@ prefixes! {
     PAYMENT_DEADLINES = 0xcb;
     OPEN_DISPUTES = 0xcc;
     REFUNDS_TO_SEND = 0xcf;
+    // providers
+    STRIPE = 0xe4;
+    MAIL_SERVER = 0xe5;
+    EMAIL_SETTINGS = 0xe6;
     // catalog, continued
     OLD_SLUGS = 0x46;
     IMAGE_SIZES = 0x47;

@@ -56,6 +56,9 @@ pub const TABLES: &[u8] = &[
     tables::ID_TOKEN_KEYS,
     tables::PASSKEYS,
     tables::GUARD,
+    tables::STRIPE,
+    tables::MAIL_SERVER,
+    tables::EMAIL_SETTINGS,
     tables::PROMOTIONS,
     tables::SINGLE_USE_CODE_COUNTS,
     tables::TAX,
@@ -125,6 +128,9 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::ID_TOKEN_KEYS => format!("signing-keys/{}", key_of::<oauth::IdTokenKeys>(key)?),
         tables::PASSKEYS => key_of::<passkey::Passkeys>(key)?.1.to_string(),
         tables::GUARD => "guard".to_owned(),
+        tables::STRIPE => "providers/stripe".to_owned(),
+        tables::MAIL_SERVER => "providers/smtp".to_owned(),
+        tables::EMAIL_SETTINGS => "email".to_owned(),
         tables::PROMOTIONS => format!("promotions/{}", key_of::<Promotions>(key)?),
         tables::SINGLE_USE_CODE_COUNTS => format!("promotions/{}", key_of::<CodeCounts>(key)?),
         tables::GIFT_CARDS | tables::GIFT_CARD_DETAILS => {
@@ -208,6 +214,15 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         tables::STOREFRONT => empty::<storefront::StorefrontTable>(bytes, |storefront| {
             storefront.password = storefront.password.map(|_| [0; 32]);
         }),
+        tables::STRIPE => empty::<crate::providers::StripeTable>(bytes, |record| {
+            if let Some(connection) = &mut record.connection {
+                connection.sealed_key.clear();
+                connection.sealed_webhook_secret.iter_mut().for_each(Vec::clear);
+            }
+        }),
+        tables::MAIL_SERVER => empty::<crate::providers::MailServerTable>(bytes, |record| {
+            record.server.iter_mut().flat_map(|server| &mut server.sealed_password).for_each(Vec::clear);
+        }),
         tables::PRODUCTS
         | tables::PAGES
         | tables::REDIRECTS
@@ -230,6 +245,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         | tables::RAISES
         | tables::AUDIT_RETENTION
         | tables::GUARD
+        | tables::EMAIL_SETTINGS
         | tables::PROMOTIONS
         | tables::SINGLE_USE_CODE_COUNTS
         | tables::TAX

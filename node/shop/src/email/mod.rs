@@ -6,6 +6,7 @@ mod event;
 mod model;
 pub mod queries;
 mod queue;
+mod settings;
 #[cfg(test)]
 mod tests;
 
@@ -16,6 +17,9 @@ pub use model::{
     NotificationsByStatus, NotificationsDue, PaymentReminders, State, Status, StatusesIndexed,
 };
 pub use queue::recipient_key;
+pub use settings::{
+    EmailSender, EmailSettings, EmailSettingsRecord, EmailSettingsTable, EmailText, email_settings,
+};
 
 /// The queue whose lease the notification worker holds.
 pub const QUEUE: &str = "notifications";

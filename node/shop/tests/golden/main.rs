@@ -24,6 +24,7 @@ mod order;
 mod passkey;
 mod payment;
 mod pricing;
+mod providers;
 mod sms;
 mod staff;
 mod storefront;

@@ -34,6 +34,7 @@ mod passkeys;
 mod payments;
 mod places;
 mod pricing;
+mod providers;
 mod retry;
 mod script;
 mod sms;
@@ -67,7 +68,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 35] = [
+const LOGS: [(&str, Script); 36] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -91,6 +92,7 @@ const LOGS: [(&str, Script); 35] = [
     ("from7_staff_ways", staff_ways::play),
     ("from7_stock_forms", stock_forms::play),
     ("from7_guard", guard::play),
+    ("from7_providers", providers::play),
     ("from7_storefront", storefront::play),
     ("from7_imports", imports::play),
     ("from7_findings", findings::play),

@@ -8,9 +8,9 @@ mod publish_event;
 mod reset_offset;
 mod trim_events;
 
-use crate::{guard, idempotency, job, lease, settings};
+use crate::{guard, idempotency, job, lease, providers, settings};
 
-// Released logs store the commands of these five modules in this enum, so they stay in its list.
+// Released logs store the commands of most of these modules in this enum, so they stay in its list.
 crate::commands! {
     "broker":
     "acquire_lease" => lease::AcquireLease { adds_data: false, audited: false },
@@ -30,4 +30,6 @@ crate::commands! {
     "trim_replies_by_epoch" => idempotency::TrimRepliesByEpoch { adds_data: false, audited: false },
     "set_guard_rules" => guard::SetGuardRules { adds_data: false, audited: true, since: 8 },
     "set_waiting_room" => guard::SetWaitingRoom { adds_data: false, audited: true, since: 8 },
+    "set_stripe" => providers::SetStripe { adds_data: false, audited: true, since: 9 },
+    "set_mail_server" => providers::SetMailServer { adds_data: false, audited: true, since: 9 },
 }

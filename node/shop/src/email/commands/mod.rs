@@ -5,6 +5,7 @@ mod report;
 mod retry;
 mod set_mailed_findings;
 mod trim;
+mod update_settings;
 
 crate::commands! {
     "notification":
@@ -15,6 +16,7 @@ crate::commands! {
     "index_statuses" => index_statuses::IndexStatuses { adds_data: false, audited: false },
     "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, since: 8 },
     "queue_reminders" => queue_reminders::QueueReminders { adds_data: false, audited: false, since: 9 },
+    "update_settings" => update_settings::UpdateEmailSettings { adds_data: false, audited: true, since: 9 },
 }
 
 pub use enqueue::Item;
