@@ -101,7 +101,8 @@ pub async fn save(page: Page, form: Form) -> Response {
     form.submit(saved, show(page)).await
 }
 
-async fn upload_logo(form: &Form) -> Result<Option<String>, Problem> {
+/// Stores the file of the field `logo`, and returns its URL.
+pub async fn upload_logo(form: &Form) -> Result<Option<String>, Problem> {
     let Some(bytes) = form.files("logo").next().map(|file| file.bytes.clone()) else { return Ok(None) };
     if !form.call.principal.has(Scope::CatalogWrite) {
         return Err(Problem::new(Code::Forbidden, "these credentials lack the scope catalog:write"));

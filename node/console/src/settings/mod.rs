@@ -9,9 +9,11 @@ mod tax;
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::Code;
+use shop::pricing::SetTax;
 use shop::user::Scope;
 use shopnode_gateway::{Policy, Problem, Routes, recent_staff};
 
+pub use self::general::upload_logo;
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};
 
 /// The largest logo, and the rest of its form.
@@ -46,6 +48,12 @@ fn check_revision(form: &Form, current: u64) -> Result<(), Problem> {
         return Ok(());
     }
     Err(Problem::new(Code::PreconditionFailed, "the settings have changed"))
+}
+
+/// Returns whether a form of the tax or shipping table was saved before. Saving it again would add its new rows twice.
+async fn is_saved(form: &Form) -> Result<bool, Problem> {
+    // Only the form's key is looked up, so any command will do.
+    form.call.is_repeated(SetTax { table: None }).await
 }
 
 /// Tells a template whether the member has to sign in again before they change access.

@@ -1,0 +1,64 @@
+//! Stripe, and the rules for paying.
+
+use axum::response::{IntoResponse, Response};
+use serde_json::json;
+use shop::settings::settings;
+use shopnode_api_types::providers::StripeInput;
+use shopnode_api_types::settings::SettingsView;
+use shopnode_app::providers::stripe::{check_stripe, connect_stripe, disconnect_stripe, find_stripe};
+use shopnode_app::settings::update_settings;
+use shopnode_gateway::{Call, Problem};
+
+use super::email::has_sender;
+use super::{EMAIL, PAYMENTS, secrets};
+use crate::kit::{Form, Page, Screen, done};
+
+pub async fn find_settings(call: &Call) -> Result<SettingsView, Problem> {
+    Ok(call.read_records(|view| Ok(SettingsView::from(&settings(view)?))).await?.value)
+}
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let content = json!({
+        "stripe": find_stripe(&page.call).await?.value,
+        "settings": find_settings(&page.call).await?,
+        "has_sandbox": page.call.app.providers().sandbox,
+    });
+    Ok(page.show("providers/payments.html", content).and(secrets(&page)))
+}
+
+pub async fn save(page: Page, form: Form) -> Response {
+    let saved = async {
+        let patch = form.patch(&find_settings(&form.call).await?)?;
+        update_settings(&form.call, patch, form.fingerprint).await?;
+        Ok(done(PAYMENTS, "saved"))
+    };
+    form.submit(saved, show(page)).await
+}
+
+pub async fn set_stripe(page: Page, form: Form) -> Response {
+    let saved = async {
+        if form.text("_form") == "disconnect" {
+            disconnect_stripe(&form.call).await?;
+            return Ok(done(PAYMENTS, "disconnected"));
+        }
+        // An unchanged publishable key must not pass to another account.
+        let is_changed = form.changes()?.iter().any(|change| change.name == "publishable_key");
+        let publishable_key = is_changed.then(|| form.text("publishable_key").to_owned());
+        let is_first = find_stripe(&form.call).await?.value.account.is_none();
+        let input = StripeInput { publishable_key, ..form.read()? };
+        let is_complete = connect_stripe(&form.call, input, form.fingerprint).await?.1.has_webhook_secret;
+        // Whoever pays expects a confirmation, so a new shop goes on to its email.
+        let goes_on =
+            is_first && is_complete && !(form.call.app.sends_email() && has_sender(&form.call).await?);
+        Ok(done(if goes_on { EMAIL } else { PAYMENTS }, "connected"))
+    };
+    form.submit(saved, show(page)).await
+}
+
+pub async fn check(page: Page, form: Form) -> Result<Response, Problem> {
+    let checked = match check_stripe(&form.call).await {
+        Ok(check) => json!({"check": check}),
+        Err(problem) => json!({"check_failure": problem.detail()}),
+    };
+    Ok(show(page).await?.and(checked).into_response())
+}
