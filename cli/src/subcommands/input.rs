@@ -1,13 +1,14 @@
 //! Reads the files that arguments name, and builds merge patches from options.
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, IsTerminal, Read};
 use std::path::Path;
 
 use serde_json::{Value, json};
 use shop::input::saved_text;
 use shopnode_api_types::catalog::text_html;
 
+use crate::context::Context;
 use crate::failure::Failure;
 
 const MAX_BYTES: u64 = 1 << 20;
@@ -26,6 +27,17 @@ pub fn text(path: &Path) -> Result<String, Failure> {
         return Err(refuse(&"the file is larger than 1 MiB"));
     }
     Ok(saved_text(&bytes).map_err(|error| refuse(&error))?.into_owned())
+}
+
+/// Reads a secret from a file. `-` is the terminal, without echo, or else stdin.
+pub fn secret(context: &Context, path: &Path, prompt: &str) -> Result<String, Failure> {
+    if path.as_os_str() != "-" || !io::stdin().is_terminal() {
+        return Ok(text(path)?.trim().to_owned());
+    }
+    context.output.say(&format!("{prompt}:"));
+    console::Term::stderr()
+        .read_secure_line()
+        .map_err(|error| Failure::Usage(format!("cannot read from the terminal: {error}")))
 }
 
 /// Reads a page's body or a description. In a `.txt` file, even tags are text.

@@ -11,6 +11,7 @@ mod clock;
 mod customer;
 mod doctor;
 mod draft;
+mod email;
 mod explain;
 mod export;
 mod gift_card;
@@ -45,6 +46,7 @@ mod staff;
 mod status;
 mod stock;
 mod storefront;
+mod stripe;
 mod telemetry;
 mod theme;
 mod token;
@@ -102,6 +104,10 @@ pub enum Noun {
     Sms(sms::Sms),
     #[command(subcommand)]
     Settings(settings::Settings),
+    #[command(subcommand)]
+    Stripe(stripe::Stripe),
+    #[command(subcommand)]
+    Email(email::Email),
     #[command(subcommand)]
     Theme(theme::Theme),
     #[command(subcommand)]
@@ -190,6 +196,8 @@ impl Noun {
             Self::Notification(verb) => verb.run(context).await,
             Self::Sms(verb) => verb.run(context).await,
             Self::Settings(verb) => verb.run(context).await,
+            Self::Stripe(verb) => verb.run(context).await,
+            Self::Email(verb) => verb.run(context).await,
             Self::Theme(verb) => verb.run(context).await,
             Self::Client(verb) => verb.run(context).await,
             Self::SigningKey(verb) => verb.run(context).await,

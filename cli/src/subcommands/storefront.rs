@@ -1,6 +1,5 @@
 //! `shopctl storefront`: shows and changes the storefront's settings, and opens or closes it.
 
-use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
@@ -129,7 +128,8 @@ impl Storefront {
                 (json!({"password": null}), "removed the storefront's password")
             }
             Self::Password { .. } => {
-                (json!({"password": read_password(context)?}), "changed the storefront's password")
+                let password = input::secret(context, Path::new("-"), "New password (8 to 128 characters)")?;
+                (json!({"password": password}), "changed the storefront's password")
             }
         };
         let answer = context.client.patch(&STOREFRONT, Payload::json(&patch)?).await?;
@@ -180,16 +180,6 @@ async fn sections(context: &Context, file: &Path) -> Result<Value, Failure> {
         }
     }
     Ok(sections)
-}
-
-fn read_password(context: &Context) -> Result<String, Failure> {
-    if !io::stdin().is_terminal() {
-        return Ok(input::text(Path::new("-"))?.trim().to_owned());
-    }
-    context.output.say("New password (8 to 128 characters):");
-    console::Term::stderr()
-        .read_secure_line()
-        .map_err(|error| Failure::Usage(format!("cannot read the password: {error}")))
 }
 
 fn tables(view: &StorefrontView) -> Vec<Table> {
