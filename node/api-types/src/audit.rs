@@ -316,6 +316,15 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
             |_, passkey| serde_json::json!({ "party": passkey.party, "is_backed_up": passkey.is_backed_up }),
         ),
         tables::GUARD => of::<shop::guard::GuardTable, _>(key, bytes, |(), guard| guard),
+        tables::STRIPE => of::<shop::providers::StripeTable, _>(key, bytes, |(), record| {
+            crate::providers::StripeView::from(record)
+        }),
+        tables::MAIL_SERVER => of::<shop::providers::MailServerTable, _>(key, bytes, |(), record| {
+            crate::providers::MailServerView::from(record)
+        }),
+        tables::EMAIL_SETTINGS => of::<email::EmailSettingsTable, _>(key, bytes, |(), record| {
+            crate::email_settings::EmailSettingsView::from(record)
+        }),
         tables::PROMOTIONS => of::<promotion::Promotions, _>(key, bytes, |_, promotion| promotion),
         tables::SINGLE_USE_CODE_COUNTS => of::<promotion::codes::CodeCounts, _>(
             key,

@@ -25,6 +25,7 @@ mod orders;
 mod payments;
 mod pricing;
 mod probes;
+mod providers;
 mod reports;
 mod sms;
 mod sql;
@@ -62,6 +63,7 @@ fn all(app: &App) -> Routes {
     let routes = orders::routes(routes);
     let routes = metadata::routes(routes);
     let routes = payments::routes(routes);
+    let routes = providers::routes(routes);
     let routes = reports::routes(routes);
     let routes = find::routes(routes);
     let routes = notifications::routes(routes);

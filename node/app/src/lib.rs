@@ -27,6 +27,7 @@ pub mod orders;
 pub mod passkeys;
 pub mod payments;
 pub mod pricing;
+pub mod providers;
 pub mod reports;
 mod request;
 pub mod sql;

@@ -117,6 +117,9 @@ pub trait Cluster: Send + Sync + 'static {
     /// Returns for each member the authority that signed its certificate, or `None` if the member does not answer.
     fn signers(&self) -> BoxFuture<'_, BTreeMap<u64, Option<[u8; 32]>>>;
 
+    /// Returns the other members that answer and have a card processor in their configuration file.
+    fn others_with_cards(&self) -> BoxFuture<'_, Vec<u64>>;
+
     /// Makes a new authority for this cluster. Its key is sealed.
     ///
     /// # Errors

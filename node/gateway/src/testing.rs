@@ -246,6 +246,10 @@ impl Cluster for Direct {
         Box::pin(std::future::ready(self.signers.lock().unwrap().clone()))
     }
 
+    fn others_with_cards(&self) -> BoxFuture<'_, Vec<u64>> {
+        Box::pin(std::future::ready(Vec::new()))
+    }
+
     fn new_authority(&self) -> anyhow::Result<shop::cluster::AddAuthority> {
         let fingerprint = random()?;
         Ok(shop::cluster::AddAuthority { fingerprint, certificate_der: vec![1], sealed_key: vec![2] })
@@ -367,6 +371,11 @@ impl<S: Site> Harness<S> {
         let outside_provider = shopnode_integrations::configured::open_id(&config).unwrap();
         let staff_provider = shopnode_integrations::configured::staff_open_id(&config).unwrap();
         let tax = shopnode_integrations::configured::tax(&config).unwrap();
+        let connections =
+            shopnode_integrations::connections::Connections::new(&config, seal.clone()).unwrap();
+        // A test that has a Stripe of its own, but no key, enters one.
+        let stripe = &config.payments.stripe;
+        let has_stripe = stripe.key_file.is_some() || *stripe == Config::default().payments.stripe;
         let applied = core.clone();
         let replica = shopnode_sql::Replica {
             store: core.store.clone(),
@@ -385,15 +394,15 @@ impl<S: Site> Harness<S> {
             clock,
             metrics: Metrics::new().unwrap(),
             keys: Keys::new(seal.clone(), "shop", None).unwrap(),
-            customers_sign_in: config.customers_sign_in(),
+            connections,
             staff_sign_in: config.staff_sign_in(),
             http: config.http,
             guard: Guard::new(countries, config.rate_limit.enabled),
             rate_limit: config.rate_limit,
             balance: config.balance,
             cache: config.cache,
-            providers: Providers { sandbox: true, stripe: true },
-            payments,
+            configured_providers: Providers { sandbox: true, stripe: has_stripe },
+            configured_payments: payments,
             backups: Arc::new(BackupService {
                 settings: config.backup,
                 seal: seal.clone(),
@@ -404,7 +413,7 @@ impl<S: Site> Harness<S> {
             outside_provider,
             staff_provider,
             staff_passwords: !config.staff_sign_in.only,
-            webhooks: WebhookSecrets { stripe: Some(signing()), sandbox: None },
+            webhooks: WebhookSecrets { stripe: has_stripe.then(signing), sandbox: None },
             outbound: GuardedClient::with_hosts(config.outbound, BTreeMap::new()),
             spool: Spool::within(directory.path()),
             routes: S::routes,

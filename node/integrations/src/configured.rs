@@ -10,7 +10,7 @@ use shopnode_base::config::{
     Config, Mail as MailSettings, MailOAuth, SecretFile, SignIn, Sms as SmsSettings, SmtpTls,
 };
 
-use crate::email::{Mailer, MailerConfig, OAuthConfig, Security};
+use crate::email::{MailerConfig, OAuthConfig, Security};
 use crate::openid::{OpenId, OpenIdConfig};
 use crate::payment::PaymentProvider;
 use crate::sms::{Sender, Twilio, TwilioConfig};
@@ -26,45 +26,49 @@ const SUBMISSIONS: u16 = 465;
 /// provider would let everybody pass who finds an open browser.
 const STAFF_MAX_AGE_S: u64 = 15 * 60;
 
-/// Returns the enabled payment providers. Orders refer to them by name.
+/// Returns the sandbox, if it is enabled.
 ///
 /// # Errors
-/// When a secret cannot be read or a URL is invalid. The text names the key.
-pub fn providers(config: &Config) -> Result<Vec<Arc<dyn PaymentProvider>>> {
-    let mut providers: Vec<Arc<dyn PaymentProvider>> = Vec::new();
-    let (stripe, sandbox) = (&config.payments.stripe, &config.payments.sandbox);
-    let sandbox_key = sandbox.key_file.as_ref().filter(|_| sandbox.enabled);
-    let accounts =
-        [("stripe", &stripe.base_url, stripe.key_file.as_ref()), ("sandbox", &sandbox.base_url, sandbox_key)];
-    for (name, base_url, key_file) in accounts {
-        let (Some(base_url), Some(key_file)) = (base_url, key_file) else { continue };
-        let key = secret(key_file).with_context(|| format!("payments.{name}.key_file"))?;
-        let mut account = StripeConfig::new(name, base_url.as_str(), key);
-        account.total_timeout = Duration::from_millis(config.payments.timeout_ms);
-        account.publishable_key = stripe.publishable_key.clone().filter(|_| name == "stripe");
-        // After a payment is confirmed at the bank, the shopper's browser returns to the shop's public address. Without
-        // one, the provider's own library confirms the payment. A repeated call must have the same bytes under the same
-        // key, whichever node sends it. This node's own address must therefore not be part of it.
-        account.return_url = config.http.public_url.as_ref().map(ToString::to_string);
-        providers.push(Arc::new(Stripe::new(account).with_context(|| format!("payments.{name}"))?));
-    }
-    Ok(providers)
+/// When its key cannot be read or its URL is invalid. The text names the key.
+pub fn sandbox(config: &Config) -> Result<Option<Arc<dyn PaymentProvider>>> {
+    let sandbox = &config.payments.sandbox;
+    let (true, Some(base_url), Some(key_file)) = (sandbox.enabled, &sandbox.base_url, &sandbox.key_file)
+    else {
+        return Ok(None);
+    };
+    let key = secret(key_file).context("payments.sandbox.key_file")?;
+    Ok(Some(Arc::new(Stripe::new(account(config, "sandbox", base_url, key)).context("payments.sandbox")?)))
 }
 
-/// Returns VIES and the tax provider, as far as they are configured.
+/// Returns a client of Stripe with these keys. A publishable key in the configuration wins.
 ///
 /// # Errors
-/// As [`providers`].
+/// When the URL is invalid.
+pub fn stripe(config: &Config, key: SecretString, publishable_key: Option<String>) -> Result<Stripe> {
+    let settings = &config.payments.stripe;
+    let base_url = settings.base_url.as_ref().context("payments.stripe.base_url is not set")?;
+    let publishable_key = settings.publishable_key.clone().or(publishable_key);
+    Stripe::new(StripeConfig { publishable_key, ..account(config, "stripe", base_url, key) })
+        .context("payments.stripe")
+}
+
+fn account(config: &Config, name: &str, base_url: &Url, key: SecretString) -> StripeConfig {
+    let mut account = StripeConfig::new(name, base_url.as_str(), key);
+    account.total_timeout = Duration::from_millis(config.payments.timeout_ms);
+    // After a payment is confirmed at the bank, the shopper's browser returns to the shop's public address. Without
+    // one, the provider's own library confirms the payment. A repeated call must have the same bytes under the same
+    // key, whichever node sends it. This node's own address must therefore not be part of it.
+    account.return_url = config.http.public_url.as_ref().map(ToString::to_string);
+    account
+}
+
+/// Returns VIES, if it is configured, and the limits of calls about tax.
+///
+/// # Errors
+/// When the URL is invalid.
 pub fn tax(config: &Config) -> Result<TaxServices> {
-    let (stripe, mut provider) = (&config.payments.stripe, None);
-    if let (Some(base_url), Some(key_file)) = (&stripe.base_url, &stripe.key_file) {
-        let key = secret(key_file).context("payments.stripe.key_file")?;
-        provider = Some(
-            Stripe::new(StripeConfig::new("stripe", base_url.as_str(), key)).context("payments.stripe")?,
-        );
-    }
     let vies = config.tax.vies_url.clone().map(Vies::new).transpose().context("tax.vies_url")?;
-    Ok(TaxServices::new(vies, provider, Duration::from_millis(config.tax.timeout_ms)))
+    Ok(TaxServices::new(vies, Duration::from_millis(config.tax.timeout_ms)))
 }
 
 /// Returns the signing secrets of the providers' webhooks.
@@ -124,12 +128,11 @@ fn provider(
     OpenId::new(provider).map(Some).context(section)
 }
 
-/// Returns the client of the mail server, if one is configured.
-/// Must be called on the runtime that sends the mails.
+/// Returns the mail server, if one is configured.
 ///
 /// # Errors
-/// When a secret cannot be read or the sender's address is invalid.
-pub fn mailer(settings: &MailSettings) -> Result<Option<Arc<Mailer>>> {
+/// When a secret cannot be read.
+pub fn mail_server(settings: &MailSettings) -> Result<Option<MailerConfig>> {
     let Some(url) = &settings.smtp_url else { return Ok(None) };
     let host = host(url);
     let (security, usual_port) = match settings.smtp_tls {
@@ -137,15 +140,25 @@ pub fn mailer(settings: &MailSettings) -> Result<Option<Arc<Mailer>>> {
         SmtpTls::Starttls => (Security::StartTls, SUBMISSION),
         SmtpTls::Tls => (Security::Tls, SUBMISSIONS),
     };
-    let mut mailer =
-        MailerConfig::new(host, url.port().unwrap_or(usual_port), security, settings.from.as_str());
+    let mut mailer = server_at(settings, host, url.port().unwrap_or(usual_port), security);
     mailer.user.clone_from(&settings.smtp_user);
     mailer.password =
         settings.smtp_password_file.as_ref().map(secret).transpose().context("mail.smtp_password_file")?;
     mailer.oauth = mail_oauth(&settings.oauth)?;
+    Ok(Some(mailer))
+}
+
+/// Returns a mail server with the settings that apply to any.
+pub(crate) fn server_at(
+    settings: &MailSettings,
+    host: String,
+    port: u16,
+    security: Security,
+) -> MailerConfig {
+    let mut mailer = MailerConfig::new(host, port, security, settings.from.as_str());
     mailer.total_timeout = Duration::from_millis(settings.timeout_ms);
     mailer.hello_name.clone_from(&settings.hello_name);
-    Ok(Some(Arc::new(Mailer::new(&mailer).context("mail")?)))
+    mailer
 }
 
 fn mail_oauth(settings: &MailOAuth) -> Result<Option<OAuthConfig>> {
@@ -198,7 +211,7 @@ pub fn sms(settings: &SmsSettings) -> Result<Option<Arc<Twilio>>> {
     Ok(Some(Arc::new(twilio.context("sms")?)))
 }
 
-fn secret(file: &SecretFile) -> Result<SecretString> {
+pub(crate) fn secret(file: &SecretFile) -> Result<SecretString> {
     Ok(SecretString::from(file.read_line()?.as_str()))
 }
 

@@ -9,6 +9,7 @@
 
 pub mod acme;
 pub mod configured;
+pub mod connections;
 pub mod email;
 pub mod guarded;
 pub mod openid;

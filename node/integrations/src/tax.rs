@@ -32,7 +32,6 @@ const MAX_RETRY_DELAY: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub struct TaxServices {
     vies: Option<Vies>,
-    pub provider: Option<Arc<Stripe>>,
     timeout: Duration,
     vies_slots: Slots,
     provider_slots: Slots,
@@ -75,11 +74,10 @@ pub enum TaxError {
 }
 
 impl TaxServices {
-    pub fn new(vies: Option<Vies>, provider: Option<Stripe>, timeout: Duration) -> Self {
+    pub fn new(vies: Option<Vies>, timeout: Duration) -> Self {
         let slots = |quotes, orders| Slots { quotes: Semaphore::new(quotes), orders: Semaphore::new(orders) };
         Self {
             vies,
-            provider: provider.map(Arc::new),
             timeout,
             vies_slots: slots(2, 4),
             provider_slots: slots(4, 64),
@@ -93,12 +91,13 @@ impl TaxServices {
     /// it serves any number of quotes, but one order.
     pub async fn calculate(
         &self,
+        provider: Option<Arc<Stripe>>,
         question: &TaxRequest,
         purpose: &Purpose,
         left: Duration,
         may_call: impl FnOnce() -> bool,
     ) -> Result<ExternalTax, TaxError> {
-        let provider = self.provider.as_ref().ok_or_else(|| not_set("payments.stripe.key_file"))?;
+        let provider = provider.ok_or_else(|| not_set("Stripe's secret key"))?;
         if !Stripe::can_locate(&question.place) {
             return Err(TaxError::Address);
         }

@@ -159,6 +159,15 @@ impl Cluster for Node {
         })
     }
 
+    fn others_with_cards(&self) -> BoxFuture<'_, Vec<u64>> {
+        Box::pin(async move {
+            let members = self.replica.host.status().members.into_iter().map(|member| member.id);
+            let others: Vec<u64> = members.filter(|id| *id != self.identity.node).collect();
+            let reports = self.replica.peers.statuses(others).await.into_iter();
+            reports.filter_map(|(id, report)| report.ok()?.condition.services.cards.then_some(id)).collect()
+        })
+    }
+
     fn signers(&self) -> BoxFuture<'_, BTreeMap<u64, Option<[u8; 32]>>> {
         Box::pin(async move {
             // If the state cannot be read, other tasks end the node.

@@ -7,24 +7,25 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use reqwest::Url;
 use shopnode_api_types::payment::Providers;
-use shopnode_auth::GuestTokens;
 use shopnode_base::config::{Acme, Config, Http, SecretFile};
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::pem;
 use shopnode_base::secrets::SealKey;
 use shopnode_cluster::peers::ExternalServices;
+use shopnode_gateway::App;
 use shopnode_integrations::acme::{Authority, AuthorityConfig};
 
 /// The limit of a file with an authority's roots. The bundle of an operating system has about 250 KiB.
 const ROOTS_LIMIT_BYTES: u64 = 4 * 1024 * 1024;
 const PEM_CERTIFICATE: &[u8] = b"-----BEGIN CERTIFICATE-----";
 
-/// Returns the card processors that orders may use.
+/// Returns the card processors of the configuration file.
 pub fn accepted(config: &Config) -> Providers {
     Providers { sandbox: config.payments.sandbox.enabled, stripe: config.payments.stripe.key_file.is_some() }
 }
 
-/// Returns the outside services that this node is configured for.
+/// Returns the outside services of the configuration file. Nodes that have one do its work, so the file wins in the whole
+/// cluster. Without any, all nodes share the work, with the settings in the state.
 pub fn configured(config: &Config) -> ExternalServices {
     let Providers { sandbox, stripe } = accepted(config);
     ExternalServices {
@@ -35,24 +36,23 @@ pub fn configured(config: &Config) -> ExternalServices {
     }
 }
 
-/// Returns the email worker's connection, if a mail server is configured.
-///
-/// # Errors
-/// When a secret cannot be read or the sender's address is invalid.
-pub fn mail(config: &Config, guests: &GuestTokens) -> Result<Option<shopnode_workers::Mail>> {
-    Ok(shopnode_integrations::configured::mailer(&config.mail)?.map(|mailer| {
-        let domain = mailer.domain().to_owned();
-        shopnode_workers::Mail {
+/// Returns the source of the email worker's connection.
+pub fn mail(config: &Config, app: App) -> shopnode_workers::FindMail {
+    // A trial shop's emails are read on its own machine.
+    let is_public = config.http.public_url.is_some()
+        || (config.payments.sandbox.enabled && config.http.listen.ip().is_loopback());
+    let guests = config.edge.upstream.addresses.is_empty().then(|| app.keys.guests.clone());
+    let themes = Arc::default();
+    Arc::new(move |view| {
+        Ok(app.mailer(view)?.map(|mailer| shopnode_workers::Mail {
+            domain: mailer.domain().to_owned(),
             mailer,
-            domain,
-            public_base: config.http.public_base(),
-            // A trial shop's emails are read on its own machine.
-            is_public: config.http.public_url.is_some()
-                || (config.payments.sandbox.enabled && config.http.listen.ip().is_loopback()),
-            guests: config.edge.upstream.addresses.is_empty().then(|| guests.clone()),
-            themes: Arc::default(),
-        }
-    }))
+            public_base: app.public_base.clone(),
+            is_public,
+            guests: guests.clone(),
+            themes: Arc::clone(&themes),
+        }))
+    })
 }
 
 /// Returns what to order from the certificate authority, if the configuration names one.

@@ -185,15 +185,11 @@ fn notify_service_manager(node: &Arc<Node>, http: SocketAddr) {
 }
 
 fn gateway_app(node: &Arc<Node>) -> Result<App> {
-    let customers_sign_in = node.config.customers_sign_in();
-    if !customers_sign_in {
-        tracing::info!(
-            "customers cannot sign in: sign-in requires an https URL in http.public_url, and mail.smtp_url"
-        );
-    }
     let staff_sign_in = node.config.staff_sign_in();
     if !staff_sign_in {
-        tracing::info!("staff cannot sign in: sign-in requires an https URL in http.public_url");
+        tracing::info!(
+            "staff and customers cannot sign in: sign-in requires an https URL in http.public_url"
+        );
     }
     Ok(App::new(shopnode_gateway::Resources {
         core: node.clone(),
@@ -205,15 +201,17 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
         clock: node.clock,
         metrics: node.metrics.clone(),
         keys: keys(node)?,
-        customers_sign_in,
         staff_sign_in,
         http: node.config.http.clone(),
         rate_limit: node.config.rate_limit.clone(),
         guard: guard(&node.config)?,
         balance: node.config.balance.clone(),
         cache: node.config.cache.clone(),
-        providers: external_services::accepted(&node.config),
-        payments: shopnode_workers::payments::by_name(configured::providers(&node.config)?),
+        configured_providers: external_services::accepted(&node.config),
+        configured_payments: shopnode_workers::payments::by_name(Vec::from_iter(configured::sandbox(
+            &node.config,
+        )?)),
+        connections: shopnode_integrations::connections::Connections::new(&node.config, node.seal.clone())?,
         backups: Arc::new(backup_service(node)),
         outside_provider: configured::open_id(&node.config)?,
         staff_provider: configured::staff_open_id(&node.config)?,
@@ -254,20 +252,21 @@ fn backup_service(node: &Node) -> BackupService {
 }
 
 fn start_workers(node: &Node, app: &App) -> Result<Workers> {
+    let (for_payments, for_tax) = (app.clone(), app.clone());
     Ok(Workers::start(shopnode_workers::Resources {
         replica: node.replica.clone(),
         clock: node.clock,
         metrics: node.metrics.clone(),
         node: node.identity.node,
         settings: node.config.workers.clone(),
-        providers: app.payments.clone(),
+        providers: Arc::new(move |name| for_payments.payment_provider(name)),
         return_urls: shopnode_workers::payments::ReturnUrls {
             public_base: app.public_base.clone(),
             has_upstream: !node.config.edge.upstream.addresses.is_empty(),
             guests: app.keys.guests.clone(),
         },
-        tax: app.tax.provider.clone(),
-        mail: external_services::mail(&node.config, &app.keys.guests)?,
+        tax: Arc::new(move || for_tax.stripe()),
+        mail: external_services::mail(&node.config, app.clone()),
         findings: finding_mails(&node.config, app.clone()),
         account_mails: app.keys.account_mails.clone(),
         copy_images: shopnode_app::imports::image_copier(app.clone()),

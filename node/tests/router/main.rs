@@ -26,6 +26,7 @@ mod outside;
 mod pages;
 mod passkeys;
 mod pricing;
+mod providers;
 mod proxies;
 mod reads;
 mod reports;

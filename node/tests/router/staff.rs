@@ -250,6 +250,8 @@ async fn an_old_session_changes_no_staff_until_the_member_proves_to_be_there() {
         ("POST /admin/v1/clients", r#"{"name": "till", "scopes": ["orders:place"]}"#),
         ("PUT /admin/v1/roles/counter", r#"{"scopes": ["stock:read"]}"#),
         ("POST /admin/v1/cluster/tokens", "{}"),
+        ("PATCH /admin/v1/providers/stripe", "{}"),
+        ("PUT /admin/v1/providers/smtp", r#"{"host": "localhost"}"#),
     ] {
         let refused = harness.call(line, &[&ada.session], body).await;
         assert_eq!(refused.verdict(), (401, "recent_sign_in_needed".into()), "{line}");

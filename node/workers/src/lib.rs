@@ -48,11 +48,9 @@ pub struct Resources {
     /// This node's id, under which it holds leases.
     pub node: u64,
     pub settings: Settings,
-    /// Payment providers by the name that orders carry.
-    pub providers: payments::Providers,
+    pub providers: payments::FindProvider,
     pub return_urls: payments::ReturnUrls,
-    /// `None`: the worker sends no mail and queues none.
-    pub mail: Option<Mail>,
+    pub mail: FindMail,
     /// `None`: nobody wants mails about findings.
     pub findings: Option<email::FindingMails>,
     /// Opens the mails about accounts.
@@ -60,11 +58,16 @@ pub struct Resources {
     /// `None`: the worker sends no text messages and queues none.
     pub sms: Option<Arc<Twilio>>,
     pub copy_images: CopyImages,
-    /// `None`: no tax is recorded at Stripe.
-    pub tax: Option<Arc<Stripe>>,
+    pub tax: FindStripe,
     /// `None`: the certificate for clients comes from files, or there is none.
     pub certificate: Option<certificate::Orders>,
 }
+
+/// Returns the mail server as it is now. Without one, the worker sends no mail and queues none.
+pub type FindMail = Arc<dyn Fn(&storage::View<'_>) -> Result<Option<Mail>, storage::Fault> + Send + Sync>;
+
+/// Returns the Stripe account as it is now. Without one, no tax is recorded.
+pub type FindStripe = Arc<dyn Fn() -> Option<Arc<Stripe>> + Send + Sync>;
 
 /// The connection to the mail server.
 #[derive(Clone)]
@@ -114,9 +117,7 @@ impl Workers {
             supervise(Box::new(sms::Sms::new(resources.sms)));
             supervise(Box::<retention::Retention>::default());
             supervise(Box::new(image_copies::ImageCopies::new(resources.copy_images)));
-            if let Some(stripe) = resources.tax {
-                supervise(Box::new(tax::TaxTransactions::new(stripe)));
-            }
+            supervise(Box::new(tax::TaxTransactions::new(resources.tax)));
             match resources.certificate {
                 Some(orders) => supervise(Box::new(certificate::Certificates::new(orders))),
                 None => supervise(Box::new(certificate::NoCertificates)),

@@ -4,8 +4,6 @@
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
-
 use futures::future::{BoxFuture, join_all};
 use shop::ids::OrderId;
 use shop::lease::Fence;
@@ -16,6 +14,7 @@ use shopnode_integrations::stripe::Stripe;
 use storage::{Read, Span};
 use tracing::warn;
 
+use super::FindStripe;
 use super::context::{WorkerContext, WorkerError};
 use super::supervisor::{Fences, Pass, Reconciler};
 
@@ -25,24 +24,24 @@ const CALLS_PER_PASS: usize = 4;
 
 /// The reconciler of the queue `tax`.
 pub struct TaxTransactions {
-    stripe: Arc<Stripe>,
+    stripe: FindStripe,
     /// The order after which the next pass continues.
     after: Option<OrderId>,
 }
 
 impl TaxTransactions {
-    pub fn new(stripe: Arc<Stripe>) -> Self {
+    pub fn new(stripe: FindStripe) -> Self {
         Self { stripe, after: None }
     }
 
     async fn send(
-        &self,
+        stripe: &Stripe,
         context: &WorkerContext,
         fence: &Fence,
         order: OrderId,
         call: &TaxCall,
     ) -> Result<(), WorkerError> {
-        let result = self.stripe.record_tax(order, call).await;
+        let result = stripe.record_tax(order, call).await;
         context.metrics.shop.effect("tax_transaction", if result.is_ok() { "ok" } else { "failed" });
         if let Err(error) = &result {
             warn!(%order, error = error.detail, "Stripe Tax has not recorded a transaction");
@@ -63,6 +62,10 @@ impl Reconciler for TaxTransactions {
         QUEUE
     }
 
+    fn queues(&self) -> Vec<String> {
+        Vec::from_iter((self.stripe)().map(|_| QUEUE.to_owned()))
+    }
+
     fn needs(&self) -> Option<ExternalService> {
         Some(ExternalService::Cards)
     }
@@ -73,7 +76,9 @@ impl Reconciler for TaxTransactions {
         fences: &'a Fences,
     ) -> BoxFuture<'a, Result<Pass, WorkerError>> {
         Box::pin(async move {
-            let Some(fence) = fences.of(QUEUE) else { return Ok(Pass::Idle) };
+            let (Some(fence), Some(stripe)) = (fences.of(QUEUE), (self.stripe)()) else {
+                return Ok(Pass::Idle);
+            };
             let (after, now) = (self.after, context.now());
             let page: Vec<(OrderId, TaxCall)> = context
                 .read(move |view| {
@@ -87,7 +92,7 @@ impl Reconciler for TaxTransactions {
             self.after = last.map(|(order, _)| *order);
             let mut sending = Vec::new();
             for (order, call) in &due {
-                sending.push(self.send(context, fence, *order, call));
+                sending.push(Self::send(&stripe, context, fence, *order, call));
             }
             join_all(sending).await.into_iter().collect::<Result<(), _>>()?;
             Ok(if due.is_empty() { Pass::Idle } else { Pass::More })

@@ -760,6 +760,7 @@ const WANT_NONE: &[&str] = &[
     "add_my_address",
     "change_products",
     "check_read_model",
+    "check_stripe",
     "claim_order",
     "claim_orders",
     "commit_offsets",
@@ -792,6 +793,7 @@ const WANT_NONE: &[&str] = &[
     "introspect_token",
     "invite_staff",
     "join_group",
+    "preview_email",
     "preview_theme",
     "promote_node",
     "prove_staff_session",
@@ -815,6 +817,7 @@ const WANT_NONE: &[&str] = &[
     // A provider's webhook has the same effect however often it comes.
     "sandbox_webhook",
     "send_heartbeat",
+    "send_test_email",
     "show_invitation",
     "sign_in",
     "sign_in_staff",

@@ -22,6 +22,7 @@ mod cluster_membership;
 mod cluster_pages;
 mod cluster_partition;
 mod cluster_passkeys;
+mod cluster_providers;
 mod cluster_reads;
 mod cluster_register;
 mod cluster_repair;

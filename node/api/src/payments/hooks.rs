@@ -33,7 +33,7 @@ pub struct Received {
     responses((status = 200, description = "The event is committed", body = Received))
 )]
 async fn stripe(call: Call, body: Raw) -> Result<Response, Problem> {
-    let secrets = call.app.webhooks.stripe.clone();
+    let secrets = call.app.stripe_webhook_secret();
     take(call, body, Provider::Stripe, secrets).await
 }
 

@@ -163,10 +163,10 @@ pub fn clear_session_cookie() -> Result<HeaderValue, Problem> {
 /// # Errors
 /// `sign_in_off` with the settings that are missing.
 pub fn require_enabled(call: &Call) -> Result<(), Problem> {
-    if call.app.customers_sign_in {
+    if call.app.customers_sign_in() {
         return Ok(());
     }
-    let detail = "sign-in requires an https URL in http.public_url, and mail.smtp_url";
+    let detail = "sign-in requires an https URL in http.public_url, and a mail server in the settings or in mail.smtp_url";
     Err(Problem::new(Code::SignInOff, detail))
 }
 

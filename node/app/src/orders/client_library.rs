@@ -29,7 +29,7 @@ pub(super) fn is_awaited(order: &OrderView) -> bool {
 /// it in time.
 pub(super) async fn add_client_secret(call: &Call, order: &mut OrderView) {
     let Some(attempt) = &mut order.payment_attempt else { return };
-    let Some(provider) = call.app.payments.get(attempt.provider.as_str()) else { return };
+    let Some(provider) = call.app.payment_provider(attempt.provider.as_str()) else { return };
     let secret = secret(call, attempt).await;
     if let Some(NextActionView::ProviderLibrary { client_secret, publishable_key }) = &mut attempt.next_action
     {
@@ -39,7 +39,7 @@ pub(super) async fn add_client_secret(call: &Call, order: &mut OrderView) {
 }
 
 async fn secret(call: &Call, attempt: &AttemptView) -> Option<Private<String>> {
-    let provider = call.app.payments.get(attempt.provider.as_str())?;
+    let provider = call.app.payment_provider(attempt.provider.as_str())?;
     // A request that gets no permit does not wait. The client reads the order again.
     let _asked = call.app.providers_asked.try_acquire().ok()?;
     let traceparent = current_trace().as_ref().map(format_traceparent);

@@ -55,7 +55,7 @@ async fn is_own(call: &Call, id: OrderId) -> Result<bool, Problem> {
 pub(crate) fn placing(call: &Call) -> Placing {
     let is_guest = call.principal.is_guest();
     let (owner, customer) = (call.principal.client(), call.principal.customer());
-    Placing { owner, is_guest, customer, providers: call.app.providers }
+    Placing { owner, is_guest, customer, providers: call.app.providers() }
 }
 
 /// Returns the view of an order that was just placed. A guest also gets the order's token.

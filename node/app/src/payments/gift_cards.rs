@@ -132,7 +132,7 @@ async fn sealed_email(
 ) -> Result<Option<Vec<u8>>, Problem> {
     let Some(email) = email else { return Ok(None) };
     let (to, message) = email.read()?;
-    if !call.app.customers_sign_in {
+    if !call.app.customers_sign_in() {
         let detail = "the shop cannot send email: set that up first, or pass the code on yourself";
         return Err(Problem::at(Code::InvalidValue, "/email/to", detail));
     }

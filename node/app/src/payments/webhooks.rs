@@ -96,7 +96,7 @@ async fn look_up<T>(
         tracing::warn!(why, "failed to look up the payment of a webhook event at the provider");
         Problem::new(Code::ProviderUnavailable, "the event's payment could not be looked up")
     };
-    let adapter = call.app.payments.get(provider.as_str()).ok_or_else(|| unavailable("no API key"))?;
+    let adapter = call.app.payment_provider(provider.as_str()).ok_or_else(|| unavailable("no API key"))?;
     let _asked = call.app.providers_asked.try_acquire().map_err(|_| unavailable("too many calls"))?;
     let request = Retrieve { provider_id, traceparent: current_trace().as_ref().map(format_traceparent) };
     match tokio::time::timeout(LOOK_UP_WITHIN, retrieve(adapter.as_ref(), &request)).await {

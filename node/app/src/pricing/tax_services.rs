@@ -46,7 +46,7 @@ pub(crate) async fn apply_tax_services(call: &Call, order: &mut PlaceOrder) -> R
 }
 
 fn may_need_services(call: &Call, order: &PlaceOrder) -> bool {
-    order.personal.reveal().details.vat_id.is_some() || call.app.tax.provider.is_some()
+    order.personal.reveal().details.vat_id.is_some() || call.app.stripe().is_some()
 }
 
 pub(crate) async fn call_services(
@@ -71,7 +71,7 @@ pub(crate) async fn call_services(
     question.is_delivered &= app.health.active_version() >= transactions::SINCE;
     let may_call =
         || *purpose != Purpose::Quote || (is_within_share(call) && app.rate_limits.charge_tax_quote());
-    let error = match app.tax.calculate(&question, purpose, time_left(call), may_call).await {
+    let error = match app.tax.calculate(app.stripe(), &question, purpose, time_left(call), may_call).await {
         Ok(tax) => {
             order.checkout.outside_tax = Some(tax);
             return Ok(None);

@@ -14,11 +14,11 @@ pub async fn put_tax_table(
     table: TaxTable,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    if table.provider != TaxProvider::Own && call.app.tax.provider.is_none() {
+    if table.provider != TaxProvider::Own && call.app.stripe().is_none() {
         return Err(Problem::at(
             Code::InvalidValue,
             "/provider",
-            "Stripe Tax requires `payments.stripe.key_file` on every node",
+            "Stripe Tax requires a Stripe account: connect one, or set `payments.stripe.key_file` on every node",
         ));
     }
     call.execute(set_tax(table, call.app.health.active_version())?, fingerprint).await

@@ -57,7 +57,7 @@ pub async fn reset_member(
 fn invitation_email(call: &Call, to: &str, secret: &Secret) -> Result<Option<Vec<u8>>, Problem> {
     // Customers can sign in only where the shop sends email.
     let sealed = || sealed_email(call, to, Message::Invitation(secret.text()));
-    call.app.customers_sign_in.then(sealed).transpose()
+    call.app.customers_sign_in().then(sealed).transpose()
 }
 
 fn invited(

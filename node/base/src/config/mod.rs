@@ -128,13 +128,8 @@ impl Config {
         Ok(config)
     }
 
-    /// Returns whether customers can sign in: the shop mails them a code. Browsers keep the session cookie only for a shop with https. A shop with sandbox
-    /// payments is for trials on this machine, and needs no https.
-    pub fn customers_sign_in(&self) -> bool {
-        self.staff_sign_in() && self.mail.smtp_url.is_some()
-    }
-
-    /// Returns whether staff can sign in: as for customers, but without mail.
+    /// Returns whether staff can sign in, and customers too if the shop sends email. Browsers keep the session cookie only
+    /// for a shop with https. A shop with sandbox payments is for trials on this machine, and needs no https.
     pub fn staff_sign_in(&self) -> bool {
         let is_https = self.http.public_url.as_ref().is_some_and(|url| url.scheme() == "https");
         is_https || self.payments.sandbox.enabled

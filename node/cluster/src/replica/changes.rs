@@ -76,7 +76,10 @@ impl Changes {
 
     /// Records a command that changes cached responses without an event, before its changes are visible.
     pub fn record_command(&self, index: u64, command: &Command) {
-        if let Command::Pricing(pricing::Command::SetTax(_) | pricing::Command::SetShipping(_)) = command {
+        // With a mail server, pages link to customers' accounts.
+        if let Command::Pricing(pricing::Command::SetTax(_) | pricing::Command::SetShipping(_))
+        | Command::Broker(broker::Command::SetMailServer(_)) = command
+        {
             self.changed(STOREFRONT, index);
         }
     }

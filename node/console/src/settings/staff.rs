@@ -35,7 +35,7 @@ pub async fn change(page: Page, form: Form) -> Result<Response, Problem> {
                 "invite" => invite_member(call, form.read()?, fingerprint).await?,
                 _ => reset_member(call, form.parse("_id")?, fingerprint).await?,
             };
-            Ok(json!({"invited": invited, "is_emailed": call.app.customers_sign_in}))
+            Ok(json!({"invited": invited, "is_emailed": call.app.customers_sign_in()}))
         };
         let invited = invited.await;
         return Ok(with_secret(show(page).await?, &form, invited));

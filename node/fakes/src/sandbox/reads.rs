@@ -16,6 +16,15 @@ use super::{authentication, checkout, objects};
 
 type ReadResult = Result<Value, Refusal>;
 
+pub(super) async fn account(State(app): State<App>, headers: HeaderMap) -> Response {
+    if let Err(refusal) = authentication::check(&headers, &app.api_key) {
+        return refused(refusal);
+    }
+    let (id, settings) = ("acct_sandbox", json!({"dashboard": {"display_name": "Sandbox"}}));
+    Json(json!({"id": id, "object": "account", "charges_enabled": true, "settings": settings}))
+        .into_response()
+}
+
 pub(super) async fn intent(
     State(app): State<App>,
     Extension(disconnect): Extension<Disconnect>,

@@ -27,6 +27,7 @@ pub(super) fn router(app: App) -> Router {
         )
     };
     Router::new()
+        .route("/v1/account", get(reads::account))
         .route("/v1/payment_intents", post(create).get(reads::intents))
         .route("/v1/payment_intents/search", get(reads::search))
         .route("/v1/payment_intents/{id}", get(reads::intent))

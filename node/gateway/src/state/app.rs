@@ -19,6 +19,7 @@ use shopnode_base::terms::STORE;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
 use shopnode_images::ScaledImages;
+use shopnode_integrations::connections::Connections;
 use shopnode_integrations::guarded::GuardedClient;
 use shopnode_integrations::openid::OpenId;
 use shopnode_integrations::stripe::webhook::WebhookSecrets;
@@ -79,18 +80,17 @@ pub struct Resources {
     pub metrics: Metrics,
     pub keys: Keys,
     pub http: Http,
-    /// Whether customers can sign in here.
-    pub customers_sign_in: bool,
-    /// Whether staff members can.
+    /// Whether staff members can sign in here.
     pub staff_sign_in: bool,
     pub rate_limit: RateLimit,
     pub guard: Guard,
     pub balance: config::Balance,
     pub cache: config::Cache,
-    /// The names of the payment providers that an order may choose.
-    pub providers: Providers,
-    /// The same providers, for calls to them.
-    pub payments: shopnode_workers::payments::Providers,
+    /// The payment providers of the configuration file. [`App::providers`] has those that an order may choose.
+    pub configured_providers: Providers,
+    /// The clients of the providers besides Stripe.
+    pub configured_payments: shopnode_workers::payments::Providers,
+    pub connections: Connections,
     /// The backup service of this node.
     pub backups: Arc<BackupService>,
     /// The outside provider with whose accounts customers sign in.
@@ -99,7 +99,7 @@ pub struct Resources {
     pub staff_provider: Option<OpenId>,
     /// Whether staff members can sign in with passwords.
     pub staff_passwords: bool,
-    /// The secrets that webhooks are signed with.
+    /// The secrets in the configuration file that webhooks are signed with.
     pub webhooks: WebhookSecrets,
     /// The client for URLs that users supply.
     pub outbound: GuardedClient,

@@ -4,4 +4,5 @@ pub(crate) mod app;
 pub mod jobs;
 pub(crate) mod origins;
 pub mod polls;
+mod providers;
 pub mod spool;

@@ -42,7 +42,7 @@ pub fn message_id(notification_id: &str, domain: &str) -> String {
 
 impl Mail {
     /// Returns the message to send, with the same bytes every time.
-    pub(super) fn message(&self, from: &Mailbox) -> Result<Message, MailError> {
+    pub(super) fn message(&self, from: &Mailbox, reply_to: Option<&Mailbox>) -> Result<Message, MailError> {
         let to = address::read(&self.to).ok_or(refused("mail_address_invalid"))?;
         let id = self.message_id.strip_prefix('<').and_then(|id| id.strip_suffix('>'));
         let word = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'-' | b'_' | b'@');
@@ -59,6 +59,7 @@ impl Mail {
             .message_id(Some(self.message_id.clone()))
             .date(date)
             .header(AutoSubmitted);
+        let message = reply_to.into_iter().fold(message, |message, to| message.reply_to(to.clone()));
         let text = SinglePart::plain(self.content.text.clone());
         let message = if self.content.html.is_empty() {
             message.singlepart(text)
@@ -133,14 +134,14 @@ mod tests {
     }
 
     fn headers_of(mail: &Mail) -> String {
-        let raw = String::from_utf8(mail.message(&from()).unwrap().formatted()).unwrap();
+        let raw = String::from_utf8(mail.message(&from(), None).unwrap().formatted()).unwrap();
         raw.split("\r\n\r\n").next().unwrap().to_owned()
     }
 
     #[test]
     fn the_same_mail_is_the_same_bytes() {
-        let once = mail().message(&from()).unwrap().formatted();
-        assert_eq!(once, mail().message(&from()).unwrap().formatted());
+        let once = mail().message(&from(), None).unwrap().formatted();
+        assert_eq!(once, mail().message(&from(), None).unwrap().formatted());
         let mut other = mail();
         other.content.text.push('!');
         assert_ne!(other.boundary(), mail().boundary(), "what a mail says cannot end its own parts");
@@ -164,11 +165,15 @@ mod tests {
             "ada",
         ] {
             let mail = Mail { to: address.to_owned(), ..mail() };
-            assert_eq!(mail.message(&from()).unwrap_err().code(), "mail_address_invalid", "{address:?}");
+            assert_eq!(
+                mail.message(&from(), None).unwrap_err().code(),
+                "mail_address_invalid",
+                "{address:?}"
+            );
         }
         for id in ["<a@b>\r\nBcc: x", "a@b", "<a b@c>", "<>", ""] {
             let mail = Mail { message_id: id.to_owned(), ..mail() };
-            assert_eq!(mail.message(&from()).unwrap_err().code(), "mail_message_id_invalid", "{id:?}");
+            assert_eq!(mail.message(&from(), None).unwrap_err().code(), "mail_message_id_invalid", "{id:?}");
         }
         assert_eq!(message_id("a\r\nBcc: x", "d>\n"), "<aBccx@d>");
     }

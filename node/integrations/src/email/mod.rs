@@ -11,6 +11,11 @@ pub mod templates;
 pub use message::{Mail, message_id};
 pub use smtp::{Mailer, MailerConfig, OAuthConfig, Reply, Security};
 
+/// Returns whether mail can be sent from or to this address.
+pub fn is_address(written: &str) -> bool {
+    address::read(written).is_some()
+}
+
 /// Why a mail was not sent. Server replies are reduced to their codes, because their texts quote addresses.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MailError {
@@ -36,6 +41,16 @@ impl MailError {
             | MailError::Temporary { code, .. }
             | MailError::Unavailable { code, .. }
             | MailError::Unanswered { code } => code,
+        }
+    }
+
+    /// Returns the server's reply, if it gave one.
+    pub fn reply(&self) -> Option<&Reply> {
+        match self {
+            MailError::Permanent { reply, .. }
+            | MailError::Temporary { reply, .. }
+            | MailError::Unavailable { reply, .. } => reply.as_ref(),
+            MailError::Unanswered { .. } => None,
         }
     }
 

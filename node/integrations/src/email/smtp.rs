@@ -9,7 +9,8 @@ mod oauth;
 mod reply;
 
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -25,6 +26,7 @@ use tokio::time::timeout;
 use tracing::{Instrument, info_span};
 
 use super::{Mail, MailError, address};
+use crate::guarded::{GuardedClient, RequestError};
 use oauth::Tokens;
 use reply::{Stage, classify};
 
@@ -59,6 +61,11 @@ pub struct MailerConfig {
     pub oauth: Option<OAuthConfig>,
     /// `Tea Shop <shop@example.com>`.
     pub from: String,
+    /// The sender's name, unless `from` has one.
+    pub from_name: Option<String>,
+    pub reply_to: Option<String>,
+    /// Limits the addresses that `host` may have.
+    pub guard: Option<Arc<GuardedClient>>,
     /// This node's name in EHLO: a domain, or an address in brackets. When absent, the host's full name or its
     /// address.
     pub hello_name: Option<String>,
@@ -81,6 +88,9 @@ impl MailerConfig {
             password: None,
             oauth: None,
             from: from.into(),
+            from_name: None,
+            reply_to: None,
+            guard: None,
             hello_name: None,
             extra_ca_pem: None,
             connect_timeout: Duration::from_secs(5),
@@ -134,6 +144,8 @@ pub struct Mailer {
     /// `None`: the node uses the address that it has towards the server.
     hello_name: Option<ClientId>,
     from: Mailbox,
+    reply_to: Option<Mailbox>,
+    guard: Option<Arc<GuardedClient>>,
     connect_timeout: Duration,
     total_timeout: Duration,
 }
@@ -179,14 +191,20 @@ impl Mailer {
             None => hello::of_host(),
         };
         let no_sender = || MailerError::From(config.from.clone());
-        let mut from: Mailbox = config.from.parse().map_err(|_| no_sender())?;
+        let mut from = match address::read(&config.from) {
+            Some(address) => Mailbox::new(None, address),
+            None => config.from.parse().map_err(|_| no_sender())?,
+        };
         from.email = address::read(from.email.as_ref()).ok_or_else(no_sender)?;
+        from.name = from.name.or_else(|| config.from_name.clone());
         Ok(Mailer {
             server: (config.host.clone(), config.port),
             protection: Protection::of(config)?,
             login,
             hello_name,
             from,
+            reply_to: config.reply_to.as_deref().and_then(address::read).map(|to| Mailbox::new(None, to)),
+            guard: config.guard.clone(),
             connect_timeout: config.connect_timeout,
             total_timeout: config.total_timeout,
         })
@@ -203,7 +221,7 @@ impl Mailer {
     /// After an error that is not permanent, the caller may send the same mail again. In the worst case it
     /// arrives twice under one `Message-ID`.
     pub async fn send(&self, mail: &Mail) -> Result<(), MailError> {
-        let message = mail.message(&self.from)?;
+        let message = mail.message(&self.from, self.reply_to.as_ref())?;
         let span = info_span!("mail_send", message_id = %mail.message_id);
         let is_asked = &AtomicBool::new(false);
         let exchange = async {
@@ -236,8 +254,14 @@ impl Mailer {
         };
         let no_session = |error| classify(Stage::Session, &error);
         let timeout = Some(self.connect_timeout);
-        let connection = AsyncSmtpConnection::connect_tokio1(server, timeout, &hello_name, tls, None);
-        let mut connection = connection.await.map_err(no_session)?;
+        let connection = match &self.guard {
+            Some(guard) => {
+                let allowed = allowed_addresses(guard, server).await?;
+                AsyncSmtpConnection::connect_tokio1(&allowed[..], timeout, &hello_name, tls, None).await
+            }
+            None => AsyncSmtpConnection::connect_tokio1(server, timeout, &hello_name, tls, None).await,
+        };
+        let mut connection = connection.map_err(no_session)?;
         if let Protection::StartTls(parameters) = &self.protection {
             connection.starttls(parameters.clone(), &hello_name).await.map_err(no_session)?;
         }
@@ -251,6 +275,18 @@ impl Mailer {
         }
         Ok(connection)
     }
+}
+
+async fn allowed_addresses(
+    guard: &GuardedClient,
+    (host, port): (&str, u16),
+) -> Result<Vec<SocketAddr>, MailError> {
+    let addresses = guard.addresses(host).await.map_err(|error| {
+        let code =
+            if error == RequestError::UnknownHost { "mail_connection" } else { "mail_host_not_allowed" };
+        MailError::Unavailable { code, reply: None }
+    })?;
+    Ok(addresses.into_iter().map(|address| SocketAddr::new(address, port)).collect())
 }
 
 /// Authenticates with an access token. The library's own method fails at Gmail's error challenge, before the reply

@@ -101,6 +101,17 @@ impl GuardedClient {
         self.guard.settings.enabled
     }
 
+    /// Returns the allowed addresses of a host, for a protocol other than HTTP. The caller must connect to these only.
+    ///
+    /// # Errors
+    /// If the host is unknown or not allowed.
+    pub async fn addresses(&self, host: &str) -> Result<Vec<IpAddr>, RequestError> {
+        if !self.is_enabled() {
+            return Err(RequestError::Disabled);
+        }
+        self.guard.addresses(host).await
+    }
+
     /// Begins a request that follows no redirect. The caller sets the deadline.
     ///
     /// # Errors

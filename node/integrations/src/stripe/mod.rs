@@ -3,6 +3,7 @@
 //! Source: <https://docs.stripe.com/api>, pinned to `API_VERSION`. Requests are forms, answers are JSON.
 //! Requests carry as little as possible (cards only, no description), so that compatible servers accept them.
 
+mod account;
 mod checkout;
 mod client;
 mod config;
@@ -26,7 +27,7 @@ mod tax_sandbox;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
-use secrecy::SecretString;
+use secrecy::{ExposeSecret, SecretString};
 
 use crate::payment::{
     Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, Observed, ObservedRefund,
@@ -48,15 +49,17 @@ pub struct Stripe {
     name: String,
     browser: payments::Browser,
     client: client::Client,
+    is_live: bool,
 }
 
 impl Stripe {
     /// Creates the client. It sends nothing yet.
     pub fn new(config: StripeConfig) -> Result<Self, ConfigError> {
         let client = client::Client::new(&config)?;
+        let is_live = config.api_key.expose_secret().trim().get(2..8) == Some("_live_");
         let browser =
             payments::Browser { return_url: config.return_url, publishable_key: config.publishable_key };
-        Ok(Stripe { name: config.name, browser, client })
+        Ok(Stripe { name: config.name, browser, client, is_live })
     }
 }
 

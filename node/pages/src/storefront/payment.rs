@@ -32,7 +32,7 @@ pub fn methods(
         hint,
         input: PaymentInput { provider, method: Some(name.to_owned()), capture: None },
     };
-    let providers = call.app.providers;
+    let providers = call.app.providers();
     // Nobody may pay with play money in a shop that takes real money.
     let hosted = [(providers.stripe, Provider::Stripe), (providers.sandbox, Provider::Sandbox)]
         .into_iter()

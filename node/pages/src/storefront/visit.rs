@@ -138,7 +138,7 @@ impl Visit {
             let preview = previewed.map(|number| preview(app, view, number)).transpose()?.flatten();
             Ok(Shown {
                 app: app.clone(),
-                frame: frame.with_accounts(app.customers_sign_in),
+                frame: frame.with_accounts(app.customers_sign_in()),
                 settings,
                 storefront,
                 rules: app.rules.get(view)?,
@@ -308,7 +308,7 @@ fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
         let frame = Frame::read(view, &settings(view)?, &storefront, locale, &app.public_base)?;
         Ok(Some(if storefront.access == Access::Open { frame } else { frame.without_content() }))
     });
-    Ok(seen?.value.map(|frame| frame.with_accounts(app.customers_sign_in)))
+    Ok(seen?.value.map(|frame| frame.with_accounts(app.customers_sign_in())))
 }
 
 /// Returns a function that makes the path of an order's page, if the shop serves its own storefront.

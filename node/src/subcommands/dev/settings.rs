@@ -52,6 +52,10 @@ impl Settings<'_> {
         if !text.lines().any(|line| line == "[sms]") {
             settings.retain(|(key, _)| !key.starts_with("sms."));
         }
+        // Stripe is the sandbox too, unless the operator has chosen the real one.
+        if text.contains("https://api.stripe.com\"") {
+            settings.retain(|(key, _)| *key != "payments.stripe.base_url");
+        }
         let text = text_with(&text, &settings)
             .map_err(anyhow::Error::msg)
             .with_context(|| format!("cannot update the ports in {}", file.display()))?;
@@ -62,6 +66,7 @@ impl Settings<'_> {
         vec![
             ("http.listen", Value::from(http.to_string())),
             ("payments.sandbox.base_url", Value::from(self.sandbox_url.as_str())),
+            ("payments.stripe.base_url", Value::from(self.sandbox_url.as_str())),
             ("mail.smtp_url", Value::from(format!("smtp://{}", self.smtp))),
             ("sms.base_url", Value::from(self.sms_url.as_str())),
         ]

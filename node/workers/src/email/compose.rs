@@ -7,24 +7,28 @@ mod kinds;
 mod money;
 mod page;
 mod parts;
+mod sample;
 #[cfg(test)]
 mod tests;
+mod words;
 
 use shop::Money;
 use shop::broker::queries;
-use shop::email::{Kind, Notification, recipient_key};
+use shop::email::{EmailSettings, Kind, Notification, email_settings, recipient_key};
 use shop::event::Event;
 use shop::ids::{OrderId, RefundId};
 use shop::order::{Deliveries, Order, Orders, Personal, Status};
 use shop::settings::{Settings, settings};
 use shop::storefront::{StorefrontSettings, storefront};
 use shopnode_base::language::Language;
-use shopnode_integrations::email::templates::{Rendered, harmless, one_line};
+use shopnode_integrations::email::templates::{Rendered, harmless};
 use shopnode_integrations::email::{Mail, message_id};
 use shopnode_theme::{Frame, Locale, Theme, Themes, format};
 use storage::{Fault, Read, View};
 
 use self::page::Page;
+pub use self::sample::sample;
+use self::words::Words;
 
 /// What an email needs besides the state.
 pub struct Site<'a> {
@@ -51,6 +55,7 @@ struct Facts<'a> {
     personal: &'a Personal,
     deliveries: Deliveries,
     settings: Settings,
+    email_settings: EmailSettings,
     /// The events of the command that caused the email; none once the feed has trimmed them.
     events: Vec<Event>,
     at: shop::Timestamp,
@@ -128,6 +133,7 @@ fn draft(
         personal,
         deliveries: Deliveries::of(view, &order)?,
         settings,
+        email_settings: email_settings(view)?.settings,
         events: batch.filter(|(first, _)| *first <= seq).map(|(_, batch)| batch.events).unwrap_or_default(),
         at: notification.created_at,
     };
@@ -172,44 +178,29 @@ fn frame(
 }
 
 impl Facts<'_> {
-    /// Begins the email with the texts `subject_EVENT` and `heading_EVENT`. The subject may name `amount`.
+    /// Begins the email with the theme's texts for `event`, and the merchant's own.
     fn begin(&self, event: &str, amount: i64, lead: String) -> Page {
-        // Mail filters match English subjects, so their amounts keep the form `24.90 EUR`.
-        let amount = match self.frame.language {
-            Language::English => Money::new(amount, self.order.currency).to_string(),
-            Language::German => self.money(amount),
-        };
-        let subject = harmless(&self.say(&format!("subject_{event}"), &[("amount", &amount)]));
         let link = self.site.base.zip(self.site.token).filter(|_| self.frame.has_storefront);
         let url = link.map(|(base, token)| format!("{base}{}", self.frame.order_path(self.id, token)));
-        Page {
-            number: self.order.number,
-            subject: format!("{}: {subject}", self.frame.name),
-            heading: self.say(&format!("heading_{event}"), &[]),
-            logo: self.logo(),
-            paragraphs: vec![lead],
+        let words = self.words();
+        let mut page = Page {
+            logo: parts::logo(self.frame, self.site.base),
             button: url.map(|url| self.row("view_order", url)),
-            ..Page::default()
+            ..words.begin(event, Money::new(amount, self.order.currency), lead)
+        };
+        if let Some(own) = words.own(&self.email_settings, event) {
+            let address = self.personal.billing_address.as_ref().or(self.personal.shipping_address.as_ref());
+            words.add_own(&mut page, own, address.map_or("", |address| &address.name));
         }
+        page
     }
 
-    /// Returns a text of the section `[email]` with its `{names}` filled in. Values are not searched for further names.
+    fn words(&self) -> Words<'_> {
+        Words { theme: self.theme, frame: self.frame, number: self.order.number }
+    }
+
     fn say(&self, name: &str, values: &[(&str, &str)]) -> String {
-        let find = |theme: &Theme| theme.text(self.frame.language, "email", name);
-        let text = find(self.theme).or_else(|| find(&Theme::built_in())).unwrap_or_else(|| name.to_owned());
-        let number = self.order.number.to_string();
-        let value = |name: &str| match name {
-            "number" => Some(number.as_str()),
-            _ => values.iter().find(|(known, _)| *known == name).map(|(_, value)| *value),
-        };
-        let mut parts = text.split('{');
-        let mut filled = parts.next().unwrap_or_default().to_owned();
-        for part in parts {
-            let found = part.split_once('}').and_then(|(name, rest)| Some([value(name)?, rest]));
-            filled.extend(found.unwrap_or(["{", part]));
-        }
-        // An amount has a no-break space, which stays.
-        filled.split('\u{a0}').map(one_line).collect::<Vec<_>>().join("\u{a0}")
+        self.words().say(name, values)
     }
 
     fn money(&self, minor: i64) -> String {

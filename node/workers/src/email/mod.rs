@@ -20,6 +20,7 @@ pub mod testing;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -32,18 +33,18 @@ use tracing::{Instrument, debug, info_span, warn};
 
 use self::account::PutOff;
 use self::compose::Site;
-pub use self::compose::for_staff;
+pub use self::compose::{for_staff, sample};
 pub use self::findings::FindingMails;
 use shopnode_auth::AccountMailKeys;
 use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::email::MailError;
 use shopnode_telemetry::{adopt, mark_failed};
 
-use super::Mail;
 use super::breaker::{Breaker, Health};
 use super::context::{WorkerContext, WorkerError, trace_of_order};
 use super::outbox::{self, BATCHES_PER_PASS, Round};
 use super::supervisor::{Fences, Pass, Reconciler};
+use super::{FindMail, Mail};
 
 /// Mails sent in one pass, and reported in one command.
 const MAILS_PER_PASS: usize = 50;
@@ -59,6 +60,7 @@ const MAX_UNANSWERED: u32 = 12;
 
 /// The reconciler of the queue `notifications`.
 pub struct Notifications {
+    find_mail: FindMail,
     /// `None`: no mail server. The cursor still moves, so that a shop that switches mail on does not send old
     /// ones.
     mail: Option<Mail>,
@@ -89,10 +91,11 @@ impl Try {
 }
 
 impl Notifications {
-    pub fn new(mail: Option<Mail>, keys: AccountMailKeys) -> Self {
+    pub fn new(find_mail: FindMail, keys: AccountMailKeys) -> Self {
         let breaker = Breaker::new("mail");
         Self {
-            mail,
+            find_mail,
+            mail: None,
             seen: 0,
             breaker,
             unanswered: BTreeMap::new(),
@@ -108,12 +111,30 @@ impl Notifications {
         Self { findings, ..self }
     }
 
+    /// Takes the mail server as it is now. A new one need not wait for the pause after the old one's failures.
+    async fn connect(&mut self, context: &WorkerContext) -> Result<(), WorkerError> {
+        let find = self.find_mail.clone();
+        let mail = context.read(move |view| find(view)).await?;
+        let is_same =
+            |new: &Mail| self.mail.as_ref().is_some_and(|old| Arc::ptr_eq(&old.mailer, &new.mailer));
+        if !mail.as_ref().map_or(self.mail.is_none(), is_same) {
+            self.breaker.reset(context);
+            self.mailing_findings = None;
+        }
+        self.mail = mail;
+        Ok(())
+    }
+
     /// Derives notifications from new events. Returns whether more events may wait.
     async fn derive(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
         let (seen, now, version) = (self.seen, context.now(), context.active_version());
-        let query = move |view: &View<'_>| derive::after(view, seen, now, version, BATCHES_PER_PASS);
-        let (mut found, failed_refunds) = context.read(query).await?;
-        if self.mail.is_none() {
+        let find = self.find_mail.clone();
+        // In one view, so that no email is dropped whose event follows the setting of a mail server.
+        let query = move |view: &View<'_>| {
+            Ok((derive::after(view, seen, now, version, BATCHES_PER_PASS)?, find(view)?.is_some()))
+        };
+        let ((mut found, failed_refunds), sends_mail) = context.read(query).await?;
+        if !sends_mail {
             found.items.clear();
         }
         let more = found.more;
@@ -218,6 +239,7 @@ impl Reconciler for Notifications {
                 self.breaker.reset(context);
                 return Ok(Pass::Idle);
             };
+            self.connect(context).await?;
             if let (Some(findings), Some(mail), None) = (&self.findings, &self.mail, &self.mailing_findings) {
                 let mailing = findings.clone().run(context.clone(), mail.clone(), fence.clone());
                 self.mailing_findings = Some(AbortOnDropHandle::new(tokio::spawn(mailing)));

@@ -123,17 +123,15 @@ impl Harness {
         let from = "shop@shop.example";
         let config = MailerConfig::new("127.0.0.1", self.server.port, Security::Plain, from);
         let mailer = Arc::new(Mailer::new(&config).unwrap());
-        Notifications::new(
-            Some(Mail {
-                mailer,
-                domain: "shop.example".into(),
-                public_base: "https://shop.example".into(),
-                is_public: true,
-                guests: None,
-                themes: Arc::default(),
-            }),
-            self.keys.clone(),
-        )
+        let mail = Mail {
+            mailer,
+            domain: "shop.example".into(),
+            public_base: "https://shop.example".into(),
+            is_public: true,
+            guests: None,
+            themes: Arc::default(),
+        };
+        Notifications::new(Arc::new(move |_| Ok(Some(mail.clone()))), self.keys.clone())
     }
 
     fn work(&self) -> (CancellationToken, JoinHandle<()>) {

@@ -46,6 +46,9 @@ const REST_AFTER_PANIC: Duration = Duration::from_secs(3_600);
 /// The providers, by the name that orders carry.
 pub type Providers = Arc<BTreeMap<String, Arc<dyn PaymentProvider>>>;
 
+/// Returns a provider as it is now, by the name that orders carry.
+pub type FindProvider = Arc<dyn Fn(&str) -> Option<Arc<dyn PaymentProvider>> + Send + Sync>;
+
 /// Returns the providers by their names.
 pub fn by_name(providers: Vec<Arc<dyn PaymentProvider>>) -> Providers {
     Arc::new(providers.into_iter().map(|provider| (provider.name().to_owned(), provider)).collect())
@@ -58,7 +61,7 @@ pub fn return_path(order: OrderId) -> String {
 
 /// The reconciler of the queues `payments-0` and up. Each queue has a share of the orders.
 pub struct Payments {
-    providers: Providers,
+    providers: FindProvider,
     return_urls: Arc<ReturnUrls>,
     /// The last event read.
     seen: u64,
@@ -74,7 +77,7 @@ pub struct Payments {
 }
 
 impl Payments {
-    pub fn new(providers: Providers, return_urls: ReturnUrls) -> Self {
+    pub fn new(providers: FindProvider, return_urls: ReturnUrls) -> Self {
         Self {
             providers,
             return_urls: Arc::new(return_urls),

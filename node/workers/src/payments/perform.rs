@@ -23,7 +23,7 @@ use super::super::context::{WorkerContext, WorkerError, trace_of};
 use super::call_context::CallContext;
 use super::failure::Failure;
 use super::lookup::{EarlierCall, unknown};
-use super::{Providers, ReturnUrls, restored, return_path, translate};
+use super::{FindProvider, ReturnUrls, restored, return_path, translate};
 
 /// Steps executed for one order before other orders continue.
 const MAX_STEPS: usize = 8;
@@ -38,7 +38,7 @@ const IN_TWO_REQUESTS_SINCE: u32 = 8;
 pub async fn order(
     context: &WorkerContext,
     fence: &Fence,
-    providers: &Providers,
+    providers: &FindProvider,
     return_urls: &Arc<ReturnUrls>,
     order: OrderId,
 ) -> Result<(), WorkerError> {
@@ -75,7 +75,7 @@ enum Progress {
 pub(super) struct Work<'a> {
     pub(super) context: &'a WorkerContext,
     pub(super) fence: &'a Fence,
-    providers: &'a Providers,
+    providers: &'a FindProvider,
     pub(super) return_urls: &'a Arc<ReturnUrls>,
     pub(super) order: OrderId,
     pub(super) trace: Option<Trace>,
@@ -134,9 +134,11 @@ impl Work<'_> {
         Ok(Progress::Continue)
     }
 
+    /// Call it after reading the order, and before `MarkSending`. The account cannot change while the payment is
+    /// unfinished, so a call that is accepted as sent goes to the account of every earlier one.
     pub(super) fn provider(&self, provider: Provider) -> Result<Arc<dyn PaymentProvider>, WorkerError> {
         let name = provider.as_str();
-        self.providers.get(name).cloned().ok_or(WorkerError::NoProvider(name))
+        (self.providers)(name).ok_or(WorkerError::NoProvider(name))
     }
 
     /// Calls the provider. If the provider's id of the payment is still unknown, searches for it first.

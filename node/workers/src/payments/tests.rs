@@ -117,8 +117,9 @@ impl Harness {
             stop: stop.clone(),
         };
         let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
+        let providers = by_name(vec![Arc::new(Stripe::new(config).unwrap())]);
         let payments =
-            Payments::new(by_name(vec![Arc::new(Stripe::new(config).unwrap())]), self.return_urls.clone());
+            Payments::new(Arc::new(move |name| providers.get(name).cloned()), self.return_urls.clone());
         (stop, tokio::spawn(supervisor.run(Box::new(payments))))
     }
 

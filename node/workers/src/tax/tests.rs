@@ -48,7 +48,10 @@ impl Harness {
         });
         let (sandbox, mut config) = (TaxSandbox::start().await, Config::default());
         sandbox.configure(&mut config);
-        let stripe = shopnode_integrations::configured::tax(&config).unwrap().provider.unwrap();
+        let stripe = {
+            let key = config.payments.stripe.key_file.as_ref().unwrap().read_line().unwrap();
+            Arc::new(shopnode_integrations::configured::stripe(&config, key.as_str().into(), None).unwrap())
+        };
         let harness = Harness { cluster, replica, sandbox, stripe };
         for to in harness.replica.host.active_version() + 1..=VERSIONS.most {
             harness.run(RaiseActiveVersion { to, program: "1".into() }).await;
@@ -134,7 +137,9 @@ impl Harness {
             present: self.replica.peers.watch(),
             stop: stop.clone(),
         };
-        let task = tokio::spawn(supervisor.run(Box::new(TaxTransactions::new(self.stripe.clone()))));
+        let stripe = self.stripe.clone();
+        let worker = TaxTransactions::new(Arc::new(move || Some(stripe.clone())));
+        let task = tokio::spawn(supervisor.run(Box::new(worker)));
         until("the worker is done", || is_done(&self.calls())).await;
         stop.cancel();
         task.await.unwrap();

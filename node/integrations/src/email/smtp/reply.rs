@@ -31,8 +31,10 @@ use std::error::Error as _;
 use std::fmt;
 
 use lettre::transport::smtp::Error;
+use shop::Private;
 
 use crate::email::MailError;
+use crate::email::templates::harmless;
 
 /// The stage of the dialogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,12 +50,13 @@ pub(super) enum Stage {
     Message,
 }
 
-/// A reply without its text.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A reply. Neither `Display` nor `Debug` shows its text, which may quote addresses.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reply {
     code: u16,
     /// The subject and the detail of the enhanced status: 4 and 5 of `5.4.5`.
     status: Option<(u16, u16)>,
+    text: Private<String>,
 }
 
 /// Words in refusals that concern the sender. Servers without an enhanced status use them, Exim above all.
@@ -75,7 +78,7 @@ enum Subject {
 pub(super) fn classify(stage: Stage, error: &Error) -> MailError {
     let Some(code) = error.status().map(u16::from) else { return without_reply(error) };
     let text = error.source().map(ToString::to_string).unwrap_or_default();
-    let reply = Reply { code, status: status(&text) };
+    let reply = Reply { code, status: status(&text), text: Private(harmless(&text)) };
     let is_transient = error.is_transient();
     match reply.subject(stage, &text, is_transient) {
         Subject::Us(code) => MailError::Unavailable { code, reply: Some(reply) },
@@ -101,6 +104,11 @@ fn without_reply(error: &Error) -> MailError {
 }
 
 impl Reply {
+    /// Returns the code and the text, for the person who sent a test email.
+    pub fn in_full(&self) -> String {
+        format!("{} {}", self.code, self.text.reveal())
+    }
+
     fn subject(&self, stage: Stage, text: &str, is_transient: bool) -> Subject {
         let server = if is_transient { "mail_deferred" } else { "mail_server_refuses" };
         let sender = if is_transient { "mail_deferred" } else { "mail_sender_refused" };

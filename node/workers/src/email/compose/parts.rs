@@ -5,7 +5,7 @@ use shop::event::Event;
 use shop::order::{Delivery, Line};
 use shop::{inventory, storefront};
 use shopnode_integrations::email::templates::{harmless, one_line};
-use shopnode_theme::{address, plain_lines};
+use shopnode_theme::{Frame, address, plain_lines};
 use storage::Fault;
 
 use super::Facts;
@@ -66,11 +66,11 @@ impl Facts<'_> {
 
     fn item(&self, line: &Line, quantity: u32, is_priced: bool) -> Result<Item, Fault> {
         let product = product(self.view, line.product)?;
-        let image = product.as_ref().and_then(|product| {
+        let picture = product.as_ref().and_then(|product| {
             let skus = |url: &String| product.details.image_variants.get(url);
             let mut images = product.images.iter();
             let own = images.clone().find(|url| skus(url).is_some_and(|skus| skus.contains(&line.sku)));
-            self.image(own.or_else(|| images.find(|url| skus(url).is_none()))?, 160)
+            image(self.site.base, own.or_else(|| images.find(|url| skus(url).is_none()))?, 160)
         });
         // The translation of a product that was renamed since would not name what was ordered.
         let translation = (product.as_ref().filter(|product| product.title == line.title))
@@ -84,27 +84,9 @@ impl Facts<'_> {
             ),
             options: harmless(&options.collect::<Vec<_>>().join(" / ")),
             sku: harmless(&line.sku.to_string()),
-            image,
+            image: picture,
             quantity,
             total: is_priced.then(|| shop::Money::new(line.subtotal, self.order.currency)),
-        })
-    }
-
-    /// Returns the absolute URL of an image that the shop stores. Another host would learn who reads the email.
-    fn image(&self, url: &str, width: u32) -> Option<String> {
-        let hash = image_in(url)?.ok()?;
-        Some(format!("{}{}?width={width}", self.site.base?, shop::catalog::image_url(hash)))
-    }
-
-    pub(super) fn logo(&self) -> Option<Logo> {
-        let logo = self.frame.logo.as_ref()?;
-        let fitted = logo
-            .width
-            .zip(logo.height)
-            .and_then(|(width, height)| LOGO_WIDTH.saturating_mul(height).checked_div(width));
-        Some(Logo {
-            url: self.image(&logo.url, 640)?,
-            height: fitted.unwrap_or(LOGO_HEIGHT).clamp(1, LOGO_HEIGHT),
         })
     }
 
@@ -157,4 +139,22 @@ impl Facts<'_> {
         }
         Ok(texts)
     }
+}
+
+/// Returns the absolute URL of an image that the shop stores. Another host would learn who reads the email.
+fn image(base: Option<&str>, url: &str, width: u32) -> Option<String> {
+    let hash = image_in(url)?.ok()?;
+    Some(format!("{}{}?width={width}", base?, shop::catalog::image_url(hash)))
+}
+
+pub(super) fn logo(frame: &Frame, base: Option<&str>) -> Option<Logo> {
+    let logo = frame.logo.as_ref()?;
+    let fitted = logo
+        .width
+        .zip(logo.height)
+        .and_then(|(width, height)| LOGO_WIDTH.saturating_mul(height).checked_div(width));
+    Some(Logo {
+        url: image(base, &logo.url, 640)?,
+        height: fitted.unwrap_or(LOGO_HEIGHT).clamp(1, LOGO_HEIGHT),
+    })
 }

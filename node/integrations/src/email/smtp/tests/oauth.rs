@@ -178,8 +178,8 @@ async fn start(vendor: Vendor, keys: &str, files: &[(&str, &str)]) -> (Shared, A
             tokio::spawn(converse(served.clone(), stream));
         }
     });
-    let mail = configured::mailer(&toml::from_str(&text).unwrap());
-    (provider, mail.unwrap().unwrap())
+    let server = configured::mail_server(&toml::from_str(&text).unwrap()).unwrap().unwrap();
+    (provider, Arc::new(Mailer::new(&server).unwrap()))
 }
 
 async fn usual(vendor: Vendor) -> (Shared, Arc<Mailer>) {

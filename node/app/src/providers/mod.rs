@@ -1,0 +1,56 @@
+//! Connects Stripe and the mail server. Their secrets are sealed before they enter the log, and never leave the node again
+//! except towards their provider.
+
+pub mod email;
+pub mod mail_server;
+pub mod stripe;
+
+use serde::Serialize;
+use shop::Code;
+use shop::settings::settings;
+use shop::user::{Scope, Scopes};
+use shopnode_gateway::{App, Call, Policy, Problem};
+
+/// The policy of routes that change a secret. Their use cases also require the scope `*`.
+pub const SECRETS: Policy = Policy::staff(Scope::SettingsWrite).recent();
+
+/// What a new shop has set up.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct Setup {
+    /// Whether shoppers have a way to pay.
+    pub has_payments: bool,
+    pub has_email: bool,
+}
+
+/// # Errors
+/// When the state cannot be read.
+pub fn setup(app: &App) -> Result<Setup, Problem> {
+    let (settings, cards) = (app.read_now(|view| Ok(settings(view)?))?.value, app.providers());
+    let has_offline = settings.manual_payments && !settings.offline_methods.is_empty();
+    Ok(Setup { has_payments: cards.stripe || cards.sandbox || has_offline, has_email: app.sends_email() })
+}
+
+/// Whoever chooses these providers receives the shop's money and everybody's sign-in codes.
+fn require_every_scope(call: &Call) -> Result<(), Problem> {
+    if call.principal.scopes().covers(Scopes::EVERY) {
+        return Ok(());
+    }
+    Err(Problem::new(Code::Forbidden, "these credentials lack the scope *"))
+}
+
+fn seal(call: &Call, place: &str, secret: &str) -> Result<Vec<u8>, Problem> {
+    call.app.keys.seal.seal(place, secret.as_bytes()).map_err(|error| {
+        tracing::error!(%error, "cannot seal a secret");
+        Problem::new(Code::Internal, "cannot seal the secret")
+    })
+}
+
+/// The log keeps a request's fingerprint. Without a key in it, passwords could be tried against it.
+fn keyed(call: &Call, fingerprint: [u8; 32]) -> [u8; 32] {
+    call.app.keys.storefront.hash(&format!("{fingerprint:?}"))
+}
+
+fn permit(call: &Call) -> Result<tokio::sync::SemaphorePermit<'_>, Problem> {
+    let busy = |_| Problem::new(Code::Overloaded, "too many calls to providers").retry_after(1);
+    call.app.providers_asked.try_acquire().map_err(busy)
+}

@@ -1,0 +1,76 @@
+//! The payment providers and the mail server as they are now: from the configuration file, or else from the state.
+
+use std::sync::Arc;
+
+use shop::email::email_settings;
+use shop::providers::{StripeConnection, mail_server, stripe};
+use shopnode_api_types::payment::Providers;
+use shopnode_base::terms::STORE;
+use shopnode_integrations::email::Mailer;
+use shopnode_integrations::payment::PaymentProvider;
+use shopnode_integrations::stripe::Stripe;
+use shopnode_integrations::stripe::webhook::SigningSecrets;
+use storage::{Fault, View};
+
+use super::app::App;
+
+impl App {
+    /// Returns the card processors that an order may choose.
+    pub fn providers(&self) -> Providers {
+        let configured = self.configured_providers;
+        Providers { stripe: configured.stripe || self.stored_stripe().is_some(), ..configured }
+    }
+
+    /// Returns a provider by the name that orders carry.
+    pub fn payment_provider(&self, name: &str) -> Option<Arc<dyn PaymentProvider>> {
+        match self.configured_payments.get(name) {
+            None if name == "stripe" => Some(self.stripe()?),
+            found => found.cloned(),
+        }
+    }
+
+    pub fn stripe(&self) -> Option<Arc<Stripe>> {
+        let stored = || usable(self.connections.stripe(self.stored_stripe()?));
+        self.connections.configured_stripe.clone().or_else(stored)
+    }
+
+    pub fn stripe_webhook_secret(&self) -> Option<SigningSecrets> {
+        let stored =
+            || usable(self.connections.webhook_secret(&self.stored_stripe()?.sealed_webhook_secret?));
+        self.webhooks.stripe.clone().or_else(stored)
+    }
+
+    /// Returns whether the shop has a mail server.
+    pub fn sends_email(&self) -> bool {
+        let stored = || usable(mail_server(&self.state()).map_err(Into::into))?.server;
+        self.connections.config.mail.smtp_url.is_some() || stored().is_some()
+    }
+
+    /// Returns whether customers can sign in: as staff can, and with a code by email.
+    pub fn customers_sign_in(&self) -> bool {
+        self.staff_sign_in && self.sends_email()
+    }
+
+    /// Returns the client of the mail server, if the shop has one. It may block while it loads certificates.
+    ///
+    /// # Errors
+    /// When the stored server cannot be used. Emails must then wait, instead of being dropped.
+    pub fn mailer(&self, view: &View<'_>) -> Result<Option<Arc<Mailer>>, Fault> {
+        let mailer =
+            self.connections.mailer(mail_server(view)?.server, email_settings(view)?.settings.sender);
+        mailer.map_err(|error| Fault::corrupt("the mail server's settings", format!("{error:#}")))
+    }
+
+    fn stored_stripe(&self) -> Option<StripeConnection> {
+        usable(stripe(&self.state()).map_err(Into::into))?.connection
+    }
+
+    fn state(&self) -> View<'_> {
+        self.core.store().view().in_scope(STORE)
+    }
+}
+
+fn usable<T>(found: anyhow::Result<T>) -> Option<T> {
+    let log = |error| tracing::error!(error = format!("{error:#}"), "a provider's settings cannot be used");
+    found.map_err(log).ok()
+}

@@ -1,0 +1,96 @@
+//! Composes an email about an invented order, for previews and test emails.
+
+use shop::Money;
+use shop::email::email_settings;
+use shop::settings::settings;
+use shop::storefront::storefront;
+use shopnode_api_types::email_settings::{EmailPreview, SampleEmail};
+use shopnode_base::language::Language;
+use shopnode_theme::{Themes, format};
+use storage::{Fault, View};
+
+use super::page::{Block, Item, Page, Row, Tracking};
+use super::words::Words;
+use super::{frame, parts};
+
+const NUMBER: u64 = 1001;
+const CUSTOMER: &str = "Ada Lovelace";
+
+/// Returns the email, or `None` if its template fails. Links and images start with `base`.
+pub fn sample(
+    view: &View<'_>,
+    themes: &Themes,
+    base: &str,
+    wanted: &SampleEmail,
+) -> Result<Option<EmailPreview>, Fault> {
+    let (settings, theme, event) =
+        (settings(view)?, themes.live(view)?, wanted.kind.as_deref().unwrap_or("confirmed"));
+    let frame = frame(view, &settings, storefront(view)?.settings, wanted.language.as_deref(), base)?;
+    let words = Words { theme: &theme, frame: &frame, number: NUMBER };
+    let total = Money::new(2_500, settings.currency);
+    let (amount, card) = (format::money(total, frame.language), words.say("to_card", &[]));
+    let day = format::date("2030-01-31T12:00:00Z", frame.language);
+    let values =
+        [("amount", &*amount), ("to", &card), ("email", "ada@example.com"), ("day", &day), ("time", "12:00")];
+    let say = |name: &str| words.say(name, &values);
+    let row = |label: &str, value: &str| Row { label: say(label), value: value.to_owned() };
+    let (kind, lead, list) = outline(event);
+    let is_priced = list == "list_items";
+    let is_german = frame.language == Language::German;
+    let item = Item {
+        title: if is_german { "Beispielprodukt" } else { "Example product" }.to_owned(),
+        options: String::new(),
+        sku: "EXAMPLE-1".to_owned(),
+        image: None,
+        quantity: 2,
+        total: is_priced.then_some(total),
+    };
+    let button = match event {
+        "new_order" => "open_console",
+        "payment_link" => "pay_now",
+        _ => "view_order",
+    };
+    let mut page = Page {
+        kind,
+        logo: parts::logo(&frame, Some(base)),
+        button: Some(row(button, &format!("{base}/"))),
+        tracking: (list == "list_shipped").then(|| Tracking {
+            carrier: "DHL".to_owned(),
+            number: "0034043416".to_owned(),
+            url: None,
+        }),
+        lists: vec![Block { heading: say(list), lines: vec![item] }],
+        totals: if is_priced { vec![row("subtotal", &amount), row("total", &amount)] } else { Vec::new() },
+        ..words.begin(event, total, say(lead))
+    };
+    let stored = email_settings(view)?.settings;
+    if let Some(own) = wanted.text.as_ref().or_else(|| words.own(&stored, event)) {
+        words.add_own(&mut page, own, CUSTOMER);
+    }
+    page.paragraphs.extend((event == "confirmed").then(|| say("charged")));
+    let render = |template| theme.render(template, &frame, &page).ok();
+    let parts = render("emails/order.txt").zip(render("emails/order.html"));
+    let Page { subject, heading, paragraphs, .. } = page;
+    Ok(parts.map(|(text, html)| EmailPreview { subject, heading, paragraphs, text, html }))
+}
+
+/// Returns the kind of an email's notification, and the names of its first sentence and of its list.
+fn outline(event: &str) -> (&'static str, &'static str, &'static str) {
+    match event {
+        "under_way" => ("payment_under_way", "under_way", "list_items"),
+        "payment_link" => ("payment_link", "payment_link", "list_items"),
+        "reminder" => ("payment_reminder", "reminder", "list_items"),
+        "shipped" => ("order_shipped", "shipped_all", "list_shipped"),
+        "partly_shipped" => ("order_shipped", "shipped_part", "list_shipped"),
+        "ready" => ("order_shipped", "ready_all", "list_ready"),
+        "partly_ready" => ("order_shipped", "ready_part", "list_ready"),
+        "fulfilled" => ("order_shipped", "fulfilled_all", "list_fulfilled"),
+        "partly_fulfilled" => ("order_shipped", "fulfilled_part", "list_fulfilled"),
+        "refunded" => ("order_refunded", "refunded", "list_refunded"),
+        "to_refund" => ("order_refunded", "will_refund", "list_refunded"),
+        "canceled" => ("order_canceled", "canceled", "list_canceled"),
+        "partly_canceled" => ("order_partly_canceled", "partly_canceled", "list_canceled"),
+        "new_order" => ("new_order", "notice_customer", "list_items"),
+        _ => ("order_confirmed", "received", "list_items"),
+    }
+}
