@@ -30,6 +30,7 @@ pub mod pricing;
 pub mod providers;
 pub mod reports;
 mod request;
+pub mod settings;
 pub mod sql;
 pub mod staff;
 pub mod stock;

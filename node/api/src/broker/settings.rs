@@ -3,11 +3,11 @@
 use axum::response::Response;
 use http::StatusCode;
 use serde_json::Value;
-use shop::broker::Outcome;
 use shop::settings::settings;
 use shop::user::Scope;
-use shopnode_api_types::settings::{SettingsInput, SettingsView, patch_settings};
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, Tagged, expected_revision, unexpected};
+use shopnode_api_types::settings::{SettingsInput, SettingsView};
+use shopnode_app::settings::update_settings;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, Tagged};
 use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -33,18 +33,6 @@ async fn get(call: Call) -> Result<Response, Problem> {
     responses((status = 200, description = "The updated settings", body = SettingsView))
 )]
 async fn patch(call: Call, body: Json<Value>) -> Result<Response, Problem> {
-    let expected = expected_revision(&call.headers)?;
-    let current = call.read(|view| Ok(settings(view)?)).await?;
-    let mut command = patch_settings(&current.value, body.value)?;
-    // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
-    // revision is now.
-    command.if_revision = Some(expected.revision(current.value.revision));
-    let done = call.execute(command, body.fingerprint).await?;
-    match &done.outcome {
-        shop::Outcome::Broker(Outcome::Settings(settings)) => {
-            let view = SettingsView::from(settings);
-            done.answer(StatusCode::OK, &view)?.tagged(view.revision)
-        }
-        other => Err(unexpected(other)),
-    }
+    let (done, view) = update_settings(&call, body.value, body.fingerprint).await?;
+    done.answer(StatusCode::OK, &view)?.tagged(view.revision)
 }
