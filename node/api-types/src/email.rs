@@ -56,7 +56,7 @@ pub struct NotificationView {
     /// The notification's id: the sequence number of the event that caused it.
     pub cause_seq: u64,
     /// `order_confirmed`, `order_shipped`, `order_refunded`, `order_canceled`, `order_partly_canceled`,
-    /// `payment_reminder`, `payment_under_way`, `payment_link`, or `new_order` for the merchant.
+    /// `order_edited`, `payment_reminder`, `payment_under_way`, `payment_link`, or `new_order` for the merchant.
     pub kind: String,
     pub order_id: OrderId,
     pub status: Status,

@@ -93,6 +93,7 @@ fn order(event: &shop::order::Event) -> Value {
         Event::Corrected(corrected) => serde_json::to_value(corrected),
         Event::TrackingChanged(changed) => serde_json::to_value(changed),
         Event::EmailResent(resent) => serde_json::to_value(resent),
+        Event::Edited(edited) => serde_json::to_value(edited),
         Event::Confirmed(changed)
         | Event::CancelRequested(changed)
         | Event::Canceled(changed)

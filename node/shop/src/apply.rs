@@ -244,7 +244,10 @@ pub fn is_answered(read: &impl Read, envelope: &Envelope, now: Timestamp) -> Res
 /// should not be in the log. If it is, every node that knows it rejects it alike, so their states stay the
 /// same.
 pub fn level_too_low(command: &Command, active_version: u32) -> Option<Rejection> {
-    let needed = command.properties().since;
+    let mut needed = command.properties().since;
+    if let Command::Payment(payment::Command::GiveBackWithinLimit(limited)) = command {
+        needed = needed.max(Command::from(limited.change.clone()).properties().since);
+    }
     (needed > active_version).then(|| {
         let detail = format!(
             "{} needs active version {needed}, but the cluster is at {active_version}: finish the upgrade first",

@@ -40,6 +40,14 @@ impl Rejection {
         self
     }
 
+    /// Moves the places under `/lines` to another member of the body.
+    pub(crate) fn of_lines_in(mut self, member: &str) -> Self {
+        for at in &mut self.errors {
+            at.pointer = at.pointer.replacen("/lines", member, 1);
+        }
+        self
+    }
+
     /// Makes one rejection of several places; `None` if there is none. It names at most 100 places.
     pub fn of_all(code: Code, detail: &str, mut errors: Vec<At>) -> Option<Self> {
         errors.truncate(100);

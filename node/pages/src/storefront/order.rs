@@ -9,7 +9,7 @@ use http::header::{HeaderValue, REFRESH};
 use serde::Serialize;
 use shop::ids::OrderId;
 use shop::order::{Deliveries, Order, Status, Tracking, queries};
-use shop::payment::{Attempt, NextAction, Provider, State};
+use shop::payment::{Attempt, NextAction, Provider, State, is_wanted};
 use shop::{Code, Money, Timestamp};
 use shopnode_api_types::order::LineInput;
 use shopnode_api_types::settings::time_zone;
@@ -42,6 +42,8 @@ enum Payment {
     Needed,
     /// The same, after an attempt that did not succeed.
     Failed,
+    /// The same, for the difference after an edit.
+    Balance,
     /// The provider's page waits for the shopper.
     Started,
     /// The shop waits for the provider.
@@ -53,12 +55,20 @@ enum Payment {
 impl Payment {
     fn of(order: &Order) -> Payment {
         let is_declined = |attempt: &Attempt| attempt.state == State::Declined;
+        let is_arranged = |attempt: &Attempt| {
+            attempt.provider == Provider::Manual
+                || matches!(attempt.state, State::Authorized | State::Capturing)
+        };
+        let is_further = !order.edits.is_empty()
+            && is_wanted(order)
+            && order.open_attempt().is_none_or(|(_, attempt)| !is_arranged(attempt));
         match order.open_attempt() {
-            _ if order.status != Status::PendingPayment => Payment::Settled,
+            _ if order.status != Status::PendingPayment && !is_further => Payment::Settled,
             Some((_, attempt)) if attempt.is_clearing() => Payment::Clearing,
             Some(_) if provider_page(order).is_some() => Payment::Started,
             Some(_) => Payment::Checking,
             None if order.attempts.last().is_some_and(is_declined) => Payment::Failed,
+            None if is_further => Payment::Balance,
             None => Payment::Needed,
         }
     }
@@ -86,6 +96,8 @@ struct OrderPage {
     /// The last day of a payment link. Such an order has no cart to return to.
     #[serde(skip_serializing_if = "Option::is_none")]
     reserved_until: Option<String>,
+    /// Whether the order is not confirmed yet, so that the shopper can cancel it.
+    may_cancel: bool,
     /// How to make an offline payment.
     payment_due: Option<PaymentDue>,
     shipments: Vec<Shipment>,
@@ -294,6 +306,7 @@ impl Opened {
         for card in order.attempts.iter().filter(|attempt| attempt.provider == Provider::GiftCard) {
             bill.add_gift_card(visit.text("bill", "gift_card"), card.captured);
         }
+        bill.due = order.balance_due().unwrap_or(bill.due);
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
         let written = |found: Option<&shop::user::Address>| {
             found.map(|found| address::lines(found, visit.frame.language))
@@ -306,6 +319,7 @@ impl Opened {
             payment: Payment::of(order),
             payment_methods: self.methods()?,
             reserved_until: order.link_ends_at().map(day),
+            may_cancel: order.status == Status::PendingPayment,
             payment_due: PaymentDue::of(&visit.frame, &visit.settings, order),
             shipments,
             lines,

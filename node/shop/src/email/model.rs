@@ -83,6 +83,8 @@ pub enum Kind {
     NewOrder(u32),
     /// Staff ask the buyer to pay on the order's page.
     PaymentLink,
+    /// The edit with this ordinal has changed the order's items.
+    Edited(u8),
 }
 
 impl Kind {
@@ -93,6 +95,7 @@ impl Kind {
             Self::Refunded(_) => "order_refunded",
             Self::Canceled => "order_canceled",
             Self::PartlyCanceled => "order_partly_canceled",
+            Self::Edited(_) => "order_edited",
             Self::PaymentReminder => "payment_reminder",
             Self::PaymentUnderWay => "payment_under_way",
             Self::NewOrder(_) => "new_order",
@@ -107,7 +110,7 @@ impl Kind {
             Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_VERSION,
             Self::PaymentLink => 9,
             Self::Canceled | Self::PartlyCanceled => 8,
-            Self::PaymentReminder | Self::PaymentUnderWay | Self::NewOrder(_) => 9,
+            Self::Edited(_) | Self::PaymentReminder | Self::PaymentUnderWay | Self::NewOrder(_) => 9,
         }
     }
 }

@@ -8,6 +8,7 @@ mod hold;
 mod model;
 mod movement;
 pub mod queries;
+mod refunded;
 
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,7 @@ pub use model::{
 };
 pub(crate) use movement::follow_sku;
 pub use movement::{Movement, Reason, fold};
+pub(crate) use refunded::adjust_for_refund;
 
 /// The outcomes of the inventory's commands. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

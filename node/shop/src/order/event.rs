@@ -33,6 +33,8 @@ pub enum Event {
     Corrected(Corrected),
     TrackingChanged(TrackingChanged),
     EmailResent(EmailResent),
+    /// Staff have added, swapped or removed items.
+    Edited(Edited),
 }
 
 /// An order was placed.
@@ -67,6 +69,20 @@ pub struct UnitsCanceled {
     pub order_id: OrderId,
     pub number: u64,
     pub units: u64,
+}
+
+/// The items of an order were changed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Edited {
+    pub order_id: OrderId,
+    pub number: u64,
+    /// Counts the order's edits from 1.
+    pub edit: u8,
+    pub added_units: u32,
+    pub removed_units: u32,
+    pub total: Money,
+    /// What the customer has yet to pay.
+    pub due: Money,
 }
 
 /// A shipment arrived.
@@ -124,6 +140,7 @@ impl Event {
             Self::Corrected(corrected) => corrected.order_id,
             Self::TrackingChanged(changed) => changed.order_id,
             Self::EmailResent(resent) => resent.order_id,
+            Self::Edited(edited) => edited.order_id,
             Self::Confirmed(changed)
             | Self::CancelRequested(changed)
             | Self::Canceled(changed)
@@ -155,6 +172,7 @@ impl Describe for Event {
             Self::Erased(_) => "shopnode.order.erased.v1",
             Self::UnitsCanceled(_) => "shopnode.order.units_canceled.v1",
             Self::PaymentRequested(_) => "shopnode.order.payment_requested.v1",
+            Self::Edited(_) => "shopnode.order.edited.v1",
         };
         kind.to_owned()
     }

@@ -5,9 +5,12 @@
 
 mod agreement;
 mod by_number;
+#[cfg(test)]
+mod change_tests;
 mod commands;
 mod delivery;
 pub mod drafts;
+mod edits;
 mod event;
 mod guest_orders;
 pub(crate) mod lifecycle;
@@ -33,9 +36,11 @@ pub use agreement::{Agreement, DraftDiscount, DraftLine};
 pub use by_number::by_number;
 pub use commands::*;
 pub use delivery::{Deliveries, Delivery};
+pub(crate) use edits::check_revision;
+pub use edits::{Edit, MAX_EDITS};
 pub use event::{
-    CancelOptions, Corrected, Delivered, EmailResent, Event, OrderChanged, Placed, Shipped, TrackingChanged,
-    UnitsCanceled,
+    CancelOptions, Corrected, Delivered, Edited, EmailResent, Event, OrderChanged, Placed, Shipped,
+    TrackingChanged, UnitsCanceled,
 };
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};
 pub use model::{

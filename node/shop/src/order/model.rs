@@ -7,7 +7,7 @@ use crate::extended::extended;
 use crate::ids::{CartId, ClientId, CustomerId, OrderId, PaymentId, ProductId, VariantId};
 use crate::inventory::Allocation;
 use crate::money::{Currency, Money};
-use crate::order::Totals;
+use crate::order::{Edit, Totals};
 use crate::payment::{Attempt, Refund, RefundState, State};
 use crate::pricing::Breakdown;
 use crate::pricing::promotion::uses::Counter;
@@ -175,10 +175,12 @@ pub struct Order {
     /// The counters of promotions in which the order counts.
     pub promotion_uses: Vec<Counter>,
     pub cancel_reason: Option<CancelReason>,
+    /// The changes of its items since it was placed, oldest first.
+    pub edits: Vec<Edit>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
-    hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9);
+    hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9);
 
 storage::versioned!(Order, 1);
 
@@ -195,7 +197,7 @@ pub struct Personal {
 
 extended!(Personal: email shipping_address [billing_address: phone details]; internal since 9);
 
-/// A line, as it was when the order was placed.
+/// A line, as it was when it was ordered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Line {
     pub sku: Sku,
@@ -264,7 +266,8 @@ impl Order {
 
     /// Returns the minor units that are still to be paid; below 0 if more was paid than the total.
     pub fn due(&self) -> i64 {
-        self.totals.total - self.attempts.iter().map(Attempt::settled).sum::<i64>()
+        let written_off: i64 = self.edits.iter().map(|edit| edit.written_off).sum();
+        self.totals.total + written_off - self.attempts.iter().map(Attempt::settled).sum::<i64>()
     }
 
     /// Returns the minor units that were or will be refunded.

@@ -16,18 +16,22 @@ use crate::event::Event;
 use crate::ids::{LocationId, OrderId, PaymentId, RefundId};
 use crate::inventory::{self, AdjustStock, CreateLocation, Levels, SetStock, Stock, TransferStock};
 use crate::money::{Currency, Money};
-use crate::order::testing::{Desk, card, fence, hosted, lines, refund_report, report, session, sku};
+use crate::order::testing::{
+    Desk, card, edit, fence, hosted, lines, refund, refund_report, report, session, sku,
+};
 use crate::order::{
-    self, CancelOrder, CancelUnits, ExpireOrder, FulfilOrder, Hold, Order, Orders, OrdersByStatus,
+    self, CancelOrder, CancelUnits, EditOrder, ExpireOrder, FulfilOrder, Hold, Order, Orders, OrdersByStatus,
     PlaceOrder, Status,
 };
 use crate::payment::gift_card::{GiftCards, GiftCode};
 use crate::payment::{
-    self, CaptureMode, Choice, FailedRefunds, IndexFailedRefunds, IndexStates, IssueGiftCard, MarkPaid,
-    MarkSending, Observe, OpenAttempt, PaymentStatus, PaymentWork, PaymentsByState, Provider, RefundOrder,
-    RefundState, RefundStatus, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused,
-    RequestCapture, RequestRefund, RequestVoid, Source, State, Step, has_failed_refund, next_step,
+    self, CaptureMode, Choice, FailedRefunds, IndexFailedRefunds, IndexStates, IssueGiftCard, IssueRefund,
+    MarkPaid, MarkSending, Observe, OpenAttempt, PaymentStatus, PaymentWork, PaymentsByState, Provider,
+    RefundOrder, RefundState, RefundStatus, Report, ReportAbsent, ReportKeptError, ReportNoAnswer,
+    ReportRefused, RequestCapture, RequestRefund, RequestVoid, Source, State, Step, has_failed_refund,
+    next_step,
 };
+use crate::pricing::{Occasion, Rules};
 use crate::testing::Harness;
 use crate::version::VERSIONS;
 
@@ -82,6 +86,12 @@ enum Action {
     Refund(usize, Option<i64>),
     Ship(usize, Option<(u8, u32)>),
     CancelUnits(usize, Option<(u8, u32)>),
+    /// Adds units of a SKU, and removes units of a line.
+    Edit(usize, Option<(usize, u32)>, Option<(u8, u32)>),
+    /// Refunds shipped and unshipped units.
+    RefundUnits(usize, Option<(u8, u32)>, Option<(u8, u32)>, Option<bool>),
+    /// Places an order that is paid at once, so that later actions often find one.
+    Buy,
     Set(usize, i64),
     Adjust(usize, i64),
     Transfer(usize, i64),
@@ -116,6 +126,7 @@ fn answer() -> impl Strategy<Value = Answer> {
 fn action() -> impl Strategy<Value = Action> {
     let order = || 0..6usize;
     let some = || proptest::option::of(1..5_000i64);
+    let units = || proptest::option::of((0..3u8, 1..3u32));
     let refund_status =
         prop_oneof![Just(RefundStatus::Pending), Just(RefundStatus::Succeeded), Just(RefundStatus::Failed)];
     prop_oneof![
@@ -140,6 +151,11 @@ fn action() -> impl Strategy<Value = Action> {
         2 => (order(), proptest::option::of((0..3u8, 1..4u32))).prop_map(|(order, part)| Action::Ship(order, part)),
         2 => (order(), proptest::option::of((0..3u8, 1..4u32)))
             .prop_map(|(order, part)| Action::CancelUnits(order, part)),
+        5 => (order(), proptest::option::of((0..3usize, 1..4u32)), units())
+            .prop_map(|(order, add, remove)| Action::Edit(order, add, remove)),
+        3 => (order(), units(), units(), any::<Option<bool>>())
+            .prop_map(|(order, shipped, unshipped, restock)| Action::RefundUnits(order, shipped, unshipped, restock)),
+        2 => Just(Action::Buy),
         1 => (0..3usize, 0..15i64).prop_map(|(sku, on_hand)| Action::Set(sku, on_hand)),
         1 => (0..3usize, -5..5i64).prop_map(|(sku, by)| Action::Adjust(sku, by)),
         1 => (0..3usize, 1..5i64).prop_map(|(sku, units)| Action::Transfer(sku, units)),
@@ -304,6 +320,24 @@ impl World {
                     self.cancel_units(order, *part);
                 }
             }
+            Action::Buy => {
+                if let Ok(order) = self.desk.try_place(lines(&[(SKUS[0], 2), (SKUS[2], 2)])) {
+                    self.desk.pay(order);
+                    self.orders.push(order);
+                }
+            }
+            Action::Edit(at, add, remove) => {
+                if let Some(order) = order_at(&self.orders, *at) {
+                    let add = Vec::from_iter(add.map(|(at, units)| (SKUS[at], units)));
+                    self.edit(edit(order, &add, remove.as_slice()));
+                }
+            }
+            Action::RefundUnits(at, shipped, unshipped, restock) => {
+                if let Some(order) = order_at(&self.orders, *at) {
+                    let command = refund(order, shipped.as_slice(), unshipped.as_slice());
+                    self.refund_units(IssueRefund { restock: *restock, ..command });
+                }
+            }
             Action::Ship(at, part) => {
                 if let Some(order) = order_at(&self.orders, *at) {
                     self.run(FulfilOrder { order, lines: part.iter().copied().collect(), tracking: None });
@@ -347,8 +381,50 @@ impl World {
                 refund.cause == payment::RefundCause::Requested && refund.state != RefundState::Failed;
             counts && self.desk.harness.active_version >= 9
         });
+        if !after.edits.is_empty() {
+            return assert_eq!(
+                returned,
+                (cheaper - before.due().max(0)).clamp(0, kept),
+                "{before:?}\n{after:?}"
+            );
+        }
         let owes = (after.totals.total - by_staff.map(|refund| refund.amount).sum::<i64>()).max(0);
         assert_eq!(returned, cheaper.min(kept - owes).max(0), "{before:?}\n{after:?}");
+    }
+
+    /// Edits an order, and checks that the difference is refunded or due, exactly as the plan has said.
+    fn edit(&mut self, command: EditOrder) {
+        let (id, harness) = (command.order, &self.desk.harness);
+        let before = self.desk.order(id);
+        let occasion = Occasion {
+            now: harness.now(),
+            active_version: harness.active_version,
+            actor: crate::Actor::System,
+        };
+        let plan = command.plan(&harness.view(), &Rules::default(), occasion, &before);
+        if self.run(command).is_none() {
+            return;
+        }
+        let (plan, after) = (plan.expect("an edit has a plan"), self.desk.order(id));
+        let balance = before.due().max(0) + after.totals.total - before.totals.total;
+        let returned = after.refunding() - before.refunding();
+        assert_eq!(
+            (after.due().max(0), returned),
+            (balance.max(0), (-balance).clamp(0, before.refundable()))
+        );
+        let planned: i64 = plan.refunds.iter().map(|(_, amount)| amount).sum();
+        assert_eq!((plan.order.totals, plan.order.due(), planned), (after.totals, after.due(), returned));
+    }
+
+    /// Refunds units, and checks that the amount is the planned one.
+    fn refund_units(&mut self, command: IssueRefund) {
+        let id = command.refund.order;
+        let before = self.desk.order(id);
+        let plan = command.plan(&before, self.desk.harness.active_version);
+        if self.run(command).is_some() {
+            let returned = self.desk.order(id).refunding() - before.refunding();
+            assert_eq!(returned, plan.expect("a refund has a plan").total, "{before:?}");
+        }
     }
 
     /// Runs one pass of a payment worker.
@@ -557,7 +633,16 @@ fn check_money(id: OrderId, order: &Order) {
         total: sum(|line| line.total),
     };
     assert_eq!(order.totals, sums, "{order:?}");
-    for line in &order.lines {
+    let by_staff = order.refunds.iter().any(|refund| refund.cause == payment::RefundCause::Requested);
+    if !order.edits.is_empty() && !order.cancel_wanted && !failed && !by_staff {
+        let kept = order.captured() - order.refunding();
+        assert_eq!(kept + order.due().max(0), order.totals.total, "an edit has lost money: {order:?}");
+    }
+    for (position, line) in (0..).zip(&order.lines) {
+        assert!(order.refunded_units(position) <= line.quantity, "a unit was refunded twice: {order:?}");
+        let purposes = order.refunds.iter().filter_map(|refund| refund.purpose.as_ref());
+        let restocked = purposes.flat_map(|purpose| &purpose.restocked).filter(|(at, _)| *at == position);
+        assert!(restocked.map(|(_, units)| units).sum::<u32>() <= line.shipped(), "{order:?}");
         let units = line.shipped() + line.outstanding() + order.canceled_units(line);
         assert!(order.status == Status::Expired || units == line.quantity, "{order:?}");
     }

@@ -20,7 +20,9 @@ impl Order {
         if captured > 0 && !is_rest_under_way {
             let succeeded = self.refunds.iter().filter(|refund| refund.state == RefundState::Succeeded);
             let refunded: i64 = succeeded.map(|refund| refund.amount).sum();
-            return if refunded >= captured {
+            return if self.balance_due().is_some() {
+                PaymentStatus::PartiallyPaid
+            } else if refunded >= captured {
                 PaymentStatus::Refunded
             } else if refunded > 0 {
                 PaymentStatus::PartiallyRefunded

@@ -172,6 +172,26 @@ pub fn lines(wanted: &[(&str, u32)]) -> PlaceOrder {
     }
 }
 
+/// Makes an edit that adds these SKUs and quantities, and removes units of these lines.
+pub fn edit(order: OrderId, add: &[(&str, u32)], remove: &[(u8, u32)]) -> order::EditOrder {
+    let add =
+        add.iter().map(|(name, quantity)| LineRequest { sku: sku(name), quantity: *quantity }).collect();
+    order::EditOrder { order, add, remove: remove.to_vec(), expected_total: None, if_revision: None }
+}
+
+/// Makes a refund of units of these lines.
+pub fn refund(order: OrderId, shipped: &[(u8, u32)], unshipped: &[(u8, u32)]) -> payment::IssueRefund {
+    let items = payment::RefundItems { lines: shipped.to_vec(), shipping: 0 };
+    payment::IssueRefund {
+        refund: payment::RefundOrder { order, amount: None, items },
+        unshipped: unshipped.to_vec(),
+        restock: None,
+        reason: None,
+        expected: None,
+        if_revision: None,
+    }
+}
+
 pub fn card(capture: CaptureMode) -> Choice {
     Choice { provider: Provider::Sandbox, method: "card_ok".into(), capture: Some(capture) }
 }

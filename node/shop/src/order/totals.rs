@@ -35,6 +35,18 @@ impl Totals {
         self.subtotal - self.discount + self.shipping + self.tax - self.total
     }
 
+    /// Returns both amounts together, unless one would exceed the limit.
+    pub fn plus(self, other: Self) -> Option<Self> {
+        Some(Self {
+            subtotal: sum(self.subtotal, other.subtotal)?,
+            // The rounded share of a few units may be below 0.
+            discount: self.discount + other.discount,
+            tax: self.tax + other.tax,
+            shipping: sum(self.shipping, other.shipping)?,
+            total: sum(self.total, other.total)?,
+        })
+    }
+
     /// Subtracts the amounts that were removed from a line.
     pub(crate) fn take(&mut self, part: Self) {
         self.subtotal -= part.subtotal;

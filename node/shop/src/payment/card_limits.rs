@@ -24,7 +24,11 @@ pub(super) struct CardLimits {
 impl CardLimits {
     /// Returns the limits of a provider in this currency; `None` if it has none.
     pub(super) fn of(ctx: &Ctx<'_, '_>, provider: Provider, currency: Currency) -> Option<Self> {
-        if ctx.active_version < SINCE || !matches!(provider, Provider::Stripe | Provider::Sandbox) {
+        Self::at(ctx.active_version, provider, currency)
+    }
+
+    pub(super) fn at(active_version: u32, provider: Provider, currency: Currency) -> Option<Self> {
+        if active_version < SINCE || !matches!(provider, Provider::Stripe | Provider::Sandbox) {
             return None;
         }
         let step = match currency.as_str() {

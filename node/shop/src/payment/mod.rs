@@ -21,6 +21,7 @@ pub mod offline;
 pub(crate) mod pay_later;
 mod purpose;
 pub mod queries;
+mod refundable;
 mod report;
 pub(crate) mod settle;
 mod step;
@@ -48,9 +49,12 @@ pub use model::{
     Provider, Refund, RefundCause, RefundState, Sent, State, Unmatched, UnmatchedObjects,
 };
 pub use pay_later::{DEADLINE_PASSED, ManualPayers, PAY_LATER_SINCE, PaymentDeadlines};
-pub use purpose::{Purpose, RefundItems, RefundedLine};
+pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};
+pub(crate) use refundable::Refundable;
 pub use report::{PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
-pub(crate) use settle::{check_at_rest, check_invariants, drop_unsent, open, settle_lower_total, undo};
+pub(crate) use settle::{
+    check_at_rest, check_invariants, drop_unsent, open, owed_for, settle_lower_total, undo,
+};
 pub use step::{
     ABSENT_CERTAIN_MILLIS, BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, MAX_KEYS, RESEND_MILLIS, Step, has_work,
     is_wanted, next_step,

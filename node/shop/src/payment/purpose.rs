@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::money::Money;
-use crate::order::Order;
+use crate::order::{Order, Totals};
 use crate::payment::{RefundState, has_failed_refund};
 use crate::rejection::Rejection;
 
@@ -20,6 +20,23 @@ pub struct Purpose {
     pub shipping: i64,
     /// The part that is for nothing in particular.
     pub goodwill: i64,
+    pub reason: Option<RefundReason>,
+    /// The position of each line, and its shipped units that went back into stock. They stay there if the refund fails.
+    pub restocked: Vec<(u8, u32)>,
+}
+
+/// The reason that staff give for a refund. New releases may add values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RefundReason {
+    Returned,
+    Damaged,
+    WrongItem,
+    NotDelivered,
+    Unavailable,
+    CustomerRequest,
+    Goodwill,
+    Other,
 }
 
 /// Refunded units of a line.
@@ -69,7 +86,7 @@ impl Purpose {
         Self {
             lines: lines.filter(|line| line.amount > 0).collect(),
             shipping: shipping_left(order),
-            goodwill: 0,
+            ..Self::default()
         }
     }
 
@@ -85,19 +102,14 @@ impl Purpose {
             if purpose.lines.iter().any(|earlier| earlier.line == position) {
                 return Err(invalid("line", format!("line {position} appears more than once")));
             }
-            let (before, _) = refunded(order, position);
-            let left = line.shipped().saturating_sub(before);
+            let left = line.shipped().saturating_sub(order.refunded_units(position));
             if !(1..=left).contains(&quantity) {
                 let detail = format!(
                     "line {position} has {left} units that have shipped and are not refunded yet; to refund units that have not shipped, cancel them"
                 );
                 return Err(invalid("quantity", detail));
             }
-            // Cancellations count units from the first and refunds from the last, so their rounded values add up to the line.
-            let priced = order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(position)));
-            let amount = priced.map_or(line.unit_price * i64::from(quantity), |priced| {
-                priced.value(quantity, line.quantity - before - quantity, line.quantity).total
-            });
+            let amount = value_of(order, position, quantity).total;
             purpose.lines.push(RefundedLine { line: position, quantity, amount, is_removed: false });
         }
         let left = shipping_left(order);
@@ -113,7 +125,7 @@ impl Purpose {
 
     /// Removes the first `amount` minor units and returns them. What lines and shipping do not cover is goodwill.
     fn take(&mut self, mut amount: i64) -> Self {
-        let mut taken = Self::default();
+        let mut taken = Self { reason: self.reason, ..Self::default() };
         for line in &mut self.lines {
             let part = line.amount.min(amount);
             if part > 0 {
@@ -133,6 +145,30 @@ pub(super) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first: usize, purpose
         for refund in order.refunds.iter_mut().skip(first) {
             refund.purpose = Some(purpose.take(refund.amount));
         }
+    }
+}
+
+impl Order {
+    /// Returns the refunded units of a line, without those that were canceled separately.
+    pub fn refunded_units(&self, position: u8) -> u32 {
+        refunded(self, position).0
+    }
+
+    /// Returns the minor units of the shipping charge, with tax, that no refund is for.
+    pub fn refundable_shipping(&self) -> i64 {
+        shipping_left(self)
+    }
+}
+
+/// Returns what was paid for the next shipped units of a line. The caller has checked that it has so many.
+pub(super) fn value_of(order: &Order, position: u8, quantity: u32) -> Totals {
+    let Some(line) = order.lines.get(usize::from(position)) else { return Totals::default() };
+    let subtotal = line.unit_price * i64::from(quantity);
+    // Cancellations count units from the first and refunds from the last, so their rounded values add up to the line.
+    let taken = line.quantity - order.refunded_units(position) - quantity;
+    match order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(position))) {
+        Some(priced) => priced.value(quantity, taken, line.quantity),
+        None => Totals { subtotal, total: subtotal, ..Totals::default() },
     }
 }
 

@@ -75,8 +75,9 @@ pub(crate) fn undo(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt>
     for position in 0..draft.order.attempts.len() {
         // A failed refund for this reason is not opened again: staff repeat it.
         let tried = |refund: &Refund| refund.cause == RefundCause::OrderCanceled;
-        let owed =
-            not_returned(draft, position, |refund| refund.state != RefundState::Failed || tried(refund));
+        let owed = not_returned(&draft.order, position, |refund| {
+            refund.state != RefundState::Failed || tried(refund)
+        });
         give_back(ctx, draft, position, owed, RefundCause::OrderCanceled)?;
     }
     let rest = Purpose::of_rest(&draft.order);
@@ -105,13 +106,7 @@ pub(crate) fn settle_lower_total(
     draft: &mut Draft,
     units: Purpose,
 ) -> Result<(), Halt> {
-    // What staff have refunded was for something else, so it does not count as a refund of these units.
-    let returned = if ctx.active_version >= purpose::SINCE {
-        refunded_by_itself(&draft.order)
-    } else {
-        draft.order.refunding()
-    };
-    let owed = units.total().min(draft.order.captured() - returned - draft.order.totals.total);
+    let owed = owed_for(&draft.order, units.total(), ctx.active_version);
     give_back_of_all(ctx, draft, owed, RefundCause::UnitsCanceled, Some(units))?;
     let due = draft.order.due();
     let by_hand =
@@ -123,6 +118,20 @@ pub(crate) fn settle_lower_total(
         drop_unsent(ctx, draft);
     }
     Ok(())
+}
+
+/// Returns how much goes back for units of this value, which the order's total no longer includes.
+pub(crate) fn owed_for(order: &Order, value: i64, active_version: u32) -> i64 {
+    // What staff have refunded was for something else, so it does not count as a refund of these units.
+    let returned =
+        if active_version >= purpose::SINCE { refunded_by_itself(order) } else { order.refunding() };
+    value.min(beyond_total(order, returned))
+}
+
+/// Returns the minor units that the order has beyond its total, after `returned` went back.
+fn beyond_total(order: &Order, returned: i64) -> i64 {
+    // An edit has written off what was beyond the total before it. If that refund fails, staff repeat it.
+    if order.edits.is_empty() { order.captured() - returned - order.totals.total } else { -order.due() }
 }
 
 /// Cancels attempts that were never sent to a provider.
@@ -141,7 +150,11 @@ pub(crate) fn drop_unsent(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
 
 /// Returns the captured minor units of an attempt that no refund covers.
 pub(crate) fn refundable(draft: &Draft, position: usize) -> i64 {
-    not_returned(draft, position, |refund| refund.state != RefundState::Failed)
+    refundable_of(&draft.order, position)
+}
+
+pub(super) fn refundable_of(order: &Order, position: usize) -> i64 {
+    not_returned(order, position, |refund| refund.state != RefundState::Failed)
 }
 
 /// Returns the captured minor units of an order that no refund covers.
@@ -150,16 +163,10 @@ pub(crate) fn refundable_of_all(draft: &Draft) -> i64 {
 }
 
 /// Returns the captured minor units of an attempt, without lost disputes and the refunds that `counts` selects.
-fn not_returned(draft: &Draft, position: usize, counts: impl Fn(&Refund) -> bool) -> i64 {
-    let payment = payment_id(draft.id, position);
-    let of_it = draft.order.refunds.iter().filter(|refund| refund.payment == payment && counts(refund));
-    let returned: i64 = of_it.map(|refund| refund.amount).sum();
-    draft
-        .order
-        .attempts
-        .get(position)
-        .map_or(0, |attempt| attempt.captured - attempt.lost() - returned)
-        .max(0)
+fn not_returned(order: &Order, position: usize, counts: impl Fn(&Refund) -> bool) -> i64 {
+    let of_it = order.refunds.iter().filter(|refund| usize::from(refund.payment.ordinal()) == position + 1);
+    let returned: i64 = of_it.filter(|refund| counts(refund)).map(|refund| refund.amount).sum();
+    order.attempts.get(position).map_or(0, |attempt| attempt.captured - attempt.lost() - returned).max(0)
 }
 
 /// Refunds `owed` minor units from as many attempts as it takes, those of gift cards last. Returns the last refund.
@@ -171,9 +178,8 @@ pub(crate) fn give_back_of_all(
     purpose: Option<Purpose>,
 ) -> Result<Option<RefundId>, Halt> {
     let first = draft.order.refunds.len();
-    let (mut positions, mut last) = (Vec::from_iter(0..draft.order.attempts.len()), None);
-    positions.sort_by_key(|position| draft.order.attempts[*position].provider == Provider::GiftCard);
-    for position in positions {
+    let mut last = None;
+    for position in refund_sequence(&draft.order) {
         let part = owed.min(refundable(draft, position));
         if part > 0 {
             last = give_back(ctx, draft, position, part, cause)?;
@@ -182,6 +188,13 @@ pub(crate) fn give_back_of_all(
     }
     purpose::record(ctx, &mut draft.order, first, purpose);
     Ok(last)
+}
+
+/// Returns the positions of the attempts in the order in which they are refunded.
+pub(super) fn refund_sequence(order: &Order) -> Vec<usize> {
+    let mut positions = Vec::from_iter(0..order.attempts.len());
+    positions.sort_by_key(|position| order.attempts[*position].provider == Provider::GiftCard);
+    positions
 }
 
 /// Opens a refund of `amount` minor units; 0 opens none. A gift card gets its money here, so its refund succeeds at
@@ -328,7 +341,7 @@ fn surplus(order: &Order) -> i64 {
     if matches!(order.status, Status::Canceled | Status::Expired) {
         return 0;
     }
-    (order.captured() - order.totals.total - refunded_by_itself(order)).max(0)
+    beyond_total(order, refunded_by_itself(order)).max(0)
 }
 
 /// Returns the minor units of the refunds that staff did not request.

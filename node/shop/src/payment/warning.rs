@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::ids::{OrderId, PaymentId};
+use crate::money::Money;
 use crate::order::{Order, Status, payment_id};
 use crate::payment::{Dispute, DisputeStatus, Intent, Provider, State, is_wanted};
 use crate::time::Timestamp;
@@ -16,6 +17,8 @@ pub enum Warning {
     NotCaptured { payment: PaymentId, expires_at: Timestamp },
     /// The order is confirmed, but its authorization has expired or was voided.
     AuthorizationEnded { payment: PaymentId, at: Timestamp },
+    /// An edit has raised the total, and the difference is not paid.
+    BalanceDue { order: OrderId, amount: Money },
 }
 
 impl Warning {
@@ -48,6 +51,9 @@ impl Warning {
                 _ => {}
             }
         }
+        let balance =
+            order.balance_due().filter(|_| warnings.iter().all(|other| other.code() == Self::DISPUTED));
+        warnings.extend(balance.map(|amount| Self::BalanceDue { order: id, amount }));
         warnings
     }
 
@@ -56,6 +62,7 @@ impl Warning {
             Self::Disputed { .. } => Self::DISPUTED,
             Self::NotCaptured { .. } => "payment_not_captured",
             Self::AuthorizationEnded { .. } => "authorization_ended",
+            Self::BalanceDue { .. } => "balance_due",
         }
     }
 }
@@ -72,6 +79,9 @@ impl fmt::Display for Warning {
                     }
                     _ => f.write_str("; the bank has not decided yet"),
                 }
+            }
+            Self::BalanceDue { amount, .. } => {
+                write!(f, "the order was edited, and {amount} is not paid yet")
             }
             Self::NotCaptured { payment, expires_at } => {
                 write!(f, "payment {payment} is not captured, and its authorization expires at {expires_at}")

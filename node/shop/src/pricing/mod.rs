@@ -4,6 +4,7 @@
 //! input from the state. The slice owns the merchant's rules and the uses of promotions. It never calls a tax
 //! provider or VIES: their responses arrive in the command.
 
+mod addition;
 mod area;
 mod arithmetic;
 mod breakdown;
@@ -26,6 +27,7 @@ mod territories;
 mod tests;
 mod unit_price;
 
+pub(crate) use addition::add_lines;
 pub use area::Area;
 pub use arithmetic::{Percent, half_up, spread};
 pub use breakdown::{Breakdown, DiscountShare, PricedLine, TaxShare};

@@ -113,6 +113,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         personal: Some(personal()),
         pricing: None,
         promotion_uses: Vec::new(),
+        edits: Vec::new(),
     }
 }
 
@@ -193,6 +194,38 @@ fn orders() {
         tell(Event::Delivered(Delivered { order_id: ORDER, number: 1001, fulfilment_id })),
         tell(Event::Erased(told())),
         tell(Event::UnitsCanceled(UnitsCanceled { order_id: ORDER, number: 1001, units: 3 })),
+        command(shop::order::EditOrder {
+            order: ORDER,
+            add: vec![LineRequest { sku: "TEA-1".parse().expect("a SKU"), quantity: 2 }],
+            remove: vec![(0, 1)],
+            expected_total: Some(open.total()),
+            if_revision: Some(7),
+        }),
+        tell(Event::Edited(shop::order::Edited {
+            order_id: ORDER,
+            number: 1001,
+            edit: 1,
+            added_units: 2,
+            removed_units: 3,
+            total: open.total(),
+            due: open.total(),
+        })),
+        part(
+            "edit",
+            &shop::order::Edit {
+                at: AT,
+                added: 1..2,
+                removed: vec![shop::payment::RefundedLine {
+                    line: 0,
+                    quantity: 1,
+                    amount: 5,
+                    is_removed: true,
+                }],
+                refunds: 2..3,
+                paid: 4,
+                written_off: 3,
+            },
+        ),
         part("outcome order", &shop::Outcome::Order(Outcome::Order(ORDER, open.clone()))),
         part("outcome claimed", &shop::Outcome::Order(Outcome::Claimed(vec![(ORDER, 1001, AT)]))),
         tell(Event::PaymentRequested(told())),

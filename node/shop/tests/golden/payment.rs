@@ -250,7 +250,9 @@ fn since_9() -> Vec<crate::Golden> {
     };
     let changed = DisputeChanged { order_id: ORDER, payment_id: payment(), amount: money(), status: Lost };
     let line = RefundedLine { line: 1, quantity: 2, amount: 700, is_removed: true };
-    let purpose = Some(Purpose { lines: vec![line], shipping: 200, goodwill: 100 });
+    let reason = Some(shop::payment::RefundReason::Damaged);
+    let purpose =
+        Some(Purpose { lines: vec![line], shipping: 200, goodwill: 100, reason, restocked: vec![(1, 2)] });
     let items = RefundItems { lines: vec![(1, 2)], shipping: 200 };
     let Report::Payment(report) = payment_report(PaymentStatus::Authorized) else { unreachable!() };
     let settings = shop::settings::Settings {
@@ -298,6 +300,14 @@ fn since_9() -> Vec<crate::Golden> {
             &Attempt { capture_before: Some(AT), waived: 4, disputes: vec![dispute], ..attempt() },
         ),
         part("refund with a purpose", &Refund { purpose, ..refund() }),
+        command(shop::payment::IssueRefund {
+            refund: RefundOrder { order: ORDER, amount: None, items: items.clone() },
+            unshipped: vec![(0, 1)],
+            restock: Some(true),
+            reason,
+            expected: Some(900),
+            if_revision: Some(7),
+        }),
         part("refund of items", &RefundOrder { order: ORDER, amount: None, items }),
         part("report of an expiry", &PaymentReport { capture_before: Some(AT), ..report }),
         part("manual payers", &[ManualPayers::Everyone, ManualPayers::Customers, ManualPayers::Clients]),

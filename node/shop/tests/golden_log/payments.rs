@@ -6,12 +6,12 @@ use shop::email::{Enqueue, Item, Kind, QueueReminders};
 use shop::ids::{OrderId, PaymentId};
 use shop::inventory::SetStock;
 use shop::lease::{Fence, TakeLease};
-use shop::order::{CancelUnits, ExpireOrder, FulfilOrder, PlaceOrder};
+use shop::order::{CancelUnits, EditOrder, ExpireOrder, FulfilOrder, LineRequest, PlaceOrder};
 use shop::payment::gift_card::GiftCode;
 use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::payment::{
-    Choice, Dispute, DisputeStatus, IssueGiftCard, ManualPayers, MarkPaid, ObserveDispute, Provider,
-    RefundItems, RefundOrder,
+    Choice, Dispute, DisputeStatus, IssueGiftCard, IssueRefund, ManualPayers, MarkPaid, ObserveDispute,
+    Provider, RefundItems, RefundOrder, RefundReason,
 };
 use shop::settings::{Settings, UpdateSettings};
 use shop::storefront::{StorefrontSettings, UpdateStorefront};
@@ -63,6 +63,7 @@ pub fn play() -> Vec<Entry> {
     player.refused(gift_card("larger", 20_000), "gift_card_limit_exceeded");
     player.refused(buy("crumb-1", Provider::Sandbox, "card_ok"), "amount_not_chargeable");
     dispute(&mut player);
+    edit_and_refund(&mut player);
 
     let manual_payments_for = Some(ManualPayers::Customers);
     let settings = Settings { manual_payments_for, manual_payment_days: Some(1), ..settings };
@@ -147,4 +148,29 @@ fn dispute(player: &mut Player) {
     player.refused(RefundOrder { order, amount: None, items: RefundItems::default() }, "amount_exceeded");
     player.ok(report("du_2", "pi_1", NeedsResponse));
     player.ok(report("du_3", "pi_other", NeedsResponse));
+}
+
+fn edit_and_refund(player: &mut Player) {
+    let order = place(player, Provider::Manual, "");
+    player.ok(MarkPaid { order });
+    let edit = |sku: &str, quantity, remove| EditOrder {
+        order,
+        add: vec![LineRequest { sku: sku.parse().expect("a SKU"), quantity }],
+        remove,
+        expected_total: None,
+        if_revision: None,
+    };
+    player.ok(edit("crumb-1", 1, vec![(0, 1)]));
+    player.refused(edit("tea-1", 5_000, Vec::new()), "out_of_stock");
+    player.ok(edit("tea-1", 2, Vec::new()));
+    player.ok(MarkPaid { order });
+    player.ok(FulfilOrder { order, lines: vec![(0, 2)], tracking: None });
+    player.ok(IssueRefund {
+        refund: RefundOrder { order, amount: None, items: RefundItems { lines: vec![(0, 1)], shipping: 0 } },
+        unshipped: vec![(2, 1)],
+        restock: Some(true),
+        reason: Some(RefundReason::Returned),
+        expected: Some(2 * TOTAL / 3),
+        if_revision: None,
+    });
 }

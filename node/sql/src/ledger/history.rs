@@ -1,15 +1,16 @@
-//! Replays the refunds and the cancellation of an order, to tell how much of each part was taken back, and when.
+//! Replays the edits, the refunds and the cancellation of an order, to tell how much of each part was sold, and when.
 //!
 //! Each step depends only on earlier ones, so a new refund leaves past days as they were.
 
 use shop::Timestamp;
-use shop::order::{Order, Status};
+use shop::order::{Edit, Order, Status};
 use shop::payment::{
     Attempt, CaptureMode, Provider, Purpose, Refund, RefundCause, RefundState, RefundedLine,
 };
 use shop::pricing::{half_up, spread};
 
-use super::parts::Part;
+use super::Kind;
+use super::parts::{Part, placed_lines};
 
 /// How much of a part is no longer sold.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -22,10 +23,19 @@ pub(super) struct Taken {
 }
 
 pub(super) struct History {
-    /// What was canceled before it was paid. The order does not record when, so it counts as never sold.
+    /// The lines that edits add later, and what was canceled before it was paid. The order does not record when that was, so
+    /// it counts as never sold.
     pub unsold: Vec<Taken>,
     /// What is taken after each step.
-    pub steps: Vec<(Timestamp, Vec<Taken>)>,
+    pub steps: Vec<(Kind, Timestamp, Vec<Taken>)>,
+}
+
+/// An edit, or what happens to a refund. An edit comes before its own refunds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Event {
+    Edited(usize),
+    Created,
+    Failed,
 }
 
 pub(super) fn all(parts: &[Part]) -> Vec<Taken> {
@@ -41,17 +51,21 @@ pub(super) fn is_sale(order: &Order) -> bool {
     match order.status {
         Status::Open | Status::Completed => true,
         Status::PendingPayment | Status::Expired => false,
-        Status::Canceled => order.attempts.iter().any(confirms) || paid(order) >= order.totals.total.max(1),
+        Status::Canceled if !order.edits.is_empty() => true,
+        Status::Canceled => {
+            order.attempts.iter().any(confirms) || paid(order, None) >= order.totals.total.max(1)
+        }
     }
 }
 
-/// Returns what was paid for the order, without money that arrived twice or too late.
-fn paid(order: &Order) -> i64 {
+/// Returns what was paid for the order until now or until an edit, without money that arrived twice or too late.
+fn paid(order: &Order, until: Option<&Edit>) -> i64 {
     let is_stray = |refund: &&Refund| {
         matches!(refund.cause, RefundCause::PaidTwice | RefundCause::LateMoney | RefundCause::OrderExpired)
     };
-    let stray: i64 = order.refunds.iter().filter(is_stray).map(|refund| refund.amount).sum();
-    order.attempts.iter().map(Attempt::settled).sum::<i64>() - stray
+    let refunds = order.refunds.iter().take(until.map_or(usize::MAX, |edit| edit.refunds.start.into()));
+    let stray: i64 = refunds.filter(is_stray).map(|refund| refund.amount).sum();
+    until.map_or_else(|| order.attempts.iter().map(Attempt::settled).sum(), |edit| edit.paid) - stray
 }
 
 pub(super) fn of(order: &Order, parts: &[Part]) -> History {
@@ -59,11 +73,17 @@ pub(super) fn of(order: &Order, parts: &[Part]) -> History {
     let canceled = canceled(order);
     let mut events = Vec::new();
     for (position, refund) in order.refunds.iter().enumerate() {
-        events.push((refund.created_at, position, false));
+        events.push((refund.created_at, position, Event::Created));
         // A failed refund never changes, so its last change is the failure.
-        events.extend((refund.state == RefundState::Failed).then_some((refund.updated_at, position, true)));
+        events.extend((refund.state == RefundState::Failed).then_some((
+            refund.updated_at,
+            position,
+            Event::Failed,
+        )));
     }
     events.retain(|&(at, position, _)| canceled.is_none_or(|canceled| (at, position) < canceled));
+    let edits = order.edits.iter().enumerate();
+    events.extend(edits.map(|(at, edit)| (edit.at, usize::from(edit.refunds.start), Event::Edited(at))));
     events.sort_unstable();
 
     let waived = order.attempts.iter().map(|attempt| attempt.settled() - attempt.captured).sum();
@@ -73,14 +93,29 @@ pub(super) fn of(order: &Order, parts: &[Part]) -> History {
     // For each refund, what it took, and what is owed if it fails.
     let mut effects: Vec<(Vec<Taken>, i64)> =
         order.refunds.iter().map(|refund| (Vec::new(), refund.amount)).collect();
-    for (at, position, has_failed) in events {
+    for (at, position, event) in events {
+        if let Event::Edited(edit) = event {
+            let Edit { added, removed, .. } = &order.edits[edit];
+            if !added.is_empty() {
+                added.clone().for_each(|line| taken[usize::from(line)] = Taken::default());
+                steps.push((Kind::Addition, at, taken.clone()));
+            }
+            if !removed.is_empty() {
+                let (before, units) =
+                    (taken.clone(), Purpose { lines: removed.clone(), ..Purpose::default() });
+                owed -= take(parts, &mut taken, &units, waived).min(owed);
+                steps.extend((taken != before).then(|| (Kind::Refund, at, taken.clone())));
+            }
+            continue;
+        }
         let (refund, purpose, before) = (&order.refunds[position], &purposes[position], taken.clone());
         let (took, owed_again) = &mut effects[position];
         match refund.cause {
-            _ if has_failed => {
+            _ if event == Event::Failed => {
                 taken.iter_mut().zip(&*took).for_each(|(taken, took)| *taken = taken.less(*took));
                 owed += *owed_again;
             }
+            _ if is_of_edit(order, position) => {}
             // The units stay canceled even if this refund fails.
             RefundCause::UnitsCanceled => owed -= take(parts, &mut taken, purpose, waived).min(owed),
             RefundCause::Requested => {
@@ -96,11 +131,16 @@ pub(super) fn of(order: &Order, parts: &[Part]) -> History {
             | RefundCause::PaidTwice => {}
         }
         if taken != before {
-            steps.push((at, taken.clone()));
+            steps.push((Kind::Refund, at, taken.clone()));
         }
     }
-    steps.extend(canceled.filter(|_| taken != all(parts)).map(|(at, _)| (at, all(parts))));
+    steps.extend(canceled.filter(|_| taken != all(parts)).map(|(at, _)| (Kind::Refund, at, all(parts))));
     History { unsold, steps }
+}
+
+/// Returns whether an edit has opened a refund. The edit itself takes the units back, whatever it refunds.
+fn is_of_edit(order: &Order, refund: usize) -> bool {
+    order.edits.iter().any(|edit| edit.refunds.contains(&(refund as u8)))
 }
 
 impl Taken {
@@ -127,7 +167,7 @@ fn canceled(order: &Order) -> Option<(Timestamp, usize)> {
     };
     let times =
         order.attempts.iter().map(|attempt| attempt.updated_at).chain(order.refunds.iter().map(of_refund));
-    Some((times.max()?, usize::MAX))
+    Some((times.chain(order.edits.iter().map(|edit| edit.at)).max()?, usize::MAX))
 }
 
 /// Takes what a refund is for. Goodwill, and what a part no longer has, is spread over all that is left. Returns the
@@ -154,15 +194,21 @@ fn take(parts: &[Part], taken: &mut Vec<Taken>, purpose: &Purpose, waived: i64) 
     excess.max(0)
 }
 
-/// Divides the units that were canceled separately among their refunds. Returns those without a refund, and the purpose of
-/// each refund.
+/// Divides the units that were canceled before the first edit among their refunds. Returns what was not sold with the order,
+/// and the purpose of each refund.
 fn unsold_and_purposes(order: &Order, parts: &[Part]) -> (Vec<Taken>, Vec<Purpose>) {
     let lines = || order.lines.iter().zip(parts);
     let mut amounts: Vec<i64> = lines().map(|(line, part)| part.total - line.total).collect();
     let mut units: Vec<i64> =
         lines().map(|(line, part)| part.quantity - i64::from(order.priced_units(line))).collect();
+    for line in order.edits.iter().flat_map(|edit| &edit.removed) {
+        let at = usize::from(line.line);
+        (amounts[at], units[at]) = (amounts[at] - line.amount, (units[at] - i64::from(line.quantity)).max(0));
+    }
     let mut purposes = vec![Purpose::default(); order.refunds.len()];
-    let mut refunds: Vec<_> = order.refunds.iter().zip(&mut purposes).collect();
+    let refunds = order.refunds.iter().zip(&mut purposes).enumerate();
+    let mut refunds: Vec<_> =
+        refunds.filter(|(at, _)| !is_of_edit(order, *at)).map(|(_, pair)| pair).collect();
     refunds.sort_by_key(|(refund, _)| refund.purpose.is_none());
     for (refund, purpose) in refunds {
         let is_for_units = refund.cause == RefundCause::UnitsCanceled;
@@ -181,14 +227,18 @@ fn unsold_and_purposes(order: &Order, parts: &[Part]) -> (Vec<Taken>, Vec<Purpos
         }
     }
     // Units that were paid for have no refund of their own if earlier refunds had returned the money.
-    let unpaid = parts.iter().map(|part| part.total).sum::<i64>() - paid(order);
+    let added = placed_lines(order)..order.lines.len();
+    let total = |parts: &[Part]| parts.iter().map(|part| part.total).sum::<i64>();
+    let unpaid = total(parts) - total(&parts[added.clone()]) - paid(order, order.edits.first());
     let unsold = spread(unpaid.max(0).min(amounts.iter().sum()), &amounts);
     let taken = |(at, amount): (usize, i64)| Taken {
         amount,
         named: amount,
         units: if amount == amounts[at] { units[at] } else { 0 },
     };
-    (unsold.into_iter().enumerate().map(taken).chain([Taken::default()]).collect(), purposes)
+    let mut unsold: Vec<_> = unsold.into_iter().enumerate().map(taken).chain([Taken::default()]).collect();
+    unsold[added.clone()].copy_from_slice(&all(&parts[added]));
+    (unsold, purposes)
 }
 
 /// Returns the purpose of a refund of canceled units from before refunds recorded theirs.

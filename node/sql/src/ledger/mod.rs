@@ -1,4 +1,5 @@
-//! The ledger of an order: an entry for its sale, and one for each refund or cancellation. `docs/reports.md` has the rules.
+//! The ledger of an order: an entry for its sale, and one for each addition, refund or cancellation. `docs/reports.md` has
+//! the rules.
 //!
 //! An entry is the difference between two rounded states of the order, so all entries add up to the cent.
 
@@ -38,6 +39,8 @@ pub(crate) struct Entry<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Sale,
+    /// The sale of the lines that an edit adds. It is no further order.
+    Addition,
     Refund,
 }
 
@@ -52,8 +55,9 @@ impl<'a> Ledger<'a> {
         let book = Book { order, parts: &parts, groups: groups.len() };
         let mut entries = vec![book.entry(Kind::Sale, placed_at, &history.unsold, &history::all(&parts))];
         let mut before = &history.unsold;
-        for (at, after) in &history.steps {
-            entries.push(book.entry(Kind::Refund, placed_at.max(*at), before, after));
+        for (kind, at, after) in &history.steps {
+            let (from, to) = if *kind == Kind::Addition { (after, before) } else { (before, after) };
+            entries.push(book.entry(*kind, placed_at.max(*at), from, to));
             before = after;
         }
         Some(Ledger { groups, entries })
@@ -69,7 +73,7 @@ struct Book<'a, 'b> {
 impl<'a> Book<'a, '_> {
     /// Returns the entry for what lies between two states.
     fn entry(&self, kind: Kind, at: Timestamp, from: &[Taken], to: &[Taken]) -> Entry<'a> {
-        let (discounts, promotions) = self.discounts(kind, from);
+        let (discounts, promotions) = self.discounts(kind, from, to);
         let (mut whole, mut products) = (Amounts::default(), Vec::<(ProductId, Amounts)>::new());
         let mut taxes = vec![(0, 0); self.groups];
         for (position, part) in self.parts.iter().enumerate() {
@@ -106,7 +110,9 @@ impl<'a> Book<'a, '_> {
             .filter(|(_, amounts, _)| *amounts != Amounts::default())
             .map(|(product, amounts, shipping)| (product, amounts.figures(kind, shipping)));
         let tax_figures = |(net, tax): (i64, i64)| match kind {
-            Kind::Sale => TaxFigures { sales: net, sales_tax: tax, net, tax, ..TaxFigures::default() },
+            Kind::Sale | Kind::Addition => {
+                TaxFigures { sales: net, sales_tax: tax, net, tax, ..TaxFigures::default() }
+            }
             Kind::Refund => {
                 TaxFigures { refunds: net, refunds_tax: tax, net: -net, tax: -tax, ..TaxFigures::default() }
             }
@@ -120,8 +126,8 @@ impl<'a> Book<'a, '_> {
         }
     }
 
-    /// Returns the discount on each part, and that of each promotion. Only a sale has any.
-    fn discounts(&self, kind: Kind, unsold: &[Taken]) -> (Vec<i64>, Vec<(&'a str, i64)>) {
+    /// Returns the discount on each part, and that of each promotion. A refund has none.
+    fn discounts(&self, kind: Kind, unsold: &[Taken], to: &[Taken]) -> (Vec<i64>, Vec<(&'a str, i64)>) {
         let mut of_parts = vec![0; self.parts.len()];
         let Some(Breakdown { lines, promotions, shipping, .. }) = self.order.pricing.as_deref() else {
             return (of_parts, Vec::new());
@@ -137,6 +143,16 @@ impl<'a> Book<'a, '_> {
                 for (share, lost) in priced.discounts.iter().zip(spread(lost, &weights)) {
                     if let Some(amount) = of_promotions.get_mut(usize::from(share.promotion)) {
                         *amount -= lost;
+                    }
+                }
+            }
+        }
+        if kind == Kind::Addition {
+            for (position, priced) in lines.iter().enumerate().filter(|(at, _)| unsold[*at] != to[*at]) {
+                of_parts[position] = priced.discount;
+                for share in &priced.discounts {
+                    if let Some(amount) = of_promotions.get_mut(usize::from(share.promotion)) {
+                        *amount += share.amount;
                     }
                 }
             }
@@ -170,8 +186,8 @@ impl Amounts {
     fn figures(self, kind: Kind, shipping: i64) -> SalesFigures {
         let (Amounts { units, discounts, net, tax }, none) = (self, SalesFigures::default());
         let figures = match kind {
-            Kind::Sale => SalesFigures {
-                orders: 1,
+            Kind::Sale | Kind::Addition => SalesFigures {
+                orders: (kind == Kind::Sale).into(),
                 units,
                 discounts,
                 sales: net - shipping,

@@ -1,4 +1,4 @@
-//! An order as it was placed, in the parts that can be refunded: each line, and shipping.
+//! An order without its cancellations, in the parts that can be refunded: each line, and shipping.
 
 use std::cmp::Reverse;
 
@@ -60,6 +60,11 @@ impl Part {
     }
 }
 
+/// Returns the number of lines with which the order was placed.
+pub(super) fn placed_lines(order: &Order) -> usize {
+    order.edits.first().map_or(order.lines.len(), |edit| edit.added.start.into())
+}
+
 /// Returns the lines and then shipping, and the tax groups to which their levies refer.
 pub(super) fn of(order: &Order, country: Option<&str>) -> (Vec<Part>, Vec<TaxGroup>) {
     let plain = Breakdown::default();
@@ -77,7 +82,9 @@ pub(super) fn of(order: &Order, country: Option<&str>) -> (Vec<Part>, Vec<TaxGro
     } else {
         shipping.levies = left_for_shipping(&pricing.taxes, &parts);
     }
-    let untaxed_shipping = shipping.net() - taxed_net(&shipping, &parts);
+    // An edit does not change shipping or its tax.
+    let placed = placed_lines(order);
+    let untaxed_shipping = shipping.net() - taxed_net(&shipping, &parts[..placed]);
 
     let mut groups: Vec<TaxGroup> = pricing.taxes.iter().map(|tax| taxed(tax, country)).collect();
     let mut untaxed = |reason: Option<String>, country: Option<&str>, net| {
@@ -88,7 +95,7 @@ pub(super) fn of(order: &Order, country: Option<&str>) -> (Vec<Part>, Vec<TaxGro
         });
         Levy { group, net, tax: 0 }
     };
-    let mut untaxed_lines = Vec::new();
+    let mut untaxed_lines = Vec::<Levy>::new();
     for (at, part) in parts.iter_mut().enumerate().filter(|(_, part)| part.levies.is_empty()) {
         let reason = pricing.lines.get(at).and_then(|line| line.tax_reason);
         let is_by_vat_id = matches!(reason, Some(TaxReason::IntraCommunitySupply | TaxReason::ReverseCharge));
@@ -96,7 +103,7 @@ pub(super) fn of(order: &Order, country: Option<&str>) -> (Vec<Part>, Vec<TaxGro
             pricing.vat_check.as_ref().filter(|_| is_by_vat_id).map(|check| check.country.as_str());
         let reason = json(&reason).or_else(|| Some("tax_not_set_up".into()));
         part.levies.push(untaxed(reason, of_vat_id.or(country), part.net()));
-        untaxed_lines.extend_from_slice(&part.levies);
+        untaxed_lines.extend(part.levies.iter().filter(|_| at < placed).copied());
     }
     if untaxed_shipping > 0 && untaxed_lines.is_empty() {
         shipping.levies.push(untaxed(Some("exempt_shipping".into()), country, untaxed_shipping));

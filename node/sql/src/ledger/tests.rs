@@ -5,7 +5,7 @@ use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use shop::actor::Caller;
 use shop::ids::{OrderId, PaymentId, RefundId};
-use shop::order::testing::{Desk, card, fence, refund_report, report};
+use shop::order::testing::{self, Desk, card, edit, fence, refund_report, report};
 use shop::order::{CancelOrder, CancelUnits, EraseOrders, ExpireOrder, FulfilOrder, Order, Status};
 use shop::payment::{
     Call, CaptureMode, MarkPaid, MarkSending, Observe, OpenAttempt, Operation, PaymentStatus, Provider,
@@ -54,7 +54,7 @@ fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         order.attempts.get(position).map_or(0, |attempt| attempt.amount),
     );
     let refund = |amount, items| RefundOrder { order: id, amount, items }.into();
-    match random.random_range(0..32) {
+    match random.random_range(0..37) {
         0..=1 => MarkSending {
             fence: fence(),
             call: Call { payment, operation: Operation::Authorize, sequence: 1 },
@@ -79,6 +79,14 @@ fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         24 => refund(None, RefundItems { lines: Vec::new(), shipping: random.random_range(1..300) }),
         25..=26 => refund(Some(random.random_range(1..2_000)), RefundItems::default()),
         27 => refund(None, RefundItems::default()),
+        28..=30 => {
+            let add = [(*SKUS.choose(random).unwrap(), random.random_range(1..=3))];
+            edit(id, &add, if random.random() { &units } else { &[] }).into()
+        }
+        31..=32 => {
+            let shipped = [(random.random_range(0..order.lines.len()) as u8, 1)];
+            testing::refund(id, if random.random() { &shipped } else { &[] }, &units).into()
+        }
         _ => {
             let position = random.random_range(0..order.refunds.len().max(1));
             let amount = order.refunds.get(position).map_or(1, |refund| refund.amount);
@@ -105,6 +113,7 @@ fn check(order: &Order) {
     }
     let all = SalesFigures::of(sum(entries.iter().map(|entry| entry.figures.values())));
     let of_group = |at: usize| TaxFigures::of(sum(entries.iter().map(|entry| entry.taxes[at].values())));
+    assert_eq!(all.orders, 1);
     let has = |cause| order.refunds.iter().any(|refund| refund.cause == cause);
     let is_owed = order
         .refunds
@@ -120,11 +129,13 @@ fn check(order: &Order) {
         assert!(all.total == 0 || all.units - all.refunded_units == i64::from(units));
     } else if order.is_paid() && !is_owed {
         assert_eq!(all.total, kept);
+    } else if !order.edits.is_empty() && !is_owed {
+        assert_eq!(all.total, kept + order.due());
     }
     assert!((0..groups.len()).map(of_group).all(|figures| figures.net >= 0 && figures.tax >= 0));
     if order.lines.iter().all(|line| order.priced_units(line) == line.quantity) {
         for (figures, stored) in
-            entries[0].taxes.iter().zip(order.pricing.iter().flat_map(|pricing| &pricing.taxes))
+            (0..groups.len()).map(of_group).zip(order.pricing.iter().flat_map(|pricing| &pricing.taxes))
         {
             assert_eq!((figures.sales, figures.sales_tax), (stored.net, stored.amount));
         }
@@ -133,8 +144,13 @@ fn check(order: &Order) {
 
 /// Checks that a command has left the entries before `now` as they were, but for the exceptions in the manual.
 fn check_past(before: &Order, after: &Order, now: Timestamp) {
-    let Some(old) = ledger(before) else { return };
-    let new = ledger(after).expect("a sale stays a sale").entries;
+    let Some(mut old) = ledger(before) else { return };
+    let Ledger { groups, entries: new } = ledger(after).expect("a sale stays a sale");
+    // An edit can add tax groups.
+    for entry in &mut old.entries {
+        let of_group = |group| old.groups.iter().position(|known| known == group).map(|at| entry.taxes[at]);
+        entry.taxes = groups.iter().map(|group| of_group(group).unwrap_or_default()).collect();
+    }
     let units = |order: &Order| order.lines.iter().map(|line| order.priced_units(line)).sum::<u32>();
     let is_reduced = after.lines.iter().any(|line| after.priced_units(line) < line.quantity);
     let has_free_line = after.lines.iter().any(|line| line.unit_price == 0);
@@ -143,9 +159,9 @@ fn check_past(before: &Order, after: &Order, now: Timestamp) {
             && order.refunds.iter().all(|refund| refund.cause != RefundCause::OrderCanceled)
     };
     let is_unpaid = before.captured() - before.refunding() < before.totals.total;
-    if (units(before) != units(after) && (is_unpaid || has_free_line))
-        || (is_reduced && after.captured() > before.captured())
-    {
+    let is_exception = (units(before) != units(after) && (is_unpaid || has_free_line))
+        || (is_reduced && after.captured() > before.captured());
+    if is_exception && (after.edits.is_empty() || has_free_line) {
         return;
     }
     if is_undated(before) || is_undated(after) {
@@ -167,7 +183,7 @@ impl Drop for Witness<'_> {
 
 #[test]
 fn entries_add_up_and_leave_the_past_alone_in_any_history() {
-    let mut causes = Vec::new();
+    let (mut causes, mut edited_twice) = (Vec::new(), 0);
     for seed in 0..12 {
         let (mut desk, mut random) = (Desk::new(), StdRng::seed_from_u64(seed));
         open_shop(&mut desk, seed % 2 == 0);
@@ -189,10 +205,12 @@ fn entries_add_up_and_leave_the_past_alone_in_any_history() {
             causes.extend(
                 before.refunds.iter().map(|refund| (refund.cause, refund.state == RefundState::Failed)),
             );
+            edited_twice += usize::from(before.edits.len() > 1 && !before.refunds.is_empty());
             let _witness = Witness(seed, &before);
             check_without_purposes(&before);
         }
     }
+    assert!(edited_twice >= 20, "only {edited_twice} orders had several edits and a refund");
     for cause in [
         RefundCause::Requested,
         RefundCause::UnitsCanceled,

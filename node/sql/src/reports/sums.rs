@@ -88,7 +88,14 @@ pub(super) fn sum<const N: usize>(
             let (market, figures) = packed::take(&mut blob(1)?).ok_or_else(damaged)?;
             let (currency, country) = market.split_first_chunk().ok_or_else(damaged)?;
             let (at, figures) = (Timestamp::from_millis(row.get(0)?), SalesFigures::of(figures));
-            let entry = Entry { at, is_sale: figures.orders > 0, country, figures, items: blob(2)?, row };
+            let entry = Entry {
+                at,
+                is_sale: figures.orders > 0 || figures.units > 0,
+                country,
+                figures,
+                items: blob(2)?,
+                row,
+            };
             let new = || Sums { total: [0; N], by_key: HashMap::default() };
             count(&entry, currencies.entry(*currency).or_insert_with(new))?;
         }
@@ -97,7 +104,7 @@ pub(super) fn sum<const N: usize>(
     currencies.into_iter().map(|(code, sums)| Ok((parse(code).ok_or_else(damaged)?, sums))).collect()
 }
 
-/// Returns the queries for the entries of the period's own orders, and for the refunds of earlier ones.
+/// Returns the queries for the entries of the period's own orders, and for the later entries of earlier ones.
 pub(super) fn queries(column: &str) -> [String; 2] {
     let select = format!("SELECT at, figures, {column}, order_id FROM ledger");
     [

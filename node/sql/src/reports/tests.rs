@@ -4,7 +4,7 @@ use shop::catalog::fixtures::tea;
 use shop::catalog::{Content, CreateProduct, DeleteProduct, Status, UpdateProduct};
 use shop::ids::RefundId;
 use shop::inventory::SetStock;
-use shop::order::testing::{Desk, lines, refund_report, sku};
+use shop::order::testing::{Desk, edit, lines, refund_report, sku};
 use shop::order::{CancelOrder, CancelUnits, FulfilOrder, PlaceOrder};
 use shop::payment::{Choice, Provider, RefundItems, RefundOrder, RefundStatus, Source};
 use shop::pricing::{PutPromotion, SetShipping, SetTax};
@@ -133,6 +133,37 @@ fn a_period_is_made_of_the_shops_days() {
     ] {
         assert!(span(from, to, month).unwrap_err().starts_with(field), "{from:?} {to:?} {month:?}");
     }
+}
+
+#[tokio::test]
+async fn an_edit_counts_on_its_own_day() {
+    let mut bench = Bench::new();
+    open_shop(&mut bench.desk, false);
+    at(&mut bench.desk, "2026-10-31T12:00:00Z");
+    let mut order = order_to("DE/10115", &[("POT", 2)]);
+    order.checkout.codes = vec!["TEN".into()];
+    let order = bench.desk.place(order);
+    bench.desk.pay(order);
+    let october = sales(&bench, "2026-10", SalesGrouping::Promotion, 100).await;
+
+    at(&mut bench.desk, "2026-11-02T12:00:00Z");
+    bench.desk.harness.ok(edit(order, &[("BOOK", 1)], &[(0, 1)]));
+    assert_eq!(bench.desk.order(order).refunding(), 3_533);
+    assert_eq!(sales(&bench, "2026-10", SalesGrouping::Promotion, 100).await, october);
+    assert_eq!(
+        rows(sales(&bench, "2026-11", SalesGrouping::Day, 100).await.csv()),
+        ["2026-11-02,EUR,0,1,1,1.34,12.03,0.00,40.50,-28.47,-6.86,-35.33"]
+    );
+    let period = days(None, None, Some("2026-11")).unwrap().period;
+    let report = bench.read(move |db| super::tax(db, period, 100)).await.unwrap();
+    assert_eq!((report.totals[0].figures.sales_tax, report.totals[0].figures.refunds_tax), (84, 770));
+    assert_eq!(
+        rows(report.csv()),
+        [
+            "DE,DE,VAT,19,,EUR,0.00,0.00,40.50,7.70,-40.50,-7.70",
+            "DE,DE,VAT,7,,EUR,12.03,0.84,0.00,0.00,12.03,0.84"
+        ]
+    );
 }
 
 #[tokio::test]

@@ -53,6 +53,8 @@ table! {
         status TEXT = json(&refund.state),
         /// As in the API, such as `requested` or `order_canceled`
         cause TEXT = json(&refund.cause),
+        /// The reason that staff gave, such as `returned` or `damaged`
+        reason TEXT = json(&refund.purpose.as_ref().and_then(|purpose| purpose.reason)),
         currency TEXT = order.currency,
         amount INTEGER = refund.amount,
         /// The provider's id of the refund

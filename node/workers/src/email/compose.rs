@@ -144,6 +144,7 @@ fn draft(
         Kind::Refunded(ordinal) => facts.refunded(RefundId::of(facts.id, ordinal))?,
         Kind::Canceled => Some(facts.canceled()?),
         Kind::PartlyCanceled => Some(facts.partly_canceled()?),
+        Kind::Edited(ordinal) => facts.edited(ordinal)?,
         Kind::PaymentReminder if order.awaits_prepayment() => Some(facts.reminder()?),
         Kind::PaymentUnderWay if !has_ended => Some(facts.under_way()?),
         Kind::PaymentReminder | Kind::PaymentUnderWay => None,

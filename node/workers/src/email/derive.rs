@@ -66,6 +66,7 @@ fn notification(event: &Event, events: &[Event]) -> Option<(Kind, OrderId)> {
         Event::Order(order::Event::UnitsCanceled(canceled)) => {
             Some((Kind::PartlyCanceled, canceled.order_id))
         }
+        Event::Order(order::Event::Edited(edited)) => Some((Kind::Edited(edited.edit), edited.order_id)),
         Event::Order(order::Event::Shipped(shipped)) => {
             Some((Kind::Shipped(shipped.fulfilment_id.ordinal()), shipped.order_id))
         }

@@ -10,7 +10,7 @@ use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Outstanding, Reason};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
-use crate::order::{self, CancelOrder, Order, Status, UnitsCanceled, totals};
+use crate::order::{self, CancelOrder, Edit, Order, Status, UnitsCanceled, totals};
 use crate::outcome::Outcome;
 use crate::payment::{self, Purpose, RefundedLine};
 use crate::rejection::{Halt, Rejection};
@@ -43,7 +43,9 @@ impl Execute for CancelUnits {
             number: draft.order.number,
             units: lines.iter().map(|(_, units)| u64::from(*units)).sum(),
         })));
+        let edit = Edit::of(&draft.order, ctx.now, &value);
         payment::settle_lower_total(ctx, &mut draft, value)?;
+        draft.order.record_cancellation(edit)?;
         complete_if_done(ctx, &mut draft);
         Ok(order::Outcome::of(draft.save(ctx)?))
     }
@@ -66,7 +68,7 @@ impl CancelUnits {
 
 /// Removes units from the order's lines and totals. Returns the released units of each stock row, and their
 /// value. Units go back first to the location that was allocated last.
-fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outstanding, Purpose), Rejection> {
+pub(crate) fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outstanding, Purpose), Rejection> {
     let (mut rows, mut value) = (Outstanding::new(), Purpose::default());
     for (position, (index, units)) in lines.iter().enumerate() {
         let placed =

@@ -6,20 +6,21 @@ mod cancel_units;
 mod cancel_with_options;
 mod claim;
 mod claim_by_postal_code;
-mod delete_draft;
 mod correct_contact;
+mod delete_draft;
 mod delete_note;
 mod deliver;
+mod edit;
 mod erase;
 mod expire;
 mod fulfil;
 mod index_guest_orders;
 mod place;
 mod place_draft;
-mod request_payment;
-mod save_draft;
 mod record_payment;
+mod request_payment;
 mod resend_email;
+mod save_draft;
 mod set_tracking;
 mod update_details;
 
@@ -47,6 +48,7 @@ crate::commands! {
     "correct_contact" => correct_contact::CorrectContact { adds_data: false, audited: true, since: 9 },
     "set_tracking" => set_tracking::SetTracking { adds_data: false, audited: true, since: 9 },
     "resend_email" => resend_email::ResendEmail { adds_data: true, audited: true, since: 9 },
+    "edit" => edit::EditOrder { adds_data: true, audited: true, since: 9 },
 }
 
 #[cfg(test)]
@@ -56,8 +58,10 @@ mod place_tests;
 #[cfg(test)]
 mod staff_tests;
 
+pub(crate) use cancel_units::take_out;
 pub use claim_by_postal_code::MAX_CLAIMED;
 pub use correct_contact::Contact;
+pub use edit::EditPlan;
 pub use erase::erase;
 pub use place::{LineRequest, Wanted};
 pub use place_draft::Settlement;

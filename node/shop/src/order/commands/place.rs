@@ -122,6 +122,7 @@ impl Execute for PlaceOrder {
             promotion_uses: uses::of_order(&*ctx.tx, &rules, &breakdown, &shopper)?,
             pricing: breakdown.for_order(),
             hold: if certain { Hold::Committed } else { Hold::Active { expires_at: held_until } },
+            edits: Vec::new(),
             cancel_wanted: false,
             cancel_reason: None,
             attempts: Vec::new(),
@@ -278,7 +279,7 @@ fn read_skus(read: &impl Read, lines: &[LineRequest]) -> Result<Vec<Option<SkuRe
     lines.iter().map(|line| read.get::<Skus>(&line.sku).map_err(Halt::from)).collect()
 }
 
-fn line(((wanted, record), priced): ((&LineRequest, &SkuRecord), &PricedLine)) -> Line {
+pub(super) fn line(((wanted, record), priced): ((&LineRequest, &SkuRecord), &PricedLine)) -> Line {
     Line {
         sku: wanted.sku.clone(),
         product: record.product,

@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
 
-use super::{RefundOrder, RequestRefund};
+use super::{IssueRefund, RefundOrder, RequestRefund};
 use crate::codes::Code;
 use crate::command::{Command, Execute};
 use crate::ctx::Ctx;
-use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions};
+use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions, EditOrder};
 use crate::outcome::Outcome;
 use crate::payment;
 use crate::rejection::{Halt, Rejection};
@@ -26,6 +26,8 @@ pub enum LimitedCommand {
     CancelUnits(CancelUnits),
     RefundOrder(RefundOrder),
     CancelWithOptions(CancelWithOptions),
+    IssueRefund(IssueRefund),
+    Edit(EditOrder),
 }
 
 impl LimitedCommand {
@@ -43,6 +45,8 @@ impl From<LimitedCommand> for Command {
             LimitedCommand::CancelUnits(command) => command.into(),
             LimitedCommand::CancelWithOptions(command) => command.into(),
             LimitedCommand::RefundOrder(command) => command.into(),
+            LimitedCommand::IssueRefund(command) => command.into(),
+            LimitedCommand::Edit(command) => command.into(),
         }
     }
 }
@@ -55,9 +59,16 @@ impl Execute for GiveBackWithinLimit {
             LimitedCommand::CancelUnits(command) => command.execute(ctx),
             LimitedCommand::CancelWithOptions(command) => command.execute(ctx),
             LimitedCommand::RefundOrder(command) => command.execute(ctx),
+            LimitedCommand::IssueRefund(command) => command.execute(ctx),
+            LimitedCommand::Edit(command) => command.execute(ctx),
         }?;
         let given_back = match &outcome {
             Outcome::Payment(payment::Outcome::Refund(_, order)) => order.refunding(),
+            Outcome::Order(order::Outcome::Order(_, order))
+                if matches!(self.change, LimitedCommand::Edit(_)) =>
+            {
+                order.edits.last().filter(|edit| !edit.refunds.is_empty()).map_or(0, |_| order.refunding())
+            }
             // The shop refunds what was paid for a canceled order.
             Outcome::Order(order::Outcome::Order(_, order)) => order.captured(),
             _ => 0,

@@ -7,6 +7,7 @@ mod give_gift_card;
 mod index_failed_refunds;
 mod index_states;
 mod issue_gift_card;
+mod issue_refund;
 mod mark_paid;
 mod mark_refund_sent;
 mod mark_sending;
@@ -55,7 +56,9 @@ crate::commands! {
     "cancel_attempt" => cancel_attempt::CancelAttempt { adds_data: false, audited: false, since: 9 },
     "give_gift_card" => give_gift_card::GiveGiftCard { adds_data: true, audited: true, since: 9 },
     "set_gift_card_details" => set_gift_card_details::SetGiftCardDetails { adds_data: true, audited: true, since: 9 },
+    "issue_refund" => issue_refund::IssueRefund { adds_data: false, audited: true, since: 9 },
 }
 
 pub use give_back_within_limit::LimitedCommand;
 pub use give_gift_card::GivenCard;
+pub use issue_refund::RefundPlan;

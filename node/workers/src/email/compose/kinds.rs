@@ -161,6 +161,35 @@ impl Facts<'_> {
         Ok(page)
     }
 
+    pub(super) fn edited(&self, ordinal: u8) -> Result<Option<Page>, Fault> {
+        let Some(edit) = self.order.edits.get(usize::from(ordinal).wrapping_sub(1)) else { return Ok(None) };
+        let mut page = self.begin("edited", self.order.totals.total, self.say("edited", &[]));
+        page.paragraphs.extend(self.new_refunds()?);
+        page.paragraphs.extend(self.reserved());
+        self.ask_for_payment(&mut page);
+        if self.order.awaits_further_payment() {
+            let amount = self.money(self.order.due());
+            // An API client's order is paid through that client.
+            let button = page.button.as_mut().filter(|_| self.order.owner.is_none());
+            let text = if button.is_some() { "balance_due" } else { "balance_due_how" };
+            if let Some(button) = button {
+                button.label = self.say("pay_balance", &[("amount", &amount)]);
+            }
+            page.paragraphs.push(self.say(text, &[("amount", &amount)]));
+        }
+        let added =
+            self.units(|position, line| if edit.added.contains(&position) { line.quantity } else { 0 });
+        let removed = self.units(|position, _| {
+            edit.removed.iter().filter(|units| units.line == position).map(|units| units.quantity).sum()
+        });
+        self.add_list(&mut page, "list_added", &added)?;
+        self.add_list(&mut page, "list_removed", &removed)?;
+        if matches!(self.order.status, Status::Open | Status::Completed) {
+            self.add_bill(&mut page, "list_remaining")?;
+        }
+        Ok(Some(page))
+    }
+
     fn with_order(&self, mut page: Page) -> Result<Page, Fault> {
         self.add_bill(&mut page, "list_items")?;
         page.place = self.place(self.deliveries.of_order());

@@ -1,0 +1,204 @@
+use serde::{Deserialize, Serialize};
+use storage::Read;
+
+use super::cancel_units::take_out;
+use super::place::{LineRequest, line};
+use crate::catalog::{Backorder, SkuRecord, Skus};
+use crate::codes::Code;
+use crate::command::Execute;
+use crate::ctx::Ctx;
+use crate::event::Event;
+use crate::ids::OrderId;
+use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
+use crate::money::Money;
+use crate::order::lifecycle::complete_if_done;
+use crate::order::record::Draft;
+use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_LINES, MAX_QUANTITY, Order, Status};
+use crate::outcome::Outcome;
+use crate::payment::{self, Provider, Purpose, Refundable, State};
+use crate::pricing::{self, Occasion, Rules};
+use crate::rejection::{Halt, Rejection};
+
+/// Adds items to a confirmed order, and removes units that have not shipped. It does all of this or nothing.
+///
+/// What was paid for the removed units pays for the added ones. The rest is refunded, or is due. Shipping and the other
+/// lines keep their prices.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EditOrder {
+    pub order: OrderId,
+    pub add: Vec<LineRequest>,
+    /// The position of each line, and its units to cancel.
+    pub remove: Vec<(u8, u32)>,
+    /// The new total that staff were shown.
+    pub expected_total: Option<Money>,
+    pub if_revision: Option<u64>,
+}
+
+/// What an edit would do.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EditPlan {
+    /// The edited order. Its new lines have no stock yet, and its refunds are not opened.
+    pub order: Order,
+    /// The provider and the minor units of each refund.
+    pub refunds: Vec<(Provider, i64)>,
+    released: Outstanding,
+    removed: Purpose,
+    records: Vec<SkuRecord>,
+}
+
+impl Execute for EditOrder {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let mut draft = Draft::load(ctx, self.order)?;
+        order::check_revision(&draft.order, self.if_revision)?;
+        let occasion = Occasion { now: ctx.now, active_version: ctx.active_version, actor: ctx.actor };
+        let rules = ctx.rules.get(&*ctx.tx)?;
+        let EditPlan { order, released, removed, records, .. } =
+            self.plan(&*ctx.tx, &rules, occasion, &draft.order)?;
+        if let Some(expected) = self.expected_total.filter(|expected| *expected != order.total()) {
+            let detail = format!("the total is {}, not {expected}", order.total());
+            return Err(Rejection::at(Code::TotalChanged, "/expected_total", detail).into());
+        }
+        let first = draft.order.lines.len();
+        draft.order = order;
+        inventory::release(ctx, self.order, released, Claim::Commit, Reason::Released)?;
+        let demands = Vec::from_iter(self.add.iter().zip(&records).map(|(wanted, record)| Demand {
+            sku: &wanted.sku,
+            quantity: wanted.quantity,
+            backorder: record.backorder,
+        }));
+        let Held::All(allocations) = inventory::claim(ctx, self.order, &demands, Claim::Commit)? else {
+            return Err(Rejection::at(
+                Code::OutOfStock,
+                "/add",
+                "the added items exceed the available stock",
+            )
+            .into());
+        };
+        for (line, allocations) in draft.order.lines.iter_mut().skip(first).zip(allocations) {
+            line.allocations = allocations;
+        }
+        ctx.emit(Event::Order(order::Event::Edited(Edited {
+            order_id: self.order,
+            number: draft.order.number,
+            edit: draft.order.edits.len() as u8,
+            added_units: self.add.iter().map(|wanted| wanted.quantity).sum(),
+            removed_units: self.remove.iter().map(|(_, units)| units).sum(),
+            total: draft.order.total(),
+            due: Money::new(draft.order.due().max(0), draft.order.currency),
+        })));
+        payment::settle_lower_total(ctx, &mut draft, removed)?;
+        complete_if_done(ctx, &mut draft);
+        Ok(order::Outcome::of(draft.save(ctx)?))
+    }
+}
+
+impl EditOrder {
+    /// Rejects an order whose items cannot be changed now.
+    pub fn check(id: OrderId, order: &Order) -> Result<(), Rejection> {
+        let is_refunded = (0..=u8::MAX)
+            .zip(&order.lines)
+            .any(|(position, line)| order.refunded_units(position) > line.shipped());
+        let obstacle = match order.status {
+            Status::PendingPayment => "the order is not confirmed yet: edit it once it is paid",
+            Status::Canceled | Status::Expired => "the order is canceled or has expired",
+            _ if order.cancel_wanted => "the order is canceled or has expired",
+            _ if order.all_shipped() => "all of the order has shipped: refund items, or place a new order",
+            // Otherwise these units could be refunded twice.
+            _ if is_refunded => {
+                "the unshipped items are refunded already: cancel them, and place a new order"
+            }
+            _ if order.edits.len() >= MAX_EDITS => "the order has reached its limit of edits",
+            Status::Open | Status::Completed => return payment::check_at_rest(id, order),
+        };
+        Err(Rejection::new(Code::Conflict, obstacle))
+    }
+
+    /// Returns what the command would do to this order.
+    pub fn plan(
+        &self,
+        read: &impl Read,
+        rules: &Rules,
+        occasion: Occasion,
+        before: &Order,
+    ) -> Result<EditPlan, Halt> {
+        Self::check(self.order, before)?;
+        if self.add.is_empty() && self.remove.is_empty() {
+            return Err(Rejection::at(Code::InvalidValue, "/add", "add or remove at least one item").into());
+        }
+        if before.lines.len() + self.add.len() > MAX_LINES {
+            let detail = format!("an order can have at most {MAX_LINES} lines");
+            return Err(Rejection::at(Code::LimitReached, "/add", detail).into());
+        }
+        let mut order = before.clone();
+        let (released, removed) =
+            take_out(&mut order, &self.remove).map_err(|refused| refused.of_lines_in("/remove"))?;
+        if self.add.is_empty() && order.all_shipped() && !order.any_shipped() {
+            let detail = "no item would be left: cancel the order instead";
+            return Err(Rejection::at(Code::InvalidValue, "/remove", detail).into());
+        }
+        let records = self.records(read, &order, &released)?;
+        if !self.add.is_empty() {
+            let wanted = Vec::from_iter(self.add.iter().zip(&records));
+            let priced = pricing::add_lines(read, rules, occasion, &mut order, &wanted)?;
+            order.lines.extend(wanted.into_iter().zip(&priced).map(line));
+        }
+        let mut edit =
+            Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };
+        edit.added.end = order.lines.len() as u8;
+        order.edits.push(edit);
+        let mut payments = Refundable::of(&order, occasion.active_version);
+        payments.take(payment::owed_for(&order, removed.total(), occasion.active_version));
+        order.edits[before.edits.len()].refunds.end = (order.refunds.len() + payments.planned.len()) as u8;
+        ask_for_due(&mut order)?;
+        Ok(EditPlan { order, refunds: payments.planned, released, removed, records })
+    }
+
+    /// Reads the added SKUs, and rejects those that cannot be sold in these quantities.
+    fn records(
+        &self,
+        read: &impl Read,
+        order: &Order,
+        released: &Outstanding,
+    ) -> Result<Vec<SkuRecord>, Halt> {
+        let mut records = Vec::with_capacity(self.add.len());
+        for (position, LineRequest { sku, quantity }) in self.add.iter().enumerate() {
+            let refuse =
+                |code, detail: String| Err(Rejection::at(code, format!("/add/{position}"), detail).into());
+            if !(1..=MAX_QUANTITY).contains(quantity) {
+                return refuse(Code::InvalidValue, format!("a line's quantity must be 1 to {MAX_QUANTITY}"));
+            }
+            let Some(record) = read.get::<Skus>(sku)?.filter(|record| record.sellable) else {
+                return refuse(Code::SkuNotSellable, format!("\"{sku}\" is not for sale"));
+            };
+            if record.price_in(order.currency).is_none() {
+                return refuse(Code::SkuNotSellable, format!("\"{sku}\" has no price in this currency"));
+            }
+            let of_sku = self.add.iter().filter(|other| other.sku == *sku);
+            let wanted: i64 = of_sku.map(|other| i64::from(other.quantity)).sum();
+            let freed: i64 = released.iter().filter(|((row, _), _)| row == sku).map(|(_, units)| units).sum();
+            let rows = inventory::queries::stock_of(read, sku)?;
+            let available = freed + rows.iter().map(|level| level.row.available().max(0)).sum::<i64>();
+            if available < wanted && record.backorder == Backorder::Refuse {
+                return refuse(Code::OutOfStock, format!("only {available} of \"{sku}\" are available"));
+            }
+            records.push(record);
+        }
+        Ok(records)
+    }
+}
+
+/// Makes the open payment cover the new total. The customer cannot start another while it is open.
+fn ask_for_due(order: &mut Order) -> Result<(), Rejection> {
+    let (due, currency) = (order.due().max(0), order.currency);
+    match order.attempts.iter_mut().find(|attempt| !attempt.state.is_final()) {
+        Some(attempt) if attempt.state == State::Created => attempt.amount = due,
+        Some(attempt) if due > attempt.authorized + attempt.waived => {
+            let authorized = Money::new(attempt.authorized, currency);
+            let detail =
+                format!("only {authorized} is authorized: capture the payment before you raise the total");
+            return Err(Rejection::at(Code::AmountExceeded, "/add", detail));
+        }
+        _ => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,179 @@
+use serde::{Deserialize, Serialize};
+
+use super::RefundOrder;
+use crate::codes::Code;
+use crate::command::Execute;
+use crate::ctx::Ctx;
+use crate::ids::RefundId;
+use crate::inventory::{self, Outstanding};
+use crate::money::Money;
+use crate::order::record::Draft;
+use crate::order::{self, CancelUnits, Order, Status, Totals};
+use crate::outcome::Outcome;
+use crate::payment::purpose::value_of;
+use crate::payment::{self, Provider, Purpose, RefundItems, RefundReason, Refundable};
+use crate::pricing::half_up;
+use crate::rejection::{Halt, Rejection};
+
+/// Refunds shipped units, unshipped units, shipping and goodwill at once, and changes the stock. It is a [`CancelUnits`]
+/// and a [`RefundOrder`], of which both happen or neither.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssueRefund {
+    /// Its `amount` includes what goes back for `unshipped`.
+    pub refund: RefundOrder,
+    /// The position of each line, and its units to cancel.
+    pub unshipped: Vec<(u8, u32)>,
+    /// Whether the units are for sale again. `None`: only those that have not shipped.
+    pub restock: Option<bool>,
+    pub reason: Option<RefundReason>,
+    /// The minor units that staff were shown.
+    pub expected: Option<i64>,
+    pub if_revision: Option<u64>,
+}
+
+/// What a refund would do, in minor units.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RefundPlan {
+    /// The value of the units.
+    pub items: Totals,
+    /// With tax.
+    pub shipping: i64,
+    pub shipping_tax: i64,
+    pub total: i64,
+    /// The provider and the amount of each refund.
+    pub refunds: Vec<(Provider, i64)>,
+    /// Whether the order has no other units, and is canceled.
+    pub cancels_order: bool,
+    /// The part that is not for unshipped units.
+    requested: i64,
+    released: Outstanding,
+}
+
+impl Execute for IssueRefund {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let id = self.refund.order;
+        let before = Draft::load(ctx, id)?.order;
+        order::check_revision(&before, self.if_revision)?;
+        let plan = self.plan(&before, ctx.active_version)?;
+        if let Some(expected) = self.expected.filter(|expected| *expected != plan.total) {
+            let [total, expected] = [plan.total, expected].map(|minor| Money::new(minor, before.currency));
+            let detail = format!("the refund is {total}, not {expected}");
+            return Err(Rejection::at(Code::TotalChanged, "/expected_amount", detail).into());
+        }
+        if !self.unshipped.is_empty() {
+            CancelUnits { order: id, lines: self.unshipped.clone() }.execute(ctx)?;
+        }
+        if plan.requested > 0 {
+            RefundOrder { amount: Some(plan.requested), ..self.refund.clone() }.execute(ctx)?;
+        }
+        let (restocked, rows) = match self.restock {
+            Some(true) => self.returned(&before),
+            Some(false) => {
+                (Vec::new(), plan.released.into_iter().map(|(row, units)| (row, -units)).collect())
+            }
+            None => (Vec::new(), Vec::new()),
+        };
+        inventory::adjust_for_refund(ctx, id, rows)?;
+
+        let mut draft = Draft::load(ctx, id)?;
+        let mut restocked = Some(restocked);
+        let opened = draft.order.refunds.iter_mut().skip(before.refunds.len());
+        for purpose in opened.rev().filter_map(|refund| refund.purpose.as_mut()) {
+            purpose.reason = self.reason.or(purpose.reason);
+            purpose.restocked = restocked.take().unwrap_or_default();
+        }
+        let (_, order) = draft.save(ctx)?;
+        let last = RefundId::of(id, order.refunds.len() as u8);
+        Ok(Outcome::Payment(payment::Outcome::Refund(last, order)))
+    }
+}
+
+impl IssueRefund {
+    /// Returns what the command would do to this order.
+    pub fn plan(&self, order: &Order, active_version: u32) -> Result<RefundPlan, Rejection> {
+        let RefundOrder { amount, items, .. } = &self.refund;
+        let money = |minor| Money::new(minor, order.currency);
+        let wrong = |detail: String| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
+        let priced = Purpose::of_items(order, items)?.total();
+        let mut payments = Refundable::of(order, active_version);
+        let most = payments.left();
+        let mut plan = RefundPlan { shipping: items.shipping, ..RefundPlan::default() };
+        if !self.unshipped.is_empty() {
+            let owed = self.plan_cancellation(order, active_version, &mut plan)?;
+            payments.take(owed);
+        }
+        for (position, units) in &items.lines {
+            plan.items = plan.items.plus(value_of(order, *position, *units)).unwrap_or(plan.items);
+        }
+        let (for_unshipped, has_items) = (payments.total(), *items != RefundItems::default());
+        plan.requested = match amount {
+            Some(amount) => amount - for_unshipped,
+            None if plan.cancels_order => 0,
+            None if has_items || !self.unshipped.is_empty() => priced,
+            None => most,
+        };
+        if plan.requested > payments.left() || most == 0 {
+            return wrong(format!("only {} can be refunded", money(most)));
+        }
+        if plan.requested < 0 || (plan.requested == 0 && !items.lines.is_empty() && priced > 0) {
+            let least = for_unshipped + i64::from(!items.lines.is_empty());
+            return wrong(format!("the refund for these items must be at least {}", money(least)));
+        }
+        payments.take(plan.requested);
+        plan.total = payments.total();
+        if plan.total == 0 {
+            return wrong("nothing was paid for these items, so there is nothing to refund".into());
+        }
+        let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
+        plan.shipping_tax = charge.map_or(0, |charge| half_up(charge.tax, plan.shipping, charge.total));
+        Ok(RefundPlan { refunds: payments.planned, ..plan })
+    }
+
+    /// Returns the minor units that are owed for the unshipped units.
+    fn plan_cancellation(
+        &self,
+        order: &Order,
+        active_version: u32,
+        plan: &mut RefundPlan,
+    ) -> Result<i64, Rejection> {
+        if order.status != Status::Open || order.cancel_wanted {
+            return Err(Rejection::at(
+                Code::Conflict,
+                "/unshipped",
+                "the order has no units that can be canceled",
+            ));
+        }
+        payment::check_at_rest(self.refund.order, order)?;
+        let mut after = order.clone();
+        (plan.released, _) = order::take_out(&mut after, &self.unshipped)
+            .map_err(|refused| refused.of_lines_in("/unshipped"))?;
+        plan.items = order.totals;
+        plan.items.take(after.totals);
+        plan.items.shipping = 0;
+        plan.cancels_order = after.all_shipped() && !after.any_shipped();
+        if plan.cancels_order {
+            plan.shipping = order.refundable_shipping();
+            return Ok(order.refundable());
+        }
+        Ok(payment::owed_for(&after, plan.items.total, active_version))
+    }
+
+    /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.
+    fn returned(&self, order: &Order) -> (Vec<(u8, u32)>, Outstanding) {
+        let (mut lines, mut rows) = (Vec::new(), Outstanding::new());
+        for &(position, units) in &self.refund.items.lines {
+            let purposes = order.refunds.iter().filter_map(|refund| refund.purpose.as_ref());
+            let of_line =
+                purposes.flat_map(|purpose| &purpose.restocked).filter(|(line, _)| *line == position);
+            let earlier: u32 = of_line.map(|(_, units)| units).sum();
+            let units = (order.refunded_units(position) + units).saturating_sub(earlier).min(units);
+            if let Some(line) = order.lines.get(usize::from(position)).filter(|_| units > 0)
+                && let Some(source) = line.allocations.iter().find(|allocation| allocation.shipped > 0)
+            {
+                lines.push((position, units));
+                inventory::add_to(&mut rows, &line.sku, source.location, units);
+            }
+        }
+        (lines, rows)
+    }
+}

@@ -1,0 +1,155 @@
+//! Prices the lines that staff add to an order: at today's prices and tax rates, for the order's buyer and addresses.
+
+use storage::{Fault, Read};
+
+use super::promotion::{Candidate, Promotion, PromotionKind, PromotionStatus, Promotions};
+use super::quote::Labels;
+use super::{Area, Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price};
+use crate::catalog::SkuRecord;
+use crate::codes::Code;
+use crate::order::{Line, LineRequest, Order, totals};
+use crate::rejection::{Halt, Rejection};
+
+/// Adds the lines to the order's totals and breakdown, and returns their amounts. The caller appends the lines themselves.
+pub(crate) fn add_lines(
+    read: &impl Read,
+    rules: &Rules,
+    occasion: Occasion,
+    order: &mut Order,
+    lines: &[(&LineRequest, &SkuRecord)],
+) -> Result<Vec<PricedLine>, Halt> {
+    let refuse = |detail: &str| Err(Rejection::at(Code::Conflict, "/add", detail).into());
+    let Some(personal) = order.personal.as_ref().map(|personal| personal.reveal()) else {
+        return refuse("the order's addresses are erased, so no item can be added");
+    };
+    let mut stored = order.pricing.as_deref().cloned().unwrap_or_else(|| plain(&order.lines));
+    let [shipping, billing] =
+        [&personal.shipping_address, &personal.billing_address].map(|address| address.as_ref().map(Area::of));
+    let methods = || rules.shipping.iter().flat_map(|table| &table.methods);
+    let pickup = stored.shipping.as_ref().filter(|charge| charge.is_pickup).and_then(|charge| {
+        methods().filter(|method| method.name == charge.method).find_map(|method| method.pickup_at.as_ref())
+    });
+    let destination = pickup.or(shipping.as_ref());
+    let has_goods = lines.iter().any(|(_, record)| record.details.needs_shipping);
+    if has_goods && destination.is_none() && methods().next().is_some() {
+        return refuse("the order has no shipping address, so only items without shipping can be added");
+    }
+    let terms = match Shopper::of(read, order.owner, order.customer) {
+        Ok(shopper) => shopper.terms,
+        Err(Halt::Rejected(_)) => Default::default(),
+        Err(fault) => return Err(fault),
+    };
+    let promotions = lasting_promotions(read, &stored)?;
+    let labels = Labels::read(read, promotions.iter(), lines.iter().map(|(_, record)| record.product))?;
+    let items = lines.iter().map(|(line, record)| {
+        let (categories, tags) = labels.of(record.product);
+        let base_price = record.price_in(order.currency).map_or(0, |price| price.amount);
+        Item {
+            sku: &line.sku,
+            quantity: line.quantity,
+            base_price,
+            details: &record.details,
+            categories,
+            tags,
+        }
+    });
+    let checkout = Checkout { vat_check: stored.vat_check.clone(), ..Checkout::default() };
+    let basket = Basket {
+        now: occasion.now,
+        active_version: occasion.active_version,
+        currency: order.currency,
+        items: items.collect(),
+        destination,
+        residence: billing.as_ref().or(shipping.as_ref()),
+        group: stored.group.as_ref(),
+        exemptions: &terms.tax_exemptions,
+        checkout: &checkout,
+    };
+    let candidates = Vec::from_iter(promotions.iter().map(|promotion| Candidate { promotion, barred: None }));
+    let without_shipping = Rules { tax: rules.tax.clone(), ..Rules::default() };
+    let Priced { totals: added, breakdown, obstacles, tax_question, .. } =
+        price(&basket, &without_shipping, &candidates).map_err(|refused| refused.of_lines_in("/add"))?;
+    // The provider has one calculation for each order, and its reports would lack these lines.
+    if stored.tax_calculation.is_some() || tax_question.is_some() {
+        return refuse("items cannot be added while Stripe Tax calculates the tax: place a separate order");
+    }
+    obstacles.into_iter().next().map_or(Ok(()), Err)?;
+    let has_tax = |pricing: &Breakdown| pricing.lines.iter().any(|line| line.tax_reason.is_some());
+    if has_tax(&stored) && has_tax(&breakdown) && stored.prices_include_tax != breakdown.prices_include_tax {
+        return refuse("the shop has switched between gross and net prices since: place a separate order");
+    }
+    order.totals = order.totals.plus(added).ok_or_else(|| totals::too_large(0).of_lines_in("/add"))?;
+    let priced = merge(&mut stored, breakdown);
+    order.pricing = stored.for_order();
+    Ok(priced)
+}
+
+/// Returns the breakdown that an order leaves out if no rule had a say.
+fn plain(lines: &[Line]) -> Breakdown {
+    let line = |line: &Line| {
+        let subtotal = line.unit_price * i64::from(line.quantity);
+        PricedLine { unit_price: line.unit_price, subtotal, total: subtotal, ..PricedLine::default() }
+    };
+    Breakdown { lines: lines.iter().map(line).collect(), ..Breakdown::default() }
+}
+
+/// Returns the order's promotions that reduce each unit alike, without the conditions that the order has met already.
+/// An amount off the order, a set or a tier would be given twice.
+fn lasting_promotions(read: &impl Read, stored: &Breakdown) -> Result<Vec<Promotion>, Fault> {
+    let mut lasting = Vec::new();
+    for result in stored.promotions.iter().filter(|result| result.status == PromotionStatus::Applied) {
+        let Some(promotion) = read.get::<Promotions>(&result.name)? else { continue };
+        let is_per_unit = match promotion.kind {
+            PromotionKind::ProductPrice | PromotionKind::ProductPercentage | PromotionKind::ProductAmount => {
+                true
+            }
+            PromotionKind::OrderPercentage => promotion.amounts.is_empty(),
+            _ => false,
+        };
+        if is_per_unit {
+            lasting.push(Promotion {
+                min_subtotals: Vec::new(),
+                min_quantity: None,
+                from: None,
+                until: None,
+                ..promotion
+            });
+        }
+    }
+    Ok(lasting)
+}
+
+/// Appends the lines of `added`, and returns them with their shares as positions in `stored`.
+fn merge(stored: &mut Breakdown, added: Breakdown) -> Vec<PricedLine> {
+    let mut taxes = Vec::with_capacity(added.taxes.len());
+    for tax in added.taxes {
+        let known = stored.taxes.iter().position(|known| {
+            (known.percent, &known.name, &known.area) == (tax.percent, &tax.name, &tax.area)
+        });
+        taxes.push(known.unwrap_or(stored.taxes.len()) as u16);
+        match known {
+            Some(at) => {
+                stored.taxes[at].net += tax.net;
+                stored.taxes[at].amount += tax.amount;
+            }
+            None => stored.taxes.push(tax),
+        }
+    }
+    let mut promotions = Vec::with_capacity(added.promotions.len());
+    for result in &added.promotions {
+        // Each candidate comes from `stored`.
+        let at = stored.promotions.iter().position(|known| known.name == result.name).unwrap_or_default();
+        stored.promotions[at].amount += result.amount;
+        promotions.push(at as u16);
+    }
+    let mut lines = added.lines;
+    for line in &mut lines {
+        line.taxes.iter_mut().for_each(|share| share.tax = taxes[usize::from(share.tax)]);
+        line.discounts
+            .iter_mut()
+            .for_each(|share| share.promotion = promotions[usize::from(share.promotion)]);
+    }
+    stored.prices_include_tax |= added.prices_include_tax;
+    stored.lines.extend_from_slice(&lines);
+    lines
+}
