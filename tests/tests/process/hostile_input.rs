@@ -382,7 +382,24 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
     ];
     let batch = json!({"orders": [{"order": format!("ord_{NONE}")}]});
     let no_orders = vec![("no orders", changed(&batch, "/orders", json!([])), &[422][..], "/orders")];
+    let edit = json!({"add": [{"sku": "TEA-1", "quantity": 1}], "remove": [{"line": 0, "quantity": 1}]});
+    let bad_edits = || {
+        vec![
+            ("nothing to add", changed(&edit, "/add/0/quantity", json!(0)), &[422][..], "/add/0/quantity"),
+            ("unknown SKU", changed(&edit, "/add/0/sku", json!("NONE")), &[409, 422], "/add/0"),
+            ("more than was ordered", changed(&edit, "/remove/0/quantity", json!(3)), &[422], "/remove/0"),
+            ("no such line", changed(&edit, "/remove/0/line", json!(9)), &[422], "/remove/0"),
+        ]
+    };
     let mut routes = vec![
+        post(format!("/admin/v1/orders/{order}/edits/preview"), 200, edit.clone(), bad_edits()),
+        post(format!("/admin/v1/orders/{order}/edits"), 200, edit.clone(), bad_edits()),
+        post_if_any(
+            format!("/admin/v1/orders/{order}/refunds/preview"),
+            200,
+            amount.clone(),
+            bad_amounts(&amount),
+        ),
         post_if_any(format!("/admin/v1/payments/{paid}/refunds"), 201, amount.clone(), bad_amounts(&amount)),
         post_if_any(format!("/admin/v1/orders/{order}/refunds"), 200, amount.clone(), bad_amounts(&amount)),
         post(
@@ -620,7 +637,6 @@ fn of_buyers() -> Vec<Route> {
     let draft = json!({"currency": "EUR", "lines": [{"sku": "TEA-1", "quantity": 2}]});
     let lines = || {
         let mut cases = bad_lines(&draft, "/lines/0/sku", "/lines/0/quantity");
-        cases.retain(|(what, ..)| *what != "foreign SKU");
         let (dollars, at) = (json!({"amount": 5, "currency": "USD"}), "/lines/0/unit_price");
         cases.push(("another currency", changed(&draft, at, dollars), &[422], at));
         cases.push((
@@ -730,6 +746,7 @@ const WANT_A_KEY: &[&str] = &[
     "change_stock",
     "change_variants",
     "deliver_fulfilment",
+    "edit_order",
     "fulfil_order",
     "import_products",
     "issue_gift_card",
@@ -794,6 +811,8 @@ const WANT_NONE: &[&str] = &[
     "invite_staff",
     "join_group",
     "preview_email",
+    "preview_order_edit",
+    "preview_order_refund",
     "preview_theme",
     "promote_node",
     "prove_staff_session",

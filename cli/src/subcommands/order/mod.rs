@@ -2,8 +2,10 @@
 
 mod batch;
 mod correct;
+mod edit;
 mod filters;
 mod notes;
+mod refund;
 mod ship;
 mod timeline;
 mod view;
@@ -20,12 +22,12 @@ use shopnode_api_types::email::ResendInput;
 use shopnode_api_types::order::{
     CancelInput, FulfilmentLineInput, MarkPaidInput, OrderView, OrdersQuery, TimelineStepView,
 };
-use shopnode_api_types::payment::{AttemptView, OrderRefundInput, RefundView};
+use shopnode_api_types::payment::{AttemptView, RefundView};
 
 pub use self::filters::OrderFilters;
 pub use self::view::address_line;
 pub use self::warnings::Confirm;
-use super::payment::{self, amount};
+use super::payment;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
@@ -88,25 +90,12 @@ pub enum Order {
         #[arg(long, value_name = "DATE")]
         received_on: Option<String>,
     },
-    /// Refund an order across all its payments. Gift cards are refunded last
-    ///
-    /// Without --line, --shipping and --amount, everything is refunded. To refund units that have not
-    /// shipped, cancel them.
-    Refund {
+    Refund(refund::Refund),
+    Edit(edit::Edit),
+    /// Explain the price of each line, of shipping and of tax
+    Price {
         /// Order number or id
         id: Reference<OrderId>,
-        /// Shipped units to refund, e.g. 0=2: the line number from `order get`, and the quantity
-        #[arg(long = "line", value_name = "LINE=UNITS", value_parser = ship::parse_line)]
-        lines: Vec<FulfilmentLineInput>,
-        /// Shipping amount to refund, including tax, e.g. 4.90EUR
-        #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
-        shipping: Option<Money>,
-        /// Total amount to refund, e.g. 12.50EUR. Any part that --line and --shipping do not cover counts as
-        /// goodwill
-        #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
-        amount: Option<Money>,
-        #[command(flatten)]
-        confirm: Confirm,
     },
     Ship(ship::Ship),
     ShipMany(batch::ShipMany),
@@ -167,16 +156,9 @@ impl Order {
                     (format!("order {} is marked as paid", order.number), view::changed(order))
                 })
             }
-            Self::Refund { id, lines, shipping, amount, confirm } => {
-                confirm.despite_disputes(context, &id.to_string(), "Refund it anyway?").await?;
-                let lines = (!lines.is_empty()).then_some(lines);
-                let body = Payload::json(&OrderRefundInput { amount, lines, shipping })?;
-                let answer = context.client.post(&of(&id.to_string(), &["refunds"]), &(), body).await?;
-                context.changed(&answer, |order: &OrderView| {
-                    let sentence = format!("order {} now has these refunds", order.number);
-                    (with_open_refunds(sentence, order), vec![payment::view::refunds(&order.refunds)])
-                })
-            }
+            Self::Refund(verb) => verb.run(context).await,
+            Self::Edit(verb) => verb.run(context).await,
+            Self::Price { id } => edit::explain_price(context, &id.to_string()).await,
             Self::Cancel { id, rest, lines, reason, no_email, no_restock, confirm } => {
                 confirm.despite_disputes(context, &id.to_string(), "Cancel it anyway?").await?;
                 let is_whole = !rest && lines.is_empty();

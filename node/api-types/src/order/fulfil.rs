@@ -77,10 +77,14 @@ fn check_tracking(checks: &mut Checks, tracking: Option<&Tracking>) {
 }
 
 pub(crate) fn check_lines(checks: &mut Checks, lines: &[FulfilmentLineInput]) {
-    checks.length("/lines", lines.len(), 1..=MAX_LINES, "lines");
+    check_units(checks, "/lines", lines);
+}
+
+pub(crate) fn check_units(checks: &mut Checks, pointer: &str, lines: &[FulfilmentLineInput]) {
+    checks.length(pointer, lines.len(), 1..=MAX_LINES, "lines");
     for (position, line) in lines.iter().enumerate().take(MAX_LINES) {
         if !(1..=MAX_QUANTITY).contains(&line.quantity) {
-            let pointer = format!("{}/quantity", item("/lines", position));
+            let pointer = format!("{}/quantity", item(pointer, position));
             checks.fail(pointer, format!("1 to {MAX_QUANTITY} units are allowed"));
         }
     }

@@ -51,6 +51,9 @@ pub struct OrderView {
     /// a more expensive delivery method. Omitted if it equals the total.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub withdrawal_value: Option<Money>,
+    /// What is left to pay after an edit has raised the total of a paid order. Omitted otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance_due: Option<Money>,
     /// The price breakdown. Omitted if the total is the sum of base prices.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub pricing: Option<Box<Breakdown>>,
@@ -136,6 +139,7 @@ impl OrderView {
             withdrawal_value: surcharge
                 .filter(|extra| *extra > 0)
                 .map(|extra| money(order.totals.total - extra)),
+            balance_due: order.balance_due(),
             pricing: order.pricing.clone(),
             phone: personal.and_then(|personal| personal.phone.clone()).map(Private),
             details: Private(personal.map(|personal| personal.details.clone()).unwrap_or_default()),
@@ -165,7 +169,7 @@ impl OrderView {
     }
 }
 
-/// An order line, as it was when the order was placed. After a partial cancellation, its subtotal, discount,
+/// An order line, as it was when it was ordered. After a partial cancellation, its subtotal, discount,
 /// tax and total exclude the canceled units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LineView {

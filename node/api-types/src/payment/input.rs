@@ -2,13 +2,16 @@ use serde::{Deserialize, Serialize};
 use shop::codes::Code;
 use shop::ids::{OrderId, PaymentId};
 use shop::money::Money;
-use shop::payment::{CaptureMode, Choice, Provider, RefundItems, RefundOrder, RequestCapture, RequestRefund};
+use shop::payment::{
+    CaptureMode, Choice, IssueRefund, Provider, RefundItems, RefundOrder, RefundReason, RequestCapture,
+    RequestRefund,
+};
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
 
 use crate::Checks;
 use crate::order::FulfilmentLineInput;
-use crate::order::fulfil::{check_lines, positions};
+use crate::order::fulfil::{check_lines, check_units, positions};
 
 /// The card processors in this node's configuration. Whether the shop accepts manual payments is a shop
 /// setting.
@@ -107,38 +110,68 @@ impl RefundInput {
 }
 
 /// The body of `POST /admin/v1/orders/{id}/refunds`. An empty body refunds the full refundable amount.
-/// `lines` and `shipping` require active version 9.
+/// All fields except `amount` require active version 9.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderRefundInput {
-    /// The total amount to refund. Defaults to the amount paid for `lines`, plus `shipping`. Any excess
-    /// counts as goodwill.
+    /// The total amount to refund. Defaults to the amount paid for `lines` and `unshipped`, plus `shipping`.
+    /// Any excess counts as goodwill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amount: Option<Money>,
-    /// The shipped units to refund. To refund unshipped units, cancel them.
+    /// The shipped units to refund.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Option<Vec<FulfilmentLineInput>>,
     /// The amount of the shipping cost to refund, including tax.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipping: Option<Money>,
+    /// The unshipped units to cancel and refund. If the order has no others, it is canceled. Requires the scope
+    /// `orders:write`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 100)]
+    pub unshipped: Option<Vec<FulfilmentLineInput>>,
+    /// Whether the units can be sold again. By default, only unshipped units can. Requires the scope `orders:write`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<RefundReason>,
+    /// The `amount` of the preview. The request is rejected with `total_changed` if the refund would be different.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_amount: Option<Money>,
+    /// The request is rejected with `precondition_failed` unless the order has this revision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub if_revision: Option<u64>,
 }
 
 impl OrderRefundInput {
     /// Returns the command for a refund from all payments of an order in this currency.
-    pub fn command(self, order: OrderId, currency: shop::Currency) -> Result<RefundOrder, Rejection> {
+    pub fn command(self, order: OrderId, currency: shop::Currency) -> Result<IssueRefund, Rejection> {
         let mut checks = Checks::new();
         if let Some(lines) = &self.lines {
             check_lines(&mut checks, lines);
         }
+        if let Some(lines) = &self.unshipped {
+            check_units(&mut checks, "/unshipped", lines);
+        }
+        let has_units = self.lines.is_some() || self.unshipped.is_some();
+        if self.restock == Some(true) && !has_units {
+            checks.fail("/restock", "name the units to restock in `lines`");
+        }
         let shipping = minor("/shipping", self.shipping, currency)?;
         // Without this check, the command would name nothing and refund everything.
-        if shipping == Some(0) && self.lines.is_none() && self.amount.is_none() {
+        if shipping == Some(0) && !has_units && self.amount.is_none() {
             checks.fail("/shipping/amount", "expected more than 0");
         }
         checks.finish()?;
         let items = RefundItems { lines: positions(self.lines), shipping: shipping.unwrap_or(0) };
-        Ok(RefundOrder { order, amount: minor("/amount", self.amount, currency)?, items })
+        Ok(IssueRefund {
+            refund: RefundOrder { order, amount: minor("/amount", self.amount, currency)?, items },
+            unshipped: positions(self.unshipped),
+            restock: self.restock,
+            reason: self.reason,
+            expected: minor("/expected_amount", self.expected_amount, currency)?,
+            if_revision: self.if_revision,
+        })
     }
 }
 

@@ -3,8 +3,10 @@
 pub mod gift_card;
 mod input;
 mod offline;
+mod preview;
 mod view;
 
 pub use input::*;
 pub(crate) use offline::read_offline_methods;
+pub use preview::*;
 pub use view::*;

@@ -4,8 +4,8 @@ use shop::money::{Currency, Money};
 use shop::order::{Order, payment_id};
 use shop::payment::offline::{BankAccount, OfflineKind, OfflineTerms};
 use shop::payment::{
-    CaptureMode, Dispute, DisputeStatus, Mismatch, NextAction, Provider, Purpose, RefundCause, RefundState,
-    RefundedLine, State, Unmatched, Warning,
+    CaptureMode, Dispute, DisputeStatus, Mismatch, NextAction, Provider, Purpose, RefundCause, RefundReason,
+    RefundState, RefundedLine, State, Unmatched, Warning,
 };
 use shop::private::Private;
 use shop::time::Timestamp;
@@ -93,7 +93,7 @@ impl From<Dispute> for DisputeView {
 /// A reason why the shop might not receive or keep the payment for an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WarningView {
-    /// `payment_disputed`, `payment_not_captured` or `authorization_ended`. More may be added.
+    /// `payment_disputed`, `payment_not_captured`, `authorization_ended` or `balance_due`. More may be added.
     #[schema(example = "payment_disputed")]
     pub code: String,
     pub detail: String,
@@ -216,6 +216,12 @@ pub struct PurposeView {
     pub shipping: Money,
     /// The part that is not attributed to lines or shipping.
     pub goodwill: Money,
+    /// The reason that staff gave.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<RefundReason>,
+    /// The number of shipped units that went back into stock.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub restocked: u32,
 }
 
 /// Refunded units of a line.
@@ -241,6 +247,8 @@ impl PurposeView {
             lines: purpose.lines.iter().map(line).collect(),
             shipping: money(purpose.shipping),
             goodwill: money(purpose.goodwill),
+            reason: purpose.reason,
+            restocked: purpose.restocked.iter().map(|(_, units)| units).sum(),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Routes for orders: clients place, read and cancel their own orders; staff read, cancel and ship all of them.
 
 mod admin;
+mod changes;
 mod corrections;
 mod drafts;
 mod notes;
@@ -17,6 +18,7 @@ pub fn routes(routes: Routes) -> Routes {
     let routes = return_page::routes(store::routes(routes));
     let routes = drafts::routes(routes);
     let routes = shipping::routes(notes::routes(corrections::routes(routes)));
+    let routes = changes::routes(routes);
     admin::routes(routes)
 }
 

@@ -2,6 +2,8 @@
 
 mod client_library;
 pub mod corrections;
+pub mod edit;
+pub mod explanation;
 pub mod history;
 pub mod packing;
 pub mod shipments;

@@ -6,9 +6,12 @@ pub mod webhooks;
 use shop::Code;
 use shop::ids::{OrderId, PaymentId};
 use shop::order::{Order, queries as orders};
-use shop::payment::{GiveBackWithinLimit, LimitedCommand, queries};
-use shopnode_api_types::payment::{CaptureInput, OrderRefundInput, RefundInput};
-use shopnode_gateway::{Call, CommandResult, Problem, recent_staff};
+use shop::payment::{GiveBackWithinLimit, IssueRefund, LimitedCommand, queries};
+use shop::user::Scope;
+use shopnode_api_types::payment::{CaptureInput, OrderRefundInput, RefundInput, RefundPreview};
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, recent_staff};
+
+use crate::orders::order_not_found;
 
 pub fn payment_not_found() -> Problem {
     Problem::new(Code::NotFound, "payment not found")
@@ -54,10 +57,45 @@ pub async fn refund_order(
     input: OrderRefundInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
+    let command = refund_command(call, id, input).await?;
+    let IssueRefund { refund, unshipped, restock, reason, expected, if_revision } = &command;
+    // This command also exists at active version 8.
+    let is_plain =
+        unshipped.is_empty() && (restock, reason, expected, if_revision) == (&None, &None, &None, &None);
+    let change = if is_plain {
+        LimitedCommand::RefundOrder(refund.clone())
+    } else {
+        LimitedCommand::IssueRefund(command)
+    };
+    execute_refund(call, change, fingerprint).await
+}
+
+/// Returns what [`refund_order`] would refund now.
+///
+/// # Errors
+/// `not_found`, and the rejections of the refund.
+pub async fn preview_refund(
+    call: &Call,
+    id: OrderId,
+    input: OrderRefundInput,
+) -> Result<ReadResult<RefundPreview>, Problem> {
+    let command = refund_command(call, id, input).await?;
+    let active_version = call.app.health.active_version();
+    call.read_records(|view| {
+        let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
+        Ok(RefundPreview::of(&order, &command.plan(&order, active_version)?))
+    })
+    .await
+}
+
+async fn refund_command(call: &Call, id: OrderId, input: OrderRefundInput) -> Result<IssueRefund, Problem> {
+    if (input.unshipped.is_some() || input.restock.is_some()) && !call.principal.has(Scope::OrdersWrite) {
+        let detail = "`unshipped` and `restock` require the scope orders:write";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
     let missing = || Problem::new(Code::NotFound, format!("order {id} not found"));
     let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(missing)).await?.value;
-    let command = input.command(id, order.currency)?;
-    execute_refund(call, LimitedCommand::RefundOrder(command), fingerprint).await
+    Ok(input.command(id, order.currency)?)
 }
 
 async fn order_of_payment(call: &Call, id: PaymentId) -> Result<Order, Problem> {

@@ -1,0 +1,59 @@
+use serde::{Deserialize, Serialize};
+use shop::money::{Currency, Money};
+use shop::order::Order;
+use shop::payment::{Provider, RefundPlan};
+use utoipa::ToSchema;
+
+/// What a refund would do. `amount = items + shipping + adjustment`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RefundPreview {
+    pub amount: Money,
+    /// The price of the units after discounts, including tax.
+    pub items: Money,
+    /// The units' share of the order's discounts.
+    pub discount: Money,
+    /// Including tax.
+    pub shipping: Money,
+    /// The tax in `items` and `shipping`.
+    pub tax: Money,
+    /// Goodwill. Negative if less is refunded than the price of the units and shipping.
+    pub adjustment: Money,
+    pub refunds: Vec<PlannedRefund>,
+    /// Whether the order has no other units, and would be canceled.
+    pub cancels_order: bool,
+    /// The order's current revision.
+    pub revision: u64,
+}
+
+/// The part of a refund that goes to one payment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PlannedRefund {
+    pub provider: Provider,
+    pub amount: Money,
+}
+
+impl PlannedRefund {
+    pub(crate) fn all(refunds: &[(Provider, i64)], currency: Currency) -> Vec<Self> {
+        refunds
+            .iter()
+            .map(|&(provider, amount)| Self { provider, amount: Money::new(amount, currency) })
+            .collect()
+    }
+}
+
+impl RefundPreview {
+    pub fn of(order: &Order, plan: &RefundPlan) -> Self {
+        let money = |amount| Money::new(amount, order.currency);
+        Self {
+            amount: money(plan.total),
+            items: money(plan.items.total),
+            discount: money(plan.items.discount.max(0)),
+            shipping: money(plan.shipping),
+            tax: money(plan.items.tax + plan.shipping_tax),
+            adjustment: money(plan.total - plan.items.total - plan.shipping),
+            refunds: PlannedRefund::all(&plan.refunds, order.currency),
+            cancels_order: plan.cancels_order,
+            revision: order.revision,
+        }
+    }
+}
