@@ -38,7 +38,8 @@ struct ErrorPage<'a> {
 
 /// Makes the page for an error on the way to a page. A reader who has to sign in first is sent there.
 pub fn error_page(app: &App, reader: &Reader, problem: &Problem, request: &str) -> Option<Response> {
-    let sign_in = if reader.target.starts_with("/console") { "/console/login" } else { "/login" };
+    let (home, sign_in) =
+        if reader.target.starts_with("/console") { ("/console", "/console/login") } else { ("/", "/login") };
     let may_help_again = matches!(problem.status().as_u16(), 408 | 429 | 500..);
     let next = utf8_percent_encode(&reader.target, NON_ALPHANUMERIC);
     let is_sign_in = reader.target.split('?').next() == Some(sign_in);
@@ -53,7 +54,7 @@ pub fn error_page(app: &App, reader: &Reader, problem: &Problem, request: &str) 
         // The form is at the same address, and leads to a new sign-in.
         Code::RecentSignInNeeded => reader.target.as_str(),
         _ if reader.is_safe && may_help_again => reader.target.as_str(),
-        _ => "/",
+        _ => home,
     };
     problem_page(app, reader, problem, request, back)
 }
