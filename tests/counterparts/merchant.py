@@ -31,8 +31,8 @@ def api(method: str, path: str, body: object = None) -> Any:
 
 
 class Merchant(Visitor):
-    def __init__(self, browser: Browser, width: int = 1280, with_scripts: bool = True) -> None:
-        super().__init__(browser, "en-GB", width, with_scripts)
+    def __init__(self, browser: Browser, width: int = 1280, with_scripts: bool = True, language: str = "en-GB") -> None:
+        super().__init__(browser, language, width, with_scripts)
         self.page.set_viewport_size({"width": width, "height": 800})
         self.page.goto(DEV["console_url"])
         self.steps = 0

@@ -1,4 +1,4 @@
-//! Three nodes behind one address, for scripts that drive a browser. A script can have the leader killed.
+//! Runs scripts that drive a browser: in one node, or in three behind one address, whose leader a script can have killed.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -15,6 +15,24 @@ use crate::{Dev, ports, turn, wait};
 /// The line by which `counterparts/browser.py` asks for it.
 const KILL: &str = "kill the leader";
 const SCRIPT_LIMIT: Duration = Duration::from_secs(600);
+/// A script opens more pages in a minute than a person.
+const UNLIMITED: (&str, &str) = ("SHOPNODE_RATE_LIMIT__ENABLED", "false");
+
+/// Runs a script in a shop of one node, with the URLs of the shop and the mail catcher, the path of `dev.json`, and `arguments`.
+pub async fn visit(script: &str, with_demo: bool, arguments: &[&str]) -> Result<()> {
+    turn::busy()?;
+    let dev =
+        if with_demo { Dev::demo_with(&[UNLIMITED]).await? } else { Dev::empty_with(&[UNLIMITED]).await? };
+    if with_demo {
+        dev.seeded().await?;
+    }
+    let mut command = Command::new(python()?);
+    command.arg("-B").arg(counterpart(script)).args([&dev.node().http, &dev.file.mail]);
+    command.arg(dev.home().join("dev.json")).args(arguments).kill_on_drop(true);
+    let status = tokio::time::timeout(SCRIPT_LIMIT, command.status()).await;
+    ensure!(status.context("the script takes too long")??.success(), "{script} failed");
+    Ok(())
+}
 
 pub struct Site {
     pub dev: Dev,
@@ -28,8 +46,7 @@ impl Site {
         turn::busy()?;
         let port = ports::free_port()?;
         let url = format!("http://localhost:{port}");
-        // A script opens more pages in a minute than a person.
-        let own = [("SHOPNODE_HTTP__PUBLIC_URL", url.as_str()), ("SHOPNODE_RATE_LIMIT__ENABLED", "false")];
+        let own = [("SHOPNODE_HTTP__PUBLIC_URL", url.as_str()), UNLIMITED];
         let dev = Dev::cluster(3, &[&own, environment].concat()).await?;
         let nodes = dev.file.nodes.iter().map(|node| node.http.trim_start_matches("http://").to_owned());
         let _front = Front::listen(port, nodes.collect()).await?;
