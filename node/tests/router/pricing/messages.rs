@@ -34,7 +34,7 @@ impl Shop {
         self.change("PUT /admin/v1/shipping", json!({"methods": [method]})).await;
     }
 
-    fn emails(&self) -> Vec<Rendered> {
+    pub(super) fn emails(&self) -> Vec<Rendered> {
         let view = self.harness.core.store().view().in_scope(STORE);
         email::testing::emails(&view, self.harness.app.clock.now())
     }

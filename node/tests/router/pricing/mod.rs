@@ -7,6 +7,7 @@ mod limits;
 mod messages;
 mod names;
 mod order_pages;
+mod order_work;
 mod payments;
 mod places;
 mod prices;
