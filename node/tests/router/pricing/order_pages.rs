@@ -20,6 +20,13 @@ async fn console(shop: &Shop, path: &str) -> String {
     words(&page.text)
 }
 
+/// Sends a form of an order's page, and returns the status.
+async fn submit(shop: &Shop, order: &str, verb: &str, fields: &str) -> u16 {
+    let line = format!("POST {}/{verb}", order.replace("/admin/v1", "/console"));
+    let headers = ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: same-origin"];
+    shop.harness.admin(&line, &headers, &format!("_key=1&{fields}")).await.status.as_u16()
+}
+
 #[track_caller]
 fn has(page: &str, parts: &[&str]) {
     for part in parts {
@@ -37,8 +44,8 @@ async fn the_console_shows_what_is_left_to_pack_and_the_note() {
     shop.act(&order, "cancel", units(0, 2)).await;
     shop.act(&order, "cancel", units(1, 1)).await;
     let page = console(&shop, &order).await;
-    has(&page, &["To pack 2 × S0 S0 Shipments", "1 × S0 S0 DHL JD01", "5 × S0 S0 1 shipped 2 canceled"]);
-    has(&page, &["&lt;b&gt;Ring", "Due 30.00 EUR"]);
+    has(&page, &["To pack (2) S0 S0 €10.00 × 2", "Parcel 1", "DHL JD01", "Canceled S0 S0 €10.00 × 2"]);
+    has(&page, &["&lt;b&gt;Ring", "Due €30.00", "shipped 1 × S0.", "canceled 2 items."]);
     shop.act(&order, "fulfilments", json!({})).await;
     assert!(!console(&shop, &order).await.contains("To pack"));
 
@@ -52,14 +59,27 @@ async fn the_console_asks_for_a_manual_refund_until_it_is_recorded() {
     let order = shop.placed(json!({})).await;
     shop.act(&order, "mark-paid", json!({})).await;
     shop.act(&order, "cancel", json!({})).await;
-    has(&console(&shop, &order).await, &["Send 10.00 EUR to the customer", "Record as sent"]);
-    has(&console(&shop, "/console/orders").await, &["Refunds to send Order 1001"]);
+    let problems = "/console/orders?view=payment_problems";
+    has(&console(&shop, &order).await, &["Send €10.00 to the customer", "Record €10.00 as sent"]);
+    has(&console(&shop, problems).await, &["#1001", "Refund to send"]);
 
-    let form = format!("refund={}", id(&shop.get(&order).await["refunds"][0]));
-    let fields = ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: same-origin"];
-    assert_eq!(shop.harness.admin("POST /console/refunds/sent", &fields, &form).await.status, 303);
+    let refund = format!("refund={}", id(&shop.get(&order).await["refunds"][0]));
+    assert_eq!(submit(&shop, &order, "refund-sent", &refund).await, 303);
     assert!(!console(&shop, &order).await.contains("to the customer"));
-    assert!(!console(&shop, "/console/orders").await.contains("Refunds to send"));
+    has(&console(&shop, problems).await, &["No payment problems"]);
+}
+
+#[tokio::test]
+async fn the_console_moves_only_the_amount_that_its_button_named() {
+    let shop = Shop::open(harness_with(|_| {}), "EUR", &[(1000, 2)]).await;
+    let order = shop.placed(json!({})).await;
+    shop.act(&order, "cancel", units(0, 1)).await;
+    assert_eq!(submit(&shop, &order, "mark-paid", "_amount=2000").await, 409);
+    for _ in 0..2 {
+        assert_eq!(submit(&shop, &order, "mark-paid", "_amount=1000").await, 303);
+    }
+    assert_eq!(submit(&shop, &order, "cancel", "_amount=0").await, 409);
+    assert_eq!(shop.get(&order).await["payment_status"], "paid");
 }
 
 #[tokio::test]
@@ -98,5 +118,5 @@ async fn the_console_warns_before_an_uncaptured_order_is_packed() {
     shop.change("PATCH /admin/v1/settings", json!({"automatic_capture": false})).await;
     let order = shop.placed(json!({"payment": card()})).await;
     shop.card_is(&order, PaymentStatus::Authorized).await;
-    has(&console(&shop, &order).await, &["Before you ship or refund:", "is not captured"]);
+    has(&console(&shop, &order).await, &["The payment is not captured.", "Capture €10.00"]);
 }

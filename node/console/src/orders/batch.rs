@@ -1,0 +1,134 @@
+//! Printing and shipping the orders that are ticked in the list.
+
+use axum::response::{IntoResponse, Response};
+use serde_json::json;
+use shop::Code;
+use shop::ids::OrderId;
+use shop::order::{Tracking, queries};
+use shop::storefront::storefront;
+use shop::user::Scope;
+use shopnode_api_types::order::{
+    MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult, tracking_list,
+};
+use shopnode_api_types::{Limit, Reference};
+use shopnode_app::lists::list_orders;
+use shopnode_app::orders::packing::{named_orders, packing_list};
+use shopnode_app::orders::shipments::ship_orders;
+use shopnode_gateway::Problem;
+use shopnode_pages::see_other;
+
+use super::detail::{carriers, require};
+use super::list::{self, PER_PAGE};
+use crate::kit::{Form, Page, Screen, done};
+
+/// Returns the orders in `orders`, or with `all` the first that match the list's filters.
+async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
+    if page.parameter("all").is_none() {
+        return named(page, page.parameter("orders").unwrap_or_default()).await;
+    }
+    let query = list::query(page, &["all", "orders", "part", "now"])?;
+    let (mut ids, mut cursor) = (Vec::new(), None);
+    for _ in 0..MAX_BATCH / usize::from(PER_PAGE) {
+        let query = OrdersQuery { limit: Limit::new(PER_PAGE), cursor, ..query.clone() };
+        let found = list_orders(&page.call, query).await?.value;
+        ids.extend(found.data.iter().map(|order| order.id));
+        cursor = found.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    Ok(ids)
+}
+
+async fn named(page: &Page, names: &str) -> Result<Vec<OrderId>, Problem> {
+    if names.is_empty() { Ok(Vec::new()) } else { named_orders(&page.call, names).await }
+}
+
+pub async fn print(page: Page) -> Result<Screen, Problem> {
+    let list = packing_list(&page.call, selected(&page).await?).await?.value;
+    let seller = page.call.app.read_now(|view| Ok(storefront(view)?.settings.identity))?.value;
+    Ok(page.show("orders/print.html", json!({"list": list, "seller": seller})))
+}
+
+pub async fn review(page: Page) -> Result<Screen, Problem> {
+    screen(&page, selected(&page).await?).await
+}
+
+async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
+    require(page, Scope::OrdersRead)?;
+    let content = page.call.read(move |view| {
+        let mut orders = Vec::new();
+        for id in ids {
+            orders.extend(queries::get(view, id)?.map(|order| OrderView::of(id, &order)));
+        }
+        Ok(json!({"orders": orders, "carriers": carriers(view)?}))
+    });
+    Ok(page.show("orders/ship.html", content.await?.value))
+}
+
+pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
+    let sent = async {
+        let shipments = shipments(&form)?;
+        let results = ship_orders(&form.call, &shipments, form.fingerprint).await?;
+        Ok::<_, Problem>((shipments, results))
+    };
+    let (shipments, results) = match sent.await {
+        Ok(sent) => sent,
+        Err(problem) => {
+            let screen = screen(&page, named(&page, form.text("_listed")).await?).await?;
+            return Ok(screen.with_form(&form, Some(problem)).into_response());
+        }
+    };
+    let (mut failures, mut left) = (Vec::new(), Vec::new());
+    for (shipment, ShipmentResult { order, error }) in shipments.iter().zip(results) {
+        if let Some(error) = error {
+            // A number from a file may be no order's.
+            left.extend(named(&page, &order).await.unwrap_or_default());
+            failures.push(json!({"number": order, "error": error, "tracking": shipment.tracking}));
+        }
+    }
+    let shipped = shipments.len() - failures.len();
+    if failures.is_empty() {
+        return Ok(see_other(&done(format!("/console/orders?view=to_ship&count={shipped}"), "shipped")));
+    }
+    Ok(screen(&page, left).await?.and(json!({"failures": failures, "shipped": shipped})).into_response())
+}
+
+/// Returns the ticked orders with their tracking. If the page lists no orders, the file names them.
+fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
+    let wrong = |pointer: &str, detail: String| Problem::at(Code::InvalidValue, pointer, detail);
+    let shipment =
+        |number: u64, tracking| ShipmentInput { order: Reference::Name(number.to_string()), tracking };
+    let file = form.files("list").next().map(|file| tracking_list(&file.bytes, form.text("carrier")));
+    let mut rows = file.transpose().map_err(|detail| wrong("/_list", detail))?;
+    if form.text("_listed").is_empty() {
+        let rows = rows.ok_or_else(|| wrong("/_list", "choose a file".to_owned()))?;
+        return Ok(rows.into_iter().map(|(number, tracking)| shipment(number, Some(tracking))).collect());
+    }
+    let mut shipments = Vec::new();
+    for number in form.all("orders").filter_map(|number| number.parse::<u64>().ok()) {
+        let (field, own_carrier) = (format!("tracking/={number}"), form.text(&format!("carriers/={number}")));
+        let (typed, carrier) =
+            (form.text(&field), if own_carrier.is_empty() { form.text("carrier") } else { own_carrier });
+        let from_file =
+            rows.as_mut().and_then(|rows| Some(rows.remove(rows.iter().position(|row| row.0 == number)?).1));
+        let tracking = match from_file {
+            None if typed.is_empty() && rows.is_some() => {
+                let detail =
+                    "the file has no tracking number for this order: enter one, or clear its checkbox";
+                return Err(wrong(&format!("/{field}"), detail.to_owned()));
+            }
+            found if typed.is_empty() => found,
+            _ if carrier.is_empty() => return Err(wrong("/carrier", "fill in this field".to_owned())),
+            _ => Some(Tracking { carrier: carrier.to_owned(), number: typed.to_owned(), url: None }),
+        };
+        shipments.push(shipment(number, tracking));
+    }
+    if let Some((number, _)) = rows.iter().flatten().next() {
+        return Err(wrong("/_list", format!("order {number} is in the file, but it is not selected")));
+    }
+    if shipments.is_empty() {
+        return Err(Problem::new(Code::InvalidValue, "select at least one order"));
+    }
+    Ok(shipments)
+}

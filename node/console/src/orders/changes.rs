@@ -1,0 +1,133 @@
+//! The forms of an order that move no money.
+
+use axum::response::Response;
+use serde_json::json;
+use shop::Code;
+use shop::ids::{FulfilmentId, OrderId};
+use shop::order::{DeleteNote, DeliverFulfilment, ResendEmail, Tracking};
+use shop::private::Private;
+use shopnode_api_types::from_value;
+use shopnode_api_types::order::{FulfilmentInput, FulfilmentLineInput, NoteInput, OrderView, TrackingInput};
+use shopnode_app::orders::corrections::correct_contact;
+use shopnode_gateway::{PathId, Problem, expected_revision};
+
+use super::detail::{current, submit};
+use crate::kit::{Form, Page};
+
+/// Reads the fields of `tracking`. The carrier may be filled in already, so it alone is no tracking.
+fn tracking(form: &Form, url: &str) -> Result<Option<Tracking>, Problem> {
+    let (carrier, number) = (form.text("tracking/carrier"), form.text("tracking/number"));
+    let missing = |pointer: &str| Err(Problem::at(Code::InvalidValue, pointer, "fill in this field"));
+    match (carrier, number, url) {
+        (_, "", "") => Ok(None),
+        (_, "", _) => missing("/tracking/number"),
+        ("", _, _) => missing("/tracking/carrier"),
+        _ => {
+            let url = (!url.is_empty()).then(|| url.to_owned());
+            Ok(Some(Tracking { carrier: carrier.to_owned(), number: number.to_owned(), url }))
+        }
+    }
+}
+
+pub async fn ship(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let shipped = async {
+        let mut typed = form.json()?;
+        let rows = typed["lines"].as_array_mut().map(std::mem::take).unwrap_or_default();
+        let mut lines = Vec::new();
+        for row in rows.into_iter().filter(|row| !row["quantity"].is_null() && row["quantity"] != 0) {
+            let field = format!("/lines/@{}/quantity", row["line"]);
+            let wrong = |_| Problem::at(Code::InvalidValue, field, "enter a whole number");
+            lines.push(from_value::<FulfilmentLineInput>(row).map_err(wrong)?);
+        }
+        if lines.is_empty() {
+            return Err(Problem::new(Code::InvalidValue, "choose at least one item"));
+        }
+        let input = FulfilmentInput {
+            lines: Some(lines.clone()),
+            tracking: tracking(&form, form.text("tracking/url"))?,
+        };
+        let executed = async { form.call.execute(input.command(id)?, form.fingerprint).await };
+        // Lines without units were left out, so the positions in an error are not those of the form.
+        executed.await.map_err(|problem| {
+            let is_wrong = |at: &usize| {
+                problem.errors().iter().any(|error| error.pointer == format!("/lines/{at}/quantity"))
+            };
+            match (0..lines.len()).find(is_wrong) {
+                Some(at) => {
+                    let field = format!("/lines/@{}/quantity", lines[at].line);
+                    Problem::at(Code::InvalidValue, field, "fewer units are left to ship")
+                }
+                None => problem,
+            }
+        })?;
+        Ok("shipped")
+    };
+    submit(page, id, &form, shipped).await
+}
+
+pub async fn set_tracking(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let saved = async {
+        let parcel: FulfilmentId = form.parse("parcel")?;
+        let order = OrderView::of(id, &current(&form.call, id).await?);
+        let old = order.fulfilments.into_iter().find(|found| found.id == parcel);
+        let old = old.ok_or_else(|| Problem::new(Code::NotFound, "the order has no such shipment"))?.tracking;
+        let (number, url) = (form.text("tracking/number"), form.text("tracking/url"));
+        let is_same = |old: &Tracking| old.number == number && old.carrier == form.text("tracking/carrier");
+        // The old link would lead to another parcel.
+        let is_outdated = old.as_ref().is_some_and(|old| !is_same(old) && old.url.as_deref() == Some(url));
+        let tracking = tracking(&form, if is_outdated { "" } else { url })?;
+        let seen = expected_revision(&form.call.headers)?.revision(order.revision);
+        if seen != order.revision && !old.as_ref().map_or(number.is_empty(), is_same) {
+            return Err(Problem::new(Code::PreconditionFailed, "the order has changed"));
+        }
+        let input = TrackingInput { notify: tracking.is_some() && !form.text("notify").is_empty(), tracking };
+        form.call.execute(input.command(parcel)?, form.fingerprint).await?;
+        Ok("saved")
+    };
+    submit(page, id, &form, saved).await
+}
+
+pub async fn deliver(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let delivered = async {
+        form.call.execute(DeliverFulfilment { fulfilment: form.parse("parcel")? }, form.fingerprint).await?;
+        Ok("saved")
+    };
+    submit(page, id, &form, delivered).await
+}
+
+pub async fn correct(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let corrected = async {
+        let OrderView { email, phone, shipping_address, billing_address, .. } =
+            OrderView::of(id, &current(&form.call, id).await?);
+        let contact = json!({
+            "email": email, "phone": phone, "shipping_address": shipping_address, "billing_address": billing_address,
+        });
+        correct_contact(&form.call, id, form.patch(&contact)?, form.fingerprint).await?;
+        Ok("saved")
+    };
+    submit(page, id, &form, corrected).await
+}
+
+pub async fn note(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let noted = async {
+        if !form.text("delete").is_empty() {
+            form.call
+                .execute(DeleteNote { order: id, note: form.parse("delete")? }, form.fingerprint)
+                .await?;
+            return Ok("deleted");
+        }
+        let input = NoteInput { text: Private(form.text("text").to_owned()) };
+        form.call.execute(input.command(id)?, form.fingerprint).await?;
+        Ok("noted")
+    };
+    submit(page, id, &form, noted).await
+}
+
+pub async fn resend(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let queued = async {
+        let notification = if form.text("email").is_empty() { None } else { Some(form.parse("email")?) };
+        form.call.execute(ResendEmail { order: id, notification }, form.fingerprint).await?;
+        Ok("resent")
+    };
+    submit(page, id, &form, queued).await
+}

@@ -1,0 +1,128 @@
+//! The page of one order, and of one of its emails.
+
+use axum::response::Response;
+use serde_json::{Value, json};
+use shop::Code;
+use shop::ids::OrderId;
+use shop::order::{Deliveries, Delivery, Order, Status, by_number, queries};
+use shop::payment::{Provider, State, is_wanted};
+use shop::pricing::shipping::Shipping;
+use shop::user::Scope;
+use shopnode_api_types::Reference;
+use shopnode_api_types::order::OrderView;
+use shopnode_app::drafts::has_order_pages;
+use shopnode_app::names::{Place, resolve};
+use shopnode_app::orders::history::{notes_of, read_email, timeline};
+use shopnode_app::orders::packing::image_of;
+use shopnode_gateway::{Call, PathId, PathIds, Problem};
+use storage::{Fault, Read, View};
+
+use crate::kit::{Form, Page, Screen, done};
+
+/// A role may change orders without being allowed to read them.
+pub(super) fn require(page: &Page, scope: Scope) -> Result<(), Problem> {
+    let lacking =
+        || Problem::new(Code::Forbidden, format!("these credentials lack the scope {}", scope.as_str()));
+    page.may(scope).then_some(()).ok_or_else(lacking)
+}
+
+fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
+    queries::get(view, id)?.ok_or_else(|| Problem::new(Code::NotFound, "no order has this id"))
+}
+
+pub(super) async fn current(call: &Call, id: OrderId) -> Result<Order, Problem> {
+    Ok(call.read_records(|view| get(view, id)).await?.value)
+}
+
+/// Returns the carriers for which the shop makes tracking links.
+pub(super) fn carriers(view: &View<'_>) -> Result<Vec<String>, Fault> {
+    Ok(view.get::<Shipping>(&())?.map(|table| table.carriers.into_keys().collect()).unwrap_or_default())
+}
+
+/// Returns the minor units that can be captured now.
+pub(super) fn capturable(order: &Order) -> Option<i64> {
+    let (_, attempt) = order.open_attempt()?;
+    let waits = attempt.state == State::Authorized && attempt.intent.is_none() && is_wanted(order);
+    waits.then(|| attempt.authorized.min(order.due()))
+}
+
+/// Returns the minor units that marking the order as paid would record.
+pub(super) fn payable(order: &Order) -> Option<i64> {
+    match order.open_attempt() {
+        _ if !is_wanted(order) => None,
+        Some((_, attempt)) => (attempt.provider == Provider::Manual).then_some(attempt.amount),
+        None => Some(order.due()),
+    }
+}
+
+/// Runs a form's change, and returns to the order with a confirmation. `change` yields the key of its text.
+pub(super) async fn submit(
+    page: Page,
+    id: OrderId,
+    form: &Form,
+    change: impl Future<Output = Result<&'static str, Problem>> + Send,
+) -> Response {
+    let changed = async move { Ok(done(format!("/console/orders/{id}"), change.await?)) };
+    form.submit(changed, order_screen(page, id)).await
+}
+
+pub async fn show(page: Page, PathId(order): PathId<Reference<OrderId>>) -> Result<Screen, Problem> {
+    let id = resolve(&page.call, order, Place::Path).await?;
+    order_screen(page, id).await
+}
+
+/// Returns the page of an order.
+pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
+    require(&page, Scope::OrdersRead)?;
+    let sees_images = page.may(Scope::CatalogRead);
+    let has_order_pages = has_order_pages(&page.call)?;
+    let seen = page.call.read(move |view| {
+        let order = get(view, id)?;
+        let deliveries = Deliveries::of(view, &order)?;
+        let mut lines = Vec::new();
+        for (position, line) in (0..).zip(&order.lines) {
+            lines.push(json!({
+                "left": line.outstanding(),
+                "is_goods": deliveries.of_line(position) != Delivery::Nothing,
+                "image": if sees_images { image_of(view, line)? } else { None },
+            }));
+        }
+        let is_active = matches!(order.status, Status::PendingPayment | Status::Open) && !order.cancel_wanted;
+        let neighbour = |number| by_number(view, number).map(|found| found.map(|(id, _)| id));
+        Ok(json!({
+            "order": OrderView::for_staff(id, &order),
+            "lines": lines,
+            "is_active": is_active,
+            "can_cancel": is_active && !order.any_shipped(),
+            "captured": order.captured(),
+            "due": if is_wanted(&order) { order.due() } else { 0 },
+            "refundable": order.refundable(),
+            "capturable": capturable(&order),
+            "payable": payable(&order),
+            "has_link": has_order_pages && order.payable_until().is_ok(),
+            "carriers": carriers(view)?,
+            "history": history(view, id, &order)?,
+            "previous": neighbour(order.number.saturating_sub(1))?,
+            "next": neighbour(order.number.saturating_add(1))?,
+        }))
+    });
+    Ok(page.show("orders/order.html", seen.await?.value))
+}
+
+/// Returns the steps and the notes of an order, newest first.
+fn history(view: &View<'_>, id: OrderId, order: &Order) -> Result<Vec<Value>, Fault> {
+    let steps = timeline(view, id, order)?.into_iter().map(|step| (step.at, json!({"step": step})));
+    let notes = notes_of(view, id)?.into_iter().map(|note| (note.created_at, json!({"note": note})));
+    let mut all = Vec::from_iter(steps.chain(notes));
+    all.sort_by_key(|(at, _)| *at);
+    Ok(all.into_iter().rev().map(|(_, entry)| entry).collect())
+}
+
+pub async fn email(page: Page, PathIds(id, seq): PathIds<OrderId, u64>) -> Result<Screen, Problem> {
+    let email = read_email(&page.call, seq).await?.value;
+    if email.notification.order_id != id {
+        return Err(Problem::new(Code::NotFound, "the order has no such email"));
+    }
+    let number = current(&page.call, id).await?.number;
+    Ok(page.show("orders/email.html", json!({"email": email, "number": number})))
+}

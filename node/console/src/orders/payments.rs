@@ -1,0 +1,90 @@
+//! The forms of an order that move money, or record that it has moved.
+
+use std::time::Duration;
+
+use axum::response::Response;
+use serde_json::json;
+use shop::Code;
+use shop::ids::OrderId;
+use shop::order::Order;
+use shop::payment::{MarkRefundSent, RefundState};
+use shopnode_api_types::order::{CancelInput, MarkPaidInput};
+use shopnode_api_types::payment::CaptureInput;
+use shopnode_app::payments::{capture_payment, execute_refund};
+use shopnode_gateway::{Call, PathId, Problem};
+use tokio::time::{sleep, timeout};
+
+use super::detail::{current, order_screen, payable, submit};
+use crate::kit::{Form, Page, done};
+
+/// How long a form waits for the payment provider, so that the next page usually shows the result.
+const PATIENCE: Duration = Duration::from_secs(2);
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+/// Refuses to move another amount than the one that the button named.
+fn check_amount(form: &Form, amount: i64) -> Result<(), Problem> {
+    if form.text("_amount") == amount.to_string() {
+        return Ok(());
+    }
+    Err(Problem::new(Code::Conflict, "the amount has changed: check it, and press the button again"))
+}
+
+async fn wait_for_provider(call: &Call, id: OrderId) {
+    let is_waiting = |order: Order| {
+        let is_unsent = |state| matches!(state, RefundState::Created | RefundState::Sending);
+        order.open_attempt().is_some() || order.refunds.iter().any(|refund| is_unsent(refund.state))
+    };
+    let answered = async {
+        while current(call, id).await.is_ok_and(is_waiting) {
+            sleep(LOOK_EVERY).await;
+        }
+    };
+    _ = timeout(PATIENCE, answered).await;
+}
+
+pub async fn cancel(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let canceled = async {
+        let order = current(&form.call, id).await?;
+        if !order.cancel_wanted {
+            check_amount(&form, order.refundable())?;
+        }
+        execute_refund(&form.call, form.read::<CancelInput>()?.command(id)?, form.fingerprint).await?;
+        wait_for_provider(&form.call, id).await;
+        Ok("canceled")
+    };
+    submit(page, id, &form, canceled).await
+}
+
+pub async fn capture(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let captured = async {
+        let input: CaptureInput = form.read()?;
+        let missing = || Problem::at(Code::InvalidValue, "/amount", "fill in this field");
+        check_amount(&form, input.amount.ok_or_else(missing)?.amount)?;
+        capture_payment(&form.call, form.parse("_payment")?, input, form.fingerprint).await?;
+        wait_for_provider(&form.call, id).await;
+        Ok(done(format!("/console/orders/{id}"), "captured"))
+    };
+    let typed = form.read::<CaptureInput>().ok().and_then(|input| input.amount).map(|money| money.amount);
+    let screen = async { Ok(order_screen(page, id).await?.and(json!({"to_capture": typed}))) };
+    form.submit(captured, screen).await
+}
+
+pub async fn mark_paid(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let marked = async {
+        if let Some(amount) = payable(&current(&form.call, id).await?) {
+            check_amount(&form, amount)?;
+        }
+        let command = form.read::<MarkPaidInput>()?.command(id, form.call.app.clock.now())?;
+        form.call.execute(command, form.fingerprint).await?;
+        Ok("paid")
+    };
+    submit(page, id, &form, marked).await
+}
+
+pub async fn mark_refund_sent(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let marked = async {
+        form.call.execute(MarkRefundSent { refund: form.parse("refund")? }, form.fingerprint).await?;
+        Ok("saved")
+    };
+    submit(page, id, &form, marked).await
+}
