@@ -1,7 +1,138 @@
 //! Products and collections.
 
-use shopnode_gateway::Routes;
+mod bulk;
+mod collections;
+mod conditions;
+mod document;
+mod form;
+mod grid;
+mod images;
+mod list;
+mod options;
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+use shop::Currency;
+use shop::catalog::Categories;
+use shop::storefront::storefront;
+use shop::user::Scope;
+use shopnode_gateway::{Media, Policy, Problem, Routes};
+use storage::{Read, Span};
+
+use crate::kit::{ConsoleRoutes, Form, Page};
+
+/// Without JavaScript, all new images come with the form.
+const FORM_WITH_IMAGES_BYTES: usize = 32 << 20;
+/// The most collections that a field offers.
+const MAX_CHOICES: usize = 500;
+/// The most variants or picked products that a form shows at once.
+const SHOWN_AT_ONCE: usize = 100;
 
 pub fn routes(routes: Routes) -> Routes {
+    let (read, write) = (Policy::only(Scope::CatalogRead), Policy::only(Scope::CatalogWrite));
+    let upload = write.reads(Media::Any, Some(FORM_WITH_IMAGES_BYTES));
     routes
+        .get("/console/products", list::show, read)
+        .post("/console/products", bulk::act, write)
+        .get("/console/products/change", bulk::show, write)
+        .post("/console/products/change", bulk::save, write)
+        .get("/console/products/grid", grid::show, write)
+        .post("/console/products/grid", grid::save, write)
+        .post("/console/products/images", images::add, upload)
+        .get("/console/products/new", form::show_new, write)
+        .post("/console/products/new", form::create, upload)
+        .get("/console/products/{id}", form::show, read)
+        .post("/console/products/{id}", form::save, upload)
+        .post("/console/products/{id}/delete", form::delete, write)
+        .get("/console/products/{id}/variants/{variant}", form::show_variant, read)
+        .post("/console/products/{id}/variants/{variant}", form::save_variant, write)
+        .get("/console/collections", collections::list, read)
+        // No slug has a tilde, and `new` is a likely one.
+        .get("/console/collections/~new", collections::show_new, write)
+        .post("/console/collections/~new", collections::create, upload)
+        .get("/console/collections/{slug}", collections::show, read)
+        .post("/console/collections/{slug}", collections::save, upload)
+        .post("/console/collections/{slug}/delete", collections::delete, write)
+}
+
+/// Returns what the shop's forms offer: collections as (slug, title), currencies, and the languages of translations. Every
+/// screen calls it, also that of a refused form, so it turns away members who may change the catalogue and not read it.
+async fn choices(page: &Page) -> Result<Value, Problem> {
+    if !page.may(Scope::CatalogRead) {
+        return Err(Problem::new(shop::Code::Forbidden, "these credentials lack the scope catalog:read"));
+    }
+    let own = page.settings.currency;
+    let read = page.call.read(move |view| {
+        let mut collections = Vec::new();
+        for found in view.scan(Span::<Categories>::all()).take(MAX_CHOICES) {
+            let (slug, category) = found?;
+            collections.push((slug, category.title));
+        }
+        collections.sort_by_cached_key(|(_, title)| title.to_lowercase());
+        let settings = storefront(view)?.settings;
+        let others: BTreeSet<Currency> =
+            settings.currencies.into_iter().filter(|other| *other != own).collect();
+        let is_german = settings.languages.first().is_some_and(|first| first == "de");
+        Ok(json!({
+            "collections": collections,
+            "currencies": Vec::from_iter([own].into_iter().chain(others)),
+            "second_language": if is_german { "en" } else { "de" },
+        }))
+    });
+    Ok(read.await?.value)
+}
+
+/// Returns which items of a long list a form shows.
+fn window(page: &Page, count: usize) -> std::ops::Range<usize> {
+    let from =
+        page.parameter("from").and_then(|from| from.parse().ok()).filter(|from| *from < count).unwrap_or(0);
+    from..count.min(from + SHOWN_AT_ONCE)
+}
+
+/// Sorts items by their fields `_place/ITEM`, which count from 1. An item takes its new place from the one that was there.
+fn arranged(form: &Form, items: Vec<String>) -> Result<Vec<String>, Problem> {
+    let mut placed = Vec::new();
+    for (at, item) in (1_usize..).zip(items) {
+        let name = format!("_place/{item}");
+        let place = match form.text(&name) {
+            "" => at,
+            typed => typed.parse().map_err(|_| wrong(&name, "enter a whole number"))?,
+        };
+        placed.push(((place, place.cmp(&at)), item));
+    }
+    placed.sort_by_key(|(place, _)| *place);
+    Ok(placed.into_iter().map(|(_, item)| item).collect())
+}
+
+fn wrong(field: &str, detail: impl Into<String>) -> Problem {
+    Problem::at(shop::Code::InvalidValue, format!("/{field}"), detail)
+}
+
+fn strings(list: &Value) -> Vec<String> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
+}
+
+/// Removes a member of an object, and returns it.
+fn take(object: &mut Value, name: &str) -> Value {
+    object.as_object_mut().and_then(|members| members.remove(name)).unwrap_or_default()
+}
+
+fn take_items(object: &mut Value, name: &str) -> Vec<Value> {
+    match take(object, name) {
+        Value::Array(items) => items,
+        _ => Vec::new(),
+    }
+}
+
+/// Sets the value at a path. Unlike indexing, it cannot panic on what a damaged form has put there.
+fn put(object: &mut Value, path: &[&str], value: Value) {
+    let Some((name, rest)) = path.split_first() else {
+        *object = value;
+        return;
+    };
+    if !object.is_object() {
+        *object = json!({});
+    }
+    put(&mut object[*name], rest, value);
 }

@@ -1,7 +1,100 @@
 //! Stock and locations.
 
-use shopnode_gateway::Routes;
+mod item;
+mod list;
+mod locations;
+
+use serde_json::{Value, json};
+use shop::catalog::{self, Sku};
+use shop::user::Scope;
+use shopnode_api_types::inventory::{LocationView, StockQuery};
+use shopnode_api_types::{Limit, from_value};
+use shopnode_app::lists::list_stock;
+use shopnode_app::stock::{change_stock, item_of, list_locations, repoint};
+use shopnode_gateway::{Policy, Problem, Routes};
+use storage::View;
+
+use crate::kit::{ConsoleRoutes, Form, Page};
 
 pub fn routes(routes: Routes) -> Routes {
+    let (read, write) = (Policy::only(Scope::StockRead), Policy::only(Scope::StockWrite));
     routes
+        .get("/console/stock", list::show, read)
+        .post("/console/stock", list::save, write)
+        .get("/console/stock/item", item::show, read)
+        .post("/console/stock/item", item::save, write)
+        .get("/console/locations", locations::list, read)
+        .post("/console/locations", locations::create, write)
+        .get("/console/locations/{id}", locations::show, read)
+        .post("/console/locations/{id}", locations::save, write)
+}
+
+/// Returns how many rows `/console/stock?low=true` has, and whether there are more than that.
+pub async fn low_count(page: &Page) -> Result<(u64, bool), Problem> {
+    let (yes, limit) = (Some(true), Limit::new(1));
+    let query = StockQuery { low: yes, in_use: yes, count: yes, limit, ..StockQuery::default() };
+    let found = list_stock(&page.call, query).await?.value;
+    Ok((found.count.unwrap_or(0), found.count_capped == Some(true)))
+}
+
+/// Returns the locations that take stock, the default one first. There are none for a member who may not see stock.
+pub async fn open_locations(page: &Page) -> Result<Vec<LocationView>, Problem> {
+    Ok(all_locations(page).await?.into_iter().filter(|location| !location.is_closed).collect())
+}
+
+async fn all_locations(page: &Page) -> Result<Vec<LocationView>, Problem> {
+    Ok(if page.may(Scope::StockRead) { list_locations(&page.call).await?.value } else { Vec::new() })
+}
+
+/// A refused form is shown again with the stock, which a member who may only change it must not see.
+fn authorize(page: &Page) -> Result<(), Problem> {
+    let lacking = || Problem::new(shop::Code::Forbidden, "these credentials lack the scope stock:read");
+    page.may(Scope::StockRead).then_some(()).ok_or_else(lacking)
+}
+
+/// Returns what a SKU is, or null if no variant has it.
+fn variant_of(view: &View<'_>, sku: &Sku) -> Result<Value, Problem> {
+    let Some(record) = catalog::sku(view, sku)? else { return Ok(Value::Null) };
+    let image = catalog::product(view, record.product)?.and_then(|product| {
+        let own = product.details.image_variants.into_iter().find(|(_, skus)| skus.contains(sku));
+        own.map(|(url, _)| url).or(product.images.into_iter().next())
+    });
+    Ok(json!({"product": record.product, "title": record.title, "options": record.options, "image": image}))
+}
+
+/// Makes all changes or none. Each is an item of the API's batch, after the field that shows its errors.
+async fn change(form: &Form, changes: &[(String, Value)]) -> Result<(), Problem> {
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let changed = async {
+        let input = from_value(json!({"changes": Vec::from_iter(changes.iter().map(|(_, change)| change))}))?;
+        change_stock(&form.call, input, form.fingerprint).await
+    };
+    let field = |pointer: &str| Some(format!("/{}", changes.get(item_of(pointer, "/changes")?.0)?.0));
+    Box::pin(changed).await.map(drop).map_err(|problem| repoint(problem, field))
+}
+
+/// Returns the changes of the fields named `COLUMN/LOCATION/SKU`. A count goes before a delivery.
+fn cells(form: &Form) -> Result<Vec<(String, Value)>, Problem> {
+    let mut cells = Vec::new();
+    for change in form.changes()? {
+        let [column, location, sku] = change.name.splitn(3, '/').collect::<Vec<_>>()[..] else { continue };
+        let units = change.after.as_i64().filter(|units| *units >= 0).ok_or_else(|| {
+            Problem::at(shop::Code::InvalidValue, format!("/{}", change.name), "enter a whole number from 0")
+        })?;
+        let body = match column {
+            "count" => {
+                json!({"set": {"sku": sku, "location_id": location, "on_hand": units, "if_on_hand": change.before}})
+            }
+            "received" if units == 0 => continue,
+            "received" => {
+                json!({"adjust": {"sku": sku, "location_id": location, "by": units, "reason": "delivery"}})
+            }
+            threshold => json!({"thresholds": {"sku": sku, "location_id": location, threshold: units}}),
+        };
+        cells.push((change.name.to_owned(), body));
+    }
+    cells.sort_by_key(|(name, _)| !name.starts_with("count/"));
+    Ok(cells)
 }

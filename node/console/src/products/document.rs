@@ -1,0 +1,133 @@
+//! Turns a product into the record of its form, and that form into the API's body.
+//!
+//! The record differs from the API's in two places: options are as in [`options`], and a variant has `counts`, its units on
+//! hand by location.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use shop::catalog::Slug;
+use shop::ids::LocationId;
+use shopnode_api_types::catalog::{ProductInput, ProductView, generated_sku};
+use shopnode_api_types::from_value;
+use shopnode_gateway::Problem;
+
+use super::{arranged, options, put, strings, take, take_items, wrong};
+use crate::kit::Form;
+
+pub(super) fn record(product: &ProductView) -> Value {
+    let options = Vec::from_iter(product.options.iter().map(|name| json!({"was": name, "name": name})));
+    json!({
+        "title": product.title, "slug": product.slug, "description": product.description, "status": product.status,
+        "category": product.category, "vendor": product.vendor, "tags": product.tags, "images": product.images,
+        "options": options, "variants": product.variants, "details": product.details,
+    })
+}
+
+/// Returns the product as the form has it. `home` is where new variants start with no units, if the member may say so.
+pub(super) fn read(
+    form: &Form,
+    current: Option<&ProductView>,
+    uploaded: Vec<String>,
+    home: Option<LocationId>,
+) -> Result<ProductInput, Problem> {
+    let mut body = current.map_or_else(|| form.json(), |current| form.changed(&record(current)))?;
+    let title = body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?.to_owned();
+    let mut variants = take_items(&mut body, "variants");
+    let names = options::apply(&take_items(&mut body, "options"), &mut variants)?;
+    // The one SKU of a new product's form starts the SKU of each variant.
+    let typed = variants
+        .first_mut()
+        .filter(|_| current.is_none() && !names.is_empty())
+        .map(|first| take(first, "sku"));
+    let start = typed.as_ref().and_then(Value::as_str).or(body["slug"].as_str()).unwrap_or(&title).to_owned();
+    let skus = BTreeMap::from_iter(
+        current
+            .iter()
+            .flat_map(|product| &product.variants)
+            .map(|variant| (variant.id.to_string(), &variant.sku)),
+    );
+    let changes = form.changes()?;
+    let seen = BTreeMap::from_iter(changes.iter().map(|change| (change.name, &change.before)));
+    for (at, variant) in variants.iter_mut().enumerate() {
+        if variant["sku"].is_null() {
+            let values = Vec::from_iter(
+                names.iter().filter_map(|name| variant["options"][name].as_str().map(str::to_owned)),
+            );
+            let sku = generated_sku(&start, &values)
+                .ok_or_else(|| wrong(&format!("variants/{at}/sku"), "fill in this field"))?;
+            put(variant, &["sku"], json!(sku));
+        }
+        let id = take(variant, "id");
+        if let Some(stored) = id.as_str().and_then(|id| skus.get(id)) {
+            put(variant, &["previous_sku"], json!(stored));
+        }
+        let mut counts = take(variant, "counts");
+        if let Some(home) =
+            home.map(|home| home.to_string()).filter(|home| id.is_null() && counts[home].is_null())
+        {
+            put(&mut counts, &[&home], json!(0));
+        }
+        let count = |(location, on_hand): (&String, &Value)| {
+            let before =
+                id.as_str().and_then(|id| seen.get(format!("variants/@{id}/counts/{location}").as_str()));
+            json!({"location_id": location, "on_hand": on_hand, "if_on_hand": before})
+        };
+        put(variant, &["stock"], counts.as_object().into_iter().flatten().map(count).collect());
+        name_price_rules(variant, at)?;
+    }
+    if let Some(emptied) = changes
+        .iter()
+        .find(|change| change.name.contains("/counts/") && change.after.is_null() && current.is_some())
+    {
+        return Err(wrong(emptied.name, "enter a whole number"));
+    }
+    let mut images = strings(&body["images"]);
+    for url in uploaded {
+        if !images.contains(&url) {
+            images.push(url);
+        }
+    }
+    put(&mut body, &["images"], json!(arranged(form, images)?));
+    put(&mut body, &["options"], json!(names));
+    put(&mut body, &["variants"], variants.into());
+    let mut input: ProductInput = from_value(body)?;
+    input.details.image_texts.retain(|url, _| input.images.contains(url));
+    // The form names the variants of an image by the SKUs that it showed.
+    let now = BTreeMap::from_iter(
+        input.variants.iter().filter_map(|variant| Some((variant.previous_sku.as_ref()?, &variant.sku))),
+    );
+    input.details.image_variants.retain(|url, skus| {
+        *skus = skus.iter().filter_map(|sku| now.get(sku).copied().cloned()).collect();
+        input.images.contains(url)
+    });
+    if current.is_none() {
+        // Copies are made one option after the other. Shoppers expect the last option to change fastest.
+        let typed = Vec::from_iter(
+            take_items(&mut form.json()?, "options").iter().map(|option| strings(&option["more"])),
+        );
+        input.variants.sort_by_cached_key(|variant| {
+            let place = |(name, values): (&String, &Vec<String>)| {
+                values.iter().position(|value| variant.options.get(name) == Some(value))
+            };
+            Vec::from_iter(names.iter().zip(&typed).map(place))
+        });
+    }
+    Ok(input)
+}
+
+/// The name of a price list is a slug, which a merchant need not know.
+fn name_price_rules(variant: &mut Value, at: usize) -> Result<(), Problem> {
+    let rules = variant.pointer_mut("/details/price_rules").and_then(Value::as_array_mut);
+    for (number, rule) in rules.into_iter().flatten().enumerate() {
+        let typed = rule["list"].as_str().unwrap_or("sale");
+        let name = typed.parse::<Slug>().ok().or_else(|| Slug::derive(typed)).ok_or_else(|| {
+            wrong(
+                &format!("variants/{at}/details/price_rules/{number}/list"),
+                "enter a name with a letter or a digit",
+            )
+        })?;
+        put(rule, &["list"], json!(name));
+    }
+    Ok(())
+}

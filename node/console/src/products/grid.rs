@@ -1,0 +1,125 @@
+//! The grid of prices and stock. A field is named `COLUMN/CURRENCY_OR_LOCATION/SKU`.
+
+use axum::response::Response;
+use serde_json::{Value, json};
+use shop::inventory::Stock;
+use shop::user::Scope;
+use shop::{Code, Currency};
+use shopnode_api_types::catalog::{MAX_CHANGED_VALUES, PercentChange};
+use shopnode_api_types::from_value;
+use shopnode_app::catalog::changes::change_variants;
+use shopnode_app::stock::{item_of, repoint};
+use shopnode_gateway::Problem;
+use storage::Read;
+
+use super::{choices, list, wrong};
+use crate::kit::{Form, Page, Screen, done};
+use crate::stock::open_locations;
+
+/// Each row has two prices, and all of them must fit into one request.
+const MAX_ROWS: usize = MAX_CHANGED_VALUES / 2;
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let locations = open_locations(&page).await?;
+    let asked = page.parameter("location");
+    let location =
+        locations.iter().find(|known| asked == Some(known.id.to_string().as_str())).or(locations.first());
+    let location = location.map(|location| location.id);
+    let rows = async {
+        let currency: Currency = match page.parameter("currency") {
+            Some(code) => {
+                code.parse().map_err(|_| Problem::new(Code::InvalidParameter, "there is no such currency"))?
+            }
+            None => page.settings.currency,
+        };
+        let found = list::products(&page, &["currency", "location"]).await?;
+        let read = page.call.read(move |view| {
+            let variants = found.data.iter().flat_map(|product| product.variants.iter().map(move |variant| (product, variant)));
+            let mut rows = Vec::new();
+            for (product, variant) in variants.clone().take(MAX_ROWS) {
+                let mut on_hand = None;
+                if let Some(location) = location.filter(|_| variant.details.tracks_stock) {
+                    let row = view.get::<Stock>(&(variant.sku.clone(), location))?;
+                    on_hand = Some(row.map_or(0, |row| row.levels.on_hand));
+                }
+                let options = Vec::from_iter(product.options.iter().filter_map(|name| variant.options.get(name)));
+                rows.push(json!({
+                    "id": product.id, "title": product.title, "image": product.images.first(), "options": options,
+                    "sku": variant.sku, "price": variant.prices.iter().find(|price| price.currency == currency),
+                    "compare_at": variant.details.compare_at_in(currency), "on_hand": on_hand,
+                }));
+            }
+            let left_out = variants.count() - rows.len();
+            Ok(json!({"rows": rows, "left_out": left_out, "currency": currency, "list": {"next_cursor": found.next_cursor}}))
+        });
+        Ok(read.await?.value)
+    };
+    let stock =
+        json!({"locations": locations, "location": location, "may_count": page.may(Scope::StockWrite)});
+    Ok(page.list("products/grid.html", rows.await)?.and(stock).and(choices(&page).await?))
+}
+
+pub async fn save(page: Page, form: Form) -> Response {
+    let saved = async {
+        let (prices, counts) =
+            if form.text("_form") == "percent" { (by_percent(&form)?, Vec::new()) } else { cells(&form)? };
+        let next = format!("{}?{}", form.call.path, form.text("_list").trim_start_matches('?'));
+        if prices.is_empty() && counts.is_empty() {
+            return Ok(next);
+        }
+        let bodies = |cells: &[Cell]| Vec::from_iter(cells.iter().map(|(_, body)| body.clone()));
+        let input = from_value(json!({"prices": bodies(&prices), "stock": bodies(&counts)}))?;
+        let changed = change_variants(&form.call, input, form.fingerprint).await.map_err(|problem| {
+            repoint(problem, |pointer| {
+                let field =
+                    |list, cells: &[Cell]| Some(format!("/{}", cells.get(item_of(pointer, list)?.0)?.0));
+                field("/prices", &prices).or_else(|| field("/stock", &counts))
+            })
+        })?;
+        let undo = if counts.is_empty() { format!("&undo={}", changed.index) } else { String::new() };
+        Ok(format!("{}&count={}{undo}", done(next, "changed"), prices.len() + counts.len()))
+    };
+    form.submit(saved, show(page)).await
+}
+
+/// The name of a field, and its change as the API takes it.
+type Cell = (String, Value);
+
+/// Returns the changed prices and the changed counts.
+fn cells(form: &Form) -> Result<(Vec<Cell>, Vec<Cell>), Problem> {
+    let (mut prices, mut counts) = (Vec::new(), Vec::new());
+    for change in form.changes()? {
+        let (name, before, after) = (change.name.to_owned(), change.before, change.after);
+        match change.name.splitn(3, '/').collect::<Vec<_>>()[..] {
+            ["count", ..] if after.is_null() => return Err(wrong(&name, "enter a whole number")),
+            ["count", location, sku] => {
+                counts.push((
+                    name,
+                    json!({"sku": sku, "location_id": location, "on_hand": after, "if_on_hand": before}),
+                ));
+            }
+            // A short pasted column must not take products off sale.
+            ["price", ..] if after.is_null() => return Err(wrong(&name, "enter a price")),
+            [column, currency, sku] => {
+                let body = json!({
+                    "sku": sku, "currency": currency, "compare_at": column == "compare_at",
+                    "amount": after, "remove": after.is_null(), "if_amount": before,
+                });
+                prices.push((name, body));
+            }
+            _ => {}
+        }
+    }
+    Ok((prices, counts))
+}
+
+/// Returns a change of each price that the page showed, which `price` lists as `AMOUNT SKU`.
+fn by_percent(form: &Form) -> Result<Vec<Cell>, Problem> {
+    form.parse::<PercentChange>("percent")?;
+    let change = |(amount, sku): (&str, &str)| {
+        let (currency, percent) = (form.text("currency"), form.text("percent"));
+        let body = json!({"sku": sku, "currency": currency, "percent": percent, "if_amount": amount.parse::<i64>().ok()});
+        ("percent".to_owned(), body)
+    };
+    Ok(form.all("price").filter_map(|shown| shown.split_once(' ')).map(change).collect())
+}

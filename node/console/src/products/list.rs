@@ -1,0 +1,94 @@
+//! The list of products, and its saved views.
+
+use axum::response::Response;
+use serde_json::{Value, json};
+use shop::ids::ProductId;
+use shop::inventory::queries::stock_of;
+use shop::user::Scope;
+use shop::{Code, Currency, catalog};
+use shopnode_api_types::catalog::{MAX_CHANGED_PRODUCTS, ProductView, ProductsQuery};
+use shopnode_api_types::{CountedPage, Limit};
+use shopnode_app::catalog::products::shown_to;
+use shopnode_app::lists::list_products;
+use shopnode_app::views::{delete_view, list_views, save_view};
+use shopnode_gateway::Problem;
+use storage::View;
+
+use super::{SHOWN_AT_ONCE, choices};
+use crate::kit::{Form, Page, Screen, done};
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let rows = async {
+        let CountedPage { data, next_cursor, count, count_capped } = products(&page, &[]).await?;
+        let (currency, sees_stock) = (page.settings.currency, page.may(Scope::StockRead));
+        let rows = page.call.read(move |view| {
+            data.iter().map(|product| row(view, product, currency, sees_stock)).collect::<Result<Vec<_>, _>>()
+        });
+        Ok(json!({"list": CountedPage { data: rows.await?.value, next_cursor, count, count_capped }}))
+    };
+    let screen = page.list("products/list.html", rows.await)?;
+    Ok(screen.and(choices(&page).await?).and(json!({"views": list_views(&page.call, "products").await?})))
+}
+
+/// Returns the products that the parameter `ids` names, or else a page of those that match the query.
+pub(super) async fn products(page: &Page, own: &[&str]) -> Result<CountedPage<ProductView>, Problem> {
+    let Some(ids) = page.parameter("ids") else {
+        let query: ProductsQuery = page.query(own)?;
+        let query = ProductsQuery { count: Some(true), limit: query.limit.or(Limit::new(50)), ..query };
+        return Ok(list_products(&page.call, query).await?.value);
+    };
+    let ids = ids.split(',').map(str::parse).collect::<Result<Vec<ProductId>, _>>().ok();
+    let ids = ids.filter(|ids| ids.len() <= MAX_CHANGED_PRODUCTS).ok_or_else(|| {
+        Problem::new(Code::InvalidParameter, format!("select 1 to {MAX_CHANGED_PRODUCTS} products"))
+    })?;
+    let show = shown_to(&page.call);
+    let found = page.call.read(move |view| {
+        let mut data = Vec::new();
+        for id in ids {
+            data.extend(catalog::product(view, id)?.map(|product| show(id, &product)));
+        }
+        Ok(data)
+    });
+    Ok(CountedPage { data: found.await?.value, next_cursor: None, count: None, count_capped: None })
+}
+
+fn row(
+    view: &View<'_>,
+    product: &ProductView,
+    currency: Currency,
+    sees_stock: bool,
+) -> Result<Value, Problem> {
+    let prices = product.variants.iter().flat_map(|variant| &variant.prices);
+    let amounts = prices.filter(|price| price.currency == currency).map(|price| price.amount);
+    let tracked = Vec::from_iter(product.variants.iter().filter(|variant| variant.details.tracks_stock));
+    let mut stock = None;
+    if sees_stock && tracked.len() <= SHOWN_AT_ONCE {
+        let (mut units, mut is_low) = (0, false);
+        for variant in &tracked {
+            for level in stock_of(view, &variant.sku)? {
+                units += level.row.available();
+                is_low |= level.row.available() <= level.row.low_at;
+            }
+        }
+        stock = Some(json!({"is_tracked": !tracked.is_empty(), "units": units, "is_low": is_low}));
+    }
+    Ok(json!({
+        "id": product.id, "title": product.title, "status": product.status, "image": product.images.first(),
+        "category": product.category, "vendor": product.vendor, "variants": product.variants.len(),
+        "least": amounts.clone().min(), "most": amounts.max(), "stock": stock,
+    }))
+}
+
+/// Saves the list's query as a view, or deletes a view.
+pub(super) async fn change_view(page: Page, form: Form) -> Response {
+    let changed = async {
+        let (name, query) = (form.text("name"), form.text("query").trim_start_matches('?'));
+        if form.text("_form") == "delete-view" {
+            delete_view(&form.call, "products", name).await?;
+            return Ok(done("/console/products", "deleted"));
+        }
+        save_view(&form.call, "products", name.to_owned(), query.to_owned(), form.fingerprint).await?;
+        Ok(done(format!("/console/products?{query}"), "saved"))
+    };
+    form.submit(changed, show(page)).await
+}

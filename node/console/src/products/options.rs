@@ -1,0 +1,91 @@
+//! Applies the options of the product's form to its variants. No variant is ever removed or renamed by it.
+//!
+//! An option is `{was, name, more}`: its stored name, its name now, and the values to add.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+use shop::catalog::MAX_VARIANTS;
+use shopnode_gateway::Problem;
+
+use super::{put, strings, take, wrong};
+
+/// Returns the names of the options. Each added value gets a copy of each combination of the other options.
+pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<String>, Problem> {
+    let mut names = Vec::<String>::new();
+    for (at, option) in options.iter().enumerate() {
+        let field = format!("options/{at}/name");
+        let name = option["name"].as_str().ok_or_else(|| wrong(&field, "fill in this field"))?;
+        if names.iter().any(|other| other == name) {
+            return Err(wrong(&field, "another option has this name"));
+        }
+        if option["was"].is_null() && option["more"][0].is_null() {
+            return Err(wrong(&format!("options/{at}/more"), "fill in this field"));
+        }
+        names.push(name.to_owned());
+    }
+    for variant in variants.iter_mut() {
+        let old = take(variant, "options");
+        let value =
+            |option: &Value| option["was"].as_str().map_or(&option["more"][0], |was| &old[was]).clone();
+        let values =
+            names.iter().cloned().zip(options.iter().map(value)).filter(|(_, value)| !value.is_null());
+        put(variant, &["options"], values.collect());
+    }
+    for (at, (option, name)) in options.iter().zip(&names).enumerate() {
+        let mut known = BTreeSet::from_iter(variants.iter().map(|variant| variant["options"].to_string()));
+        let (more, mut added) = (strings(&option["more"]), Vec::new());
+        for (source, value) in
+            variants.iter().flat_map(|source| more.iter().map(move |value| (source, value)))
+        {
+            let mut values = source["options"].clone();
+            put(&mut values, &[name], json!(value));
+            if known.insert(values.to_string()) {
+                added.push(copy(source, values));
+            }
+            if variants.len() + added.len() > MAX_VARIANTS {
+                return Err(wrong(
+                    &format!("options/{at}/more"),
+                    format!("a product can have at most {MAX_VARIANTS} variants"),
+                ));
+            }
+        }
+        variants.append(&mut added);
+    }
+    Ok(names)
+}
+
+/// A copy of a stored variant shares its prices and details, but not what identifies it, nor its stock.
+fn copy(source: &Value, options: Value) -> Value {
+    let mut copy = source.clone();
+    put(&mut copy, &["options"], options);
+    take(&mut copy, "sku");
+    if let Some(details) = copy.get_mut("details") {
+        take(details, "barcode");
+    }
+    if !take(&mut copy, "id").is_null() {
+        take(&mut copy, "counts");
+    }
+    copy
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn added_values_make_the_missing_combinations_and_stored_variants_stay() {
+        let stored =
+            json!({"id": "a", "sku": "A", "options": {"Size": "S", "Gone": "x"}, "counts": {"main": 3}});
+        let options = [
+            json!({"was": "Size", "name": "Fit", "more": ["S", "L"]}),
+            json!({"name": "Tint", "more": ["Red", "Tan"]}),
+        ];
+        let mut variants = vec![stored];
+        assert_eq!(super::apply(&options, &mut variants).unwrap(), ["Fit", "Tint"]);
+        let new = |fit, tint| json!({"options": {"Fit": fit, "Tint": tint}});
+        let kept =
+            json!({"id": "a", "sku": "A", "options": {"Fit": "S", "Tint": "Red"}, "counts": {"main": 3}});
+        assert_eq!(variants, [kept, new("L", "Red"), new("S", "Tan"), new("L", "Tan")]);
+    }
+}

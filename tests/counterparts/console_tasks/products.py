@@ -1,0 +1,159 @@
+"""Products, collections, stock and locations."""
+
+import struct
+import tempfile
+import uuid
+import zlib
+from pathlib import Path
+from typing import Any
+
+from browser import SHOP
+from merchant import Merchant, api, task
+from playwright.sync_api import expect
+
+
+def unique(start: str) -> str:
+    return start + uuid.uuid4().hex[:8]
+
+
+def photo(directory: str, shade: int) -> Path:
+    def chunk(body: bytes) -> bytes:
+        return struct.pack(">I", len(body) - 4) + body + struct.pack(">I", zlib.crc32(body))
+
+    parts = [b"IHDR" + struct.pack(">IIBBBBB", 8, 8, 8, 0, 0, 0, 0), b"IDAT" + zlib.compress((b"\0" + bytes([shade]) * 8) * 8), b"IEND"]
+    path = Path(directory, f"{shade}.png")
+    path.write_bytes(b"\x89PNG\r\n\x1a\n" + b"".join(map(chunk, parts)))
+    return path
+
+
+def create(name: str, variants: int = 1, on_hand: int = 20, **more: object) -> Any:
+    """Creates a product whose variants have the SKUs `NAME-0`, `NAME-1` and so on."""
+    same = {"prices": [{"amount": 1000, "currency": "EUR"}], "stock": [{"on_hand": on_hand}]}
+    each = [{"sku": f"{name}-{at}", "options": {"Size": str(at)} if variants > 1 else {}, **same} for at in range(variants)]
+    return api("POST", "/admin/v1/products", {"title": name, "status": "published", "variants": each, **more})
+
+
+def prices(name: str) -> list[int]:
+    return [variant["prices"][0]["amount"] for variant in api("GET", f"/admin/v1/products/{name}")["variants"]]
+
+
+def on_hand(sku: str) -> list[int]:
+    return [row["on_hand"] for row in api("GET", f"/admin/v1/stock?sku={sku}")["data"]]
+
+
+@task(4)
+def t03_add_a_product_with_variants_a_photo_and_stock(merchant: Merchant) -> None:
+    name = unique("shirt")
+    merchant.start()
+    merchant.click("Products")
+    merchant.click("Add product")
+    with tempfile.TemporaryDirectory() as directory:
+        fields = {"Title": name, "Option name": "Size", "Values, separated by commas": "S, M, L", "Price": "49.50"}
+        merchant.fill({**fields, "Add images": photo(directory, 10)})
+        merchant.page.get_by_label("Quantity").first.fill("7")
+        merchant.send("Save")
+    product = api("GET", f"/store/v1/products/{name}")
+    assert [variant["options"]["Size"] for variant in product["variants"]] == ["S", "M", "L"]
+    assert (prices(name), len(product["images"]), product["in_stock"]) == ([4950] * 3, 1, True)
+    assert on_hand(f"{name.upper()}-L") == [7]
+
+
+@task(4)
+def t27_change_a_price_a_text_and_the_status(merchant: Merchant) -> None:
+    name = unique("mug")
+    create(name, 2)
+    merchant.start()
+    merchant.search(name)
+    merchant.click("Translation: German")
+    merchant.send("Save", {"Price of 1": "12.50", "Description": "Holds tea.", "Title (German)": "Becher", "Status": "Draft"})
+    product = api("GET", f"/admin/v1/products/{name}")
+    assert (prices(name), product["description"], product["status"]) == ([1000, 1250], "Holds tea.", "draft")
+    assert product["details"]["translations"]["de"]["title"] == "Becher"
+
+
+@task(3)
+def t30_see_what_runs_low_and_book_a_delivery(merchant: Merchant) -> None:
+    name = unique("0low")
+    create(name, on_hand=1)
+    merchant.start()
+    merchant.click("Stock")
+    merchant.click("Low stock")
+    merchant.page.get_by_label(f"Received: {name}-0").fill("24")
+    merchant.send("Save")
+    assert on_hand(f"{name}-0") == [25]
+    expect(merchant.page.locator("main")).not_to_contain_text(name)
+
+
+@task(4)
+def t31_add_a_location_and_move_stock(merchant: Merchant) -> None:
+    name = unique("crate")
+    create(name)
+    merchant.start()
+    merchant.click("Stock")
+    merchant.click("Locations")
+    merchant.send("Add location", {"Name": f"Depot {name}"})
+    merchant.send("Move stock", {"SKU 1": f"{name}-0", "Quantity 1": "8"})
+    assert on_hand(f"{name}-0") == [12, 8]
+
+
+@task(4)
+def t32_change_fifty_prices_and_counts(merchant: Merchant) -> None:
+    name = unique("tile")
+    create(name, 50)
+    merchant.start()
+    merchant.click("Products")
+    merchant.click("Edit prices")
+    paste = """(field, text) => {
+        const clipboardData = new DataTransfer()
+        clipboardData.setData('text', text)
+        field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }))
+    }"""
+    merchant.page.get_by_label(f"Price of {name}-0", exact=True).evaluate(paste, "".join(f"{20 + at}.90\t\t{at}\r\n" for at in range(50)))
+    merchant.send("Save")
+    assert prices(name) == [2090 + 100 * at for at in range(50)]
+    assert on_hand(f"{name}-49") == [49]
+
+
+@task(4)
+def t34_build_a_collection(merchant: Merchant) -> None:
+    name = unique("summer")
+    tagged, picked = create(f"{name}-hat", tags=[name]), create(unique("towel"))
+    merchant.start()
+    merchant.click("Products")
+    merchant.click("Collections")
+    merchant.click("Create collection")
+    merchant.send("Save", {"Title": name, "Condition": "Has the tag", "Value": name, picked["title"]: True})
+    assert [product["id"] for product in api("GET", f"/store/v1/products?collection={name}")["data"]] == [picked["id"], tagged["id"]]
+
+
+@task(4)
+def schedule_a_sale(merchant: Merchant) -> None:
+    name = unique("lamp")
+    create(name)
+    merchant.start()
+    merchant.click("Products")
+    merchant.click(f"Select {name}")
+    merchant.click("Schedule a sale")
+    merchant.send("Schedule sale", {"Name of the sale": "Winter Sale", "Reduction": "25", "Starts": "2099-01-02T00:00"})
+    (rule,) = api("GET", f"/admin/v1/products/{name}")["variants"][0]["details"]["price_rules"]
+    assert (rule["list"], rule["price"]["amount"], rule["from"][:7]) == ("winter-sale", 750, "2099-01")
+
+
+@task(4)
+def keep_a_colleagues_count_and_sort_images(merchant: Merchant) -> None:
+    name = unique("vase")
+    address = f"{SHOP}/console/products/{create(name)['id']}"
+    merchant.start()
+    merchant.page.goto(address)
+    with tempfile.TemporaryDirectory() as directory:
+        merchant.page.get_by_label("Add images").set_input_files([photo(directory, 20), photo(directory, 200)])
+        tiles = merchant.page.locator("#tiles > li")
+        expect(tiles).to_have_count(2)
+    first, second = (tile.get_attribute("data-item") for tile in tiles.all())
+    api("POST", "/admin/v1/stock/adjust", {"sku": f"{name}-0", "by": -1})
+    merchant.page.get_by_label("Quantity").first.fill("30")
+    merchant.click("Save")
+    merchant.sees("Someone else has saved: 19")
+    tiles.last.drag_to(tiles.first)
+    merchant.send("Save")
+    assert (on_hand(f"{name}-0"), api("GET", f"/admin/v1/products/{name}")["images"]) == ([30], [second, first])
