@@ -1,4 +1,4 @@
-"""Finds every kind of page of the console, by following the links and the forms that only read."""
+"""Finds every kind of page of the console, by following its links."""
 
 import re
 from collections.abc import Iterator
@@ -11,26 +11,43 @@ from merchant import Merchant, api
 NO_PAGES = re.compile(r"/console/(account|login|exports/|assets/)|\.(csv|json|xlsx)$")
 # In these sections, the third part of a path names a page and not a record.
 NAMED = {"settings", "reports"}
-LINKS = "[...document.querySelectorAll('a[href]:not([download])')].map(link => link.href)"
-MIN_PAGES = 50
+LINKS = "[...document.querySelectorAll('a[href]:not([download])')].map(link => new URL(link.getAttribute('href'), location).href)"
+MIN_PAGES = 90
 
 
 def kind(url: str) -> str:
     """Returns what two addresses share if they show the same page with other records."""
     steps = [re.sub(r"^(\w+_\w{26}|\d+)$", "*", step) for step in urlsplit(url).path.split("/")[2:]]
-    if len(steps) > 1 and steps[0] not in NAMED and steps[1] not in ("new", "grid"):
+    if len(steps) > 1 and steps[0] not in NAMED and steps[1] not in ("new", "~new", "grid", "change", "print", "ship", "guests", "guest", "privacy", "item", "views", "images"):
         steps[1] = "*"
     return "/".join(steps)
 
 
-def pages(owner: Merchant, more: list[str]) -> Iterator[str]:
-    """Opens each page, and yields its address. `more` has paths that are opened even if their kind is known."""
+def starts() -> list[str]:
+    """Returns the home page, an order in each state, and the pages to which only a form leads or which the demo lacks."""
+    address = {"name": "Gus Guest", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"}
+    guest = api("POST", "/store/v1/orders", {"currency": "EUR", "email": "gus@example.com", "lines": [{"sku": "TEA-01-1", "quantity": 2}],
+                                             "shipping_address": address, "payment": {"provider": "sandbox", "method": "card_ok"}})
     orders = {(order["status"], order["payment_status"], order["fulfilment_status"]): order["id"]
               for order in api("GET", "/admin/v1/orders?limit=100")["data"]}
-    some = "&".join(f"id={order}" for order in orders.values())
-    starts = ["", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", "/orders?view=unpaid",
-              f"/orders/print?{some}", *(f"/orders/{order}" for order in orders.values())]
-    waiting = [f"{SHOP}/console{path}" for path in starts] + [SHOP + path for path in more]
+    some, (draft,) = ",".join(orders.values()), api("GET", "/admin/v1/drafts")["data"]
+    return ["", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", f"/orders/print?orders={some}",
+            f"/orders/ship?orders={some}", f"/drafts/{draft['id']}/payment", f"/products/change?ids={guest['lines'][0]['product_id']}",
+            "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
+            *(f"/orders/{order}" for order in orders.values())]
+
+
+def preview_of_an_import(owner: Merchant) -> str:
+    owner.page.goto(f"{SHOP}/console/imports")
+    owner.page.get_by_label("CSV or Excel file").set_input_files({"name": "prices.csv", "mimeType": "text/csv", "buffer": b"SKU,Price\nTEA-01-1,1\nNONE,x\n"})
+    owner.send("Show preview")
+    owner.sees("Nothing has changed yet.")
+    return owner.page.url
+
+
+def pages(owner: Merchant, more: list[str]) -> Iterator[str]:
+    """Opens each page, and yields its address. `more` has paths that are opened even if their kind is known."""
+    waiting = [f"{SHOP}/console{path}" for path in starts()] + [SHOP + path for path in more] + [preview_of_an_import(owner)]
     known = {kind(url) for url in waiting}
     for url in waiting:
         response = owner.page.goto(url)
