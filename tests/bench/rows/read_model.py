@@ -1,4 +1,4 @@
-"""Measures the read model of a large shop: lists, searches, reports, a rebuild, and what it costs an order."""
+"""Measures the read model of a large shop: lists, searches, reports, the console's pages, a rebuild, and what it costs an order."""
 
 import json
 import random
@@ -13,13 +13,13 @@ from harness import load, processes
 from harness.bench import Bench
 from harness.case import Case, interleaved
 from harness.figures import Figure, Sample
-from rows import growth
+from rows import console, growth
 from subjects.shop import Shop
 
 ROW, WITH, WITHOUT = "read model", "orders, as shipped", "orders, storage.read_model = false"
 ORDERS_PER_PRODUCT = 20
 REQUESTS = 60
-MAX_LIST_MS, MAX_REPORT_MS, MAX_REBUILD_S, MAX_REBUILD_MB = 50, 1_000, 180, 150
+MAX_LIST_MS, MAX_PAGE_MS, MAX_REPORT_MS, MAX_REBUILD_S, MAX_REBUILD_MB = 50, 100, 1_000, 180, 150
 MIN_THROUGHPUT, MAX_CPU = 0.9, 1.6
 UNLIMITED = {"SHOPNODE_RATE_LIMIT__ENABLED": "false"}
 OFF = {**UNLIMITED, "SHOPNODE_STORAGE__READ_MODEL": "false"}
@@ -34,8 +34,9 @@ def run(bench: Bench) -> list[Figure]:
     memory includes filling the state's cache (`storage.cache_mb`). For *orders*, a copy of the node without a read model is
     the baseline, and CPU time is counted until the node is idle again, so it includes catching up.
 
-    The benchmark fails above 50 ms at p95 for a list or a search, 1 s for a report, or 180 s or 150 MB more memory for the rebuild; or if orders
-    keep less than 0.9 of their throughput, or take more than 1.6 times their CPU time.
+    The benchmark fails above 50 ms at p95 for a list or a search, 100 ms for a list or a record in the console, 1 s for a report or the console's
+    home page, or 180 s or 150 MB more memory for the rebuild; or if orders keep less than 0.9 of their throughput, or take more than 1.6 times their
+    CPU time.
     """
     with bench.open(Shop, "shop", 1, 0, OFF) as shop, bench.open(Shop, "copy", 1, 0, OFF) as copy:
         _fill(shop, bench.orders)
@@ -52,7 +53,12 @@ def run(bench: Bench) -> list[Figure]:
         figures += [_timed(bench, shop, subject, MAX_LIST_MS, REQUESTS, path) for subject, path in _lists(shop)]
         for report in ["sales?by=day", "sales?by=product", "sales?by=country", "tax", "stock"]:
             figures.append(_timed(bench, shop, f"report: {report}", MAX_REPORT_MS, 5, f"/admin/v1/reports/{report}".format))
-        return figures + _orders(bench, shop, copy)
+        for path in console.REPORTS:
+            figures.append(_timed(bench, shop, f"console: {path[1:] or 'home'}", MAX_REPORT_MS, 5, f"/console{path}".format))
+        figures += _orders(bench, shop, copy)
+        # These add records, which the copy would lack.
+        pages = console.lists_and_details(shop, lambda path: _get(shop, path))
+        return figures + [_timed(bench, shop, f"console: {name}", MAX_PAGE_MS, REQUESTS, path) for name, path in pages]
 
 
 def _fill(shop: Shop, orders: int) -> None:
@@ -72,7 +78,7 @@ def _get(shop: Shop, path: str) -> Any:
     request = urllib.request.Request(f"http://{shop.addresses()}{urllib.parse.quote(path, '/?&=,')}",
                                      headers={"Authorization": f"Bearer {shop.key}"})
     with urllib.request.urlopen(request, timeout=60) as response:
-        return json.load(response)
+        return response.read().decode() if path.startswith("/console") else json.load(response)
 
 
 def _wait_until_idle(shop: Shop) -> None:
@@ -141,7 +147,10 @@ def _timed(bench: Bench, shop: Shop, subject: str, max_ms: float, count: int, pa
     times, found = [], 0
     for _ in range(count):
         asked, began = path(), time.monotonic()
-        found += bool(_get(shop, asked)["data"])
+        body = _get(shop, asked)
+        if isinstance(body, str) and 'role="alert">' in body:
+            raise RuntimeError(f"{asked} shows an error")
+        found += 'class="empty"' not in body if isinstance(body, str) else bool(body["data"])
         times.append((time.monotonic() - began) * 1e3)
     p95 = statistics.quantiles(times, n=20, method="inclusive")[-1]
     if p95 > max_ms:
