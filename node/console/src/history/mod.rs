@@ -3,6 +3,7 @@
 use axum::response::Response;
 use jiff::civil::Date;
 use serde_json::{Value, json};
+use shop::audit::MAX_CHANGES;
 use shop::ids::OrderId;
 use shop::user::Scope;
 use shop::{Code, Timestamp};
@@ -34,6 +35,12 @@ pub async fn recent(page: &Page, object: &str) -> Result<Value, Problem> {
     let query =
         AuditQuery { object: Some(object.to_owned()), limit: Limit::new(ON_A_CARD), ..AuditQuery::default() };
     Ok(json!({"object": object, "data": list_history(&page.call, query).await?.data}))
+}
+
+/// Returns the parameter with which a confirmation offers to undo a change. It is empty if the trail does not keep that many
+/// records.
+pub fn undo_parameter(index: u64, records: usize) -> String {
+    if records <= usize::from(MAX_CHANGES) { format!("&undo={index}") } else { String::new() }
 }
 
 async fn list(page: Page) -> Result<Screen, Problem> {

@@ -11,6 +11,7 @@ use shopnode_pages::see_other;
 use shopnode_theme::format::encoded;
 
 use super::{choices, list, put, wrong};
+use crate::history::undo_parameter;
 use crate::kit::{Form, Page, Screen, done};
 
 /// Takes a button of the list. Those that need more input lead to a page.
@@ -81,7 +82,7 @@ async fn respond(
     let count = products.iter().filter(|product| product.is_changed).count();
     let refused = Vec::from_iter(products.iter().filter(|product| product.error.is_some()));
     if refused.is_empty() {
-        let undo = indexes.map(|(first, _)| format!("&undo={first}")).unwrap_or_default();
+        let undo = indexes.map(|(first, _)| undo_parameter(first, count)).unwrap_or_default();
         return see_other(&format!("{}&count={count}{undo}", done(next, "changed")));
     }
     let result = json!({"result": {"count": count, "refused": refused}});

@@ -13,6 +13,7 @@ use shopnode_gateway::Problem;
 use storage::Read;
 
 use super::{choices, list, wrong};
+use crate::history::undo_parameter;
 use crate::kit::{Form, Page, Screen, done};
 use crate::stock::open_locations;
 
@@ -76,7 +77,8 @@ pub async fn save(page: Page, form: Form) -> Response {
                 field("/prices", &prices).or_else(|| field("/stock", &counts))
             })
         })?;
-        let undo = if counts.is_empty() { format!("&undo={}", changed.index) } else { String::new() };
+        let undo =
+            if counts.is_empty() { undo_parameter(changed.index, prices.len()) } else { String::new() };
         Ok(format!("{}&count={}{undo}", done(next, "changed"), prices.len() + counts.len()))
     };
     form.submit(saved, show(page)).await
