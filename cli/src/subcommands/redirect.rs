@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use shopnode_api_types::import::ContentKind;
-use shopnode_api_types::storefront::{ContentQuery, RedirectChanges, RedirectView};
+use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsQuery};
 
 use super::product::ImportContent;
 use crate::client::Payload;
@@ -17,7 +17,13 @@ const REDIRECTS: [&str; 3] = ["admin", "v1", "redirects"];
 #[derive(Debug, clap::Subcommand)]
 pub enum Redirect {
     /// List redirects by their old path
-    List(Paging),
+    List {
+        /// Only redirects whose old path or target contains this text
+        #[arg(long, value_name = "TEXT")]
+        search: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
+    },
     /// Create or replace a redirect. It applies if the storefront has no page at the old path
     Set {
         /// Old path or URL, e.g. /about-us.html
@@ -38,12 +44,12 @@ impl Redirect {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let patch = match self {
             Self::Import(verb) => return verb.run(context, ContentKind::Redirects).await,
-            Self::List(paging) => {
+            Self::List { search, paging } => {
                 return paging::list(
                     context,
                     &REDIRECTS,
                     paging,
-                    |limit, cursor| ContentQuery { limit, cursor },
+                    |limit, cursor| RedirectsQuery { limit, cursor, q: search.clone() },
                     list,
                 )
                 .await;

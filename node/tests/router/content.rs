@@ -110,6 +110,10 @@ async fn redirects_change_all_or_none() {
     assert_eq!(send(&harness, PATCH, json!({"/x": null})).await.expect(200)["deleted"], json!(["/x"]));
     let list = harness.admin("GET /admin/v1/redirects", &[], "").await.expect(200);
     assert_eq!(list["data"], json!([{"from": "/a", "to": "/b"}]));
+    for (words, count) in [("B", 1), ("https://old.example/A/", 1), ("x", 0)] {
+        let found = harness.admin(&format!("GET /admin/v1/redirects?q={words}"), &[], "").await.expect(200);
+        assert_eq!(found["data"].as_array().unwrap().len(), count, "{words}");
+    }
 }
 
 #[tokio::test]

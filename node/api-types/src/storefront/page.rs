@@ -97,7 +97,7 @@ fn path(slug: &Slug) -> String {
     format!("/{}/{slug}", if POLICIES.contains(&slug.as_str()) { "policies" } else { "pages" })
 }
 
-/// The query parameters for listing pages or redirects.
+/// The query parameters for listing pages.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]

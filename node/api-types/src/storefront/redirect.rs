@@ -4,18 +4,20 @@ use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use shop::Code;
 use shop::input::refused;
-use shop::rejection::Rejection;
-use shop::storefront::{MAX_REDIRECTS_AT_ONCE, SetRedirects, Target, redirect};
-use storage::{Fault, Read};
-use utoipa::ToSchema;
+use shop::rejection::{Halt, Rejection};
+use shop::storefront::{MAX_REDIRECTS_AT_ONCE, Redirects, SetRedirects, Target, redirect};
+use storage::{Fault, Read, Span};
+use utoipa::{IntoParams, ToSchema};
 
 use super::link::{after, read_url};
-use crate::{Checks, member};
+use crate::{Checks, Cursor, Limit, Page, member};
 
 /// A cursor must be able to hold the path.
 const MAX_PATH_BYTES: usize = 700;
 /// The most redirects in a row. Browsers give up at 20.
 const MAX_HOPS: usize = 10;
+/// The most redirects that are read for one page.
+const MAX_SCANNED: usize = 20_000;
 const SCHEMES: [&str; 2] = ["https://", "http://"];
 /// The paths of the API and the console.
 const RESERVED: &str =
@@ -150,6 +152,42 @@ pub struct RedirectView {
     /// A path of the storefront, or an absolute URL.
     #[schema(example = "/pages/about")]
     pub to: String,
+}
+
+/// The query parameters for listing redirects.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct RedirectsQuery {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<Cursor>,
+    /// A part of the old path or of the target.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub q: Option<String>,
+}
+
+impl RedirectsQuery {
+    /// Returns redirects by their old path. With `q`, a page may be empty and still have a next one.
+    pub fn redirects(&self, read: &impl Read) -> Result<Page<RedirectView>, Halt> {
+        let words = self.q.as_deref().unwrap_or_default().trim().to_lowercase();
+        let path = redirect_key(path_of(&words));
+        let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
+        let span = after.map_or_else(Span::all, |after| Span::after(&after));
+        let (mut data, mut last) = (Vec::new(), None);
+        for (scanned, entry) in read.scan::<Redirects>(span).enumerate() {
+            if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
+                return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
+            }
+            let (from, Target { url }) = entry?;
+            if from == path || from.contains(&words) || url.to_lowercase().contains(&words) {
+                data.push(RedirectView { from: from.clone(), to: url });
+            }
+            last = Some(from);
+        }
+        Ok(Page { data, next_cursor: None })
+    }
 }
 
 /// What `PATCH /admin/v1/redirects` changed.

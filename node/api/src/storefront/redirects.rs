@@ -2,10 +2,9 @@
 
 use axum::response::Response;
 use http::StatusCode;
-use shop::storefront::redirects;
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::storefront::{ContentQuery, RedirectChanges, RedirectView, RedirectsPatch};
+use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsPatch, RedirectsQuery};
 use shopnode_app::storefront::update_redirects;
 use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes};
 use utoipa_axum::routes;
@@ -17,17 +16,15 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 /// Lists the redirects.
+///
+/// With `q`, a page can be empty and still have a next page.
 #[utoipa::path(
     get, path = "/admin/v1/redirects", tag = "storefront", operation_id = "list_redirects",
-    params(ContentQuery),
+    params(RedirectsQuery),
     responses((status = 200, description = "Redirects", body = Page<RedirectView>))
 )]
-async fn list(call: Call, Query(query): Query<ContentQuery>) -> Result<Response, Problem> {
-    let (after, limit) = query.read()?;
-    let seen = call.read(move |view| {
-        Ok(Page::of(redirects(view, after, limit)?, |(from, target)| RedirectView { from, to: target.url }))
-    });
-    seen.await?.answer()
+async fn list(call: Call, Query(query): Query<RedirectsQuery>) -> Result<Response, Problem> {
+    call.read(move |view| Ok(query.redirects(view)?)).await?.answer()
 }
 
 /// Creates, replaces and deletes redirects, all or none.
