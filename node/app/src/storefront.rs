@@ -3,13 +3,13 @@
 use serde_json::Value;
 use shop::Code;
 use shop::catalog::Slug;
-use shop::storefront::{Access, PageContent, PutPage, page, storefront};
-use shopnode_api_types::IfMatch;
+use shop::storefront::{Access, DeletePage, PageContent, PutPage, page, pages, storefront};
 use shopnode_api_types::storefront::{
-    ContentPageView, RedirectChanges, RedirectsPatch, StorefrontView, patch_storefront, read_page,
-    storefront_images,
+    ContentPageSummary, ContentPageView, ContentQuery, RedirectChanges, RedirectsPatch, StorefrontView,
+    patch_storefront, read_page, storefront_images,
 };
-use shopnode_gateway::{Call, CommandResult, Problem, expected_revision};
+use shopnode_api_types::{IfMatch, Page};
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision};
 
 use crate::catalog::images::confirm_urls;
 
@@ -41,6 +41,44 @@ pub async fn update_storefront(
     let done = call.execute(command, keys.hash(&format!("{fingerprint:?}"))).await?;
     let seen = call.read_after(done.index, |view| Ok(StorefrontView::from(storefront(view)?))).await?;
     Ok((done, seen.value))
+}
+
+/// Lists the pages, including hidden ones.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`Call::read`].
+pub async fn list_pages(
+    call: &Call,
+    query: &ContentQuery,
+) -> Result<ReadResult<Page<ContentPageSummary>>, Problem> {
+    let (after, limit) = query.read()?;
+    let seen = call.read(move |view| {
+        Ok(Page::of(pages(view, after, limit)?, |(slug, page)| ContentPageSummary::of(slug, page)))
+    });
+    seen.await
+}
+
+/// Returns a page, even if it is hidden.
+///
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn find_page(call: &Call, slug: Slug) -> Result<ReadResult<ContentPageView>, Problem> {
+    let seen = call.read_records(move |view| {
+        let page = page(view, &slug)?.ok_or_else(page_not_found)?;
+        Ok(ContentPageView::of(slug, page))
+    });
+    seen.await
+}
+
+/// Deletes a page. The request must have `If-Match`.
+///
+/// # Errors
+/// `not_found`, `precondition_failed`, and as [`Call::execute`].
+pub async fn delete_page(call: &Call, slug: Slug) -> Result<CommandResult, Problem> {
+    let expected = expected_revision(&call.headers)?;
+    let command = DeletePage { slug, if_revision: None };
+    call.carry_out_if(expected, command, call.no_body(), |command, revision| command.if_revision = revision)
+        .await
 }
 
 /// A page after it was saved.

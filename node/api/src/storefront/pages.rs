@@ -4,11 +4,11 @@ use axum::response::Response;
 use http::StatusCode;
 use http::header::IF_MATCH;
 use shop::catalog::Slug;
-use shop::storefront::{DeletePage, PageContent, page, pages};
+use shop::storefront::{PageContent, page};
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::storefront::{ContentPageSummary, ContentPageView, ContentQuery};
-use shopnode_app::storefront::{SavedPage, page_not_found, put_page};
+use shopnode_app::storefront::{SavedPage, delete_page, find_page, list_pages, page_not_found, put_page};
 use shopnode_cluster::replica::changes::STOREFRONT;
 use shopnode_gateway::{
     Call, Field, Json, PathId, Policy, Problem, Query, Routes, Tagged, expected_revision,
@@ -31,11 +31,7 @@ pub fn routes(routes: Routes) -> Routes {
     responses((status = 200, description = "Pages, without their bodies", body = Page<ContentPageSummary>))
 )]
 async fn list(call: Call, Query(query): Query<ContentQuery>) -> Result<Response, Problem> {
-    let (after, limit) = query.read()?;
-    let seen = call.read(move |view| {
-        Ok(Page::of(pages(view, after, limit)?, |(slug, page)| ContentPageSummary::of(slug, page)))
-    });
-    seen.await?.answer()
+    list_pages(&call, &query).await?.answer()
 }
 
 /// Returns a content page.
@@ -45,11 +41,7 @@ async fn list(call: Call, Query(query): Query<ContentQuery>) -> Result<Response,
     responses((status = 200, description = "The page", body = ContentPageView), (status = 304, description = "Not modified"))
 )]
 async fn get(call: Call, PathId(slug): PathId<Slug>) -> Result<Response, Problem> {
-    let seen = call.read_records(move |view| {
-        let page = page(view, &slug)?.ok_or_else(page_not_found)?;
-        Ok(ContentPageView::of(slug, page))
-    });
-    let seen = seen.await?;
+    let seen = find_page(&call, slug).await?;
     seen.answer_revision(seen.value.revision, &call)
 }
 
@@ -81,11 +73,7 @@ async fn put(call: Call, PathId(slug): PathId<Slug>, body: Json<PageContent>) ->
     responses((status = 204, description = "The page was deleted"))
 )]
 async fn delete(call: Call, PathId(slug): PathId<Slug>) -> Result<Response, Problem> {
-    let expected = expected_revision(&call.headers)?;
-    let command = DeletePage { slug, if_revision: None };
-    let done = call
-        .carry_out_if(expected, command, call.no_body(), |command, revision| command.if_revision = revision);
-    Ok(done.await?.no_content())
+    Ok(delete_page(&call, slug).await?.no_content())
 }
 
 /// Returns a content page or a policy, unless it is hidden.
