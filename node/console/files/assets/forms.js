@@ -86,6 +86,8 @@ addEventListener('input', ({ target }) => {
   if (form.hasAttribute('data-saves')) form.toggleAttribute('data-dirty', contents(form) !== first.get(form))
   if (form.hasAttribute('data-previews')) {
     form.setAttribute('aria-busy', 'true')
+    // The response to an older request would undo what has been ticked since.
+    previewing?.abort()
     clearTimeout(timer)
     timer = setTimeout(() => void preview(form), PREVIEW_AFTER)
   }
