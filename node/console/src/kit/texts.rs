@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+const QUOTES: [char; 2] = ['"', '`'];
+
 #[derive(Debug, Default)]
 pub(super) struct German(HashMap<String, String>);
 
@@ -20,10 +22,10 @@ impl German {
     /// Translates the detail of an error. In its key and its translation, `{}` stands for a number or a quoted value.
     pub fn error(&self, detail: &str) -> Option<String> {
         let (mut key, mut values, mut rest) = (String::new(), Vec::new(), detail);
-        while let Some(start) = rest.find(|c: char| c.is_ascii_digit() || c == '"') {
+        while let Some(start) = rest.find(|c: char| c.is_ascii_digit() || QUOTES.contains(&c)) {
             let (before, from) = rest.split_at(start);
-            let length = match from.strip_prefix('"') {
-                Some(quoted) => quoted.find('"').map_or(from.len(), |end| end + 2),
+            let length = match from.strip_prefix(QUOTES) {
+                Some(quoted) => quoted.find(&from[..1]).map_or(from.len(), |end| end + 2),
                 None => from.find(|c: char| !c.is_ascii_digit()).unwrap_or(from.len()),
             };
             key.extend([before, "{}"]);
