@@ -1,0 +1,80 @@
+//! Redirects, edited in their list.
+
+use axum::response::Response;
+use serde_json::json;
+use shop::Code;
+use shop::storefront::redirect;
+use shop::user::Scope;
+use shopnode_api_types::storefront::{RedirectsPatch, RedirectsQuery, read_redirect};
+use shopnode_api_types::{Limit, member};
+use shopnode_app::storefront::update_redirects;
+use shopnode_gateway::Problem;
+use shopnode_theme::format::encoded;
+
+use super::require;
+use crate::kit::{Form, Page, Screen, done};
+
+const ROWS: u16 = 50;
+
+pub async fn list(page: Page) -> Result<Screen, Problem> {
+    require(&page, Scope::CatalogRead)?;
+    let found = async {
+        let query = RedirectsQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
+        let list = page.call.read(move |view| Ok(query.redirects(view)?)).await?.value;
+        Ok::<_, Problem>(json!({"list": list}))
+    };
+    page.list("content/redirects.html", found.await)
+}
+
+pub async fn add(page: Page, form: Form) -> Response {
+    let added = async {
+        let (from, to) = (form.text("from"), form.text("to"));
+        let (key, target) = read_redirect(from, to)?;
+        let stored = form.call.read_records(|view| Ok(redirect(view, &key)?)).await?.value;
+        if stored.is_some_and(|stored| stored != target) {
+            return Err(Problem::at(
+                Code::AlreadyExists,
+                "/from",
+                "this path has a redirect: change it in the list",
+            ));
+        }
+        let patch = RedirectsPatch([(from.to_owned(), Some(to.to_owned()))].into());
+        let updated = update_redirects(&form.call, patch, form.fingerprint).await;
+        let index = updated.map_err(|problem| problem.renamed(&member("", from), "/to"))?.0.index;
+        Ok(done(format!("/console/redirects?undo={index}"), "saved"))
+    };
+    form.submit(added, list(page)).await
+}
+
+/// A target's field is named after its old path, and the box that deletes it has `_` before that name.
+pub async fn save(page: Page, form: Form) -> Response {
+    let saved = async {
+        let (mut patch, mut renamed) = (RedirectsPatch::default(), Vec::new());
+        for change in form.changes()? {
+            let name = change.name.strip_prefix('_').unwrap_or(change.name);
+            let path = name.replace("~1", "/").replace("~0", "~");
+            if !form.text(&format!("_{name}")).is_empty() {
+                patch.0.insert(path, None);
+                continue;
+            }
+            let empty = || Problem::at(Code::InvalidValue, format!("/{name}"), "fill in this field");
+            let to = change.after.as_str().ok_or_else(empty)?;
+            // Redirects have no revision.
+            let stored = form.call.app.read_now(|view| Ok(redirect(view, &path)?))?.value;
+            if stored.is_some_and(|stored| change.before != stored.url && change.after != stored.url) {
+                return Err(Problem::new(Code::PreconditionFailed, "the redirect has changed"));
+            }
+            // The listed path is decoded, and the patch decodes it again.
+            let from = path.replace('%', "%25").replace('?', "%3F").replace('#', "%23");
+            renamed.push((member("", &from), format!("/{name}")));
+            patch.0.insert(from, Some(to.to_owned()));
+        }
+        let at_fields = |problem| {
+            renamed.iter().fold(problem, |problem: Problem, (at, field)| problem.renamed(at, field))
+        };
+        let index = update_redirects(&form.call, patch, form.fingerprint).await.map_err(at_fields)?.0.index;
+        let kept = |name| format!("{name}={}", encoded(page.parameter(name).unwrap_or_default()));
+        Ok(done(format!("/console/redirects?{}&{}&undo={index}", kept("q"), kept("cursor")), "saved"))
+    };
+    form.submit(saved, list(page.clone())).await
+}

@@ -1,0 +1,88 @@
+//! Translates the texts of the settings into the storefront's second language.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use axum::response::Response;
+use serde_json::{Map, Value, json};
+use sha2::{Digest, Sha256};
+use shop::storefront::StorefrontSettings;
+use shop::user::Scope;
+use shopnode_api_types::member;
+use shopnode_gateway::Problem;
+
+use super::{read_storefront, save_storefront};
+use crate::kit::{Form, Page, Screen};
+
+/// A text may have line breaks, which browsers change in the name of a field.
+fn field(original: &str) -> String {
+    Sha256::digest(original).iter().take(12).fold("t".to_owned(), |name, byte| format!("{name}{byte:02x}"))
+}
+
+/// Returns the texts that can be translated, each with where it appears.
+fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static str, String)>, Problem> {
+    let rules = page.call.app.read_now(|view| Ok(page.call.app.rules.get(view)?))?.value;
+    let mut all: Vec<(_, &String)> = Vec::new();
+    all.extend(
+        [&settings.announcement, &settings.identity.description]
+            .into_iter()
+            .flatten()
+            .map(|text| ("shop", text)),
+    );
+    for section in &settings.home {
+        let texts =
+            [section.title.as_ref(), section.text.as_ref(), section.link.as_ref().map(|link| &link.title)];
+        all.extend(texts.into_iter().flatten().map(|text| ("home", text)));
+    }
+    for item in settings.menus.main.iter().chain(&settings.menus.footer) {
+        all.push(("menus", &item.title));
+        all.extend(item.links.iter().map(|link| ("menus", &link.title)));
+    }
+    let shipping =
+        rules.shipping.iter().flat_map(|table| &table.methods).filter_map(|method| method.title.as_ref());
+    let payment = page.settings.offline_methods.iter().map(|method| &method.title);
+    let discounts = rules.automatic.iter().filter_map(|promotion| promotion.title.as_ref());
+    let discounts = discounts.filter(|_| page.may(Scope::CatalogWrite));
+    all.extend(shipping.chain(payment).chain(discounts).map(|text| ("checkout", text)));
+    let translated = settings.languages.get(1).and_then(|language| settings.translations.get(language));
+    all.extend(translated.into_iter().flat_map(BTreeMap::keys).map(|text| ("other", text)));
+    let mut seen = BTreeSet::new();
+    Ok(all
+        .into_iter()
+        .filter(|(_, text)| seen.insert(*text))
+        .map(|(place, text)| (place, text.clone()))
+        .collect())
+}
+
+pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let storefront = read_storefront(&page.call).await?;
+    let language = storefront.settings.languages.get(1);
+    let translated = language.and_then(|language| storefront.settings.translations.get(language));
+    let record: BTreeMap<_, _> =
+        translated.into_iter().flatten().map(|(text, other)| (field(text), other)).collect();
+    let texts = originals(&page, &storefront.settings)?.into_iter();
+    let texts: Vec<_> =
+        texts.map(|(place, text)| json!({"place": place, "field": field(&text), "original": text})).collect();
+    let content =
+        json!({"language": language, "texts": texts, "record": record, "revision": storefront.revision});
+    Ok(page.show("content/translations.html", content))
+}
+
+pub async fn save(page: Page, form: Form) -> Response {
+    let saved = async {
+        let settings = read_storefront(&form.call).await?.settings;
+        let language = settings.languages.get(1).map_or("", String::as_str);
+        let changes: BTreeMap<_, _> =
+            form.changes()?.into_iter().map(|change| (change.name, change.after)).collect();
+        let changed =
+            |(_, text): (&str, String)| changes.get(field(&text).as_str()).map(|after| (text, after.clone()));
+        let texts: Map<String, Value> =
+            originals(&page, &settings)?.into_iter().filter_map(changed).collect();
+        let saved = save_storefront(&form, json!({"translations": {language: texts}})).await;
+        let at = member("/translations", language);
+        let at_field = |problem: Problem, text: &String| {
+            problem.renamed(&member(&at, text), &format!("/{}", field(text)))
+        };
+        saved.map_err(|problem| texts.keys().fold(problem, at_field))
+    };
+    form.submit(saved, show(page.clone())).await
+}
