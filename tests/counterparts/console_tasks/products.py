@@ -140,6 +140,22 @@ def schedule_a_sale(merchant: Merchant) -> None:
 
 
 @task(4)
+def format_a_description(merchant: Merchant) -> None:
+    name = unique("bowl")
+    create(name, description="<p>Deep & wide.</p>")
+    merchant.start()
+    merchant.search(name)
+    text = merchant.page.get_by_role("textbox", name="Description", exact=True)
+    text.press("Control+End")
+    text.press("Enter")
+    merchant.click("Bulleted list")
+    merchant.click("Bold")
+    text.press_sequentially("1 < 2")
+    merchant.send("Save")
+    assert api("GET", f"/admin/v1/products/{name}")["description"] == "<p>Deep &amp; wide.</p><ul><li><strong>1 &lt; 2</strong></li></ul>"
+
+
+@task(4)
 def keep_a_colleagues_count_and_sort_images(merchant: Merchant) -> None:
     name = unique("vase")
     address = f"{SHOP}/console/products/{create(name)['id']}"
