@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use shop::ids::{CustomerId, OrderId};
 use shop::order::{self, DeleteDraft, EraseOrders, drafts};
+use shop::payment::gift_card_details;
 use shop::user::{self, Filter, Scope, normalize_email};
 use shop::{Code, Private};
 use shopnode_api_types::Limit;
@@ -30,6 +31,16 @@ pub struct PrivacyExport {
     /// The orders with this address that belong to no customer.
     pub guest_orders: Vec<OrderView>,
     pub drafts: Vec<DraftView>,
+    /// What staff have noted on these orders and, with the scope `payments:read`, on the customers' gift cards.
+    pub notes: Vec<StaffNote>,
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StaffNote {
+    /// The id of an order or a gift card.
+    pub about: String,
+    #[schema(value_type = String)]
+    pub text: Private<String>,
 }
 
 /// The records of one person.
@@ -80,9 +91,21 @@ pub async fn export_person(
         for id in guest_orders {
             orders.extend(order::queries::get(view, id)?.map(|order| OrderView::for_staff(id, &order)));
         }
+        let mut notes = Vec::new();
+        for OrderView { id, .. } in customers.iter().flat_map(|customer| &customer.orders.data).chain(&orders)
+        {
+            let own = order::notes::notes(view, *id)?.notes.into_iter();
+            notes.extend(own.map(|note| StaffNote { about: id.to_string(), text: note.text }));
+        }
+        for customer in ids.iter().filter(|_| asking.principal.has(Scope::PaymentsRead)) {
+            for card in gift_card_details::cards_of(view, *customer)? {
+                let note = gift_card_details::get(view, card)?.details.note;
+                notes.extend(note.map(|text| StaffNote { about: card.to_string(), text }));
+            }
+        }
         let drafts = drafts::of_person(view, &ids, Some(&email))?.into_iter();
         let drafts = drafts.map(|(id, draft)| draft_view(&asking, view, id, draft)).collect();
-        Ok(PrivacyExport { email: Private(email), customers, guest_orders: orders, drafts })
+        Ok(PrivacyExport { email: Private(email), customers, guest_orders: orders, drafts, notes })
     })
     .await
 }
