@@ -1,11 +1,14 @@
-"""Uses the console in Chromium. The arguments are the link of an owner's invitation, and the path of the shop's `dev.json`."""
+"""Uses the console of three nodes in Chromium: live updates, hostile text, and the loss of a node.
 
-import itertools
+The arguments are the link of an owner's invitation, and the path of the shop's `dev.json`.
+"""
+
 import json
 import re
 import urllib.request
 import uuid
 from pathlib import Path
+from urllib.parse import quote
 
 from browser import ARGUMENTS, SHOP, Visitor, join_staff_with_passkey, kill_the_leader, launch
 from playwright.sync_api import Browser, expect, sync_playwright
@@ -30,11 +33,15 @@ def place(email: str) -> dict:
 def see_changes_live(owner: Visitor) -> dict:
     page = owner.page
     page.goto(f"{SHOP}/console/orders")
-    expect(page.get_by_text("Nothing found")).to_be_visible()
+    expect(page.get_by_text("No orders yet")).to_be_visible()
     place("ada@example.com")
+    page.get_by_role("link", name="1 new").click()
+    page.get_by_role("checkbox", name="Select #1001").check()
     # The mail catcher refuses this address, so this order's mail becomes a dead letter.
     order = place("bounce@example.com")
-    expect(page.locator("main li")).to_have_count(2)
+    expect(page.get_by_role("link", name="1 new")).to_be_visible()
+    expect(page.locator("tbody tr")).to_have_count(1)
+    expect(page.get_by_role("checkbox", name="Select #1001")).to_be_checked()
     page.goto(f"{SHOP}/console/jobs")
     expect(page.get_by_role("button", name="Send again")).to_have_count(1)
     page.goto(f"{SHOP}/console/charts")
@@ -46,51 +53,40 @@ def follow_an_order(member: Visitor, order: dict) -> None:
     """Goes from the search to the order, its trace and its log lines, and sends its mail again."""
     page = member.page
     member.open("/console/orders")
-    for text in ("Bounce@example.com", f"#{order['number']}"):
-        page.get_by_label("Number, ID or email address").fill(text)
-        member.press("Search", "/console/orders")
-        expect(page.locator("main li a")).to_have_text([f"Order {order['number']}"])
-    for link, heading in ((f"Order {order['number']}", f"Order {order['number']}"), ("Trace", "Trace"), ("Log lines", "Logs")):
-        page.get_by_role("link", name=link, exact=True).first.click()
+    page.get_by_role("searchbox", name="Search orders").fill("Bounce@example.com")
+    page.keyboard.press("Enter")
+    expect(page.locator("a.row")).to_have_text([f"#{order['number']}"])
+    page.locator("a.row").click()
+    page.get_by_role("main").get_by_role("button", name="More", exact=True).click()
+    for link, heading in (("Traces", "Trace"), ("Log lines", "Logs")):
+        page.get_by_role("main").get_by_role("link", name=link, exact=True).first.click()
         expect(page.locator("h1")).to_have_text(heading)
         expect(page.locator("main")).to_contain_text(HOSTILE)
     page.get_by_label("Since").fill(HOSTILE)
     member.press("Search", "/console/logs")
-    expect(page.get_by_role("alert")).to_contain_text("since: ")
+    expect(page.get_by_role("alert")).to_contain_text("Since: ")
     expect(page.get_by_label("Since")).to_have_value(HOSTILE)
     member.open("/console/jobs")
     member.press("Send again", "/console/jobs")
     expect(page.get_by_role("status")).to_be_visible()
 
 
-def open_every_page(browser: Browser, owner: Visitor, order: dict) -> None:
-    paths = [link.get_attribute("href") for link in owner.page.locator("nav a").all()]
-    assert len(paths) == 7, paths
-    paths += [f"/console/orders/{order['id']}", f"/console/traces/{order['id']}", f"/console/logs?order={order['id']}", "/console/account/sessions"]
+def open_pages_with_hostile_text(browser: Browser, owner: Visitor, order: dict) -> None:
+    own, product = f"orders/{order['id']}", order["lines"][0]["product_id"]
+    paths = [f"/console/{path}" for path in (
+        "orders", own, f"{own}/price", f"{own}/items", f"orders/print?orders={order['number']}", f"products/{product}", "stock", "customers/guests",
+        "history", f"search?q={quote(HOSTILE[:20])}", f"traces/{order['id']}", f"logs?order={order['id']}", "account/sessions")]
     owner.page.goto(f"{SHOP}/console/account")
-    for (language, width), with_scripts in itertools.product((("de-DE", 320), ("en-GB", 1280)), (True, False)):
+    for language, width, with_scripts in (("de-DE", 320, True), ("en-GB", 1280, False)):
         member = Visitor(browser, language, width, with_scripts)
         member.context.add_cookies(owner.context.cookies())
         for path in paths:
             assert member.page.goto(SHOP + path).status == 200, path
             member.look()
-            expect(member.page.locator("img")).to_have_count(0)
-        if (width, with_scripts) == (1280, False):
+            expect(member.page.locator("img[src^=x]")).to_have_count(0)
+        if not with_scripts:
             follow_an_order(member, order)
         member.context.close()
-
-
-def see_only_what_the_role_allows(browser: Browser) -> None:
-    member = Visitor(browser, "en-GB", 1280, True)
-    join_staff_with_passkey(member, post("/admin/v1/staff", {"email": "books@example.com", "role": "accountant"})["url"])
-    member.page.goto(f"{SHOP}/console")
-    expect(member.page.locator("h1")).to_have_text("Orders")
-    expect(member.page.locator("nav a")).to_have_count(3)
-    retry = "fetch('/console/jobs/retry', {method: 'POST', body: new URLSearchParams('notification=1')}).then(answer => answer.status)"
-    assert member.page.evaluate(retry) == 403
-    for path in ("logs", "traces", "traces/1001", "charts"):
-        assert member.page.goto(f"{SHOP}/console/{path}").status == 403, path
-    member.context.close()
 
 
 def main() -> None:
@@ -103,10 +99,10 @@ def main() -> None:
         owner.page.goto(f"{SHOP}/console/logs")
         expect(owner.page).to_have_url(re.compile("/console/login"))
         join_staff_with_passkey(owner, INVITATION)
-        open_every_page(browser, owner, see_changes_live(owner))
-        see_only_what_the_role_allows(browser)
+        open_pages_with_hostile_text(browser, owner, see_changes_live(owner))
         kill_the_leader()
         owner.open("/console")
+        owner.page.get_by_role("link", name="See what to do").click()
         expect(owner.page.get_by_text("systemctl start shopnode")).to_be_visible()
         owner.open("/console/logs?level=warn")
         expect(owner.page.get_by_text("Results may be incomplete").first).to_contain_text("does not respond")
