@@ -38,9 +38,10 @@ pub fn after(
         if now.since(batch.at) >= NEWS_MILLIS {
             return Ok(None);
         }
-        let Some((kind, order)) = notification(event, &batch.events) else { return Ok(None) };
-        let is_due =
-            kind.min_active_version() <= active_version && !is_muted(view, kind, order, &batch.events)?;
+        let Some((kind, order)) = notification(event) else { return Ok(None) };
+        let is_due = kind.min_active_version() <= active_version
+            && (kind != Kind::Canceled || was_confirmed(view, order, &batch.events)?)
+            && !is_muted(view, kind, order, &batch.events)?;
         Ok(is_due.then_some(Item { seq, kind, order }))
     })?;
     Ok((found, failed_refunds))
@@ -56,13 +57,11 @@ fn failed_refund(event: &Event) -> Option<FailedRefund> {
     Some(FailedRefund { order, payment, refund, amount: *amount, code: code.clone() })
 }
 
-/// Returns the notification that follows from one event. `events` are all events of the same command.
-fn notification(event: &Event, events: &[Event]) -> Option<(Kind, OrderId)> {
+/// Returns the notification that follows from one event.
+fn notification(event: &Event) -> Option<(Kind, OrderId)> {
     match event {
         Event::Order(order::Event::Confirmed(confirmed)) => Some((Kind::Confirmed, confirmed.order_id)),
-        Event::Order(order::Event::Canceled(canceled)) if was_confirmed(canceled.order_id, events) => {
-            Some((Kind::Canceled, canceled.order_id))
-        }
+        Event::Order(order::Event::Canceled(canceled)) => Some((Kind::Canceled, canceled.order_id)),
         Event::Order(order::Event::UnitsCanceled(canceled)) => {
             Some((Kind::PartlyCanceled, canceled.order_id))
         }
@@ -95,13 +94,19 @@ fn is_muted(view: &View<'_>, kind: Kind, id: OrderId, events: &[Event]) -> Resul
 }
 
 /// Returns whether the shop had confirmed the canceled order to its customer. Such an order releases committed
-/// stock, and not only a hold. The order's record no longer shows the confirmation, and its event may be
-/// trimmed. An order with only custom lines releases nothing, and its buyer is always told.
-fn was_confirmed(order: OrderId, events: &[Event]) -> bool {
-    !events.iter().any(|event| match event {
+/// stock, and not only a hold, unless it has only custom lines. The confirmation's event may be trimmed.
+fn was_confirmed(view: &View<'_>, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
+    let releases = |event: &Event| match event {
         Event::Inventory(inventory::Event::Moved(movement)) => {
-            movement.order_id == Some(order) && movement.change.held < 0
+            movement.order_id == Some(id) && movement.change.committed < 0
         }
         _ => false,
-    })
+    };
+    if events.iter().any(releases) {
+        return Ok(true);
+    }
+    let Some(found) = order::queries::get(view, id)? else { return Ok(false) };
+    let steps = order::queries::timeline(view, id, &found)?;
+    let mut past = steps.iter().flat_map(|step| &step.events);
+    Ok(past.any(|recorded| matches!(recorded.event, Event::Order(order::Event::Confirmed(_)))))
 }
