@@ -11,6 +11,12 @@ from browser import SHOP
 from merchant import Merchant, api, task
 from playwright.sync_api import expect
 
+PASTE = """(field, text) => {
+    const clipboardData = new DataTransfer()
+    clipboardData.setData('text', text)
+    field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }))
+}"""
+
 
 def unique(start: str) -> str:
     return start + uuid.uuid4().hex[:8]
@@ -103,15 +109,25 @@ def t32_change_fifty_prices_and_counts(merchant: Merchant) -> None:
     merchant.start()
     merchant.click("Products")
     merchant.click("Edit prices")
-    paste = """(field, text) => {
-        const clipboardData = new DataTransfer()
-        clipboardData.setData('text', text)
-        field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }))
-    }"""
-    merchant.page.get_by_label(f"Price of {name}-0", exact=True).evaluate(paste, "".join(f"{20 + at}.90\t\t{at}\r\n" for at in range(50)))
+    merchant.page.get_by_label(f"Price of {name}-0", exact=True).evaluate(PASTE, "".join(f"{20 + at}.90\t\t{at}\r\n" for at in range(50)))
     merchant.send("Save")
     assert prices(name) == [2090 + 100 * at for at in range(50)]
     assert on_hand(f"{name}-49") == [49]
+
+
+@task(3)
+def paste_a_column_past_a_row_without_a_field(merchant: Merchant) -> None:
+    name = unique("nail")
+    create(name, 3)
+    api("PATCH", f"/admin/v1/products/{name}/variants/{name}-1", {"details": {"tracks_stock": False}})
+    merchant.click("Products")
+    merchant.click("Edit prices")
+    field = merchant.page.get_by_label(f"Quantity of {name}-0", exact=True)
+    field.evaluate(PASTE, "71\n72\n73\n")
+    assert field.evaluate("field => field.validationMessage").startswith("Nothing was pasted") and field.input_value() != "71"
+    field.evaluate(PASTE, "71\n\n73\n")
+    merchant.send("Save")
+    assert (on_hand(f"{name}-0"), on_hand(f"{name}-2")) == ([71], [73])
 
 
 @task(4)

@@ -64,16 +64,17 @@ async function addRow(form, action) {
 }
 
 /**
- * Returns the fields of a grid's column, from this one down.
+ * Returns the fields of a grid's column, from this one down. A row without one has `undefined`.
  * @param {Element} field
  * @param {number} offset The columns to the right of the field's.
  */
 function column(field, offset) {
-  const [cell, fields] = [field.closest('td'), []]
+  const cell = field.closest('td')
+  const fields = []
   for (let row = /** @type {Element | null | undefined} */ (cell?.parentElement); cell && row; row = row.nextElementSibling) {
     fields.push(row.children[cell.cellIndex + offset]?.querySelector('input[type=text]'))
   }
-  return fields.filter((found) => found instanceof HTMLInputElement)
+  return fields.map((found) => (found instanceof HTMLInputElement ? found : undefined))
 }
 
 for (const form of document.forms) first.set(form, contents(form))
@@ -82,6 +83,7 @@ addEventListener('input', ({ target }) => {
   const form = target instanceof Element ? target.closest('form') : null
   if (!form || !(target instanceof Element)) return
   target.removeAttribute('aria-invalid')
+  if (target instanceof HTMLInputElement) target.setCustomValidity('')
   if (target.hasAttribute('data-submit')) form.requestSubmit()
   if (form.hasAttribute('data-saves')) form.toggleAttribute('data-dirty', contents(form) !== first.get(form))
   if (form.hasAttribute('data-previews')) {
@@ -139,20 +141,24 @@ addEventListener('keydown', (event) => {
     if (form instanceof HTMLFormElement) form.requestSubmit()
   } else if (field.matches('.grid input[type=text]')) {
     event.preventDefault()
-    column(field, 0)[1]?.select()
+    column(field, 0).slice(1).find(Boolean)?.select()
   }
 })
 
 addEventListener('paste', (event) => {
   const field = event.target
   const rows = (event.clipboardData?.getData('text') ?? '').replace(/\r?\n$/, '').split(/\r?\n/).map((row) => row.split('\t'))
-  if (!(field instanceof Element) || !field.matches('.grid input[type=text]') || rows.flat().length < 2) return
+  if (!(field instanceof HTMLInputElement) || !field.matches('.grid input[type=text]') || rows.flat().length < 2) return
   event.preventDefault()
-  rows[0].forEach((_, offset) => {
-    column(field, offset).slice(0, rows.length).forEach((below, at) => {
-      below.value = rows[at][offset] ?? ''
-    })
-  })
+  const columns = rows[0].map((_, offset) => column(field, offset))
+  const cells = rows.flatMap((row, at) => row.map((text, offset) => ({ text, place: columns[offset]?.[at] })))
+  const fits = cells.every(({ text, place }) => place || !text.trim())
+  if (!fits) {
+    field.setCustomValidity(document.body.dataset.noRoom ?? '')
+    field.reportValidity()
+    return
+  }
+  for (const { text, place } of cells) if (place) place.value = text
   field.dispatchEvent(new Event('input', { bubbles: true }))
 })
 
