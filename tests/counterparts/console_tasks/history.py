@@ -51,7 +51,14 @@ def waits_for(merchant: Merchant, text: str) -> None:
 @task(3)
 def t04_import_a_catalogue_from_shopify(merchant: Merchant) -> None:
     name = unique()
-    upload(merchant, SHOPIFY.format(name), "Import without preview")
+    merchant.click("Products")
+    with tempfile.TemporaryDirectory() as directory:
+        file = Path(directory, "products_export.csv")
+        file.write_text(SHOPIFY.format(name))
+        merchant.steps += 1
+        merchant.page.get_by_label("Import", exact=True).set_input_files(file)
+        waits_for(merchant, "Nothing has changed yet.")
+    merchant.send("Import this file")
     waits_for(merchant, "The import is finished.")
     merchant.sees("1 product is skipped.")
     assert prices(f"{name}-jug") == [2400, 2600]
