@@ -2,7 +2,6 @@
 
 use axum::response::Response;
 use http::StatusCode;
-use shop::Code;
 use shop::audit::{SetRetention, queries};
 use shop::user::Scope;
 use shopnode_api_types::Page;
@@ -88,9 +87,7 @@ async fn get_retention(call: Call) -> Result<Response, Problem> {
 )]
 async fn put_retention(call: Call, body: Json<AuditRetention>) -> Result<Response, Problem> {
     // A shorter time deletes entries.
-    if !call.principal.has(Scope::AuditRead) {
-        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope audit:read"));
-    }
+    call.require(Scope::AuditRead)?;
     let days = body.value.days;
     call.execute(SetRetention { days }, body.fingerprint)
         .await?

@@ -24,22 +24,12 @@ use crate::orders::{order_not_found, order_of};
 use crate::pricing::quotes::{quote, quote_order};
 use crate::pricing::tax_services::apply_tax_services;
 
-/// Checks a scope besides that of the route.
-pub(crate) fn require(call: &Call, scope: Scope) -> Result<(), Problem> {
-    match call.principal.has(scope) {
-        true => Ok(()),
-        false => {
-            Err(Problem::new(Code::Forbidden, format!("these credentials lack the scope {}", scope.as_str())))
-        }
-    }
-}
-
 /// Checks that the caller may place orders. The routes require a scope of staff, because storefronts have this one too.
 ///
 /// # Errors
 /// `forbidden`.
 pub fn authorize(call: &Call) -> Result<(), Problem> {
-    require(call, Scope::OrdersPlace)
+    call.require(Scope::OrdersPlace)
 }
 
 /// Returns a page of drafts, newest first.
@@ -146,7 +136,7 @@ pub async fn place_draft(
     authorize(call)?;
     let settlement = input.settlement()?;
     match settlement {
-        Settlement::Paid => require(call, Scope::PaymentsWrite)?,
+        Settlement::Paid => call.require(Scope::PaymentsWrite)?,
         Settlement::Link { .. } => require_storefront(call)?,
         Settlement::Later { .. } => {}
     }

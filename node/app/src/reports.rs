@@ -1,6 +1,5 @@
 //! The reports of sales, tax and stock.
 
-use shop::Code;
 use shop::settings::{Settings, settings};
 use shop::user::Scope;
 use shopnode_api_types::report::{
@@ -37,9 +36,7 @@ pub async fn tax(call: &Call, query: TaxReportQuery) -> Result<ReadResult<TaxRep
 /// # Errors
 /// `forbidden` without `catalog:read`, `invalid_parameter`, and as [`Call::query`].
 pub async fn stock(call: &Call, query: StockReportQuery) -> Result<ReadResult<StockReport>, Problem> {
-    if !call.principal.has(Scope::CatalogRead) {
-        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope catalog:read"));
-    }
+    call.require(Scope::CatalogRead)?;
     let limit = query.format.unwrap_or_default().rows(query.limit)?;
     let currency = query.currency.unwrap_or(current_settings(call).await?.currency);
     let shows_cost = call.principal.has(Scope::CatalogWrite);

@@ -17,18 +17,12 @@ fn scopes(list: &str) -> Result<(Scope, Scope), Problem> {
     })
 }
 
-fn require(call: &Call, scope: Scope) -> Result<(), Problem> {
-    let lacking =
-        || Problem::new(Code::Forbidden, format!("these credentials lack the scope {}", scope.as_str()));
-    call.principal.has(scope).then_some(()).ok_or_else(lacking)
-}
-
 /// Returns the views of a list, by name.
 ///
 /// # Errors
 /// `forbidden` without the scope that reads the list, and as [`Call::read`].
 pub async fn list_views(call: &Call, list: &str) -> Result<Vec<SavedView>, Problem> {
-    require(call, scopes(list)?.0)?;
+    call.require(scopes(list)?.0)?;
     let list = list.to_owned();
     let found = call.read(move |view| Ok(views(view, &list)?)).await?.value;
     Ok(found.into_iter().map(|(name, query)| SavedView { name, query }).collect())
@@ -45,7 +39,7 @@ pub async fn save_view(
     query: String,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    require(call, scopes(list)?.1)?;
+    call.require(scopes(list)?.1)?;
     call.execute(SavedView { name, query }.command(list)?, fingerprint).await
 }
 
@@ -54,7 +48,7 @@ pub async fn save_view(
 /// # Errors
 /// `not_found`, and as [`save_view`].
 pub async fn delete_view(call: &Call, list: &str, name: &str) -> Result<CommandResult, Problem> {
-    require(call, scopes(list)?.1)?;
+    call.require(scopes(list)?.1)?;
     let command = DeleteView { list: list.to_owned(), name: name.to_owned() };
     call.execute(command, call.fingerprint(name.as_bytes())).await
 }

@@ -10,7 +10,6 @@ use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revisi
 use shopnode_sql::{Lane, lists};
 
 use super::customer_not_found;
-use crate::drafts::require;
 
 /// Returns any customer, with the internal details.
 ///
@@ -72,7 +71,7 @@ pub async fn update_customer(
 /// # Errors
 /// `forbidden` without the scope `orders:read`, and as [`Call::query`].
 pub async fn add_purchases(call: &Call, customers: &mut [CustomerView]) -> Result<(), Problem> {
-    require(call, Scope::OrdersRead)?;
+    call.require(Scope::OrdersRead)?;
     let ids = Vec::from_iter(customers.iter().map(|customer| customer.id));
     let sums = call.query(Lane::Quick, move |db| {
         ids.into_iter().map(|id| lists::purchases(db, id)).collect::<Result<Vec<_>, _>>()
@@ -88,7 +87,7 @@ pub async fn add_purchases(call: &Call, customers: &mut [CustomerView]) -> Resul
 /// # Errors
 /// `invalid_parameter`, and as [`add_purchases`].
 pub async fn list_guests(call: &Call, query: GuestsQuery) -> Result<ReadResult<Page<GuestView>>, Problem> {
-    require(call, Scope::OrdersRead)?;
+    call.require(Scope::OrdersRead)?;
     let GuestsQuery { q, email } = query;
     if q.is_some() && email.is_some() {
         return Err(Problem::new(Code::InvalidParameter, "q: use either q or email"));

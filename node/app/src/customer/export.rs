@@ -112,9 +112,7 @@ pub async fn export_customer(
     id: CustomerId,
     query: ExportQuery,
 ) -> Result<ReadResult<CustomerExport>, Problem> {
-    if !call.principal.has(Scope::OrdersRead) {
-        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope orders:read"));
-    }
+    call.require(Scope::OrdersRead)?;
     let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let limit = query.limit.unwrap_or_default().get();
     let now = call.app.clock.now();

@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 use super::erase_customer;
 use super::export::{CustomerExport, ExportQuery, export_customer};
-use crate::drafts::{draft_view, require};
+use crate::drafts::draft_view;
 
 /// The most orders of one guest or customer that a request handles.
 const MAX_ORDERS: usize = 5_000;
@@ -75,7 +75,7 @@ pub async fn export_person(
     call: &Call,
     request: PrivacyRequest,
 ) -> Result<ReadResult<PrivacyExport>, Problem> {
-    require(call, Scope::OrdersRead)?;
+    call.require(Scope::OrdersRead)?;
     let Records { email, customers: ids, guest_orders, has_more_orders } =
         Records::find(call, request).await?;
     if has_more_orders {

@@ -8,14 +8,13 @@ mod theme;
 mod translations;
 
 use serde_json::Value;
-use shop::Code;
 use shop::storefront::{Storefront, storefront};
 use shop::user::Scope;
 use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, Media, Policy, Problem, Routes};
 use storage::MAX_BLOB_BYTES;
 
-use crate::kit::{ConsoleRoutes, Form, Page, done};
+use crate::kit::{ConsoleRoutes, Form, done};
 
 pub fn routes(routes: Routes) -> Routes {
     let (read, write) = (Policy::only(Scope::CatalogRead), Policy::only(Scope::CatalogWrite));
@@ -39,12 +38,6 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/redirects", redirects::list, read)
         .post("/console/redirects", redirects::save, write)
         .post("/console/redirects/new", redirects::add, write)
-}
-
-/// For what a route's policy does not cover, such as the page that a refused form shows again.
-fn require(page: &Page, scope: Scope) -> Result<(), Problem> {
-    let refused = || Problem::new(Code::Forbidden, format!("these credentials lack the scope {scope}"));
-    page.may(scope).then_some(()).ok_or_else(refused)
 }
 
 async fn read_storefront(call: &Call) -> Result<Storefront, Problem> {

@@ -14,7 +14,7 @@ use shopnode_gateway::{PathId, Problem, expected_revision};
 use shopnode_theme::format::encoded;
 use storage::Read;
 
-use super::{read_storefront, require};
+use super::read_storefront;
 use crate::history;
 use crate::kit::{Form, Page, Screen, done};
 
@@ -53,7 +53,7 @@ pub async fn blank(page: Page) -> Result<Screen, Problem> {
 }
 
 pub async fn show(page: Page, PathId(slug): PathId<Slug>) -> Result<Screen, Problem> {
-    require(&page, Scope::CatalogRead)?;
+    page.call.require(Scope::CatalogRead)?;
     let entries = history::recent(&page, &format!("pages/{slug}")).await?;
     let found = find_page(&page.call, slug).await?.value;
     let mut record = found.clone().content();

@@ -11,13 +11,12 @@ use shopnode_app::storefront::update_redirects;
 use shopnode_gateway::Problem;
 use shopnode_theme::format::encoded;
 
-use super::require;
 use crate::kit::{Form, Page, Screen, done};
 
 const ROWS: u16 = 50;
 
 pub async fn list(page: Page) -> Result<Screen, Problem> {
-    require(&page, Scope::CatalogRead)?;
+    page.call.require(Scope::CatalogRead)?;
     let found = async {
         let query = RedirectsQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
         let list = page.call.read(move |view| Ok(query.redirects(view)?)).await?.value;

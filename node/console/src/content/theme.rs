@@ -14,7 +14,7 @@ use storage::MAX_BLOB_BYTES;
 
 use super::menus::targets;
 use super::positions::{arranged, numbered};
-use super::{read_storefront, require, save_storefront};
+use super::{read_storefront, save_storefront};
 use crate::kit::{Form, Page, Screen, done};
 
 fn record(storefront: &Storefront) -> Value {
@@ -27,7 +27,7 @@ fn record(storefront: &Storefront) -> Value {
 }
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
-    require(&page, Scope::SettingsWrite)?;
+    page.call.require(Scope::SettingsWrite)?;
     let (storefront, targets) = (read_storefront(&page.call).await?, targets(&page).await?);
     let themes =
         if page.may(Scope::ThemesWrite) { themes::list(&page.call).await?.value } else { Vec::new() };
@@ -59,7 +59,7 @@ pub async fn save(page: Page, form: Form) -> Response {
 /// Stores the image in a field, and returns its URL.
 async fn upload(page: &Page, form: &Form, field: &str) -> Result<Option<String>, Problem> {
     let Some(bytes) = form.files(field).next().map(|file| file.bytes.clone()) else { return Ok(None) };
-    require(page, Scope::CatalogWrite)?;
+    page.call.require(Scope::CatalogWrite)?;
     let refused = |detail: &str| Problem::at(Code::InvalidValue, format!("/_{field}"), detail);
     let format = ImageType::of(&bytes).filter(|_| bytes.len() <= MAX_BLOB_BYTES);
     let format =

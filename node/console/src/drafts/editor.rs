@@ -133,9 +133,7 @@ fn add(draft: &mut DraftInput, sku: Sku) {
 
 /// Makes the draft a customer's. An address that it already has stays.
 async fn address_to(page: &Page, draft: &mut DraftInput, id: CustomerId) -> Result<(), Problem> {
-    if !page.may(Scope::CustomersRead) {
-        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope customers:read"));
-    }
+    page.call.require(Scope::CustomersRead)?;
     let CustomerView { email, phone, addresses, details, .. } = find_customer(&page.call, id).await?.value;
     (draft.customer_id, draft.email, draft.phone) = (Some(id), email, phone.or(draft.phone.take()));
     if draft.shipping_address.is_none() {

@@ -17,7 +17,7 @@ use shopnode_app::orders::shipments::ship_orders;
 use shopnode_gateway::Problem;
 use shopnode_pages::see_other;
 
-use super::detail::{carriers, require};
+use super::detail::carriers;
 use super::list::{self, PER_PAGE};
 use crate::kit::{Form, Page, Screen, done};
 
@@ -55,7 +55,7 @@ pub async fn review(page: Page) -> Result<Screen, Problem> {
 }
 
 async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
-    require(page, Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersRead)?;
     let content = page.call.read(move |view| {
         let mut orders = Vec::new();
         for id in ids {

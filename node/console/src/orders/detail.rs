@@ -19,13 +19,6 @@ use storage::{Fault, Read, View};
 
 use crate::kit::{Form, Page, Screen, done};
 
-/// A role may change orders without being allowed to read them.
-pub(super) fn require(page: &Page, scope: Scope) -> Result<(), Problem> {
-    let lacking =
-        || Problem::new(Code::Forbidden, format!("these credentials lack the scope {}", scope.as_str()));
-    page.may(scope).then_some(()).ok_or_else(lacking)
-}
-
 fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
     queries::get(view, id)?.ok_or_else(|| Problem::new(Code::NotFound, "no order has this id"))
 }
@@ -73,7 +66,7 @@ pub async fn show(page: Page, PathId(order): PathId<Reference<OrderId>>) -> Resu
 
 /// Returns the page of an order.
 pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
-    require(&page, Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersRead)?;
     let sees_images = page.may(Scope::CatalogRead);
     let has_order_pages = has_order_pages(&page.call)?;
     let seen = page.call.read(move |view| {

@@ -77,7 +77,7 @@ pub async fn change_view(page: Page, form: Form) -> Response {
         Ok(done(format!("/console/orders?{query}"), "saved"))
     };
     let screen = async {
-        super::detail::require(&page, Scope::OrdersRead)?;
+        page.call.require(Scope::OrdersRead)?;
         show(page).await
     };
     form.submit(changed, screen).await

@@ -59,9 +59,7 @@ pub fn routes(routes: Routes) -> Routes {
 /// Returns what the shop's forms offer: collections as (slug, title), currencies, and the languages of translations. Every
 /// screen calls it, also that of a refused form, so it turns away members who may change the catalogue and not read it.
 async fn choices(page: &Page) -> Result<Value, Problem> {
-    if !page.may(Scope::CatalogRead) {
-        return Err(Problem::new(shop::Code::Forbidden, "these credentials lack the scope catalog:read"));
-    }
+    page.call.require(Scope::CatalogRead)?;
     let own = page.settings.currency;
     let read = page.call.read(move |view| {
         let mut collections = Vec::new();

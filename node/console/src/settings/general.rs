@@ -104,9 +104,7 @@ pub async fn save(page: Page, form: Form) -> Response {
 /// Stores the file of the field `logo`, and returns its URL.
 pub async fn upload_logo(form: &Form) -> Result<Option<String>, Problem> {
     let Some(bytes) = form.files("logo").next().map(|file| file.bytes.clone()) else { return Ok(None) };
-    if !form.call.principal.has(Scope::CatalogWrite) {
-        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope catalog:write"));
-    }
+    form.call.require(Scope::CatalogWrite)?;
     let refused = |detail: &str| Problem::at(Code::InvalidValue, "/_logo", detail);
     let format = ImageType::of(&bytes).filter(|_| bytes.len() <= storage::MAX_BLOB_BYTES);
     let format = format

@@ -48,8 +48,7 @@ async fn all_locations(page: &Page) -> Result<Vec<LocationView>, Problem> {
 
 /// A refused form is shown again with the stock, which a member who may only change it must not see.
 fn authorize(page: &Page) -> Result<(), Problem> {
-    let lacking = || Problem::new(shop::Code::Forbidden, "these credentials lack the scope stock:read");
-    page.may(Scope::StockRead).then_some(()).ok_or_else(lacking)
+    page.call.require(Scope::StockRead)
 }
 
 /// Returns what a SKU is, or null if no variant has it.

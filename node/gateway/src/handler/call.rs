@@ -14,6 +14,7 @@ use shop::audit::{self, AUDITED_SINCE};
 use shop::command::Dedupe;
 use shop::ids::RequestId;
 use shop::input::{correct_skus, names_skus};
+use shop::user::Scope;
 use shop::{Actor, Code, Command, Envelope, Rejection, Reply};
 use shopnode_api_types::IfMatch;
 use shopnode_auth::Principal;
@@ -80,6 +81,15 @@ impl Call {
     /// Returns the policy of the route.
     pub fn policy(&self) -> Policy {
         self.policy
+    }
+
+    /// Checks a scope beyond the one of the route's policy.
+    ///
+    /// # Errors
+    /// `forbidden`.
+    pub fn require(&self, scope: Scope) -> Result<(), Problem> {
+        let lacking = || Problem::new(Code::Forbidden, format!("these credentials lack the scope {scope}"));
+        self.principal.has(scope).then_some(()).ok_or_else(lacking)
     }
 
     /// Returns the call as if the request had this header. A page gets from a cookie or a form what a client sends there.
