@@ -243,6 +243,9 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::SKUS,
         tables::PRODUCTS_BY_STATUS,
         tables::CARTS,
+        // A draft is like a cart, and its order is kept.
+        tables::DRAFTS,
+        tables::PLACED_DRAFTS,
         tables::CART_PRICES,
         tables::CART_CUSTOMERS,
         tables::RULES_CHANGED,

@@ -59,5 +59,8 @@ pub fn play() -> Vec<Entry> {
     let change = |location| ChangeStock { changes: vec![StockEdit::Set(count(&new, location, 3))] };
     player.refused(change(Some(shed.id)), "conflict");
     player.ok(change(None));
+    for on_hand in 4..24 {
+        player.ok(ChangeStock { changes: vec![StockEdit::Set(count(&new, None, on_hand))] });
+    }
     player.into_entries()
 }
