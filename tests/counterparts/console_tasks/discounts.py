@@ -119,10 +119,12 @@ def write_and_translate_a_page(merchant: Merchant) -> None:
     merchant.start()
     merchant.click("Content")
     merchant.click("Add page")
-    merchant.send("Save", {"Title": title, "Text": "Rinse & dry.\n\nNo soap.", "Title (German)": "Pflege"})
+    text = merchant.page.get_by_role("textbox", name="Text", exact=True)
+    text.press_sequentially("Rinse & dry.\nNo soap.")
+    merchant.send("Save", {"Title": title, "Title (German)": "Pflege"})
     saved = api("GET", f"/admin/v1/pages/{title}")
     assert (saved["body"], saved["translations"]["de"]["title"]) == ("<p>Rinse &amp; dry.</p><p>No soap.</p>", "Pflege")
-    expect(merchant.page.get_by_label("Text", exact=True)).to_have_value("Rinse & dry.\n\nNo soap.")
+    expect(text.locator("p")).to_have_text(["Rinse & dry.", "No soap."])
 
 
 @task(4)

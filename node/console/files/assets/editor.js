@@ -1,4 +1,4 @@
-// Edits a description with its formatting. The text area remains the field that is sent, and the only editor of other HTML.
+// Edits a text with its formatting. The text area remains the field that is sent, and the only editor of other HTML.
 
 const SIMPLE_TAGS = /<\/?(?:p|strong|b|em|i|ul|ol|li|h2|h3|a)>|<br ?\/?>|<a href="[^"<>]*">/g
 /** @type {Record<string, string | undefined>} */
