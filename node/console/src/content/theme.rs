@@ -2,15 +2,11 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::Code;
-use shop::catalog::ImageType;
 use shop::storefront::{Storefront, StorefrontSettings};
 use shop::user::Scope;
-use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_app::themes;
 use shopnode_gateway::{Call, PathId, Problem};
 use shopnode_pages::see_other;
-use storage::MAX_BLOB_BYTES;
 
 use super::menus::targets;
 use super::positions::{arranged, numbered};
@@ -44,33 +40,16 @@ pub async fn save(page: Page, form: Form) -> Response {
         patch["home"] = form.changed(&record)?["home"].take();
         for section in patch["home"].as_array_mut().into_iter().flatten() {
             let row = section["row"].as_str().map_or_else(|| section["row"].to_string(), str::to_owned);
-            if let Some(url) = upload(&page, &form, &format!("image{row}")).await? {
+            if let Some(url) = form.image(&format!("image{row}")).await? {
                 section["image"] = url.into();
             }
         }
-        if let Some(url) = upload(&page, &form, "icon").await? {
+        if let Some(url) = form.image("icon").await? {
             patch["identity"]["icon"] = url.into();
         }
         save_storefront(&form, arranged(&current, patch)?).await
     };
     form.submit(saved, show(page.clone())).await
-}
-
-/// Stores the image in a field, and returns its URL.
-async fn upload(page: &Page, form: &Form, field: &str) -> Result<Option<String>, Problem> {
-    let Some(bytes) = form.files(field).next().map(|file| file.bytes.clone()) else { return Ok(None) };
-    page.call.require(Scope::CatalogWrite)?;
-    let refused = |detail: &str| Problem::at(Code::InvalidValue, format!("/_{field}"), detail);
-    let format = ImageType::of(&bytes).filter(|_| bytes.len() <= MAX_BLOB_BYTES);
-    let format =
-        format.ok_or_else(|| refused("choose a PNG, JPEG, WebP, GIF or AVIF image of at most 5 MB"))?;
-    let call = form.step(field)?;
-    let _permit = upload_permit(&call).await?;
-    match store_image(&call, bytes, format).await {
-        Ok(image) => Ok(Some(image.url)),
-        Err(problem) if problem.code() == Code::InvalidValue => Err(refused(problem.detail())),
-        Err(problem) => Err(problem),
-    }
 }
 
 pub async fn preview(call: Call, PathId(number): PathId<u32>) -> Result<Response, Problem> {

@@ -14,7 +14,6 @@ use shopnode_pages::html;
 
 use super::email::find_storefront;
 use crate::kit::{Form, Page, Screen, done};
-use crate::settings::upload_logo;
 
 /// An email needs inline styles. A theme wrote it, so it may run and send nothing.
 const PREVIEW_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src 'self'; form-action 'none'; \
@@ -78,7 +77,7 @@ pub async fn save(page: Page, PathId(kind): PathId<String>, form: Form) -> Resul
         return Ok(response);
     }
     let saved = async {
-        let logo = upload_logo(&form).await?;
+        let logo = form.image("logo").await?;
         let patch = form.patch(&find_email_settings(&form.call).await?.value)?;
         update_email_settings(&form.call, patch, form.fingerprint).await?;
         if let Some(logo) = logo {

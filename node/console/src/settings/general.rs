@@ -4,15 +4,11 @@ use axum::response::Response;
 use http::header::{HeaderValue, IF_MATCH};
 use jiff::tz::TimeZoneDatabase;
 use serde_json::{Map, Value, json};
-use shop::Code;
-use shop::catalog::ImageType;
 use shop::settings::{Settings, settings};
 use shop::storefront::storefront;
-use shop::user::Scope;
 use shopnode_api_types::etag;
 use shopnode_api_types::settings::patch_settings;
 use shopnode_api_types::storefront::StorefrontView;
-use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, Problem};
 
@@ -84,7 +80,7 @@ pub async fn save(page: Page, form: Form) -> Response {
         let fingerprint = form.call.fingerprint(own.to_string().as_bytes());
         // Both patches are checked before either is stored.
         let command = patch_settings(&records.settings, own)?;
-        if let Some(url) = upload_logo(&form).await? {
+        if let Some(url) = form.image("logo").await? {
             patch.entry("identity").or_insert(Value::Null)["logo"] = url.into();
         }
         if !patch.is_empty() {
@@ -99,21 +95,4 @@ pub async fn save(page: Page, form: Form) -> Response {
         Ok(done(&form.call.path, "saved"))
     };
     form.submit(saved, show(page)).await
-}
-
-/// Stores the file of the field `logo`, and returns its URL.
-pub async fn upload_logo(form: &Form) -> Result<Option<String>, Problem> {
-    let Some(bytes) = form.files("logo").next().map(|file| file.bytes.clone()) else { return Ok(None) };
-    form.call.require(Scope::CatalogWrite)?;
-    let refused = |detail: &str| Problem::at(Code::InvalidValue, "/_logo", detail);
-    let format = ImageType::of(&bytes).filter(|_| bytes.len() <= storage::MAX_BLOB_BYTES);
-    let format = format
-        .ok_or_else(|| refused("the logo must be a PNG, JPEG, WebP, GIF or AVIF image of at most 5 MB"))?;
-    let call = form.step("logo")?;
-    let _permit = upload_permit(&call).await?;
-    match store_image(&call, bytes, format).await {
-        Ok(image) => Ok(Some(image.url)),
-        Err(problem) if problem.code() == Code::InvalidValue => Err(refused(problem.detail())),
-        Err(problem) => Err(problem),
-    }
 }

@@ -13,7 +13,6 @@ use shop::pricing::SetTax;
 use shop::user::Scope;
 use shopnode_gateway::{Policy, Problem, Routes, recent_staff};
 
-pub use self::general::upload_logo;
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};
 
 /// The largest logo, and the rest of its form.

@@ -3,6 +3,7 @@
 
 mod document;
 mod fields;
+mod images;
 mod kind;
 #[cfg(test)]
 mod tests;

@@ -1,0 +1,42 @@
+//! Stores the images that come with a form.
+
+use shop::Code;
+use shop::catalog::ImageType;
+use shop::user::Scope;
+use shopnode_app::catalog::images::{store_image, upload_permit};
+use shopnode_gateway::Problem;
+
+use super::{File, Form};
+
+impl Form {
+    /// Stores the image of a field, if one was chosen, and returns its URL.
+    ///
+    /// # Errors
+    /// As [`Form::store_image`].
+    pub async fn image(&self, field: &str) -> Result<Option<String>, Problem> {
+        let Some(file) = self.files(field).next() else { return Ok(None) };
+        self.store_image(file, 0).await.map(Some)
+    }
+
+    /// Stores one of a field's files, and returns its URL.
+    ///
+    /// # Errors
+    /// `forbidden`, and `invalid_value` at the field.
+    pub async fn store_image(&self, file: &File, position: usize) -> Result<String, Problem> {
+        self.call.require(Scope::CatalogWrite)?;
+        let File { field, name, bytes } = file;
+        let refused = |detail: String| Problem::at(Code::InvalidValue, format!("/_{field}"), detail);
+        let format =
+            ImageType::of(bytes).filter(|_| bytes.len() <= storage::MAX_BLOB_BYTES).ok_or_else(|| {
+                refused(format!("{name:?} is not a PNG, JPEG, WebP, GIF or AVIF image of at most 5 MB"))
+            })?;
+        let call = self.step(format!("{field} {position}"))?;
+        let _permit = upload_permit(&call).await?;
+        match store_image(&call, bytes.clone(), format).await {
+            Err(problem) if problem.code() == Code::InvalidValue => {
+                Err(refused(format!("{name:?}: {}", problem.detail())))
+            }
+            stored => Ok(stored?.url),
+        }
+    }
+}
