@@ -114,7 +114,10 @@ impl Restoring {
         });
         let manifest = received.await?.context("the state cannot be restored")?;
         begin(&root, &config, &directory, Some(manifest.node)).await?;
-        write_private(&directory.config_file(), text.as_bytes())?;
+        // A package links this name to the file in /etc, which must remain the one that the node reads.
+        if !directory.config_file().exists() {
+            write_private(&directory.config_file(), text.as_bytes())?;
+        }
         directory.finish()?;
         Ok(manifest)
     }

@@ -310,3 +310,22 @@ async fn a_backup_that_cannot_be_used_leaves_no_node() {
     std::fs::write(&path, &bytes[..bytes.len() - 65_552]).unwrap();
     assert!(restore(right()).await.contains("[backup_"));
 }
+
+/// A copy in place of the link would hide all later changes of the machine's configuration from the node.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_linked_configuration_stays_a_link() {
+    let home = tempfile::tempdir().unwrap();
+    let (old, new, file) = (home.path().join("old"), home.path().join("new"), home.path().join("x"));
+    let (directory, replica) = open(&old).await;
+    write(&replica.store, &SealKey::create(&directory.secrets()).unwrap(), &file);
+    replica.close().await;
+    let managed = home.path().join("shopnode.toml");
+    std::fs::write(&managed, SHIPPED).unwrap();
+    std::fs::create_dir(&new).unwrap();
+    std::os::unix::fs::symlink(&managed, new.join("config.toml")).unwrap();
+
+    let (from, text) = (Source::File(file), SHIPPED.to_owned());
+    Restoring { from, root: new.clone(), text, passphrase: right() }.run().await.unwrap();
+    assert!(DataDir::is_initialised(&new));
+    assert_eq!(std::fs::read_link(new.join("config.toml")).ok(), Some(managed));
+}
