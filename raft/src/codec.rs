@@ -97,6 +97,10 @@ impl Reader {
         std::mem::take(&mut self.rest)
     }
 
+    pub(crate) fn is_at_end(&self) -> bool {
+        self.rest.is_empty()
+    }
+
     /// Fails if any bytes are left.
     pub(crate) fn end(self) -> Result<(), Malformed> {
         if self.rest.is_empty() { Ok(()) } else { Err(self.bad("trailing bytes")) }

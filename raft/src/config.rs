@@ -61,6 +61,9 @@ pub struct Config {
     pub snapshot_entries: u64,
     /// Entries kept in the log behind the durable state, for followers that lag a little.
     pub keep_entries: u64,
+    /// The size up to which the log also keeps the entries that [`crate::Host::release_log`] has not released.
+    /// `None` for a log without an archive.
+    pub hold_log_bytes: Option<u64>,
     /// The time without commands after which the leader proposes a checkpoint, so that nodes can compare
     /// digests. `None` for never.
     pub checkpoint_when_idle: Option<Duration>,
@@ -109,6 +112,7 @@ impl Config {
             flush_entries: 10_000,
             snapshot_entries: 10_000,
             keep_entries: 10_000,
+            hold_log_bytes: None,
             checkpoint_when_idle: Some(Duration::from_secs(10)),
             transfer_after_disk_stall: Some(Duration::from_secs(1)),
             max_pending_bytes: 64 * 1024 * 1024,
@@ -146,7 +150,8 @@ impl Config {
             // openraft bounds entries, not bytes: 64 entries of 256 KiB are the largest append.
             max_payload_entries: 64,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_entries),
-            max_in_snapshot_log_to_keep: self.keep_entries,
+            // With an archive, `archive.rs` decides when to purge.
+            max_in_snapshot_log_to_keep: self.hold_log_bytes.map_or(self.keep_entries, |_| u64::MAX / 2),
             // A snapshot may take long. The stall limit of its channel ends it instead.
             install_snapshot_timeout: 3_600_000,
             ..openraft::Config::default()

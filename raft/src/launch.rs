@@ -5,7 +5,7 @@ use std::{
     path::PathBuf,
     sync::{
         Arc, Mutex,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -22,6 +22,7 @@ use tokio::{
 use crate::{
     applier::{AppliedState, Applier, ApplierParts},
     apply_thread::ApplyThread,
+    archive::purge_released,
     config::Config,
     error::{Fault, FaultReporter},
     flusher::Flusher,
@@ -99,8 +100,10 @@ pub(crate) struct Inner {
     /// Held for the whole of a membership change.
     pub changing: tokio::sync::Mutex<()>,
     pub transport: Arc<dyn Transport>,
-    /// The log, for its size. The host takes it out when it stops, so that the log can close.
+    /// The log, for its size and for the archive. The host takes it out when it stops, so that the log can close.
     pub wal: Mutex<Option<WalLog>>,
+    /// The last index that the archive no longer needs.
+    pub released: AtomicU64,
 }
 
 /// A host that runs on the current runtime.
@@ -243,6 +246,7 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         changing: tokio::sync::Mutex::new(()),
         transport: transport.clone(),
         wal: Mutex::new(wal),
+        released: AtomicU64::new(0),
     });
     let mut tasks = vec![
         tokio::spawn(batcher.run(inner.raft.clone())),
@@ -253,6 +257,9 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
     ];
     if let Some(limit) = stall_limit {
         tasks.push(tokio::spawn(transfer_when_disk_is_slow(inner.clone(), limit)));
+    }
+    if let Some(max_bytes) = inner.config.hold_log_bytes {
+        tasks.push(tokio::spawn(purge_released(inner.clone(), max_bytes)));
     }
     if let Some(idle) = idle {
         tasks.push(tokio::spawn(propose_checkpoints(inner.clone(), idle)));

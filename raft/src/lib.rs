@@ -5,6 +5,7 @@
 
 mod applier;
 mod apply_thread;
+mod archive;
 mod codec;
 mod config;
 mod error;
@@ -39,6 +40,7 @@ mod suite;
 mod tables;
 mod types;
 
+pub use archive::{ArchivedEntry, Position, Replay};
 pub use codec::Malformed;
 pub use config::{Config, Timings};
 pub use error::{Fault, ReadError, SubmitError};
@@ -51,7 +53,7 @@ pub use observer::{NoObserver, Observer};
 pub use read::Consistency;
 pub use recover::{Survivor, force_single_voter, inspect_survivor};
 pub use refetch::Refetch;
-pub use restore::restore_as_new_group;
+pub use restore::{continue_as_new_group, restore_as_new_group};
 pub use runtime::seed_this_thread;
 pub use stamp::{Clock, Skew};
 pub use status::{Member, Role, Status};

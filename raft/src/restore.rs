@@ -28,12 +28,29 @@ pub fn restore_as_new_group(
     node: NodeId,
     info: NodeInfo,
 ) -> Result<(), Fault> {
+    let (at, members) = first_position(index, node, info)?;
+    store.install(received, |txn| write_position(txn, &at, &members))?;
+    Ok(())
+}
+
+/// As [`restore_as_new_group`], for the state that `store` has after a [`crate::Replay`]. `index` may be
+/// larger than the state's.
+///
+/// # Errors
+/// As [`restore_as_new_group`].
+pub fn continue_as_new_group(store: &Store, index: u64, node: NodeId, info: NodeInfo) -> Result<(), Fault> {
+    let (at, members) = first_position(index, node, info)?;
+    let mut txn = store.begin();
+    write_position(&mut txn, &at, &members)?;
+    store.commit(txn)?;
+    Ok(store.flush()?)
+}
+
+fn first_position(index: u64, node: NodeId, info: NodeInfo) -> Result<(LogId, StoredMembership), Fault> {
     check_node(&info)?;
     // This term is below that of every leader.
     let at = LogId::new(LeaderId::new(0, node), index);
     let members = Membership::new(vec![[node].into()], BTreeMap::from([(node, info)]))
         .map_err(|error| Fault::Settings(error.to_string()))?;
-    let members = StoredMembership::new(Some(at), members);
-    store.install(received, |txn| write_position(txn, &at, &members))?;
-    Ok(())
+    Ok((at, StoredMembership::new(Some(at), members)))
 }

@@ -4,7 +4,7 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use net::Isolated;
-use raft::{Clock, Config, Consistency, Entry, Host, Machine, NodeInfo, Role, SubmitError};
+use raft::{Clock, Config, Consistency, Entry, Host, Machine, NodeInfo, Position, Replay, Role, SubmitError};
 use storage::{Fault, Read, Store, Table, Txn, versioned};
 use tokio::time::Instant;
 
@@ -158,6 +158,54 @@ async fn a_state_left_behind_is_replayed_from_the_log() {
     host.read(Consistency::Linearizable, Some(last), soon()).await.unwrap();
     assert_eq!(host.view().get::<Words>(&last).unwrap(), Some(Word(b"word 199".to_vec())));
     assert_eq!(*host.view().digests(), digest);
+    host.shutdown().await;
+}
+
+/// Starts a host, and adds more entries than it would keep without an archive.
+async fn start_with_archive(dir: &Path, hold_log_bytes: u64) -> (Host, Arc<Store>) {
+    let short = |config: &mut Config| {
+        (config.snapshot_entries, config.keep_entries, config.hold_log_bytes) = (20, 5, Some(hold_log_bytes));
+    };
+    let (host, held) = start(dir, 1_000, short).await;
+    host.bootstrap(NodeInfo::default()).await.unwrap();
+    for n in 0..100 {
+        host.submit(command(&format!("word {n}")), soon()).await.unwrap();
+    }
+    (host, held)
+}
+
+async fn purged(host: &Host, index: u64) {
+    let deadline = soon();
+    while host.status().purged_index < index {
+        assert!(Instant::now() < deadline, "{:?}", host.status());
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_log_keeps_what_is_not_archived_and_replays_to_the_same_state() {
+    let (dir, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (host, held) = start_with_archive(dir.path(), u64::MAX).await;
+    let position = Position::of(&held.view()).unwrap();
+    assert_eq!(host.read_log(10..=position.index, 1).unwrap().unwrap().len(), 1);
+    let entries = host.read_log(0..=position.index, usize::MAX).unwrap().unwrap();
+    let copy = store(copy.path());
+    Replay::open(copy.clone(), Keeper::default(), 1..=1, 1).unwrap().apply(entries).unwrap();
+    assert_eq!(Position::of(&copy.view()).unwrap(), position);
+
+    host.release_log(30);
+    purged(&host, 29).await;
+    assert_eq!(host.read_log(29..=30, usize::MAX).unwrap(), None);
+    assert_eq!(host.read_log(30..=31, usize::MAX).unwrap().unwrap().len(), 2);
+    host.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_log_beyond_its_limit_does_not_wait_for_the_archive() {
+    let dir = tempfile::tempdir().unwrap();
+    let (host, _held) = start_with_archive(dir.path(), 1).await;
+    purged(&host, 50).await;
+    assert_eq!(host.read_log(1..=60, usize::MAX).unwrap(), None);
     host.shutdown().await;
 }
 

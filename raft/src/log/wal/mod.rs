@@ -115,6 +115,12 @@ impl WalLog {
         self.0.shared.lock().segments.len() as u64 * SEGMENT_BYTES
     }
 
+    /// Returns those of the entries `from..to` that the log has. It reads them from the disk one by one.
+    pub(crate) fn entries(&self, from: u64, to: u64) -> impl Iterator<Item = io::Result<RaftEntry>> + use<> {
+        let entries = self.0.shared.lock().read(from, to);
+        entries.into_iter().map(|entry| entry.or_else(|location| read_entry(&location)))
+    }
+
     /// Returns when all earlier changes are durable.
     async fn sync(&self) -> io::Result<()> {
         let (reply, done) = tokio::sync::oneshot::channel();
@@ -203,9 +209,7 @@ impl RaftLogReader<TypeConfig> for WalLog {
         range: RB,
     ) -> io::Result<Vec<RaftEntry>> {
         let (from, to) = half_open(&range);
-        let entries = self.0.shared.lock().read(from, to);
-        let read: io::Result<Vec<_>> =
-            entries.into_iter().map(|entry| entry.or_else(|location| read_entry(&location))).collect();
+        let read: io::Result<Vec<_>> = self.entries(from, to).collect();
         read.map_err(|error| self.0.shared.report("reading entries", error))
     }
 
