@@ -154,6 +154,7 @@ fn broker(event: &shop::broker::Event) -> Value {
         Event::TopicCreated { topic } => json!({"topic": topic}),
         Event::SettingsUpdated { revision } => json!({"revision": revision}),
         Event::JobCompleted { job, status } => json!({"job_id": job, "status": status}),
+        Event::Restored { index, last_seq } => json!({"index": index, "last_seq": last_seq}),
     }
 }
 

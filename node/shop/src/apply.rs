@@ -342,7 +342,7 @@ fn too_large(entry: &EntryInfo, fault: Fault) -> Result<Reply, Fault> {
     Ok(Reply { result: Err(rejection), index: entry.index, at, replayed: false })
 }
 
-fn read_counters(tx: &impl Read) -> Result<Counters, Fault> {
+pub fn read_counters(tx: &impl Read) -> Result<Counters, Fault> {
     let last = tx.scan::<Events>(Span::all().reversed()).next().transpose()?;
     Ok(last.map_or_else(Counters::default, |(_, batch)| batch.counters))
 }

@@ -44,6 +44,7 @@ pub mod pricing;
 pub mod private;
 pub mod providers;
 pub mod rejection;
+pub mod restore;
 pub mod returns;
 pub mod settings;
 pub mod sms;

@@ -157,6 +157,7 @@ prefixes! {
     // notification, continued
     MAILED_FINDINGS = 0x7d;
     PAYMENT_REMINDERS = 0x7e;
+    SENT_BEFORE_RESTORE = 0x7f;
     // pricing
     RULES_CHANGED = 0xb8;
     PROMOTIONS = 0xb9;

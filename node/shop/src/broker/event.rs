@@ -27,6 +27,11 @@ pub enum Event {
         job: JobId,
         status: JobStatus,
     },
+    /// The shop was restored to this index. The events between `last_seq` and this one are discarded.
+    Restored {
+        index: u64,
+        last_seq: u64,
+    },
 }
 
 impl Describe for Event {
@@ -36,6 +41,7 @@ impl Describe for Event {
             Self::TopicCreated { .. } => "shopnode.topic.created.v1",
             Self::SettingsUpdated { .. } => "shopnode.settings.updated.v1",
             Self::JobCompleted { .. } => "shopnode.job.completed.v1",
+            Self::Restored { .. } => "shopnode.shop.restored.v1",
         };
         kind.to_owned()
     }
@@ -43,9 +49,10 @@ impl Describe for Event {
     fn topic(&self) -> &str {
         match self {
             Self::Published { topic, .. } => topic,
-            Self::TopicCreated { .. } | Self::SettingsUpdated { .. } | Self::JobCompleted { .. } => {
-                "platform"
-            }
+            Self::TopicCreated { .. }
+            | Self::SettingsUpdated { .. }
+            | Self::JobCompleted { .. }
+            | Self::Restored { .. } => "platform",
         }
     }
 
@@ -55,6 +62,7 @@ impl Describe for Event {
             Self::TopicCreated { topic } => topic.clone(),
             Self::SettingsUpdated { .. } => "settings".to_owned(),
             Self::JobCompleted { job, .. } => job.to_string(),
+            Self::Restored { .. } => "shop".to_owned(),
         }
     }
 }

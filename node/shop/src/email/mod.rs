@@ -6,6 +6,7 @@ mod event;
 mod model;
 pub mod queries;
 mod queue;
+mod restored;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -18,6 +19,7 @@ pub use model::{
 };
 pub(crate) use queue::queue_for_merchant;
 pub use queue::{merchant_addresses, recipient_key};
+pub use restored::{SentBeforeRestore, SentEmails, was_sent_before_restore};
 pub use settings::{
     EmailSender, EmailSettings, EmailSettingsRecord, EmailSettingsTable, EmailText, email_settings,
 };

@@ -112,6 +112,7 @@ fn broker() {
         event(shop::Event::Broker(Event::TopicCreated { topic: "acme".into() })),
         event(shop::Event::Broker(Event::SettingsUpdated { revision: 2 })),
         event(shop::Event::Broker(Event::JobCompleted { job: JOB, status: JobStatus::Completed })),
+        event(shop::Event::Broker(Event::Restored { index: 300, last_seq: 70_000 })),
         part("outcome lease", &shop::Outcome::from(Outcome::Lease(4))),
         part(
             "outcome topic",

@@ -189,6 +189,7 @@ fn every_table_s_value_has_golden_bytes() {
         email::EmailSettingsTable,
         email::MailedFindingsTable,
         email::PaymentReminders,
+        email::SentBeforeRestore,
         pricing::RulesChanged,
         pricing::promotion::Promotions,
         pricing::promotion::PromotionsByCode,

@@ -63,6 +63,7 @@ fn notification() {
         value("IndexProgress up_to", &IndexProgress::UpTo(SEQ)),
         value("IndexProgress complete", &IndexProgress::Complete),
         value("MailedFindings", &findings),
+        value("SentEmails", &shop::email::SentEmails { kinds: vec![Kind::Confirmed], restored_at: AT }),
         command(SetMailedFindings { fence: fence(), findings }),
         command(QueueReminders { fence: fence(), sends_mail: true }),
         event(told(Event::Queued { order: ORDER, kind: Kind::NewOrder(70_001), seq: SEQ })),

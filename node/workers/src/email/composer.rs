@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use shop::broker::queries::last_seq;
 use shop::command::Trace;
-use shop::email::{Notification, Notifications, State};
+use shop::email::{Notification, Notifications, State, was_sent_before_restore};
 use shop::invoice::Invoice;
 use shopnode_integrations::email::Mail as Letter;
 use storage::{Fault, Read, View};
@@ -31,6 +31,8 @@ pub struct Prepared {
     pub trace: Option<Trace>,
     /// The log entry that caused the email.
     pub index: Option<u64>,
+    /// The recipient has it already, from before the shop was restored.
+    pub was_sent: bool,
 }
 
 type Request = (u64, oneshot::Sender<Result<Option<Prepared>, Fault>>);
@@ -101,13 +103,13 @@ fn prepare(
             token: token.as_deref(),
         };
         let draft = compose::draft(view, seq, &notification, &site, &mut shared.insert(current).common)?;
-        Ok(Some((notification, draft)))
+        Ok(Some((was_sent_before_restore(view, &notification)?, notification, draft)))
     };
-    let Some((notification, draft)) = context.read_blocking(query)? else { return Ok(None) };
+    let Some((was_sent, notification, draft)) = context.read_blocking(query)? else { return Ok(None) };
     let (trace, index) = draft.as_ref().map(|draft| (draft.trace, draft.index)).unwrap_or_default();
     let letter = draft.and_then(|mut draft| {
         let documents = std::mem::take(&mut draft.documents);
         Ok((draft.render(seq, &notification, &mail.domain)?, documents))
     });
-    Ok(Some(Prepared { notification, letter, trace, index }))
+    Ok(Some(Prepared { notification, letter, trace, index, was_sent }))
 }

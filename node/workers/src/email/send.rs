@@ -65,9 +65,14 @@ impl Sender {
     pub async fn send(&self, seq: u64, history: History) -> Result<Called<Tried>, WorkerError> {
         // The latency includes composing, so that the window does not grow while this node is the bottleneck.
         let began = Instant::now();
-        let Some(Prepared { notification, letter, trace, index }) = self.composer.prepare(seq).await? else {
+        let Some(Prepared { notification, letter, trace, index, was_sent }) =
+            self.composer.prepare(seq).await?
+        else {
             return Ok(Called::not(None));
         };
+        if was_sent {
+            return Ok(Called::not(Some(Tried::Delivery(Delivery::Sent))));
+        }
         let letter = match letter {
             Ok((letter, attached)) => documents::render(attached)
                 .await

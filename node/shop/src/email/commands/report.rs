@@ -2,7 +2,7 @@ use serde::{Deserialize, Serialize};
 use storage::Read;
 
 use crate::command::Execute;
-use crate::email::{Event, Notification, Notifications, State};
+use crate::email::{Event, Notification, Notifications, State, restored};
 use crate::lease::Fence;
 use crate::time::Timestamp;
 use crate::{Ctx, Event as ShopEvent, Halt, Outcome, outbox};
@@ -33,6 +33,9 @@ impl Execute for Report {
             let Some(old) = ctx.tx.get::<Notifications>(seq)? else { continue };
             // A second report of the same email changes nothing.
             let State::Pending { .. } = old.state else { continue };
+            if *result == Delivery::Sent {
+                restored::forget(ctx.tx, &old)?;
+            }
             let state = next_state(ctx, *seq, &old, result);
             let new = Notification { tries: old.tries.saturating_add(1), state, ..old };
             match new.state {

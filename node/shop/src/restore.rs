@@ -1,0 +1,78 @@
+//! Prepares a restored state for its new cluster. These changes are no commands: they are made once, before the cluster
+//! has a log, and every other node receives them in its copy of the state.
+
+use storage::{Fault, Read, Span, Table, Txn};
+
+use crate::actor::Actor;
+use crate::apply::read_counters;
+use crate::broker::{self, Events};
+use crate::event::{Batch, Counters, Event};
+use crate::ids::RequestId;
+use crate::time::Timestamp;
+use crate::{certificate, cluster, oauth, providers, staff, user};
+
+/// Deletes the records of the old cluster's machines.
+///
+/// # Errors
+/// A fault of the store, as in the other functions.
+pub fn forget_machines(tx: &mut Txn<'_>) -> Result<(), Fault> {
+    clear::<cluster::Nodes>(tx)?;
+    clear::<cluster::JoinTokens>(tx)?;
+    clear::<cluster::Authorities>(tx)
+}
+
+/// Deletes everything that the seal key protects, for a copy that gets a new one. Staff need a new invitation.
+///
+/// # Errors
+/// As [`forget_machines`].
+pub fn forget_secrets(tx: &mut Txn<'_>) -> Result<(), Fault> {
+    clear::<user::SigningKeys>(tx)?;
+    clear::<user::AccountMails>(tx)?;
+    clear::<oauth::IdTokenKeys>(tx)?;
+    clear::<providers::StripeTable>(tx)?;
+    clear::<providers::MailServerTable>(tx)?;
+    clear::<certificate::Accounts>(tx)?;
+    clear::<certificate::Certificates>(tx)?;
+    clear::<certificate::RequestedCertificate>(tx)?;
+    for (id, member) in tx.scan::<staff::Members>(Span::all()).collect::<Result<Vec<_>, _>>()? {
+        tx.put::<staff::Members>(&id, &staff::Member { credentials: None, ..member })?;
+    }
+    Ok(())
+}
+
+/// Makes order numbers and event numbers continue at `next`, if that is later. The first event there announces the
+/// restore. `index` is the one after which the new log begins.
+///
+/// # Errors
+/// As [`forget_machines`].
+pub fn continue_at(
+    tx: &mut Txn<'_>,
+    next: Counters,
+    restored_index: u64,
+    index: u64,
+    (request, at): (RequestId, Timestamp),
+) -> Result<(), Fault> {
+    let before = read_counters(&*tx)?;
+    let seq = next.next_seq.max(before.next_seq);
+    let restored = broker::Event::Restored { index: restored_index, last_seq: before.next_seq - 1 };
+    let next_order_number = next.next_order_number.max(before.next_order_number);
+    let batch = Batch {
+        index,
+        at,
+        request,
+        actor: Actor::System,
+        trace: None,
+        events: vec![Event::Broker(restored)],
+        counters: Counters { next_seq: seq + 1, next_order_number },
+        answer: None,
+        tracestate: None,
+    };
+    tx.insert::<Events>(&seq, &batch)
+}
+
+fn clear<T: Table>(tx: &mut Txn<'_>) -> Result<(), Fault> {
+    for (key, _) in tx.scan::<T>(Span::all()).collect::<Result<Vec<_>, _>>()? {
+        tx.delete::<T>(&key)?;
+    }
+    Ok(())
+}
