@@ -226,6 +226,10 @@ impl BlobStore {
         self.present().contains(&hash)
     }
 
+    pub fn count(&self) -> usize {
+        self.present().len()
+    }
+
     /// Returns at most `limit` hashes after `after`, in ascending order.
     pub fn list(&self, after: Option<BlobHash>, limit: usize) -> Vec<BlobHash> {
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);

@@ -7,7 +7,7 @@ use std::time::Instant;
 use shopnode_base::clock::random;
 use shopnode_base::secrets::SealKey;
 use shopnode_base::throttle::rest_after;
-use storage::{BlobStore, Export, Store, View};
+use storage::{BlobHash, BlobStore, Export, Store, View};
 
 use super::cipher::{SealedWrite, Sealer};
 use super::error::BackupError;
@@ -19,6 +19,7 @@ use super::passphrase::{Passphrase, Strength};
 /// The versions of the plain text.
 pub(super) const WITHOUT_IMAGES: u8 = 1;
 pub(super) const WITH_IMAGES: u8 = 2;
+pub(super) const IN_ARCHIVE: u8 = 3;
 
 /// The fields of the manifest that do not come from the state.
 #[derive(Debug, Clone)]
@@ -34,7 +35,14 @@ pub struct BackupOrigin {
 pub struct CapturedState {
     export: Export,
     index: u64,
-    images: Option<Arc<BlobStore>>,
+    images: Images,
+}
+
+enum Images {
+    None,
+    Included(Arc<BlobStore>),
+    /// The archive has these in files of their own.
+    Archived(Vec<BlobHash>),
 }
 
 impl CapturedState {
@@ -47,14 +55,25 @@ impl CapturedState {
         index: impl FnOnce(&View<'_>) -> Result<u64, storage::Fault>,
     ) -> Result<CapturedState, BackupError> {
         let view = store.view();
-        Ok(CapturedState { index: index(&view)?, export: view.export()?, images: None })
+        CapturedState::of_view(&view, index(&view)?)
+    }
+
+    pub(crate) fn of_view(view: &View<'_>, index: u64) -> Result<CapturedState, BackupError> {
+        Ok(CapturedState { index, export: view.export()?, images: Images::None })
     }
 
     /// Adds the images, if there are any. Images never change, and each is stored before the state names it.
     #[must_use]
     pub fn with(mut self, images: &Arc<BlobStore>) -> CapturedState {
-        self.images = (!images.list(None, 1).is_empty()).then(|| images.clone());
+        if !images.list(None, 1).is_empty() {
+            self.images = Images::Included(images.clone());
+        }
         self
+    }
+
+    /// Makes this a backup of an archive, which has these images.
+    pub(crate) fn in_archive(self, images: Vec<BlobHash>) -> CapturedState {
+        CapturedState { images: Images::Archived(images), ..self }
     }
 
     /// Returns the log index of the state.
@@ -111,11 +130,17 @@ pub fn create(
     let (bytes, hash) = head.encode()?;
     out.write_all(&bytes).map_err(BackupError::io("write", what))?;
     let mut sealer = Sealer::new(out, &key, &head, hash)?;
-    let version = if captured.images.is_some() { WITH_IMAGES } else { WITHOUT_IMAGES };
+    let version = match captured.images {
+        Images::None => WITHOUT_IMAGES,
+        Images::Included(_) => WITH_IMAGES,
+        Images::Archived(_) => IN_ARCHIVE,
+    };
     sealer.write(&[version]).map_err(failed)?;
     sealer.write(seal.bytes()).map_err(failed)?;
-    if let Some(images) = &captured.images {
-        images::write(images, &mut sealer, failed, || progress(0))?;
+    match &captured.images {
+        Images::None => {}
+        Images::Included(images) => images::write(images, &mut sealer, failed, || progress(0))?,
+        Images::Archived(hashes) => sealer.write(&images::encode_hashes(hashes)).map_err(failed)?,
     }
     let mut reader = captured.export.reader(&[])?;
     loop {

@@ -1,14 +1,16 @@
 //! Keeps backups in a directory of this machine.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufWriter, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, BufWriter, ErrorKind, Read, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
+use shopnode_base::clock::random;
 use shopnode_base::data_dir::make_directory;
 
 use super::error::BackupError;
 use super::name::Name;
+use super::store::Listing;
 
 /// The bytes between two syncs. One large sync at the end would delay the syncs of the log on the same disk.
 const SYNC_EVERY_BYTES: usize = 16 << 20;
@@ -31,14 +33,18 @@ impl Directory {
         Ok(Directory { directory: directory.to_path_buf() })
     }
 
-    /// Returns the path for a backup of this name.
-    pub(super) fn path(&self, name: &Name) -> PathBuf {
-        self.directory.join(name.file())
+    /// Uses a directory as it is, for reading.
+    pub(super) fn existing(directory: &Path) -> Directory {
+        Directory { directory: directory.to_path_buf() }
+    }
+
+    pub(super) fn path(&self, file: &str) -> PathBuf {
+        self.directory.join(file)
     }
 
     /// Returns the path of an existing backup.
     pub(super) fn find(&self, name: &Name) -> Result<PathBuf, BackupError> {
-        let path = self.path(name);
+        let path = self.path(&name.file());
         // Links are not followed: they may lead anywhere.
         match fs::symlink_metadata(&path) {
             Ok(metadata) if metadata.is_file() => Ok(path),
@@ -50,12 +56,15 @@ impl Directory {
     /// it remains.
     pub(super) fn add<T>(
         &self,
-        name: &Name,
+        file: &str,
         write: impl FnOnce(&mut dyn Write, &str) -> Result<T, BackupError>,
     ) -> Result<T, BackupError> {
-        let draft = self.directory.join(format!("{name}.{UNFINISHED}"));
-        let path = self.path(name);
+        let path = self.path(file);
+        // Two nodes that share the directory may write the same file at once.
+        let draft = path.with_extension(format!("{:08x}.{UNFINISHED}", u32::from_be_bytes(random()?)));
+        let folder = path.parent().unwrap_or(&self.directory);
         let keep = || -> Result<T, BackupError> {
+            self.create_folder(folder).map_err(BackupError::io("create the directory", folder.display()))?;
             let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&draft);
             let file = file.map_err(BackupError::io("create", draft.display()))?;
             let mut out = BufWriter::with_capacity(256 * 1024, SyncingFile { file, unsynced: 0 });
@@ -63,8 +72,7 @@ impl Directory {
             out.flush().map_err(BackupError::io("write", draft.display()))?;
             out.get_ref().file.sync_all().map_err(BackupError::io("sync", draft.display()))?;
             fs::rename(&draft, &path).map_err(BackupError::io("name", path.display()))?;
-            let synced = File::open(&self.directory).and_then(|directory| directory.sync_all());
-            synced.map_err(BackupError::io("sync", self.directory.display()))?;
+            sync(folder).map_err(BackupError::io("sync", folder.display()))?;
             Ok(value)
         };
         let kept = keep();
@@ -75,38 +83,73 @@ impl Directory {
         kept
     }
 
-    /// Returns all backups with their sizes in bytes, oldest first.
-    pub(super) fn all(&self) -> Result<Vec<(Name, u64)>, BackupError> {
-        let mut all = Vec::new();
-        for path in self.files()? {
-            let name = path.file_name().and_then(|file| file.to_str()).and_then(Name::of_file);
-            let bytes = fs::symlink_metadata(&path).map_or(0, |metadata| metadata.len());
-            all.extend(name.map(|name| (name, bytes)));
+    /// Creates a folder durably. It never creates the directory itself, whose disk may have been unmounted.
+    fn create_folder(&self, folder: &Path) -> io::Result<()> {
+        let Some(parent) = folder.parent().filter(|_| folder != self.directory && !folder.is_dir()) else {
+            return Ok(());
+        };
+        self.create_folder(parent)?;
+        match DirBuilder::new().mode(0o700).create(folder) {
+            Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
+            _ => sync(parent),
         }
-        all.sort();
-        Ok(all)
     }
 
-    pub(super) fn remove(&self, name: &Name) -> Result<(), BackupError> {
-        let path = self.path(name);
-        fs::remove_file(&path).map_err(BackupError::io("remove", path.display()))
+    /// Returns the content of a file, up to `max_bytes`.
+    pub(super) fn read(&self, file: &str, max_bytes: u64) -> Result<Option<Vec<u8>>, BackupError> {
+        let (path, mut bytes) = (self.path(file), Vec::new());
+        match File::open(&path).and_then(|file| file.take(max_bytes).read_to_end(&mut bytes)) {
+            Ok(_) => Ok(Some(bytes)),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(BackupError::io("read", path.display())(error)),
+        }
     }
 
-    /// Removes unfinished files that crashes left.
-    pub(super) fn tidy(&self) -> Result<(), BackupError> {
-        for path in self.files()? {
+    pub(super) fn list(&self, folder: &str) -> Result<Listing, BackupError> {
+        let (path, mut listing) = (self.path(folder), Listing::default());
+        let entries = match fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
+            Err(error) if error.kind() == ErrorKind::NotFound && !folder.is_empty() => Vec::new(),
+            entries => entries.map_err(BackupError::io("list", path.display()))?,
+        };
+        for entry in entries {
+            // An entry that was removed meanwhile has no metadata.
+            let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), entry.metadata()) else {
+                continue;
+            };
+            match metadata.is_dir() {
+                true => listing.folders.push(name),
+                false => listing.files.push((name, metadata.len())),
+            }
+        }
+        Ok(listing)
+    }
+
+    /// Removes a file, and the folders that this leaves empty, as in a bucket.
+    pub(super) fn remove(&self, file: &str) -> Result<(), BackupError> {
+        let path = self.path(file);
+        fs::remove_file(&path).map_err(BackupError::io("remove", path.display()))?;
+        for folder in path.ancestors().skip(1) {
+            if folder == self.directory || fs::remove_dir(folder).is_err() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes the unfinished files that crashes left in a folder.
+    pub(super) fn tidy(&self, folder: &str) -> Result<(), BackupError> {
+        for (name, _) in self.list(folder)?.files {
+            let path = self.path(folder).join(name);
             if path.extension().is_some_and(|extension| extension == UNFINISHED) {
                 fs::remove_file(&path).map_err(BackupError::io("remove", path.display()))?;
             }
         }
         Ok(())
     }
+}
 
-    fn files(&self) -> Result<Vec<PathBuf>, BackupError> {
-        let entries = fs::read_dir(&self.directory).and_then(Iterator::collect::<io::Result<Vec<_>>>);
-        let entries = entries.map_err(BackupError::io("list", self.directory.display()))?;
-        Ok(entries.iter().map(fs::DirEntry::path).collect())
-    }
+fn sync(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
 }
 
 /// A file that is synced as it grows.

@@ -5,6 +5,7 @@ use std::{fmt, io};
 use shopnode_base::clock::NoRandomness;
 use shopnode_base::config::SecretFileError;
 
+use super::archive::Point;
 use super::bucket::BucketError;
 
 /// What went wrong, with which file, and what to try.
@@ -52,6 +53,19 @@ pub enum BackupError {
     Crypto,
     #[error(transparent)]
     Random(#[from] NoRandomness),
+    #[error("{0} is missing, truncated or modified")]
+    Piece(String),
+    #[error("the archive can be restored, but {0}")]
+    Unproven(String),
+    #[error("{0}")]
+    NoSuchPoint(String),
+    #[error(
+        "{cause}. The last point that can be reached is {last}: to restore it, add --until-index {}",
+        last.index
+    )]
+    Incomplete { cause: String, last: Point },
+    #[error("the archived log cannot be read or replayed: {0}")]
+    Log(#[from] raft::Fault),
     #[error("the job was stopped")]
     Stopped,
 }
@@ -63,7 +77,9 @@ impl BackupError {
             BackupError::NotABackup(_) => "backup_not_one",
             BackupError::Version { .. } => "backup_version",
             BackupError::Passphrase(_) => "backup_passphrase",
-            BackupError::Damaged { .. } => "backup_damaged",
+            BackupError::Damaged { .. } | BackupError::Piece(_) | BackupError::Unproven(_) => {
+                "backup_damaged"
+            }
             BackupError::Truncated(_) => "backup_truncated",
             BackupError::Weak { .. } => "backup_passphrase_weak",
             BackupError::Secret(_) => "backup_passphrase_unreadable",
@@ -76,8 +92,16 @@ impl BackupError {
             BackupError::Unknown(_) => "backup_unknown",
             BackupError::Storage(fault) => fault.code(),
             BackupError::Crypto | BackupError::Random(_) => "backup_crypto",
+            BackupError::NoSuchPoint(_) => "backup_no_such_point",
+            BackupError::Incomplete { .. } => "backup_archive_incomplete",
+            BackupError::Log(fault) => fault.code(),
             BackupError::Stopped => "backup_stopped",
         }
+    }
+
+    /// Returns whether the file is at fault, so that another backup may work.
+    pub(crate) fn is_damage(&self) -> bool {
+        matches!(self, BackupError::NotABackup(_) | BackupError::Damaged { .. } | BackupError::Truncated(_))
     }
 
     /// Returns the error for a `what` that could not be opened, read or written. An error of a bucket keeps its

@@ -53,6 +53,20 @@ pub(super) fn write(
     }
 }
 
+/// Returns the list of the images that an archive has.
+pub(super) fn encode_hashes(hashes: &[BlobHash]) -> Vec<u8> {
+    let count = u32::try_from(hashes.len()).unwrap_or(u32::MAX);
+    count.to_be_bytes().into_iter().chain(hashes.iter().flat_map(|hash| hash.0)).collect()
+}
+
+/// Reads such a list. `take` returns the next bytes.
+pub(super) fn decode_hashes<E>(
+    mut take: impl FnMut(usize) -> Result<Vec<u8>, E>,
+) -> Result<Vec<BlobHash>, E> {
+    let count = take(4)?.iter().fold(0, |count, byte| count << 8 | usize::from(*byte));
+    Ok(take(count * 32)?.as_chunks().0.iter().copied().map(BlobHash).collect())
+}
+
 fn head(hash: BlobHash, length: usize) -> Vec<u8> {
     let length = u32::try_from(length).unwrap_or(u32::MAX);
     [&[ONE][..], &hash.0, &length.to_be_bytes()].concat()

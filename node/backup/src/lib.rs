@@ -9,6 +9,8 @@
 //! chunk    = AES-256-GCM of 65,536 bytes, or of the fewer that are left for the last one
 //! plain    = version u8 (1), seal key 32, the frames of an export (`storage/src/snapshot/frame.rs`)
 //!          | version u8 (2), seal key 32, images, 0 u8, the frames of an export
+//!          | version u8 (3), seal key 32, hashes, the frames of an export      (part of an [`archive`])
+//! hashes   = count u32, the SHA-256 of each image
 //! image    = 1 u8, SHA-256 32, length u32, its bytes
 //! ```
 //!
@@ -23,6 +25,7 @@
 //! A running backup holds at most one frame or image, one chunk, and the parts that a bucket upload has in
 //! flight in memory. It never delays a commit: it reads from an open export.
 
+pub mod archive;
 pub mod bucket;
 mod cipher;
 mod create;

@@ -2,15 +2,15 @@
 
 use std::io::{BufReader, Read};
 
-use storage::BlobHash;
+use storage::{BlobHash, BlobStore, Received, Store};
 use zeroize::Zeroizing;
 
 use super::cipher::Opener;
-use super::create::{WITH_IMAGES, WITHOUT_IMAGES};
+use super::create::{IN_ARCHIVE, WITH_IMAGES, WITHOUT_IMAGES};
 use super::error::BackupError;
 use super::head::Head;
 use super::images;
-use super::manifest::Manifest;
+use super::manifest::{Manifest, tables};
 use super::passphrase::{KEY_BYTES, Passphrase};
 use super::store::Source;
 
@@ -24,6 +24,8 @@ pub struct OpenBackup {
     rest: Zeroizing<Vec<u8>>,
     /// Whether images come next, before the export.
     pub has_images: bool,
+    /// For a backup of an archive, the images that the archive had then.
+    pub archived_images: Option<Vec<BlobHash>>,
     what: String,
 }
 
@@ -53,15 +55,50 @@ impl OpenBackup {
         let mut opener = Opener::new(input, &key, &head, hash, &what)?;
         let piece = opener.next_piece()?.ok_or_else(|| BackupError::Truncated(what.clone()))?;
         let (&version, rest) = piece.split_first().ok_or_else(|| BackupError::Truncated(what.clone()))?;
-        if ![WITHOUT_IMAGES, WITH_IMAGES].contains(&version) {
-            let (found, known) = (u32::from(version), u32::from(WITH_IMAGES));
+        if ![WITHOUT_IMAGES, WITH_IMAGES, IN_ARCHIVE].contains(&version) {
+            let (found, known) = (u32::from(version), u32::from(IN_ARCHIVE));
             return Err(BackupError::Version { what, found, known });
         }
         let split = rest.split_first_chunk::<KEY_BYTES>();
         let (seal_key, rest) = split.ok_or_else(|| BackupError::Truncated(what.clone()))?;
         let (seal_key, rest) = (Zeroizing::new(*seal_key), Zeroizing::new(rest.to_vec()));
         let has_images = version == WITH_IMAGES;
-        Ok(OpenBackup { manifest: head.manifest, seal_key, opener, rest, has_images, what })
+        let manifest = head.manifest;
+        let mut backup =
+            OpenBackup { manifest, seal_key, opener, rest, has_images, archived_images: None, what };
+        if version == IN_ARCHIVE {
+            backup.archived_images = Some(images::decode_hashes(|length| backup.take(length))?);
+        }
+        Ok(backup)
+    }
+
+    /// Stores the images, receives the tables that `keep` selects, and checks the whole backup. `progress` gets
+    /// the number of records read, and stops by returning false.
+    pub fn receive(
+        &mut self,
+        store: &Store,
+        images: Option<&BlobStore>,
+        keep: fn(u8) -> bool,
+        mut progress: impl FnMut(u64) -> bool,
+    ) -> Result<Received, BackupError> {
+        while let Some(image) = self.next_image()? {
+            images.map(|images| images.put(&image)).transpose()?;
+        }
+        let mut incoming = store.receive_only(keep)?;
+        while let Some(piece) = self.next_piece()? {
+            incoming.push(&piece).map_err(frame_error(&self.what))?;
+            if !progress(incoming.records()) {
+                return Err(BackupError::Stopped);
+            }
+        }
+        let records = incoming.records();
+        let received = incoming.finish().map_err(frame_error(&self.what))?;
+        let mut promised = self.manifest.tables.clone();
+        promised.retain(|name, _| u8::from_str_radix(name, 16).is_ok_and(keep));
+        if records != self.manifest.records || tables(received.digests()) != promised {
+            return Err(BackupError::damaged(&self.what, "its records do not match its manifest"));
+        }
+        Ok(received)
     }
 
     /// Returns the next image, after checking its hash; `None` after the last. Images come before the export.
@@ -107,11 +144,10 @@ impl OpenBackup {
 }
 
 /// Turns a fault in the frames into an error about the file, because this node's storage is not at fault.
-pub fn frame_error(source: &Source) -> impl Fn(storage::Fault) -> BackupError {
-    let what = source.to_string();
+pub(crate) fn frame_error(what: &str) -> impl Fn(storage::Fault) -> BackupError {
     move |fault| match fault {
-        storage::Fault::BadCopy { detail } => BackupError::damaged(&what, detail),
-        storage::Fault::Incomplete { .. } => BackupError::Truncated(what.clone()),
+        storage::Fault::BadCopy { detail } => BackupError::damaged(what, detail),
+        storage::Fault::Incomplete { .. } => BackupError::Truncated(what.to_owned()),
         other => BackupError::Storage(other),
     }
 }

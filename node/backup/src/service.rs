@@ -37,7 +37,7 @@ impl BackupService {
         self.open_store_with(RetryPolicy::Request)
     }
 
-    fn open_store_with(&self, retry_policy: RetryPolicy) -> Result<BackupStore, BackupError> {
+    pub(crate) fn open_store_with(&self, retry_policy: RetryPolicy) -> Result<BackupStore, BackupError> {
         match (&self.settings.directory, &self.settings.s3.url) {
             (Some(directory), _) => Ok(BackupStore::directory(Directory::open(directory.as_ref())?)),
             (None, Some(url)) => Ok(BackupStore::bucket(Bucket::open(url, &self.settings.s3, retry_policy)?)),
@@ -45,9 +45,19 @@ impl BackupService {
         }
     }
 
-    fn passphrase(&self) -> Result<Passphrase, BackupError> {
+    pub(crate) fn passphrase(&self) -> Result<Passphrase, BackupError> {
         let file = self.settings.passphrase_file.as_ref();
         Passphrase::read(file.ok_or(BackupError::NotConfigured("no backup.passphrase_file"))?)
+    }
+
+    pub(crate) fn origin(&self, active_version: u32, now: Timestamp) -> BackupOrigin {
+        BackupOrigin {
+            cluster: self.cluster.clone(),
+            cluster_id: self.cluster_id.clone(),
+            node: self.node,
+            active_version,
+            created_at: now.to_string(),
+        }
     }
 
     /// Checks whether this node can create a backup.
@@ -77,15 +87,9 @@ impl BackupService {
         mut progress: impl FnMut(u64, u64) -> bool,
     ) -> Result<(Name, Manifest), BackupError> {
         let (backups, passphrase) = (self.open_store_with(RetryPolicy::Job)?, self.passphrase()?);
-        backups.tidy()?;
+        backups.tidy("")?;
         let captured = CapturedState::of(store, index)?.with(&images());
-        let origin = BackupOrigin {
-            cluster: self.cluster.clone(),
-            cluster_id: self.cluster_id.clone(),
-            node: self.node,
-            active_version,
-            created_at: now.to_string(),
-        };
+        let origin = self.origin(active_version, now);
         let name = Name::fresh(&origin.created_at, captured.index());
         let manifest = backups.add(&name, |out, what| {
             let each = |records| progress(records, captured.records());

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::fs::File;
 use std::io::{Read, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::bucket::{Bucket, Object};
 use super::directory::Directory;
@@ -20,6 +20,14 @@ pub struct StoredBackup {
     pub bytes: u64,
     /// `None`: the manifest cannot be read.
     pub manifest: Option<Manifest>,
+}
+
+/// The content of a folder, sorted by name.
+#[derive(Debug, Default)]
+pub(crate) struct Listing {
+    pub folders: Vec<String>,
+    /// With their sizes in bytes.
+    pub files: Vec<(String, u64)>,
 }
 
 /// All backups of a node. Every call blocks.
@@ -69,6 +77,11 @@ impl BackupStore {
         BackupStore(Place::Directory(directory))
     }
 
+    /// Uses a directory as it is, to restore from it.
+    pub fn existing_directory(path: &Path) -> BackupStore {
+        BackupStore::directory(Directory::existing(path))
+    }
+
     pub fn bucket(bucket: Bucket) -> BackupStore {
         BackupStore(Place::Bucket(bucket))
     }
@@ -104,10 +117,7 @@ impl BackupStore {
         name: &Name,
         write: impl FnOnce(&mut dyn Write, &str) -> Result<T, BackupError>,
     ) -> Result<T, BackupError> {
-        match &self.0 {
-            Place::Directory(directory) => directory.add(name, write),
-            Place::Bucket(bucket) => bucket.add(name, write),
-        }
+        self.write(&name.file(), write)
     }
 
     /// Returns up to `limit` backups older than `before`, newest first, with their manifests.
@@ -121,7 +131,7 @@ impl BackupStore {
         wanted.truncate(limit);
         let manifests: Vec<Option<Manifest>> = match &self.0 {
             Place::Directory(directory) => {
-                let of = |name| manifest_of(&Source::File(directory.path(name))).ok();
+                let of = |name: &Name| manifest_of(&Source::File(directory.path(&name.file()))).ok();
                 wanted.iter().map(|(name, _)| of(name)).collect()
             }
             Place::Bucket(bucket) => bucket.manifests(wanted.iter().map(|(name, _)| name))?,
@@ -134,9 +144,9 @@ impl BackupStore {
     ///
     /// # Errors
     /// When the place cannot be read or a file not be removed.
-    pub fn tidy(&self) -> Result<(), BackupError> {
+    pub fn tidy(&self, folder: &str) -> Result<(), BackupError> {
         match &self.0 {
-            Place::Directory(directory) => directory.tidy(),
+            Place::Directory(directory) => directory.tidy(folder),
             // No client sees the parts of an interrupted upload; the bucket's lifecycle rule removes them.
             Place::Bucket(_) => Ok(()),
         }
@@ -152,20 +162,74 @@ impl BackupStore {
         }
         let all = self.all()?;
         let old = &all[..all.len().saturating_sub(keep)];
-        for (name, _) in old {
-            match &self.0 {
-                Place::Directory(directory) => directory.remove(name)?,
-                Place::Bucket(bucket) => bucket.remove(name)?,
-            }
-        }
+        self.remove(&old.iter().map(|(name, _)| name.file()).collect::<Vec<_>>())?;
         Ok(old.len())
     }
 
     /// Returns all backups with their sizes, oldest first.
     fn all(&self) -> Result<Vec<(Name, u64)>, BackupError> {
+        let files = self.folder("")?.files.into_iter();
+        let mut all: Vec<_> =
+            files.filter_map(|(file, bytes)| Some((Name::of_file(&file)?, bytes))).collect();
+        all.sort();
+        Ok(all)
+    }
+}
+
+/// Files by their paths, which have `/` between folders.
+impl BackupStore {
+    pub(crate) fn source(&self, file: &str) -> Source {
         match &self.0 {
-            Place::Directory(directory) => directory.all(),
-            Place::Bucket(bucket) => bucket.all(),
+            Place::Directory(directory) => Source::File(directory.path(file)),
+            Place::Bucket(bucket) => Source::Object(bucket.object_of(file)),
+        }
+    }
+
+    /// Lists a folder. One that does not exist is empty.
+    pub(crate) fn folder(&self, folder: &str) -> Result<Listing, BackupError> {
+        let mut listing = match &self.0 {
+            Place::Directory(directory) => directory.list(folder)?,
+            Place::Bucket(bucket) => bucket.list(folder)?,
+        };
+        listing.folders.sort();
+        listing.files.sort();
+        Ok(listing)
+    }
+
+    /// Writes a file of any size, as [`BackupStore::add`] does.
+    pub(crate) fn write<T>(
+        &self,
+        file: &str,
+        write: impl FnOnce(&mut dyn Write, &str) -> Result<T, BackupError>,
+    ) -> Result<T, BackupError> {
+        match &self.0 {
+            Place::Directory(directory) => directory.add(file, write),
+            Place::Bucket(bucket) => bucket.add(file, write),
+        }
+    }
+
+    /// Writes a small file.
+    pub(crate) fn put(&self, file: &str, bytes: Vec<u8>) -> Result<(), BackupError> {
+        match &self.0 {
+            Place::Directory(directory) => {
+                directory.add(file, |out, what| out.write_all(&bytes).map_err(BackupError::io("write", what)))
+            }
+            Place::Bucket(bucket) => bucket.put(file, bytes),
+        }
+    }
+
+    /// Reads small files, each up to about `max_bytes`; `None` for one that is missing.
+    pub(crate) fn read(&self, files: &[String], max_bytes: u64) -> Result<Vec<Option<Vec<u8>>>, BackupError> {
+        match &self.0 {
+            Place::Directory(directory) => files.iter().map(|file| directory.read(file, max_bytes)).collect(),
+            Place::Bucket(bucket) => bucket.read(files, max_bytes),
+        }
+    }
+
+    pub(crate) fn remove(&self, files: &[String]) -> Result<(), BackupError> {
+        match &self.0 {
+            Place::Directory(directory) => files.iter().try_for_each(|file| directory.remove(file)),
+            Place::Bucket(bucket) => bucket.remove(files),
         }
     }
 }
@@ -188,10 +252,10 @@ mod tests {
         let failed = backups.add(&name(9), |_, _| Err::<(), _>(BackupError::Stopped));
         assert_eq!(failed.unwrap_err().code(), "backup_stopped");
         std::fs::write(home.path().join("backups/x.unfinished"), b"half").unwrap();
-        std::os::unix::fs::symlink("/etc/hostname", directory.path(&name(0))).unwrap();
+        std::os::unix::fs::symlink("/etc/hostname", directory.path(&name(0).file())).unwrap();
         assert_eq!(backups.find(&name(0)).unwrap_err().code(), "backup_unknown");
-        std::fs::remove_file(directory.path(&name(0))).unwrap();
-        backups.tidy().unwrap();
+        std::fs::remove_file(directory.path(&name(0).file())).unwrap();
+        backups.tidy("").unwrap();
         assert_eq!(backups.prune(0).unwrap(), 0);
         assert_eq!(backups.prune(2).unwrap(), 2);
         let left: Vec<_> = backups.list(None, 10).unwrap().into_iter().map(|stored| stored.name).collect();

@@ -25,17 +25,17 @@ pub fn verify(
             return Err(BackupError::Stopped);
         }
     }
-    let mut check = CopyCheck::new();
+    let (mut check, what) = (CopyCheck::new(), source.to_string());
     while let Some(piece) = backup.next_piece()? {
-        check.push(&piece).map_err(frame_error(source))?;
+        check.push(&piece).map_err(frame_error(&what))?;
         if !progress(check.records(), backup.manifest.records) {
             return Err(BackupError::Stopped);
         }
     }
-    let found = check.finish().map_err(frame_error(source))?;
+    let found = check.finish().map_err(frame_error(&what))?;
     let manifest = backup.manifest;
     if found.records != manifest.records || tables(&found.digests) != manifest.tables {
-        return Err(BackupError::damaged(&source.to_string(), "its records do not match its manifest"));
+        return Err(BackupError::damaged(&what, "its records do not match its manifest"));
     }
     Ok(manifest)
 }

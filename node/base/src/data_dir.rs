@@ -20,6 +20,10 @@ const IDENTITY_FILE: &str = "identity.toml";
 const JOIN_LEAVES: [&str; 3] = [JOINING_FILE, IDENTITY_FILE, "peers.toml"];
 /// The directory of the read model. The node rebuilds it when it is missing.
 pub const READ_MODEL: &str = "sql";
+/// The directory of a second copy of the state, while a restore or a test restore needs one.
+pub const SCRATCH: &str = "scratch";
+/// Marks a copy from `restore --rehearse`.
+pub const REHEARSAL: &str = "REHEARSAL";
 /// The directories that `init` creates.
 const PARTS: [&str; 4] = ["wal", "state", "blobs", "secrets"];
 /// What file systems themselves put on a fresh disk: ext4, NetApp, Btrfs with Snapper, and ZFS.
@@ -160,6 +164,17 @@ impl DataDir {
         // If a crash leaves this file, the next open removes it.
         let _ = std::fs::remove_file(self.root.join(JOINING_FILE));
         Ok(())
+    }
+
+    /// Empties a directory that was created and not finished, so that it can be created again.
+    pub fn discard(self) {
+        // What cannot be removed is named by the next attempt.
+        for part in PARTS.into_iter().chain([SCRATCH]) {
+            for entry in entries(&self.root.join(part)).into_iter().flatten().flatten() {
+                let _ = std::fs::remove_file(entry.path()).or_else(|_| std::fs::remove_dir_all(entry.path()));
+            }
+        }
+        let _ = std::fs::remove_dir(self.root.join(SCRATCH));
     }
 
     /// Opens and locks a node's directory.

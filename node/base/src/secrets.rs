@@ -83,7 +83,7 @@ impl SealKey {
         Ok(SealKey::from_bytes(Zeroizing::new(key)))
     }
 
-    fn from_bytes(key: Zeroizing<[u8; KEY_BYTES]>) -> SealKey {
+    pub fn from_bytes(key: Zeroizing<[u8; KEY_BYTES]>) -> SealKey {
         // The id is a hash under its own label, so that it reveals nothing about the key.
         let mut labelled = Zeroizing::new(b"shopnode seal key id\0".to_vec());
         labelled.extend_from_slice(key.as_slice());

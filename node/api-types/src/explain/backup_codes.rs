@@ -104,4 +104,14 @@ pub const BACKUP_CODES: &[LocalCode] = &[
         "The S3 server rejected the request",
         "The message includes the server's response.",
     ),
+    page(
+        "backup_no_such_point",
+        "The destination does not have this point, or has it more than once",
+        "The message lists the timelines and their spans. Choose a point in one of them, and name the timeline with --timeline if several have it.",
+    ),
+    page(
+        "backup_archive_incomplete",
+        "The archived log does not reach the point",
+        "A piece of the log is missing or damaged, or was never archived. Copy it back if another copy has it. Otherwise restore the last point that the message names, or a point after the next backup.",
+    ),
 ];

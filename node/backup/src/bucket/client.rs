@@ -86,7 +86,7 @@ pub(super) fn make(
         .with_virtual_hosted_style_request(!settings.path_style)
         .with_access_key_id(credentials.key_id.as_str())
         .with_secret_access_key(credentials.secret.as_str())
-        // Objects are deleted one at a time, because not every server has the bulk call, and there are few.
+        // Objects are deleted one at a time, because not every server has the bulk call.
         .with_disable_bulk_delete(true)
         .with_retry(retry_policy.retries());
     if settings.checksums {

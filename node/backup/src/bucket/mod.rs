@@ -20,6 +20,7 @@ use std::sync::Arc;
 
 use futures::{StreamExt, TryStreamExt};
 use object_store::aws::AmazonS3;
+use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 use shopnode_base::config::{BucketUrl, S3};
@@ -30,6 +31,7 @@ use super::head::MAX_HEAD_BYTES;
 use super::manifest::Manifest;
 use super::name::Name;
 use super::open::manifest_in;
+use super::store::Listing;
 
 pub use client::RetryPolicy;
 pub use error::BucketError;
@@ -38,10 +40,10 @@ use download::Download;
 use error::Reason;
 use upload::Upload;
 
-/// The most objects that a list may have. A longer list is a bucket with other uses.
-const MAX_OBJECTS: usize = 100_000;
-/// The number of manifests that are read at once.
-const HEADS_AT_ONCE: usize = 8;
+/// The most objects in one folder. The largest has the images of an archive.
+const MAX_OBJECTS: usize = 2_000_000;
+/// The number of small objects that are read or removed at once.
+const CALLS_AT_ONCE: usize = 16;
 
 /// A bucket, and the prefix of the backups in it.
 #[derive(Clone)]
@@ -92,20 +94,16 @@ impl Bucket {
         Ok(Bucket { url: url.clone(), store, runtime, retry_policy })
     }
 
-    /// Returns the object whose key is in the URL.
-    ///
-    /// # Errors
-    /// When the URL names the bucket only.
-    pub fn object(self) -> Result<Object, BackupError> {
-        if self.url.key.is_empty() {
-            return Err(BackupError::Unknown(self.url.to_string()));
-        }
-        let (url, path) = (self.url.clone(), Path::from(self.url.key.as_str()));
-        Ok(Object { bucket: self, url, path })
+    /// Returns the object whose key is in the URL; `None` if the URL is a prefix. The call may block.
+    pub fn object(&self) -> Option<Object> {
+        let (url, path) = (self.url.clone(), self.prefix()?);
+        let is_one =
+            url.key.ends_with(".shopbackup") || self.wait("look up", &url, self.store.head(&path)).is_ok();
+        is_one.then(|| Object { bucket: self.clone(), url, path })
     }
 
-    fn object_of(&self, name: &Name) -> Object {
-        let url = self.url.below(&name.file());
+    pub(crate) fn object_of(&self, file: &str) -> Object {
+        let url = self.url.below(file);
         let path = Path::from(url.key.as_str());
         Object { bucket: self.clone(), url, path }
     }
@@ -120,7 +118,7 @@ impl Bucket {
 
     /// Returns an existing backup.
     pub(crate) fn find(&self, name: &Name) -> Result<Object, BackupError> {
-        let object = self.object_of(name);
+        let object = self.object_of(&name.file());
         match self.wait("look up", &object.url, self.store.head(&object.path)) {
             Ok(_) => Ok(object),
             Err(error) if error.is_missing() => Err(BackupError::Unknown(name.to_string())),
@@ -132,10 +130,10 @@ impl Bucket {
     /// are removed.
     pub(crate) fn add<T>(
         &self,
-        name: &Name,
+        file: &str,
         write: impl FnOnce(&mut dyn Write, &str) -> Result<T, BackupError>,
     ) -> Result<T, BackupError> {
-        let object = self.object_of(name);
+        let object = self.object_of(file);
         let mut upload = Upload::begin(object.clone())?;
         let done = write(&mut upload, &object.to_string());
         match done.and_then(|value| upload.complete().map(|()| value).map_err(BackupError::from)) {
@@ -147,32 +145,53 @@ impl Bucket {
         }
     }
 
-    /// Returns all backups with their sizes in bytes, oldest first.
-    pub(crate) fn all(&self) -> Result<Vec<(Name, u64)>, BackupError> {
-        let prefix = self.prefix();
-        let mut objects = self.store.list(prefix.as_ref());
-        let listed = async {
-            let (mut all, mut seen) = (Vec::new(), 0);
-            while let Some(object) = objects.try_next().await? {
-                seen += 1;
-                if seen > MAX_OBJECTS {
-                    return Ok(None);
-                }
-                // Objects with a longer path are not backups of this shop.
-                let file = match &prefix {
-                    Some(prefix) => object.location.as_ref().strip_prefix(prefix.as_ref()),
-                    None => Some(object.location.as_ref()),
-                };
-                let name = file.and_then(|file| Name::of_file(file.trim_start_matches('/')));
-                all.extend(name.map(|name| (name, object.size)));
+    /// Writes a small object in one request.
+    pub(crate) fn put(&self, file: &str, bytes: Vec<u8>) -> Result<(), BackupError> {
+        let object = self.object_of(file);
+        self.wait("write", &object.url, self.store.put(&object.path, bytes.into()))?;
+        Ok(())
+    }
+
+    /// Returns the content of small objects; `None` for one that is missing. It stops reading an object after
+    /// `max_bytes`.
+    pub(crate) fn read(&self, files: &[String], max_bytes: u64) -> Result<Vec<Option<Vec<u8>>>, BackupError> {
+        let read = async |file: &String| {
+            let mut body = match self.store.get(&self.object_of(file).path).await {
+                Err(error) if matches!(Reason::of(&error), Reason::Missing) => return Ok(None),
+                found => found?.into_stream(),
+            };
+            let mut bytes = Vec::new();
+            while (bytes.len() as u64) < max_bytes
+                && let Some(part) = body.try_next().await?
+            {
+                bytes.extend_from_slice(&part);
             }
-            Ok(Some(all))
+            Ok(Some(bytes))
         };
-        let Some(mut all) = self.wait("list", &self.url, listed)? else {
-            return Err(BucketError::new("list", &self.url, Reason::TooManyObjects(MAX_OBJECTS)).into());
-        };
-        all.sort();
-        Ok(all)
+        let all = futures::stream::iter(files).map(read).buffered(CALLS_AT_ONCE).try_collect();
+        Ok(self.wait("read", &self.url, all)?)
+    }
+
+    pub(crate) fn list(&self, folder: &str) -> Result<Listing, BackupError> {
+        let url = if folder.is_empty() { self.url.clone() } else { self.url.below(folder) };
+        let prefix = (!url.key.is_empty()).then(|| format!("{}/", url.key));
+        let (mut listing, mut page_token) = (Listing::default(), None);
+        loop {
+            let delimiter = Some("/".into());
+            let options = PaginatedListOptions { delimiter, page_token, ..PaginatedListOptions::default() };
+            let page = self.wait("list", &url, self.store.list_paginated(prefix.as_deref(), options))?;
+            let name = |path: &Path| path.filename().map(str::to_owned);
+            listing.folders.extend(page.result.common_prefixes.iter().filter_map(name));
+            let files = page.result.objects.iter();
+            listing.files.extend(files.filter_map(|object| Some((name(&object.location)?, object.size))));
+            if listing.folders.len() + listing.files.len() > MAX_OBJECTS {
+                return Err(BucketError::new("list", &url, Reason::TooManyObjects(MAX_OBJECTS)).into());
+            }
+            page_token = page.page_token;
+            if page_token.is_none() {
+                return Ok(listing);
+            }
+        }
     }
 
     /// Returns the manifests of these backups; `None` for one that cannot be read.
@@ -180,19 +199,23 @@ impl Bucket {
         &self,
         names: impl Iterator<Item = &'a Name>,
     ) -> Result<Vec<Option<Manifest>>, BackupError> {
-        let objects: Vec<Object> = names.map(|name| self.object_of(name)).collect();
+        let objects: Vec<Object> = names.map(|name| self.object_of(&name.file())).collect();
         let of = async |object: &Object| {
             let head = self.store.get_range(&object.path, 0..MAX_HEAD_BYTES as u64).await.ok()?;
             manifest_in(&head[..], &object.to_string()).ok()
         };
         let read =
-            async { Ok(futures::stream::iter(&objects).map(of).buffered(HEADS_AT_ONCE).collect().await) };
+            async { Ok(futures::stream::iter(&objects).map(of).buffered(CALLS_AT_ONCE).collect().await) };
         Ok(self.wait("read", &self.url, read)?)
     }
 
-    pub(crate) fn remove(&self, name: &Name) -> Result<(), BackupError> {
-        let object = self.object_of(name);
-        Ok(self.wait("remove", &object.url, self.store.delete(&object.path))?)
+    pub(crate) fn remove(&self, files: &[String]) -> Result<(), BackupError> {
+        for files in files.chunks(CALLS_AT_ONCE) {
+            let objects: Vec<Object> = files.iter().map(|file| self.object_of(file)).collect();
+            let removed = objects.iter().map(|object| self.store.delete(&object.path));
+            self.wait("remove", &objects[0].url, futures::future::try_join_all(removed))?;
+        }
+        Ok(())
     }
 
     fn prefix(&self) -> Option<Path> {

@@ -7,7 +7,7 @@ use super::bucket_url::BucketUrl;
 use super::problems::Problems;
 use super::secret_file::SecretFile;
 use super::server::check_url;
-use super::unset;
+use super::{Config, unset};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -21,6 +21,20 @@ pub struct Backup {
     /// The number of backups to keep. After a new backup, the node removes older ones beyond this number. 0: it removes
     /// none.
     pub keep: u32,
+    /// Whether the log is archived about once a second.
+    pub continuous: bool,
+    /// The time between two scheduled backups. 0: only those that the archived log needs.
+    pub every_hours: u32,
+    /// The time for which all scheduled backups and the archived log are kept. 0: forever.
+    pub keep_days: u32,
+    /// The number of weeks whose first scheduled backup is kept.
+    pub keep_weeks: u32,
+    /// The number of months whose first scheduled backup is kept.
+    pub keep_months: u32,
+    /// The size up to which the log keeps entries that are not archived yet.
+    pub max_lag_mb: u64,
+    /// The time between two test restores. 0: none.
+    pub prove_every_hours: u32,
     pub s3: S3,
 }
 
@@ -48,7 +62,19 @@ pub struct S3 {
 
 impl Default for Backup {
     fn default() -> Backup {
-        Backup { directory: None, passphrase_file: None, keep: 14, s3: S3::default() }
+        Backup {
+            directory: None,
+            passphrase_file: None,
+            keep: 14,
+            continuous: true,
+            every_hours: 24,
+            keep_days: 7,
+            keep_weeks: 4,
+            keep_months: 3,
+            max_lag_mb: 1024,
+            prove_every_hours: 168,
+            s3: S3::default(),
+        }
     }
 }
 
@@ -66,9 +92,33 @@ impl Default for S3 {
     }
 }
 
+impl Config {
+    /// Returns the configuration without everything by which a copy of a shop could act as the shop.
+    #[must_use]
+    pub fn for_rehearsal(mut self) -> Config {
+        let Config { backup, payments, mail, sms, tax, sign_in, staff_sign_in, .. } = Config::default();
+        self.workers.enabled = false;
+        self.http.tls.acme.enabled = false;
+        self.payments.stripe = payments.stripe;
+        Config { backup, mail, sms, tax, sign_in, staff_sign_in, ..self }
+    }
+
+    /// Returns whether the node writes to a backup destination by itself.
+    pub fn archives(&self) -> bool {
+        let Backup { directory, s3, continuous, every_hours, .. } = &self.backup;
+        (directory.is_some() || s3.url.is_some()) && (*continuous || *every_hours > 0) && self.workers.enabled
+    }
+}
+
 impl Backup {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
         problems.range("backup.keep", self.keep, 0..=10_000);
+        problems.range("backup.every_hours", self.every_hours, 0..=8_760);
+        problems.range("backup.keep_days", self.keep_days, 0..=3_650);
+        problems.range("backup.keep_weeks", self.keep_weeks, 0..=520);
+        problems.range("backup.keep_months", self.keep_months, 0..=240);
+        problems.range("backup.max_lag_mb", self.max_lag_mb, 8..=65_536);
+        problems.range("backup.prove_every_hours", self.prove_every_hours, 0..=8_760);
         if self.directory.as_ref().is_some_and(|directory| !directory.starts_with('/')) {
             problems.value("backup.directory", "is not an absolute path");
         }

@@ -40,6 +40,8 @@ pub enum Purpose {
     Ticket,
     /// The password of a storefront that is not open yet, and the cookies that open it or preview a theme.
     Storefront,
+    /// The keys of the pieces of an archive.
+    Archive,
 }
 
 impl Purpose {
@@ -59,6 +61,7 @@ impl Purpose {
             Purpose::UserCode => "user-code",
             Purpose::Ticket => "ticket",
             Purpose::Storefront => "storefront",
+            Purpose::Archive => "archive",
         }
     }
 }

@@ -59,7 +59,7 @@ fn bytes(length: usize) -> Vec<u8> {
 
 /// Writes in pieces, as a backup does.
 fn add(bucket: &Bucket, name: &Name, bytes: &[u8]) -> Result<(), BackupError> {
-    bucket.add(name, |out, what| {
+    bucket.add(&name.file(), |out, what| {
         bytes
             .chunks(65_552)
             .try_for_each(|piece| out.write_all(piece))
@@ -87,7 +87,7 @@ async fn an_object_appears_whole_and_is_read_back_in_ranges() {
         assert_eq!(bucket.find(&name(8)).err().unwrap().code(), "backup_unknown");
 
         // An upload that stops early never appears, and its parts are removed.
-        let failed = bucket.add(&name(8), |out, _| {
+        let failed = bucket.add(&name(8).file(), |out, _| {
             out.write_all(&wanted).unwrap();
             Err::<(), _>(BackupError::Stopped)
         });
@@ -140,7 +140,7 @@ async fn what_fails_for_a_while_is_tried_again() {
         // middle.
         let parts = server.stored().calls.iter().filter(|kind| *kind == "part").count();
         assert!(parts >= 4, "{parts}");
-        assert_eq!(bucket.all().unwrap().len(), 1);
+        assert_eq!(bucket.list("").unwrap().files.len(), 1);
         let mut read = Vec::new();
         bucket.find(&name(1)).unwrap().download().unwrap().read_to_end(&mut read).unwrap();
         assert!(read == wanted);
@@ -150,7 +150,7 @@ async fn what_fails_for_a_while_is_tried_again() {
             Fault { kind: "complete", times: 1, status: 500, code: "InternalError", done_all_the_same: true };
         server.stored().faults.push(fault);
         add(&bucket, &name(2), b"x").unwrap();
-        assert_eq!(bucket.all().unwrap().len(), 2);
+        assert_eq!(bucket.list("").unwrap().files.len(), 2);
     })
     .await;
 }
@@ -233,8 +233,11 @@ async fn a_bucket_with_object_lock_takes_backups() {
     let settings = settings(home.path(), &format!("http://127.0.0.1:{port}"));
     off(move || {
         add(&bucket(&settings), &name(1), b"x").unwrap();
-        add(&bucket(&S3 { checksums: false, ..settings }), &name(2), b"x").unwrap_err();
-        assert_eq!(server.stored().objects.len(), 1);
+        bucket(&settings).put("archive/piece", b"x".to_vec()).unwrap();
+        let without_checksums = bucket(&S3 { checksums: false, ..settings });
+        add(&without_checksums, &name(2), b"x").unwrap_err();
+        without_checksums.put("archive/other", b"x".to_vec()).unwrap_err();
+        assert_eq!(server.stored().objects.len(), 2);
     })
     .await;
 }

@@ -80,7 +80,8 @@ async fn answer(
         Method::GET if key.is_empty() => "list",
         Method::GET => "get",
         Method::HEAD => "head",
-        Method::PUT => "part",
+        Method::PUT if has("uploadId") => "part",
+        Method::PUT => "put",
         Method::DELETE if has("uploadId") => "abort",
         Method::DELETE => "delete",
         _ if has("uploads") => "begin",
@@ -131,9 +132,9 @@ impl Stored {
                     "<InitiateMultipartUploadResult><UploadId>{id}</UploadId></InitiateMultipartUploadResult>"
                 ))
             }
-            "part" => {
-                let Some(parts) = self.uploads.get_mut(&upload) else { return refusal(404, "NoSuchUpload") };
-                // Amazon S3 API Reference, "UploadPart": Object Lock needs a checksum beside the signed hash.
+            "part" | "put" => {
+                // Amazon S3 API Reference, "UploadPart" and "PutObject": Object Lock needs a checksum beside the
+                // signed hash.
                 match headers.get("x-amz-checksum-sha256") {
                     None if self.is_locked => return refusal(400, "InvalidRequest"),
                     Some(sum) if sum != STANDARD.encode(Sha256::digest(&body)).as_str() => {
@@ -141,9 +142,12 @@ impl Stored {
                     }
                     _ => {}
                 }
-                let number = query["partNumber"].parse().unwrap();
                 let etag = etag(&body);
-                parts.insert(number, body);
+                match self.uploads.get_mut(&upload) {
+                    _ if kind == "put" => self.objects.insert(key.to_owned(), body),
+                    Some(parts) => parts.insert(query["partNumber"].parse().unwrap(), body),
+                    None => return refusal(404, "NoSuchUpload"),
+                };
                 ([("etag", etag)], "").into_response()
             }
             "complete" => {
@@ -171,11 +175,20 @@ impl Stored {
     fn list(&self, query: &HashMap<String, String>) -> Response {
         let prefix = query.get("prefix").map_or("", String::as_str);
         let after = query.get("continuation-token").cloned().unwrap_or_default();
-        let found = self.objects.iter().filter(|(key, _)| key.starts_with(prefix) && **key > after);
-        let found: Vec<_> = found.take(PAGE + 1).collect();
+        // With a delimiter, all keys of a folder are one item that ends with it.
+        let items = self.objects.iter().filter_map(|(key, bytes)| {
+            let slash = key.strip_prefix(prefix)?.find('/').filter(|_| query.contains_key("delimiter"));
+            Some((slash.map_or(&key[..], |at| &key[..=prefix.len() + at]), bytes))
+        });
+        let items: BTreeMap<&str, &Bytes> = items.filter(|(key, _)| **key > *after).collect();
+        let found: Vec<_> = items.into_iter().take(PAGE + 1).collect();
         let more = found.len() > PAGE;
         let mut text = format!("<ListBucketResult><IsTruncated>{more}</IsTruncated>");
         for (key, bytes) in found.iter().take(PAGE) {
+            if key.ends_with('/') {
+                write!(text, "<CommonPrefixes><Prefix>{key}</Prefix></CommonPrefixes>").unwrap();
+                continue;
+            }
             write!(
                 text,
                 "<Contents><Key>{key}</Key><Size>{}</Size><ETag>x</ETag>\

@@ -1,0 +1,64 @@
+//! The archive: scheduled backups, and the log between them. Any moment that it spans can be restored.
+//!
+//! ```text
+//! archive/id                                              tells directories apart
+//! archive/TIMELINE/backups/INDEX-TIME.shopbackup          a backup without images
+//! archive/TIMELINE/images/HASH                            a piece with one image
+//! archive/TIMELINE/log/RUN/FOLDER/FIRST-INDEX-TIME.shoplog  a piece with a segment: the entries FIRST to INDEX
+//! archive/TIMELINE/proofs/INDEX-TIME                      a test restore that succeeded at TIME
+//! ```
+//!
+//! A timeline is one history of a shop. Its name is the cluster's id, so a restored shop has a new one. A run is a
+//! stretch of the log without a gap, named after its first index. Times are milliseconds since the Unix epoch.
+//!
+//! Files are only added and removed, as Object Lock requires. Only committed entries are archived, so two nodes that
+//! write at once produce segments that overlap and agree. The end of the archive is found by listing it.
+
+mod piece;
+mod plan;
+mod replay;
+mod retention;
+mod segment;
+mod timeline;
+mod writer;
+
+use std::fmt;
+
+use shop::Timestamp;
+
+pub use plan::{Plan, Until};
+pub use replay::{Discarded, Restored, Step, Witness};
+pub use segment::{MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};
+pub use timeline::{Run, Span, Timeline};
+pub use writer::ArchiveWriter;
+
+/// The state after one entry of the log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Point {
+    pub index: u64,
+    /// The time of the last command.
+    pub at: Timestamp,
+}
+
+impl Point {
+    fn name(self) -> String {
+        format!("{:012}-{}", self.index, self.at.millis())
+    }
+
+    fn of_name(name: &str) -> Option<Point> {
+        let (index, at) = name.split_once('-')?;
+        Some(Point { index: index.parse().ok()?, at: Timestamp::from_millis(at.parse().ok()?) })
+    }
+}
+
+impl From<raft::Position> for Point {
+    fn from(position: raft::Position) -> Point {
+        Point { index: position.index, at: Timestamp::from_millis(position.now_ms) }
+    }
+}
+
+impl fmt::Display for Point {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "index {} ({})", self.index, self.at)
+    }
+}

@@ -1,0 +1,347 @@
+//! Restores a backup, and replays the archived log on it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use raft::{ArchivedEntry, Entry, Machine, NodeInfo, Position, Replay};
+use shop::event::Batch;
+use shop::version::FOUNDED_AT;
+use shop::{EntryInfo, Envelope, Shop, Timestamp, VERSIONS};
+use shopnode_base::secrets::SealKey;
+use storage::{BlobHash, BlobStore, Fault, Store, Txn};
+
+use super::Point;
+use super::piece::PieceKey;
+use super::plan::{Plan, Until};
+use super::segment::Segment;
+use super::timeline::SegmentName;
+use crate::error::BackupError;
+use crate::open::OpenBackup;
+use crate::passphrase::Passphrase;
+use crate::store::Source;
+
+/// The number of segments, and of images, that are in memory at once.
+const SEGMENTS_AT_ONCE: usize = 16;
+const IMAGES_AT_ONCE: usize = 4;
+
+/// The progress of a restore.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Step {
+    Records { done: u64, total: u64 },
+    Log(Point),
+    Images { done: usize, total: usize },
+}
+
+/// Gets each step, and stops the restore by returning false.
+type Progress<'a> = &'a mut dyn FnMut(Step) -> bool;
+
+/// A state that was restored.
+#[derive(Debug)]
+pub struct Restored {
+    /// The backup from which it started.
+    pub backup: Point,
+    pub point: Point,
+    pub digest: u128,
+    /// The last point at which its digest was compared with the one that the cluster had.
+    pub verified: Point,
+    pub seal: SealKey,
+    /// The node whose job made the backup, if the state is that of a backup from `shopctl backup create`.
+    pub backed_up_by: Option<u64>,
+    /// Pieces that are damaged or missing, and without which the state is still right.
+    pub warnings: Vec<String>,
+}
+
+/// Sees the commands after the restored point.
+pub trait Witness: Send + 'static {
+    /// Gets a command that took effect, with its events.
+    fn applied(&mut self, command: &Envelope, events: &[Batch]);
+}
+
+impl Witness for () {
+    fn applied(&mut self, _: &Envelope, _: &[Batch]) {}
+}
+
+/// What is known of the log after the restored point.
+#[derive(Debug)]
+pub struct Discarded {
+    /// The last point that the witness saw.
+    pub replayed: Point,
+    /// Why the replay ended before the timeline does.
+    pub obstacle: Option<String>,
+}
+
+impl Plan {
+    /// Restores the point into an empty store. The images go to `images`; without it, they are only checked.
+    ///
+    /// # Errors
+    /// [`BackupError::Incomplete`] when the archive does not reach the point, or why no backup can be used.
+    pub fn restore(
+        &self,
+        passphrase: &Passphrase,
+        store: Arc<Store>,
+        images: Option<&BlobStore>,
+        progress: Progress<'_>,
+    ) -> Result<Restored, BackupError> {
+        let mut warnings = self.warnings.clone();
+        let opened = self.receive_newest(passphrase, &store, images, progress, &mut warnings)?;
+        let seal = SealKey::from_bytes(opened.seal_key);
+        let mut replayer = Replayer::open(self, &seal, store, ())?;
+        let backup = replayer.at;
+        let job = opened.archived_images.is_none().then_some(opened.manifest.node);
+        replayer.images.extend(opened.archived_images.unwrap_or_default());
+        if let Some(cause) = replayer.run(self.until, progress)? {
+            return Err(BackupError::Incomplete { cause, last: replayer.at });
+        }
+        warnings.extend(self.receive_images(&replayer.key, replayer.images, images, progress)?);
+        let digest = replayer.store.digest().overall();
+        let (point, verified) = (replayer.at, replayer.verified);
+        let backed_up_by = job.filter(|_| point == backup);
+        Ok(Restored { backup, point, digest, verified, seal, backed_up_by, warnings })
+    }
+
+    /// Replays the rest of the timeline on `copy`, which has the restored state. If the log has a gap, `unapplied`
+    /// gets the commands after it, whose outcomes are unknown.
+    ///
+    /// # Errors
+    /// When the destination or the copy fails.
+    pub fn replay_rest(
+        &self,
+        seal: &SealKey,
+        copy: Arc<Store>,
+        witness: impl Witness,
+        mut unapplied: impl FnMut(Envelope),
+        progress: Progress<'_>,
+    ) -> Result<Discarded, BackupError> {
+        let mut replayer = Replayer::open(self, seal, copy, witness)?;
+        let obstacle = replayer.run(Until::End, progress)?;
+        let mut seen = replayer.at.index;
+        for names in self.timeline.segments(seen + 1, self.end.index.max(seen + 1))?.chunks(SEGMENTS_AT_ONCE)
+        {
+            let segments = self.timeline.read_segments(&replayer.key, names)?.into_iter().flatten();
+            for entry in segments.flat_map(|segment| segment.entries) {
+                if let Some(command) = entry.command().filter(|_| entry.index() > seen) {
+                    seen = entry.index();
+                    unapplied(Envelope::decode(command)?);
+                }
+            }
+        }
+        Ok(Discarded { replayed: replayer.at, obstacle })
+    }
+
+    /// Installs the newest backup before the point that is intact.
+    fn receive_newest(
+        &self,
+        passphrase: &Passphrase,
+        store: &Store,
+        images: Option<&BlobStore>,
+        progress: Progress<'_>,
+        warnings: &mut Vec<String>,
+    ) -> Result<OpenBackup, BackupError> {
+        let mut first_error = None;
+        for (point, source) in self.backups.iter().rev().filter(|(point, _)| self.until.includes(*point)) {
+            match self.receive(*point, source, passphrase, store, images, progress) {
+                Ok(opened) => return Ok(opened),
+                Err(error) if error.is_damage() => {
+                    warnings.push(error.to_string());
+                    first_error.get_or_insert(error);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Err(first_error
+            .unwrap_or_else(|| BackupError::NoSuchPoint("no backup leads to this point".to_owned())))
+    }
+
+    fn receive(
+        &self,
+        point: Point,
+        source: &Source,
+        passphrase: &Passphrase,
+        store: &Store,
+        images: Option<&BlobStore>,
+        progress: Progress<'_>,
+    ) -> Result<OpenBackup, BackupError> {
+        let mut opened = OpenBackup::open(source, passphrase)?;
+        let (manifest, total) = (&opened.manifest, opened.manifest.records);
+        if manifest.index != point.index
+            || !(manifest.cluster_id.is_empty() || self.timeline.is_of(&manifest.cluster_id))
+        {
+            return Err(BackupError::damaged(
+                &source.to_string(),
+                "it is not the backup that its path names",
+            ));
+        }
+        let each = |done| progress(Step::Records { done, total });
+        let received = opened.receive(store, images, storage::key::is_replicated, each)?;
+        // The members are a placeholder: no host runs on this state yet.
+        raft::restore_as_new_group(store, received, point.index, 1, NodeInfo::default())?;
+        Ok(opened)
+    }
+
+    /// Reads all images of the timeline. Returns a warning for each that is damaged, or `expected` and missing.
+    fn receive_images(
+        &self,
+        key: &PieceKey,
+        mut expected: BTreeSet<BlobHash>,
+        into: Option<&BlobStore>,
+        progress: Progress<'_>,
+    ) -> Result<Vec<String>, BackupError> {
+        expected.extend(self.timeline.images()?);
+        expected.retain(|hash| !into.is_some_and(|images| images.contains(*hash)));
+        let paths: Vec<String> = expected.iter().map(|hash| self.timeline.image_path(*hash)).collect();
+        let (mut warnings, mut done) = (Vec::new(), 0);
+        for some in paths.chunks(IMAGES_AT_ONCE) {
+            for image in self.timeline.read_pieces(key, some)? {
+                match (image, into) {
+                    (Ok(bytes), Some(images)) => drop(images.put(&bytes)?),
+                    (Ok(_), None) => {}
+                    (Err(error), _) => warnings.push(format!("{error}: the shop will lack this image")),
+                }
+            }
+            done += some.len();
+            if !progress(Step::Images { done, total: paths.len() }) {
+                return Err(BackupError::Stopped);
+            }
+        }
+        Ok(warnings)
+    }
+}
+
+struct Replayer<'a> {
+    plan: &'a Plan,
+    key: PieceKey,
+    store: Arc<Store>,
+    replay: Replay,
+    at: Point,
+    verified: Point,
+    /// The images that the backup and the replayed segments name.
+    images: BTreeSet<BlobHash>,
+}
+
+/// The result of one segment.
+enum Applied {
+    All,
+    Reached,
+    WrongDigest,
+}
+
+impl Replayer<'_> {
+    fn open<'a>(
+        plan: &'a Plan,
+        seal: &SealKey,
+        store: Arc<Store>,
+        witness: impl Witness,
+    ) -> Result<Replayer<'a>, BackupError> {
+        let at = Point::from(Position::of(&store.view())?);
+        let machine = ReplayMachine { shop: Shop::telling(), witness };
+        let replay = Replay::open(store.clone(), machine, VERSIONS.least..=VERSIONS.most, FOUNDED_AT)?;
+        Ok(Replayer {
+            plan,
+            key: PieceKey::of(seal)?,
+            store,
+            replay,
+            at,
+            verified: at,
+            images: BTreeSet::new(),
+        })
+    }
+
+    /// Applies the log up to the point. If something prevents that, returns its description.
+    fn run(&mut self, until: Until, progress: Progress<'_>) -> Result<Option<String>, BackupError> {
+        let (timeline, end) = (&self.plan.timeline, self.plan.end.index);
+        // A damaged segment matters only if no other one has its entries.
+        let mut damage = None;
+        for names in
+            timeline.segments(self.at.index + 1, end.max(self.at.index + 1))?.chunks(SEGMENTS_AT_ONCE)
+        {
+            for (name, segment) in names.iter().zip(timeline.read_segments(&self.key, names)?) {
+                if until == Until::Index(self.at.index) {
+                    return Ok(None);
+                }
+                if name.first > self.at.index + 1 {
+                    return Ok(Some(
+                        damage.unwrap_or_else(|| self.gap(name.first - 1, &timeline.locate(*name))),
+                    ));
+                }
+                match segment {
+                    _ if name.end.index <= self.at.index => {}
+                    Err(error) => damage = damage.or(Some(error.to_string())),
+                    Ok(segment) => match self.apply(segment, until)? {
+                        Applied::All => damage = None,
+                        Applied::Reached => return Ok(None),
+                        Applied::WrongDigest => return Ok(Some(self.mismatch(*name))),
+                    },
+                }
+                if !progress(Step::Log(self.at)) {
+                    return Err(BackupError::Stopped);
+                }
+            }
+        }
+        let is_reached = until == Until::Index(self.at.index) || self.at.index >= end;
+        let next = self.plan.backups.iter().find(|(backup, _)| backup.index > self.at.index);
+        let gap = || {
+            next.map_or_else(|| self.gap(end, "the end"), |(to, next)| self.gap(to.index, &next.to_string()))
+        };
+        Ok((!is_reached).then(|| damage.unwrap_or_else(gap)))
+    }
+
+    fn apply(&mut self, segment: Segment, until: Until) -> Result<Applied, BackupError> {
+        let Segment { digest, images, mut entries } = segment;
+        entries.retain(|entry| entry.index() > self.at.index);
+        let point = |entry: &ArchivedEntry| Point {
+            index: entry.index(),
+            at: entry.stamp_ms().map_or(self.at.at, Timestamp::from_millis),
+        };
+        let beyond = entries.iter().position(|entry| !until.includes(point(entry)));
+        entries.truncate(beyond.unwrap_or(entries.len()));
+        self.replay.apply(entries)?;
+        self.images.extend(images);
+        let position = Position::of(&self.store.view())?;
+        self.at = position.into();
+        match digest {
+            _ if beyond.is_some() => return Ok(Applied::Reached),
+            Some(digest) if digest != position.digest => return Ok(Applied::WrongDigest),
+            Some(_) => self.verified = self.at,
+            None => {}
+        }
+        Ok(Applied::All)
+    }
+
+    fn gap(&self, last: u64, next: &str) -> String {
+        format!("the archive lacks the entries {} to {last}, before {next}", self.at.index + 1)
+    }
+
+    /// Describes a wrong digest. Only the last verified point can be trusted then.
+    fn mismatch(&mut self, name: SegmentName) -> String {
+        self.at = self.verified;
+        format!("after {}, the replayed state differs from the cluster's", self.plan.timeline.locate(name))
+    }
+}
+
+/// The shop, without the caches and metrics of a node.
+struct ReplayMachine<W> {
+    shop: Shop,
+    witness: W,
+}
+
+impl<W: Witness> Machine for ReplayMachine<W> {
+    fn apply(&mut self, tx: &mut Txn<'_>, entry: &Entry<'_>) -> Result<Vec<u8>, Fault> {
+        let Entry { index, now_ms, seed, active_version, .. } = *entry;
+        let envelope = Envelope::decode(entry.payload)?;
+        let reply =
+            self.shop.apply_envelope(tx, &EntryInfo { index, now_ms, seed, active_version }, &envelope)?;
+        let events = self.shop.take_emitted();
+        if reply.result.is_ok() && !reply.replayed {
+            self.witness.applied(&envelope, &events);
+        }
+        Ok(Vec::new())
+    }
+
+    fn new_active_version(&mut self) -> Option<u32> {
+        self.shop.take_raised()
+    }
+
+    fn committed(&mut self, _index: u64) {}
+
+    fn restored(&mut self, _index: u64) {}
+}

@@ -1,0 +1,89 @@
+//! Decides which scheduled backups are kept.
+
+use std::collections::BTreeSet;
+
+use shop::Timestamp;
+use shopnode_base::config::Backup as Settings;
+
+use super::Point;
+
+const DAY_MILLIS: u64 = 86_400_000;
+
+/// What is no longer needed.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Expired {
+    pub backups: Vec<Point>,
+    /// The log up to this index.
+    pub log: u64,
+}
+
+/// `backups` are in ascending order. The newest is always kept.
+pub(super) fn expired(backups: &[Point], settings: &Settings, now: Timestamp) -> Expired {
+    let oldest_moment = now.minus_millis(u64::from(settings.keep_days) * DAY_MILLIS);
+    // A restore of the oldest moment starts from the backup before it.
+    let start = backups.iter().rposition(|backup| backup.at <= oldest_moment);
+    let Some(start) = start.filter(|_| settings.keep_days > 0) else { return Expired::default() };
+    let mut kept = first_of_each(backups, week, settings.keep_weeks, now);
+    kept.extend(first_of_each(backups, month, settings.keep_months, now));
+    let older = backups[..start].iter().copied();
+    Expired { backups: older.filter(|backup| !kept.contains(backup)).collect(), log: backups[start].index }
+}
+
+/// Returns the first backup of the current period, and of each of the `count` periods before it.
+fn first_of_each(
+    backups: &[Point],
+    period: fn(Timestamp) -> u64,
+    count: u32,
+    now: Timestamp,
+) -> BTreeSet<Point> {
+    let periods = backups.chunk_by(|one, next| period(one.at) == period(next.at));
+    let is_recent = |first: &Point| count > 0 && period(first.at) + u64::from(count) >= period(now);
+    periods.map(|backups| backups[0]).filter(is_recent).collect()
+}
+
+/// Weeks begin on Monday, in UTC. The epoch was a Thursday.
+fn week(at: Timestamp) -> u64 {
+    (at.millis() / DAY_MILLIS + 3) / 7
+}
+
+fn month(at: Timestamp) -> u64 {
+    let text = at.to_string();
+    let mut numbers = text.split('-').map(|number| number.parse::<u64>().unwrap_or(0));
+    numbers.next().unwrap_or(0) * 12 + numbers.next().unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{DAY_MILLIS, Expired, Point, Settings, Timestamp, expired};
+
+    /// Backs up and prunes every day, from 1 January to 20 June. Returns the days that are left.
+    fn kept(settings: &Settings) -> Vec<String> {
+        let start: Timestamp = "2027-01-01T03:00:00Z".parse().unwrap();
+        let mut backups = Vec::new();
+        for day in 0..171 {
+            let at = start.plus_millis(day * DAY_MILLIS);
+            backups.push(Point { index: day, at });
+            let Expired { backups: old, log } = expired(&backups, settings, at.plus_millis(1));
+            assert!(log == 0 || log == day - u64::from(settings.keep_days));
+            backups.retain(|backup| !old.contains(backup));
+        }
+        backups.iter().map(|backup| backup.at.to_string()[5..10].to_owned()).collect()
+    }
+
+    #[test]
+    fn days_weeks_and_months_are_kept() {
+        let days = (13..=20).map(|day| format!("06-{day}")).collect::<Vec<_>>();
+        let older =
+            ["03-01", "04-01", "05-01", "05-17", "05-24", "05-31", "06-01", "06-07"].map(String::from);
+        assert_eq!(kept(&Settings::default()), [&older[..], &days].concat());
+        assert_eq!(kept(&Settings { keep_weeks: 0, keep_months: 0, ..Settings::default() }), days);
+        assert_eq!(kept(&Settings { keep_days: 0, ..Settings::default() }).len(), 171);
+    }
+
+    #[test]
+    fn the_last_backup_of_an_idle_shop_never_expires() {
+        let backups = [1, 2].map(|index| Point { index, at: Timestamp::from_millis(index) });
+        let found = expired(&backups, &Settings::default(), Timestamp::from_millis(1_000 * DAY_MILLIS));
+        assert_eq!(found, Expired { backups: vec![backups[0]], log: 2 });
+    }
+}

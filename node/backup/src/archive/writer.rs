@@ -1,0 +1,159 @@
+//! Adds to the timeline of a running cluster, and removes what has expired.
+
+use std::sync::Arc;
+
+use raft::{ArchivedEntry, Position};
+use shop::Timestamp;
+use shopnode_base::clock::random;
+use storage::{BlobHash, Store};
+
+use super::piece::PieceKey;
+use super::plan::{Plan, Until};
+use super::replay::Step;
+use super::segment::{MAX_SEGMENT_IMAGES, Segment};
+use super::timeline::{ROOT, Run, SegmentName, Timeline};
+use super::{Point, retention};
+use crate::bucket::RetryPolicy;
+use crate::create::{CapturedState, create};
+use crate::error::BackupError;
+use crate::passphrase::Strength;
+use crate::service::BackupService;
+
+/// A connection to the cluster's timeline. Every call blocks, and fails when the destination does.
+#[derive(Debug)]
+pub struct ArchiveWriter {
+    service: Arc<BackupService>,
+    key: PieceKey,
+    pub timeline: Timeline,
+}
+
+impl BackupService {
+    /// Returns a text that is equal on all nodes with the same destination. A directory gets a random one, because
+    /// equal paths on two machines may be different disks.
+    ///
+    /// # Errors
+    /// When the directory cannot be read or written.
+    pub fn destination_id(&self) -> Result<String, BackupError> {
+        if let Some(url) = &self.settings.s3.url {
+            return Ok(url.to_string());
+        }
+        let (store, path) = (self.open_store()?, format!("{ROOT}/id"));
+        if let Some(Some(id)) = store.read(std::slice::from_ref(&path), 64)?.pop() {
+            return Ok(String::from_utf8_lossy(&id).into_owned());
+        }
+        let id = format!("{:016x}", u64::from_be_bytes(random()?));
+        store.put(&path, id.clone().into_bytes())?;
+        Ok(id)
+    }
+
+    /// Returns the name of this cluster's newest timeline, and the name of the one that would follow it.
+    ///
+    /// # Errors
+    /// When the destination cannot be listed.
+    pub fn timeline_names(&self) -> Result<(String, String), BackupError> {
+        let mut own = Timeline::all(&self.open_store()?)?;
+        own.retain(|timeline| timeline.is_of(&self.cluster_id));
+        let numbers = own.iter().filter_map(|timeline| timeline.name.split_once('-')?.1.parse::<u32>().ok());
+        let (id, newest) = (&self.cluster_id, numbers.max());
+        let name = newest.map_or_else(|| id.clone(), |number| format!("{id}-{number}"));
+        Ok((name, format!("{id}-{}", newest.unwrap_or(1).saturating_add(1))))
+    }
+}
+
+#[allow(clippy::missing_errors_doc, reason = "the type documents them")]
+impl ArchiveWriter {
+    pub fn open(
+        service: &Arc<BackupService>,
+        timeline: &str,
+        retry_policy: RetryPolicy,
+    ) -> Result<ArchiveWriter, BackupError> {
+        let timeline = Timeline { store: service.open_store_with(retry_policy)?, name: timeline.to_owned() };
+        Ok(ArchiveWriter { key: PieceKey::of(&service.seal)?, service: service.clone(), timeline })
+    }
+
+    /// Returns the last entry of a run; `None` if its segment is damaged.
+    pub fn last_entry(&self, run: &Run) -> Result<Option<ArchivedEntry>, BackupError> {
+        let segment = self.timeline.read_segments(&self.key, &[run.last])?.pop();
+        Ok(segment.and_then(|segment| segment.ok()?.entries.pop()))
+    }
+
+    /// Adds consecutive entries to a run, and returns the point after them. `position` is that of the state when they
+    /// were read. Returns also how many of the new `images` the segment names.
+    pub fn add_segment(
+        &self,
+        run: u64,
+        entries: Vec<ArchivedEntry>,
+        position: Position,
+        images: &[BlobHash],
+    ) -> Result<(Point, usize), BackupError> {
+        let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
+            return Ok((position.into(), 0));
+        };
+        let is_whole = last.index() == position.index;
+        let stamp = entries.iter().filter_map(ArchivedEntry::stamp_ms).max().filter(|_| !is_whole);
+        let end = Point { index: last.index(), at: Timestamp::from_millis(stamp.unwrap_or(position.now_ms)) };
+        let path = self.timeline.segment_path(SegmentName { first: first.index(), end, run });
+        let images = &images[..images.len().min(MAX_SEGMENT_IMAGES)];
+        let segment =
+            Segment { digest: is_whole.then_some(position.digest), images: images.to_vec(), entries };
+        self.timeline.store.put(&path, self.key.seal(&path, segment.encode())?)?;
+        Ok((end, images.len()))
+    }
+
+    pub fn add_image(&self, hash: BlobHash, bytes: Vec<u8>) -> Result<(), BackupError> {
+        let path = self.timeline.image_path(hash);
+        self.timeline.store.put(&path, self.key.seal(&path, bytes)?)
+    }
+
+    /// Backs up the current state. `images` are those that the archive has. `go_on` stops by returning false.
+    pub fn add_backup(
+        &self,
+        store: &Store,
+        images: Vec<BlobHash>,
+        now: Timestamp,
+        go_on: impl Fn() -> bool,
+    ) -> Result<Point, BackupError> {
+        let (service, passphrase) = (&self.service, self.service.passphrase()?);
+        self.timeline.store.tidy(&self.timeline.path("backups"))?;
+        let view = store.view();
+        let (point, version) = (Point::from(Position::of(&view)?), raft::active_version(&view)?);
+        let captured = CapturedState::of_view(&view, point.index)?.in_archive(images);
+        drop(view);
+        let origin = service.origin(version, now);
+        self.timeline.store.write(&self.timeline.backup_path(point), |out, what| {
+            create(&captured, &origin, &service.seal, &passphrase, Strength::DEFAULT, out, what, |_| go_on())
+        })?;
+        Ok(point)
+    }
+
+    /// Removes the backups and the log that have expired. Images stay, as they do in the shop.
+    pub fn prune(&self, now: Timestamp, go_on: impl Fn() -> bool) -> Result<(), BackupError> {
+        let timeline = &self.timeline;
+        let expired = retention::expired(&timeline.backups()?, &self.service.settings, now);
+        let segments = timeline.segments(0, expired.log)?.into_iter();
+        let segments = segments.filter(|segment| segment.end.index < expired.log);
+        let mut paths: Vec<String> =
+            expired.backups.iter().map(|backup| timeline.backup_path(*backup)).collect();
+        paths.extend(segments.map(|segment| timeline.segment_path(segment)));
+        paths.extend(timeline.proofs()?.iter().rev().skip(1).map(|proof| timeline.proof_path(*proof)));
+        paths.chunks(256).take_while(|_| go_on()).try_for_each(|paths| timeline.store.remove(paths))
+    }
+
+    /// Restores the end of the timeline into `scratch`, which compares its digests with those that the cluster had.
+    /// It reads all images too. Records the success, and returns the point that it reached.
+    pub fn prove(
+        &self,
+        scratch: Arc<Store>,
+        now: Timestamp,
+        mut go_on: impl FnMut() -> bool,
+    ) -> Result<Point, BackupError> {
+        let plan = Plan::of_timeline(self.timeline.clone(), Until::End)?;
+        let restored = plan.restore(&self.service.passphrase()?, scratch, None, &mut |_: Step| go_on())?;
+        if let Some(first) = restored.warnings.first() {
+            return Err(BackupError::Unproven(first.clone()));
+        }
+        let proof = self.timeline.proof_path(Point { index: restored.verified.index, at: now });
+        self.timeline.store.put(&proof, format!("{}\n", restored.verified).into_bytes())?;
+        Ok(restored.verified)
+    }
+}
