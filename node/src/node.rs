@@ -37,6 +37,7 @@ use shopnode_cluster::replica::images::Blobs;
 use shopnode_cluster::replica::{Replica, ReplicaError, fresh_copy, scrub};
 use shopnode_sql::ReadModel;
 use shopnode_telemetry::Metrics;
+use shopnode_workers::archive::ArchiveStatus;
 use shopnode_workers::consumers::Consumers;
 use storage::BlobStore;
 
@@ -62,6 +63,7 @@ pub struct Node {
     pub membership: Membership,
     pub compactor: Compactor,
     pub consumers: Consumers,
+    pub archive: ArchiveStatus,
     /// The transport to the other nodes. `replica` uses it too.
     pub endpoint: Arc<QuicTransport>,
     pub shutdown: Shutdown,
@@ -155,6 +157,7 @@ impl Node {
             membership,
             compactor: Compactor::default(),
             consumers: Consumers::default(),
+            archive: ArchiveStatus::new(clock),
             endpoint,
             shutdown,
             is_removed: AtomicBool::new(false),
@@ -221,6 +224,7 @@ impl Node {
                 https: self.metrics.tls.certificate_expiry_ms().map(Timestamp::from_millis),
             },
             read_model: self.read_model_condition(),
+            backup: self.config.archives().then(|| self.archive.condition(&self.config.backup)),
         }
     }
 

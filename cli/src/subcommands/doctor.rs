@@ -19,6 +19,25 @@ pub struct Doctor {}
 #[derive(Debug, Deserialize)]
 struct Findings {
     data: Vec<Finding>,
+    archive: Option<Archive>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Archive {
+    unsaved_since: Option<Timestamp>,
+    proven_at: Option<Timestamp>,
+}
+
+impl Archive {
+    fn summary(&self) -> String {
+        let loss =
+            self.unsaved_since.map_or("nothing".to_owned(), |since| format!("the changes since {since}"));
+        let proof = match self.proven_at {
+            Some(at) => format!("The last test restore succeeded at {at}."),
+            None => "No test restore has succeeded yet.".to_owned(),
+        };
+        format!("A restore would now lose {loss}. {proof}")
+    }
 }
 
 #[derive(Debug, Deserialize)]
@@ -34,6 +53,9 @@ impl Doctor {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let answer = context.client.get(&["admin", "v1", "cluster", "findings"], &()).await?;
         let findings: Findings = output::read(&answer.body)?;
+        if let Some(archive) = findings.archive.as_ref().filter(|_| !context.output.is_json()) {
+            context.output.say(&archive.summary());
+        }
         if findings.data.is_empty() && context.output.lively && !context.output.is_json() {
             return context.output.line("Nothing needs attention.");
         }

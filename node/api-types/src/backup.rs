@@ -1,4 +1,5 @@
 use serde::{Deserialize, Serialize};
+use shop::Timestamp;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Cursor, Limit};
@@ -31,6 +32,26 @@ pub struct BackupManifest {
     pub created_at: String,
     /// The release of `shopnode` that wrote the backup.
     pub shopnode: String,
+}
+
+/// The points that the archive can restore.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SpansView {
+    /// Newest first.
+    pub data: Vec<SpanView>,
+}
+
+/// A scheduled backup and the archived log that follows it. Every point in between can be restored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SpanView {
+    /// One history of the shop. Every restore begins a new one.
+    pub timeline: String,
+    pub from: Timestamp,
+    pub from_index: u64,
+    pub to: Timestamp,
+    pub to_index: u64,
+    /// The number of scheduled backups in the span.
+    pub backups: u32,
 }
 
 /// The query of `GET /admin/v1/backups`.

@@ -240,6 +240,7 @@ mod tests {
             disk: None,
             certificates: CertificateExpiry::default(),
             read_model: None,
+            backup: None,
             digest: None,
         };
         let nodes = most.iter().enumerate().map(node).collect();

@@ -8,7 +8,7 @@ use shop::{Timestamp, VersionRange};
 use shopnode_base::disk_space::DiskSpace;
 use utoipa::ToSchema;
 
-use crate::peers::{CertificateExpiry, ReadModelCondition};
+use crate::peers::{ArchiveCondition, BackupCondition, CertificateExpiry, ReadModelCondition};
 
 /// The cluster, as this node sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -21,6 +21,15 @@ pub struct ClusterView {
     /// The version of the rules that every node supports.
     pub active_version: u32,
     pub nodes: Vec<NodeView>,
+}
+
+impl ClusterView {
+    /// Returns the node that writes the archive, and its progress.
+    pub fn archive(&self) -> Option<(u64, &ArchiveCondition)> {
+        let all =
+            self.nodes.iter().filter_map(|node| Some((node.id, node.backup.as_ref()?.archive.as_ref()?)));
+        all.max_by_key(|(_, archive)| archive.archived_index)
+    }
 }
 
 /// One node that belongs to the cluster.
@@ -56,6 +65,8 @@ pub struct NodeView {
     pub certificates: CertificateExpiry,
     /// The condition of its read model; null when the node does not report it.
     pub read_model: Option<ReadModelCondition>,
+    /// Null when the node makes no backups by itself, or does not respond.
+    pub backup: Option<BackupCondition>,
     /// The digest of its state, with the index.
     pub digest: Option<DigestView>,
 }

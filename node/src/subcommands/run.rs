@@ -12,6 +12,7 @@ use net::{GossipConfig, ProbeTimings};
 use shopnode_auth::Keys;
 use shopnode_backup::BackupService;
 use shopnode_base::config::{Config, ConfigError, RaftProfile};
+use shopnode_base::data_dir::{REHEARSAL, SCRATCH};
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::node_info::node_name;
 use shopnode_base::quarantine::Reason;
@@ -27,6 +28,7 @@ use shopnode_integrations::guarded::GuardedClient;
 use shopnode_telemetry::store::Store;
 use shopnode_telemetry::{Metrics, OfNode};
 use shopnode_workers::Workers;
+use shopnode_workers::archive::{self, Archiving};
 use shopnode_workers::email::FindingMails;
 use storage::Fault;
 use tokio::signal::unix::{SignalKind, signal};
@@ -76,6 +78,9 @@ pub fn run(arguments: &RunArguments) -> Result<()> {
     let logs = shopnode_telemetry::install(&config.telemetry, Some(node))?;
     open_files::fit(&mut config);
     warn_of_public_path(&config);
+    if data.join(REHEARSAL).exists() {
+        tracing::warn!("this node is a rehearsal: providers, webhooks, workers and backups are off");
+    }
     let ended = runtime.block_on(async {
         // The handler stays for the life of the process. So SIGHUP never ends a node, also while it replays its log or has no
         // certificate to reload.
@@ -251,6 +256,17 @@ fn backup_service(node: &Node) -> BackupService {
     }
 }
 
+fn archiving(node: &Node, app: &App) -> Option<Archiving> {
+    node.config.archives().then(|| Archiving {
+        service: app.backups.clone(),
+        replica: node.replica.clone(),
+        blobs: node.blobs.clone(),
+        storage: node.config.storage.clone(),
+        scratch: node.directory.root().join(SCRATCH),
+        status: node.archive.clone(),
+    })
+}
+
 fn start_workers(node: &Node, app: &App) -> Result<Workers> {
     let (for_payments, for_tax) = (app.clone(), app.clone());
     Ok(Workers::start(shopnode_workers::Resources {
@@ -272,6 +288,7 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         copy_images: shopnode_app::imports::image_copier(app.clone()),
         sms: configured::sms(&node.config.sms)?,
         certificate: external_services::certificate(&node.config.http, &node.seal)?,
+        archive: archiving(node, app),
     }))
 }
 
@@ -333,6 +350,8 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     let consumers = node.consumers.clone().watch(node.replica.clone(), node.metrics.clone());
     let consumers = AbortOnDropHandle::new(tokio::spawn(consumers));
     let blobs = AbortOnDropHandle::new(tokio::spawn(node.blobs.clone().follow()));
+    let archive = archiving(node, &app).map(|archiving| archive::follow(archiving, node.metrics.clone()));
+    let _archive = archive.map(|following| AbortOnDropHandle::new(tokio::spawn(following)));
     let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_app::jobs::resume_jobs(app.clone())));
     let serving = tokio::spawn(clients.serve(app, node.shutdown.clone()));
     let ending = tokio::select! {

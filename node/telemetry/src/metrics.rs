@@ -4,6 +4,7 @@
 //! label has few values: routes are templates, never paths, and no label names a person or an order.
 
 mod backlog;
+mod backup;
 mod balance;
 mod cache;
 mod clock;
@@ -27,6 +28,7 @@ use ::prometheus::{
 };
 
 pub use backlog::Backlog;
+pub use backup::BackupMetrics;
 pub use balance::{BalanceMetrics, Spilled};
 pub use cache::CacheMetrics;
 pub use clock::ClockMetrics;
@@ -60,6 +62,7 @@ pub struct Families {
     pub clock: ClockMetrics,
     pub shop: ShopMetrics,
     pub storage: StorageMetrics,
+    pub backup: BackupMetrics,
     pub read_model: ReadModelMetrics,
     pub telemetry: TelemetryMetrics,
     pub tls: TlsMetrics,
@@ -96,6 +99,7 @@ impl Metrics {
             clock: ClockMetrics::new(&register)?,
             shop: ShopMetrics::new(&register)?,
             storage: StorageMetrics::new(&register)?,
+            backup: BackupMetrics::new(&register)?,
             read_model: ReadModelMetrics::new(&register)?,
             telemetry: TelemetryMetrics::new(&register)?,
             tls: TlsMetrics::new(&register)?,

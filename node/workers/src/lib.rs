@@ -6,6 +6,7 @@
 //! The workers keep nothing that a crash could lose. A restarted worker finds all remaining work in the
 //! committed state.
 
+pub mod archive;
 mod assignment;
 pub mod backlog;
 mod breaker;
@@ -63,6 +64,8 @@ pub struct Resources {
     pub tax: FindStripe,
     /// `None`: the certificate for clients comes from files, or there is none.
     pub certificate: Option<certificate::Orders>,
+    /// `None`: this node has no destination for backups, or writes to it only on request.
+    pub archive: Option<archive::Archiving>,
 }
 
 /// Returns the mail server as it is now. Without one, the worker sends no mail and queues none.
@@ -120,6 +123,7 @@ impl Workers {
             supervise(Box::<retention::Retention>::default());
             supervise(Box::new(image_copies::ImageCopies::new(resources.copy_images)));
             supervise(Box::new(tax::TaxTransactions::new(resources.tax)));
+            supervise(Box::new(archive::Archive::new(resources.archive)));
             match resources.certificate {
                 Some(orders) => supervise(Box::new(certificate::Certificates::new(orders))),
                 None => supervise(Box::new(certificate::NoCertificates)),

@@ -5,7 +5,7 @@ mod view;
 use std::time::Duration;
 
 use shop::job::JobStatus;
-use shopnode_api_types::backup::BackupsQuery;
+use shopnode_api_types::backup::{BackupsQuery, SpansView};
 use shopnode_api_types::job::{JobAccepted, JobView};
 
 use crate::client::Payload;
@@ -29,11 +29,13 @@ pub enum Backup {
         #[command(flatten)]
         waiting: Waiting,
     },
-    /// List the node's backups, newest first
+    /// List the backups from `create`, and the spans of time that the archive can restore
     List {
         #[command(flatten)]
         paging: Paging,
     },
+    /// List only the spans of time that the archive can restore
+    Spans,
     /// Read a whole backup and recompute the digest of every table
     Verify {
         /// Name of the backup, as shown by `list`
@@ -57,8 +59,10 @@ impl Backup {
             Self::Create { waiting } => waiting.begin(context, &BACKUPS, "the backup").await,
             Self::List { paging } => {
                 let query = |limit, cursor| BackupsQuery { limit, cursor };
-                paging::list(context, &BACKUPS, paging, query, view::list).await
+                paging::list(context, &BACKUPS, paging, query, view::list).await?;
+                if context.output.is_json() { Ok(()) } else { spans(context, false).await }
             }
+            Self::Spans => spans(context, true).await,
             Self::Verify { name, waiting } => {
                 let [admin, version, backups] = BACKUPS;
                 let path = [admin, version, backups, name.as_str(), "verify"];
@@ -66,6 +70,23 @@ impl Backup {
             }
         }
     }
+}
+
+/// Prints the spans. Unless they are all that was asked for, it prints nothing for a node without any.
+async fn spans(context: &Context, is_alone: bool) -> Result<(), Failure> {
+    let [admin, version, backups] = BACKUPS;
+    let answer = match context.client.get(&[admin, version, backups, "spans"], &()).await {
+        // The node has an earlier release.
+        Err(Failure::Refused(problem)) if !is_alone && problem.status == 404 => return Ok(()),
+        answer => answer?,
+    };
+    if !is_alone {
+        if output::read::<SpansView>(&answer.body)?.data.is_empty() {
+            return Ok(());
+        }
+        context.output.line("")?;
+    }
+    context.output.answer(&answer.body, |spans: &SpansView| vec![view::spans(&spans.data)])
 }
 
 impl Waiting {

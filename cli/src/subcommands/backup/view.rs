@@ -1,6 +1,6 @@
 //! Backups as a table.
 
-use shopnode_api_types::backup::BackupView;
+use shopnode_api_types::backup::{BackupView, SpanView};
 
 use crate::table::{Cell, Table, Tone};
 
@@ -27,6 +27,22 @@ pub fn list(backups: &[BackupView]) -> Table {
                 vec![name, node, unreadable, nothing(), nothing(), bytes, nothing(), nothing()]
             }
         });
+    }
+    table
+}
+
+/// Makes a table with one line for each span. Its times are exact, so that `shopnode restore --until` can take them.
+pub fn spans(spans: &[SpanView]) -> Table {
+    let mut table = Table::new(&["TIMELINE", "FROM", "TO", "FROM INDEX", "TO INDEX", "BACKUPS"]);
+    for span in spans {
+        table.row(vec![
+            Cell::text(&span.timeline),
+            Cell::text(span.from.to_string()),
+            Cell::text(span.to.to_string()),
+            Cell::number(span.from_index),
+            Cell::number(span.to_index),
+            Cell::number(span.backups),
+        ]);
     }
     table
 }

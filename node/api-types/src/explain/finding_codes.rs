@@ -47,7 +47,27 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "backup_old",
         "No backup has completed in two days",
-        "Create a backup with `shopctl backup create`, and check the job that should create one every night.",
+        "Create a backup with `shopctl backup create`. With backup.continuous or backup.every_hours, and workers.enabled, a node that has a destination makes backups by itself.",
+    ),
+    page(
+        "backup_off",
+        "The shop has no backups",
+        "Set backup.passphrase_file and either backup.directory or backup.s3.url in the configuration file, and restart the node. Backups then start by themselves. See docs/backup.md.",
+    ),
+    page(
+        "archive_behind",
+        "Recent changes are not in the archive",
+        "Fix the reported cause, which is usually a destination that is down or full. The shop keeps selling, and the archive catches up by itself. If the log has grown past backup.max_lag_mb, it starts anew from a backup.",
+    ),
+    page(
+        "restore_unproven",
+        "A test restore failed",
+        "Run `shopctl backup create` now, so that an intact backup exists. Then fix the reported cause. After damage to the archived log, the next scheduled backup makes the archive whole again. Remove a damaged image from the archive and restart the node, which then copies it again.",
+    ),
+    page(
+        "backup_directories_differ",
+        "The nodes back up to different places",
+        "The nodes take turns writing the archive, so all need the same destination. Use a bucket or a shared mount, or remove the destination from all nodes but one. If the paths are equal, check that the disk is mounted on each node.",
     ),
     page(
         "payments_wait",

@@ -7,9 +7,9 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::backup::{BackupView, BackupsQuery};
+use shopnode_api_types::backup::{BackupView, BackupsQuery, SpansView};
 use shopnode_api_types::job::JobAccepted;
-use shopnode_app::backups::{list_backups, start_backup, start_verification};
+use shopnode_app::backups::{list_backups, list_spans, start_backup, start_verification};
 use shopnode_backup::Name;
 use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, json};
 use utoipa_axum::routes;
@@ -19,6 +19,7 @@ use crate::broker::job_accepted;
 pub fn routes(routes: Routes) -> Routes {
     routes
         .add(routes!(list), Policy::staff(Scope::BackupsWrite).stateless())
+        .add(routes!(spans), Policy::staff(Scope::BackupsWrite).stateless())
         .add(routes!(create), Policy::staff(Scope::BackupsWrite))
         .add(routes!(verify), Policy::staff(Scope::BackupsWrite))
 }
@@ -33,6 +34,17 @@ pub fn routes(routes: Routes) -> Routes {
 )]
 async fn list(call: Call, Query(query): Query<BackupsQuery>) -> Result<Response, Problem> {
     json(StatusCode::OK, &list_backups(&call, &query).await?, None)
+}
+
+/// Lists the spans of time that the archive can restore, newest first.
+///
+/// The list is empty if backups are not configured on this node.
+#[utoipa::path(
+    get, path = "/admin/v1/backups/spans", tag = "backups", operation_id = "list_backup_spans",
+    responses((status = 200, description = "Spans", body = SpansView))
+)]
+async fn spans(call: Call) -> Result<Response, Problem> {
+    json(StatusCode::OK, &list_spans(&call).await?, None)
 }
 
 /// Starts a backup of the shop's current state to the destination configured on this node.

@@ -5,6 +5,7 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use shop::user::Scope;
 use shopnode_app::findings::find;
+use shopnode_cluster::peers::ArchiveCondition;
 use shopnode_cluster::view::FindingView;
 use shopnode_gateway::{Call, Policy, Problem, Routes, json};
 use utoipa::ToSchema;
@@ -19,6 +20,9 @@ pub fn routes(routes: Routes) -> Routes {
 pub struct FindingsView {
     /// Empty if no problems were found.
     pub data: Vec<FindingView>,
+    /// What a restore would lose now, and when one was last proven. Absent if no node is archiving.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive: Option<ArchiveCondition>,
 }
 
 /// Lists problems across the cluster that need an operator's attention, each with a command to fix it.
@@ -29,7 +33,9 @@ pub struct FindingsView {
     responses((status = 200, description = "The findings", body = FindingsView))
 )]
 async fn list(call: Call) -> Result<Response, Problem> {
-    json(StatusCode::OK, &FindingsView { data: find(&call.app).await? }, None)
+    let (data, cluster) = tokio::join!(find(&call.app), call.app.cluster.view());
+    let archive = cluster.archive().map(|(_, archive)| archive.clone());
+    json(StatusCode::OK, &FindingsView { data: data?, archive }, None)
 }
 
 #[cfg(test)]

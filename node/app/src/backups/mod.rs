@@ -4,8 +4,9 @@ mod run;
 
 use shop::job::{CreateJob, JobKind};
 use shop::{Code, Rejection};
-use shopnode_api_types::backup::{BackupManifest, BackupView, BackupsQuery};
+use shopnode_api_types::backup::{BackupManifest, BackupView, BackupsQuery, SpanView, SpansView};
 use shopnode_api_types::{Cursor, Page};
+use shopnode_backup::archive::{Span, Timeline};
 use shopnode_backup::{BackupError, Name, StoredBackup};
 use shopnode_gateway::{Call, Problem};
 
@@ -45,6 +46,34 @@ fn view(node: u64, shelved: StoredBackup) -> BackupView {
         shopnode: manifest.shopnode,
     });
     BackupView { name: shelved.name.to_string(), node, bytes: shelved.bytes, manifest }
+}
+
+/// Returns the spans of the archive at this node's destination, newest first.
+///
+/// # Errors
+/// When the destination cannot be read.
+pub async fn list_spans(call: &Call) -> Result<SpansView, Problem> {
+    let service = call.app.backups.clone();
+    let listed = tokio::task::spawn_blocking(move || {
+        let timelines = match service.open_store() {
+            Err(BackupError::NotConfigured(_)) => Vec::new(),
+            store => Timeline::all(&store?)?,
+        };
+        let mut data = Vec::new();
+        for timeline in timelines {
+            data.extend(timeline.spans()?.into_iter().map(|Span { from, to, backups }| SpanView {
+                timeline: timeline.name.clone(),
+                from: from.at,
+                from_index: from.index,
+                to: to.at,
+                to_index: to.index,
+                backups,
+            }));
+        }
+        data.sort_by_key(|span| std::cmp::Reverse(span.to));
+        Ok::<_, BackupError>(SpansView { data })
+    });
+    Ok(listed.await.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??)
 }
 
 /// Starts a job that creates a backup.

@@ -13,7 +13,8 @@ use shopnode_gateway::{App, Problem};
 use shopnode_workers::backlog::Part;
 use storage::{Fault, Read, Span, Table, View};
 
-use self::rules::{Backups, FailedBackup, MAX_FAILED, Messages, Work};
+use self::rules::backups::{Backups, FailedBackup};
+use self::rules::{MAX_FAILED, Messages, Work};
 use crate::backlog::count_backlog;
 
 /// The maximum number of jobs, newest first, that are searched for the last backup.
@@ -57,7 +58,7 @@ fn oldest<T: Table<Key = (Timestamp, u64)>>(view: &View<'_>) -> Result<Option<Ti
 
 fn backups(view: &View<'_>) -> Result<Backups, Fault> {
     let founded = cluster::nodes(view)?.iter().map(|(_, node)| node.joined_at).min();
-    let mut backups = Backups { last: founded, failed: None };
+    let mut backups = Backups { founded, last: None, failed: None };
     for entry in view.scan::<Jobs>(Span::all().reversed()).take(MAX_JOBS) {
         let (_, job) = entry?;
         match job.status {

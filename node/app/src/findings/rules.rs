@@ -1,5 +1,6 @@
 //! The health rules. Each is a function of plain values, so tests can check both sides of its threshold.
 
+pub mod backups;
 mod payments;
 
 use shop::Timestamp;
@@ -11,6 +12,7 @@ use shopnode_cluster::peers::{ReadModelCondition, ReadModelState};
 use shopnode_cluster::view::{ClocksView, ClusterView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
+use self::backups::Backups;
 use super::FindingView;
 use crate::upgrade::Plan;
 
@@ -18,8 +20,6 @@ const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 /// A certificate that expires sooner than this is reported. Nodes renew theirs 15 days before expiry.
 const CERTIFICATE_LEFT_MS: u64 = 7 * DAY_MS;
-/// Allows for nightly backups with one missed run.
-const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
 /// A message that is overdue by more than this counts as stuck.
 const DUE_MS: u64 = 10 * MINUTE_MS;
 /// More failures than this in a day suggest a problem other than a few invalid addresses.
@@ -49,21 +49,6 @@ pub struct Messages {
     pub failed: Vec<Timestamp>,
 }
 
-#[derive(Debug, Default)]
-pub struct Backups {
-    /// When the last backup was completed. Without one, when the shop was founded.
-    pub last: Option<Timestamp>,
-    /// The newest backup that failed since.
-    pub failed: Option<FailedBackup>,
-}
-
-#[derive(Debug)]
-pub struct FailedBackup {
-    pub node: u64,
-    pub at: Option<Timestamp>,
-    pub why: String,
-}
-
 /// Applies all rules.
 pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Timestamp) -> Vec<FindingView> {
     // A removed node may still be on its way out of the Raft group.
@@ -77,8 +62,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     findings.extend(nodes().filter_map(disk_low));
     findings.extend(nodes().flat_map(|node| certificates_end(node, now)));
     findings.extend(nodes().filter_map(|node| read_model(node, now)));
-    findings.extend(backup_failed(&work.backups));
-    findings.extend(backup_old(&work.backups, now));
+    findings.extend(backups::apply(cluster, &work.backups, now));
     findings.extend(work_waits(&work.backlog));
     findings.extend(
         work.backlog.payment_warnings.iter().map(|(number, warning)| payments::at_risk(*number, warning)),
@@ -201,20 +185,6 @@ fn read_model(node: &NodeView, now: Timestamp) -> Option<FindingView> {
     let command =
         if state == ReadModelState::Failed { in_log("'read model'") } else { "shopctl top".to_owned() };
     Some(FindingView { since: Some(now.minus_millis(lag_ms)), ..finding(code, Some(id), cause, command) })
-}
-
-fn backup_failed(backups: &Backups) -> Option<FindingView> {
-    let failed = backups.failed.as_ref()?;
-    let cause = format!("the last backup failed: {}", failed.why);
-    let found = finding("backup_failed", Some(failed.node), cause, "shopctl backup create");
-    Some(FindingView { since: failed.at, ..found })
-}
-
-fn backup_old(backups: &Backups, now: Timestamp) -> Option<FindingView> {
-    let last = backups.last.filter(|last| now.since(*last) > BACKUP_AGE_MS)?;
-    let cause = format!("no backup has completed in {} days", now.since(last) / DAY_MS);
-    let found = finding("backup_old", None, cause, "shopctl backup create");
-    Some(FindingView { since: Some(last), ..found })
 }
 
 fn work_waits(backlog: &Backlog) -> Vec<FindingView> {

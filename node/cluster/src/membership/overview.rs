@@ -94,6 +94,7 @@ impl Membership {
             disk: report.and_then(|report| report.condition.disk),
             certificates: report.map(|report| report.condition.certificates).unwrap_or_default(),
             read_model: report.and_then(|report| report.condition.read_model),
+            backup: report.and_then(|report| report.condition.backup.clone()),
             digest: None,
         }
     }
@@ -160,6 +161,7 @@ mod tests {
             disk: None,
             certificates: CertificateExpiry::default(),
             read_model: None,
+            backup: None,
         };
         Report {
             condition,

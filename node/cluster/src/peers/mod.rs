@@ -40,11 +40,11 @@ use read::ServeReads;
 pub use read::{Fields, MAX_RESPONSE_BYTES, NotRead, ReadRequest, ReadResponse};
 pub use search::SearchResult;
 use service::NodeService;
-use status::{Cache, StatusRequest};
 pub use status::{
-    CertificateExpiry, Condition, DigestAt, ExternalService, ExternalServices, ReadModelCondition,
-    ReadModelState, Release, Report, Unanswered, namesake,
+    ArchiveCondition, BackupCondition, CertificateExpiry, Condition, DigestAt, ExternalService,
+    ExternalServices, ReadModelCondition, ReadModelState, Release, Report, Unanswered, namesake,
 };
+use status::{Cache, StatusRequest};
 pub use watch::LiveMembers;
 use watch::Watching;
 

@@ -1,13 +1,14 @@
 //! Asks a node for its status.
 //!
 //! ```text
-//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 5: answers of versions 2 to 6 are understood)
+//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 6: answers of versions 2 to 7 are understood)
 //! answer    version u8 = 2 | the report, as the state's values are written (bincode, positional)
 //!                          | of the program: least level, most level, when it was started
 //!           version u8 = 3 | as version 2 | whether it charges cards, sends mails, sends text messages, orders certificates
 //!           version u8 = 4 | as version 3 | its disks, once it has measured them
 //!           version u8 = 5 | as version 4 | when its certificates expire
 //!           version u8 = 6 | as version 5 | the condition of its read model
+//!           version u8 = 7 | as version 6 | the condition of its backups
 //! ```
 //!
 //! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
@@ -34,12 +35,14 @@ const WITH_SERVICES: u8 = 3;
 const WITH_DISK: u8 = 4;
 const WITH_CERTIFICATES: u8 = 5;
 const WITH_READ_MODEL: u8 = 6;
+const WITH_BACKUP: u8 = 7;
 const DIGESTS_FLAG: u8 = 1;
 const PROGRAM_FLAG: u8 = 2;
 const SERVICES_FLAG: u8 = 4;
 const DISK_FLAG: u8 = 8;
 const CERTIFICATES_FLAG: u8 = 16;
 const READ_MODEL_FLAG: u8 = 32;
+const BACKUP_FLAG: u8 = 64;
 /// How long a node may take to report its status.
 const DEADLINE: Duration = Duration::from_millis(500);
 /// How long a report is reused for later requests.
@@ -74,6 +77,37 @@ pub struct Condition {
     /// Reported since version 6. `None` if the node does not report it.
     #[serde(skip)]
     pub read_model: Option<ReadModelCondition>,
+    /// Reported since version 7. `None` if the node makes no backups by itself.
+    #[serde(skip)]
+    pub backup: Option<BackupCondition>,
+}
+
+/// A node that makes backups by itself. Peers send it by position.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct BackupCondition {
+    /// Equal on nodes that write to the same place; null until the node has read it.
+    pub destination: Option<String>,
+    /// The progress of the archive; null unless this node writes it now.
+    pub archive: Option<ArchiveCondition>,
+}
+
+/// The progress of the archive. Peers send it by position.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ArchiveCondition {
+    /// The last index of the archived log.
+    pub archived_index: u64,
+    /// The time of the oldest change that a restore would lose now; null if it would lose none.
+    pub unsaved_since: Option<Timestamp>,
+    /// Whether that is longer ago than the configuration intends.
+    pub is_behind: bool,
+    /// The moment that the last scheduled backup contains.
+    pub backup_at: Option<Timestamp>,
+    /// When a test restore last had the cluster's digest.
+    pub proven_at: Option<Timestamp>,
+    /// Why the node cannot write to the destination now.
+    pub error: Option<String>,
+    /// Why the last test restore failed.
+    pub proof_error: Option<String>,
 }
 
 /// The database from which a node serves search, reports and SQL. Peers send it by position.
@@ -123,20 +157,22 @@ pub enum ExternalService {
     Mail,
     Sms,
     Certificates,
+    /// A destination for backups.
+    Backup,
 }
 
-impl ExternalServices {
-    /// Returns the services that the node lacks.
-    pub fn lacking(self) -> impl Iterator<Item = ExternalService> {
-        [
-            (self.cards, ExternalService::Cards),
-            (self.mail, ExternalService::Mail),
-            (self.sms, ExternalService::Sms),
-            (self.certificates, ExternalService::Certificates),
-        ]
-        .into_iter()
-        .filter_map(|(has, service)| (!has).then_some(service))
-    }
+/// Returns the services that a node lacks, with this report or without one.
+pub(super) fn lacking(condition: Option<&Condition>) -> impl Iterator<Item = ExternalService> + use<> {
+    let services = condition.map(|condition| condition.services).unwrap_or_default();
+    [
+        (services.cards, ExternalService::Cards),
+        (services.mail, ExternalService::Mail),
+        (services.sms, ExternalService::Sms),
+        (services.certificates, ExternalService::Certificates),
+        (condition.is_some_and(|condition| condition.backup.is_some()), ExternalService::Backup),
+    ]
+    .into_iter()
+    .filter_map(|(has, service)| (!has).then_some(service))
 }
 
 impl Default for ExternalServices {
@@ -160,6 +196,7 @@ impl Condition {
             disk: None,
             certificates: CertificateExpiry::default(),
             read_model: None,
+            backup: None,
         }
     }
 }
@@ -237,66 +274,44 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
-        let Condition { services, disk, certificates, read_model, .. } = &self.condition;
-        let report = match asked.newest {
-            ..=WITH_PROGRAM => storage::encode(&(self, self.program)),
-            WITH_SERVICES => storage::encode(&(self, self.program, services)),
-            WITH_DISK => storage::encode(&(self, self.program, services, disk)),
-            WITH_CERTIFICATES => storage::encode(&(self, self.program, services, disk, certificates)),
-            WITH_READ_MODEL.. => {
-                storage::encode(&(self, self.program, services, disk, certificates, read_model))
-            }
-        };
-        let mut bytes = vec![asked.newest.min(WITH_READ_MODEL)];
-        bytes.extend(report.map_err(|fault| fault.to_string())?);
+        let Condition { services, disk, certificates, read_model, backup, .. } = &self.condition;
+        let version = asked.newest.clamp(WITH_PROGRAM, WITH_BACKUP);
+        let parts = [
+            storage::encode(&(self, self.program)),
+            storage::encode(services),
+            storage::encode(disk),
+            storage::encode(certificates),
+            storage::encode(read_model),
+            storage::encode(backup),
+        ];
+        let mut bytes = vec![version];
+        for (_, part) in (WITH_PROGRAM..=version).zip(parts) {
+            bytes.extend(part.map_err(|fault| fault.to_string())?);
+        }
         Ok(bytes.into())
     }
 
     fn decode(body: &[u8]) -> Result<Report, String> {
-        match body.split_first() {
-            Some((&WITH_PROGRAM, report)) => storage::decode(report)
-                .map(|(report, program)| Report { program, ..report })
-                .map_err(|fault| fault.to_string()),
-            Some((&WITH_SERVICES, report)) => storage::decode(report)
-                .map(|(report, program, services): (Report, _, _)| Report {
-                    program,
-                    condition: Condition { services, ..report.condition },
-                    ..report
-                })
-                .map_err(|fault| fault.to_string()),
-            Some((&WITH_DISK, report)) => storage::decode(report)
-                .map(|(report, program, services, disk): (Report, _, _, _)| Report {
-                    program,
-                    condition: Condition { services, disk, ..report.condition },
-                    ..report
-                })
-                .map_err(|fault| fault.to_string()),
-            Some((&WITH_CERTIFICATES, report)) => storage::decode(report)
-                .map(|(report, program, services, disk, certificates): (Report, _, _, _, _)| Report {
-                    program,
-                    condition: Condition { services, disk, certificates, ..report.condition },
-                    ..report
-                })
-                .map_err(|fault| fault.to_string()),
-            Some((&WITH_READ_MODEL, report)) => storage::decode(report)
-                .map(
-                    |(report, program, services, disk, certificates, read_model): (Report, _, _, _, _, _)| {
-                        Report {
-                            program,
-                            condition: Condition {
-                                services,
-                                disk,
-                                certificates,
-                                read_model,
-                                ..report.condition
-                            },
-                            ..report
-                        }
-                    },
-                )
-                .map_err(|fault| fault.to_string()),
-            _ => Err("unknown version of a status report".to_owned()),
+        type Newest = (Report, Release, ExternalServices, Option<DiskSpace>, CertificateExpiry);
+        let known = body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_BACKUP).contains(version));
+        let (version, report) = known.ok_or("unknown version of a status report")?;
+        // An older report gets the parts that it lacks from a node that has reported nothing.
+        let Condition { services, disk, certificates, read_model, backup, .. } = Condition::starting();
+        let defaults = [
+            storage::encode(&services),
+            storage::encode(&disk),
+            storage::encode(&certificates),
+            storage::encode(&read_model),
+            storage::encode(&backup),
+        ];
+        let mut whole = report.to_vec();
+        for part in defaults.into_iter().skip(usize::from(version - WITH_PROGRAM)) {
+            whole.extend(part.map_err(|fault| fault.to_string())?);
         }
+        let ((report, program, services, disk, certificates), read_model, backup): (Newest, _, _) =
+            storage::decode(&whole).map_err(|fault| fault.to_string())?;
+        let condition = Condition { services, disk, certificates, read_model, backup, ..report.condition };
+        Ok(Report { program, condition, ..report })
     }
 }
 
@@ -330,7 +345,7 @@ pub(super) struct StatusRequest {
 impl StatusRequest {
     /// Returns a request of this program.
     pub(super) fn new(with_digests: bool) -> StatusRequest {
-        StatusRequest { with_digests, newest: WITH_READ_MODEL }
+        StatusRequest { with_digests, newest: WITH_BACKUP }
     }
 
     fn encode(self) -> Bytes {
@@ -340,7 +355,8 @@ impl StatusRequest {
             | flag(self.newest >= WITH_SERVICES, SERVICES_FLAG)
             | flag(self.newest >= WITH_DISK, DISK_FLAG)
             | flag(self.newest >= WITH_CERTIFICATES, CERTIFICATES_FLAG)
-            | flag(self.newest >= WITH_READ_MODEL, READ_MODEL_FLAG);
+            | flag(self.newest >= WITH_READ_MODEL, READ_MODEL_FLAG)
+            | flag(self.newest >= WITH_BACKUP, BACKUP_FLAG);
         Bytes::copy_from_slice(&[VERSION, flags])
     }
 
@@ -350,6 +366,7 @@ impl StatusRequest {
                 let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG | READ_MODEL_FLAG) {
                     0 => WITH_PROGRAM,
                     SERVICES_FLAG => WITH_SERVICES,
+                    _ if flags & BACKUP_FLAG != 0 => WITH_BACKUP,
                     known if known & READ_MODEL_FLAG != 0 => WITH_READ_MODEL,
                     known if known & CERTIFICATES_FLAG == 0 => WITH_DISK,
                     _ => WITH_CERTIFICATES,
@@ -438,20 +455,21 @@ mod tests {
     use shopnode_base::disk_space::{DiskSpace, Room};
 
     use super::{
-        CertificateExpiry, Condition, DigestAt, ExternalServices, ReadModelCondition, ReadModelState,
-        Release, Report, StatusRequest,
+        ArchiveCondition, BackupCondition, CertificateExpiry, Condition, DigestAt, ExternalServices,
+        ReadModelCondition, ReadModelState, Release, Report, StatusRequest,
     };
 
     #[test]
     fn the_bytes_are_pinned() {
         let old = |with_digests| StatusRequest { with_digests, newest: 2 };
         assert_eq!(old(true).encode().as_ref(), [1, 3]);
-        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 63]);
+        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 127]);
         assert_eq!(StatusRequest::decode(&[1, 2]), Ok(old(false)));
         assert_eq!(StatusRequest::decode(&[1, 6]), Ok(StatusRequest { with_digests: false, newest: 3 }));
         assert_eq!(StatusRequest::decode(&[1, 14]), Ok(StatusRequest { with_digests: false, newest: 4 }));
         assert_eq!(StatusRequest::decode(&[1, 30]), Ok(StatusRequest { with_digests: false, newest: 5 }));
-        assert_eq!(StatusRequest::decode(&[1, 62]), Ok(StatusRequest::new(false)));
+        assert_eq!(StatusRequest::decode(&[1, 62]), Ok(StatusRequest { with_digests: false, newest: 6 }));
+        assert_eq!(StatusRequest::decode(&[1, 126]), Ok(StatusRequest::new(false)));
         assert_eq!(
             StatusRequest::decode(&[1, 0xc0]),
             Ok(old(false)),
@@ -471,6 +489,7 @@ mod tests {
                 disk: None,
                 certificates: CertificateExpiry::default(),
                 read_model: None,
+                backup: None,
             },
             term: 4,
             leader: Some(5),
@@ -485,7 +504,7 @@ mod tests {
             [2, 1, b'1', 1, b'h', 1, 0, 1, 1, b'u', 3, 4, 1, 5, 6, 7, 1, 8, 1, 9, 10, 1, 0x20, 11, 2, 3, 12];
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-        assert!(Report::decode(&[7]).is_err() && Report::decode(&bytes[..9]).is_err());
+        assert!(Report::decode(&[8]).is_err() && Report::decode(&bytes[..9]).is_err());
 
         let mut report = report;
         report.condition.services =
@@ -509,6 +528,23 @@ mod tests {
             Some(ReadModelCondition { state: ReadModelState::Failed, lag_ms: 15, percent_built: 16 });
         assert_eq!(report.encode(StatusRequest { with_digests: true, newest: 5 }), Ok(bytes.clone()));
         let expect = [&[6][..], &bytes[1..], &[1, 2, 15, 16]].concat();
+        let bytes = report.encode(StatusRequest { with_digests: true, newest: 6 }).unwrap();
+        assert_eq!(bytes.as_ref(), expect);
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        let archive = ArchiveCondition {
+            archived_index: 17,
+            unsaved_since: Some(Timestamp::from_millis(18)),
+            is_behind: true,
+            backup_at: None,
+            proven_at: Some(Timestamp::from_millis(19)),
+            error: Some("e".into()),
+            proof_error: None,
+        };
+        report.condition.backup =
+            Some(BackupCondition { destination: Some("d".into()), archive: Some(archive) });
+        let expect =
+            [&[7][..], &bytes[1..], &[1, 1, 1, b'd', 1, 17, 1, 18, 1, 0, 1, 19, 1, 1, b'e', 0]].concat();
         let bytes = report.encode(StatusRequest::new(true)).unwrap();
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));

@@ -148,8 +148,7 @@ impl Peers {
             }
             if condition.is_none_or(|condition| condition.works && !condition.draining && seen.has_served) {
                 present.willing.insert(*node);
-                let services = condition.map(|condition| condition.services).unwrap_or_default();
-                for service in services.lacking() {
+                for service in super::status::lacking(condition) {
                     present.lacking.entry(service).or_default().insert(*node);
                 }
             }

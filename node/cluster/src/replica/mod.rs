@@ -172,6 +172,8 @@ impl Replica {
             observer: Arc::new(metrics.clone()),
             supported_versions: VERSIONS.least..=VERSIONS.most,
             initial_version: FOUNDED_AT,
+            hold_log_bytes: (config.archives() && config.backup.continuous)
+                .then_some(config.backup.max_lag_mb << 20),
             log_mark: Some(directory.log_mark()),
             refetch: fresh_copy::pending(directory.root())
                 .map_err(|error| ReplicaError::Rejoin(format!("{error:#}")))?,

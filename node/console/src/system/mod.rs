@@ -24,5 +24,7 @@ pub fn routes(routes: Routes) -> Routes {
 
 async fn cluster(page: Page) -> Result<Screen, Problem> {
     let (findings, cluster) = tokio::join!(findings::find(&page.call.app), page.call.app.cluster.view());
-    Ok(page.show("system/cluster.html", json!({"findings": findings?, "cluster": cluster})))
+    let archive = cluster.archive().map(|(_, archive)| archive);
+    Ok(page
+        .show("system/cluster.html", json!({"findings": findings?, "cluster": cluster, "archive": archive})))
 }

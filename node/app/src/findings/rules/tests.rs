@@ -4,15 +4,17 @@ use shop::cluster::Standing;
 use shop::{Timestamp, VersionRange};
 use shopnode_base::disk_space::{DiskSpace, Room};
 use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
-use shopnode_cluster::peers::{CertificateExpiry, ReadModelCondition, ReadModelState};
+use shopnode_cluster::peers::{
+    ArchiveCondition, BackupCondition, CertificateExpiry, ReadModelCondition, ReadModelState,
+};
 use shopnode_cluster::view::{ClockView, ClocksView, ClusterView, DigestView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
+use super::backups::{self, Backups, FailedBackup};
 use super::{
-    BACKUP_AGE_MS, Backups, CERTIFICATE_LEFT_MS, DAY_MS, DUE_MS, FailedBackup, MAX_FAILED, MAX_GROUP_LAG,
-    MAX_PAYMENTS_DUE, MAX_READ_MODEL_LAG_MS, Messages, Work, apply, backup_failed, backup_old,
-    certificates_end, clocks_apart, digest_differs, disk_low, messages, not_ready, read_model, unreachable,
-    upgrade, voter_missing, work_waits,
+    CERTIFICATE_LEFT_MS, DAY_MS, DUE_MS, MAX_FAILED, MAX_GROUP_LAG, MAX_PAYMENTS_DUE, MAX_READ_MODEL_LAG_MS,
+    Messages, Work, apply, certificates_end, clocks_apart, digest_differs, disk_low, messages, not_ready,
+    read_model, unreachable, upgrade, voter_missing, work_waits,
 };
 use crate::findings::FindingView;
 
@@ -38,6 +40,7 @@ fn node(id: u64) -> NodeView {
         disk: None,
         certificates: CertificateExpiry::default(),
         read_model: None,
+        backup: None,
         digest: None,
     }
 }
@@ -171,15 +174,48 @@ fn a_read_model_may_lag_or_rebuild_for_five_minutes() {
 }
 
 #[test]
-fn a_backup_is_missed_after_two_days() {
-    let last = |age_ms| Backups { last: Some(NOW.minus_millis(age_ms)), failed: None };
-    check(backup_old(&last(BACKUP_AGE_MS), NOW), &[]);
-    check(backup_old(&last(BACKUP_AGE_MS + 1), NOW), &[("backup_old", None)]);
-    check(backup_failed(&last(0)), &[]);
+fn a_shop_without_a_destination_needs_manual_backups() {
+    let found = |backups: Backups| backups::apply(&cluster(vec![node(1)]), &backups, NOW);
+    let last = |age_ms| Backups { last: Some(NOW.minus_millis(age_ms)), ..Backups::default() };
+    check(found(last(2 * DAY_MS)), &[]);
+    check(found(last(2 * DAY_MS + 1)), &[("backup_old", None)]);
+    let founded = |age_ms| Backups { founded: Some(NOW.minus_millis(age_ms)), ..Backups::default() };
+    check(found(founded(DAY_MS / 24)), &[]);
+    check(found(founded(DAY_MS / 24 + 1)), &[("backup_off", None)]);
     let failed = Some(FailedBackup { node: 3, at: Some(NOW), why: "no room".into() });
-    let found = backup_failed(&Backups { failed, ..last(0) });
-    assert_eq!(found.as_ref().and_then(|found| found.since), Some(NOW));
-    check(found, &[("backup_failed", Some(3))]);
+    let failed = found(Backups { failed, ..last(0) });
+    assert_eq!(failed[0].since, Some(NOW));
+    check(failed, &[("backup_failed", Some(3))]);
+}
+
+#[test]
+fn the_archive_must_be_current_proven_and_in_one_place() {
+    let with = |id, destination: &str, archive| NodeView {
+        backup: Some(BackupCondition { destination: Some(destination.into()), archive }),
+        started_at: Some(NOW.minus_millis(DAY_MS)),
+        ..node(id)
+    };
+    let never = Backups { founded: Some(NOW.minus_millis(9 * DAY_MS)), ..Backups::default() };
+    let found = |destination, archive| {
+        backups::apply(&cluster(vec![with(1, destination, None), with(2, "a", archive)]), &never, NOW)
+    };
+    let current = ArchiveCondition::default;
+    check(found("a", Some(current())), &[]);
+    check(found("b", Some(current())), &[("backup_directories_differ", None)]);
+    check(found("a", None), &[("archive_behind", None)]);
+    check(
+        found("a", Some(ArchiveCondition { is_behind: true, ..current() })),
+        &[("archive_behind", Some(2))],
+    );
+    let why = Some("no room".to_owned());
+    check(
+        found("a", Some(ArchiveCondition { error: why.clone(), ..current() })),
+        &[("archive_behind", Some(2))],
+    );
+    check(
+        found("a", Some(ArchiveCondition { proof_error: why, ..current() })),
+        &[("restore_unproven", Some(2))],
+    );
 }
 
 #[test]

@@ -1,0 +1,95 @@
+//! The rules for backups and the archive.
+
+use std::collections::BTreeSet;
+
+use shop::Timestamp;
+use shopnode_cluster::view::{ClusterView, NodeView};
+
+use super::{DAY_MS, FindingView, MINUTE_MS, finding, in_log};
+
+/// Allows for nightly backups with one missed run.
+const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
+/// The time that a new shop has to configure backups.
+const GRACE_MS: u64 = 60 * MINUTE_MS;
+
+/// The backups from `shopctl backup create`.
+#[derive(Debug, Default)]
+pub struct Backups {
+    pub founded: Option<Timestamp>,
+    /// When the last backup was completed.
+    pub last: Option<Timestamp>,
+    /// The newest backup that failed since.
+    pub failed: Option<FailedBackup>,
+}
+
+#[derive(Debug)]
+pub struct FailedBackup {
+    pub node: u64,
+    pub at: Option<Timestamp>,
+    pub why: String,
+}
+
+pub fn apply(cluster: &ClusterView, backups: &Backups, now: Timestamp) -> Vec<FindingView> {
+    let configured: Vec<&NodeView> = cluster.nodes.iter().filter(|node| node.backup.is_some()).collect();
+    let found = match configured[..] {
+        [] => [off(backups, now), old(backups, now), None],
+        _ => [behind(cluster, &configured, now), unproven(cluster), directories_differ(&configured)],
+    };
+    failed(backups).into_iter().chain(found.into_iter().flatten()).collect()
+}
+
+fn failed(backups: &Backups) -> Option<FindingView> {
+    let failed = backups.failed.as_ref()?;
+    let cause = format!("the last backup failed: {}", failed.why);
+    let found = finding("backup_failed", Some(failed.node), cause, "shopctl backup create");
+    Some(FindingView { since: failed.at, ..found })
+}
+
+fn off(backups: &Backups, now: Timestamp) -> Option<FindingView> {
+    let since = backups.founded.filter(|founded| backups.last.is_none() && now.since(*founded) > GRACE_MS)?;
+    let cause = "the shop has no backups: no responding node has a backup destination".to_owned();
+    Some(FindingView {
+        since: Some(since),
+        ..finding("backup_off", None, cause, "shopctl explain backup_off")
+    })
+}
+
+fn old(backups: &Backups, now: Timestamp) -> Option<FindingView> {
+    let last = backups.last.or(backups.founded).filter(|last| now.since(*last) > BACKUP_AGE_MS)?;
+    let cause = format!("no backup has completed in {} days", now.since(last) / DAY_MS);
+    let found = finding("backup_old", None, cause, "shopctl backup create");
+    Some(FindingView { since: Some(last), ..found })
+}
+
+fn behind(cluster: &ClusterView, configured: &[&NodeView], now: Timestamp) -> Option<FindingView> {
+    let Some((node, archive)) = cluster.archive() else {
+        // A node takes the lease a moment after its start.
+        let is_settled = |node: &&NodeView| node.started_at.is_some_and(|at| now.since(at) > MINUTE_MS);
+        let cause = "no node is archiving: those with a destination are draining or not ready".to_owned();
+        return configured
+            .iter()
+            .all(is_settled)
+            .then(|| finding("archive_behind", None, cause, "shopctl status"));
+    };
+    let loss = archive.unsaved_since.map(|since| format!("a restore would lose all changes since {since}"));
+    let cause = loss.into_iter().chain(archive.error.clone()).collect::<Vec<_>>().join(": ");
+    let found = finding("archive_behind", Some(node), cause, in_log("archiv"));
+    (archive.is_behind || archive.error.is_some())
+        .then_some(FindingView { since: archive.unsaved_since, ..found })
+}
+
+fn unproven(cluster: &ClusterView) -> Option<FindingView> {
+    let (node, archive) = cluster.archive()?;
+    let cause = format!("the last test restore failed: {}", archive.proof_error.as_ref()?);
+    Some(finding("restore_unproven", Some(node), cause, "shopctl explain restore_unproven"))
+}
+
+fn directories_differ(configured: &[&NodeView]) -> Option<FindingView> {
+    let destination = |node: &&NodeView| Some((node.id, node.backup.as_ref()?.destination.clone()?));
+    let known: Vec<(u64, String)> = configured.iter().filter_map(destination).collect();
+    let count = known.iter().map(|(_, destination)| destination).collect::<BTreeSet<_>>().len();
+    let nodes = known.iter().map(|(node, _)| node.to_string()).collect::<Vec<_>>().join(", ");
+    let cause = format!("nodes {nodes} back up to {count} different places, so none has the whole archive");
+    let code = "backup_directories_differ";
+    (count > 1).then(|| finding(code, None, cause, format!("shopctl explain {code}")))
+}

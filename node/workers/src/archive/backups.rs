@@ -1,0 +1,113 @@
+//! Makes the scheduled backups, removes those that have expired, and tests a restore.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use shop::Timestamp;
+use shopnode_backup::archive::ArchiveWriter;
+use shopnode_backup::{BackupError, RetryPolicy};
+use shopnode_base::backoff;
+use shopnode_base::config::Storage;
+use shopnode_base::throttle::rest_after;
+use shopnode_cluster::replica::compaction::segments::open_state;
+use shopnode_cluster::replica::compaction::space::has_room;
+use tracing::{info, warn};
+
+use super::status::Part;
+use super::{EVERY, Holder, images};
+
+const HOUR: Duration = Duration::from_secs(3_600);
+/// The cache of a test restore, which runs beside the shop.
+const SCRATCH_CACHE_MB: u64 = 16;
+
+/// Spaces the attempts of a long task after failures.
+struct Attempts {
+    failures: u32,
+    next: Instant,
+}
+
+impl Attempts {
+    fn note(&mut self, has_succeeded: bool, shortest: Duration) {
+        self.failures = if has_succeeded { 0 } else { self.failures.saturating_add(1) };
+        let delay = (!has_succeeded).then(|| backoff::delay(self.failures, shortest, shortest * 60));
+        self.next = Instant::now() + delay.unwrap_or_default();
+    }
+}
+
+pub(super) fn run(holder: &Holder, timeline: &str) {
+    let settings = &holder.node.service.settings;
+    let [mut backups, mut proofs] = [(); 2].map(|()| Attempts { failures: 0, next: Instant::now() });
+    let open = || holder.open(timeline, RetryPolicy::Job);
+    // A crash may have left one.
+    let _ = std::fs::remove_dir_all(&holder.node.scratch);
+    while holder.pause(EVERY / 4) {
+        let (Ok(position), now) = (holder.position(), holder.context.now()) else { continue };
+        let is_older =
+            |at: Timestamp, hours: u32| hours > 0 && now.since(at) >= (HOUR * hours).as_millis() as u64;
+        let newest = holder.progress.place().1;
+        let changed = newest.filter(|backup| backup.at.millis() < position.now_ms);
+        if !settings.continuous {
+            holder.progress.set_waiting(changed.map(|backup| backup.at));
+        }
+        let is_due = holder.progress.needs_backup(settings.continuous)
+            || changed.is_some_and(|backup| is_older(backup.at, settings.every_hours));
+        if is_due && Instant::now() >= backups.next {
+            let done = holder.note(Part::Backup, open().and_then(|writer| back_up(holder, &writer)));
+            backups.note(done.is_some(), EVERY * 2);
+        } else if !is_due
+            && newest.is_some()
+            && Instant::now() >= proofs.next
+            && is_older(
+                holder.progress.proven_at().unwrap_or(Timestamp::from_millis(0)),
+                settings.prove_every_hours,
+            )
+        {
+            let done = holder.note(Part::Proof, open().and_then(|writer| prove(holder, &writer)));
+            proofs.note(done.is_some(), HOUR / 12);
+        }
+    }
+}
+
+fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
+    let (now, goes_on) = (holder.context.now(), || holder.goes_on());
+    let mut archived = writer.timeline.images()?;
+    if !holder.node.service.settings.continuous {
+        archived = images::copy_missing(holder, writer, archived)?;
+    }
+    let point =
+        writer.add_backup(&holder.node.replica.store, archived.into_iter().collect(), now, goes_on)?;
+    holder.progress.backed_up(point);
+    info!(index = point.index, "scheduled backup created");
+    // Only logged, because credentials without the right to delete are a good idea.
+    if let Err(error) = writer.prune(now, goes_on) {
+        warn!(code = error.code(), %error, "expired backups were not removed");
+    }
+    Ok(())
+}
+
+fn prove(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
+    let (node, now) = (&holder.node, holder.context.now());
+    if !has_room(node.scratch.parent().unwrap_or(&node.scratch), node.replica.store.size_bytes()?) {
+        let source = std::io::Error::other("the disk needs free space for twice the size of the state");
+        return Err(BackupError::Io {
+            action: "test a restore in",
+            what: node.scratch.display().to_string(),
+            source,
+        });
+    }
+    let settings = Storage { cache_mb: node.storage.cache_mb.min(SCRATCH_CACHE_MB), ..node.storage.clone() };
+    let mut began = Instant::now();
+    let rests = || {
+        let goes_on = holder.pause(rest_after(began.elapsed()));
+        began = Instant::now();
+        goes_on
+    };
+    let scratch = open_state(&node.scratch, &settings).map_err(BackupError::from);
+    let proven = scratch.and_then(|scratch| writer.prove(Arc::new(scratch), now, rests));
+    if let Err(error) = std::fs::remove_dir_all(&node.scratch) {
+        warn!(%error, directory = %node.scratch.display(), "the files of a test restore were not removed");
+    }
+    info!(index = proven?.index, "a test restore has the cluster's digest");
+    holder.progress.proven(now);
+    Ok(())
+}

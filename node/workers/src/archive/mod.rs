@@ -1,0 +1,210 @@
+//! Keeps the archive up to date: the log, the images, the scheduled backups and the test restores.
+//!
+//! The holder of the lease runs one thread for each, so that a long backup never delays the log. The threads only read
+//! the state and the log, so a slow destination never delays an order. They write nothing to the log either: the next
+//! holder finds its place in the archive itself.
+
+mod backups;
+mod images;
+mod log;
+mod status;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
+use raft::{Consistency, Position};
+use shopnode_backup::archive::ArchiveWriter;
+use shopnode_backup::{BackupError, BackupService, RetryPolicy};
+use shopnode_base::config::Storage;
+use shopnode_cluster::peers::ExternalService;
+use shopnode_cluster::replica::Replica;
+use shopnode_cluster::replica::images::Blobs;
+use tokio::runtime::Handle;
+use tokio::task::{JoinHandle, spawn_blocking};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use tracing::{info, warn};
+
+pub use self::status::{ArchiveStatus, follow};
+use self::status::{Part, Progress};
+use crate::context::{WorkerContext, WorkerError};
+use crate::supervisor::{Fences, Pass, Reconciler};
+
+const QUEUE: &str = "archive";
+/// The time between two looks at the log and the images.
+const EVERY: Duration = Duration::from_secs(1);
+const BARRIER_LIMIT: Duration = Duration::from_secs(10);
+
+/// What archiving needs of a node that has a destination.
+#[derive(Debug, Clone)]
+pub struct Archiving {
+    pub service: Arc<BackupService>,
+    pub replica: Replica,
+    pub blobs: Blobs,
+    pub storage: Storage,
+    /// The directory for test restores. It is removed after each.
+    pub scratch: PathBuf,
+    pub status: ArchiveStatus,
+}
+
+/// The reconciler of the queue `archive`. Without a destination, it only releases a lease from before the configuration
+/// changed.
+pub(crate) struct Archive {
+    archiving: Option<Archiving>,
+    running: Option<(DropGuard, JoinHandle<()>)>,
+    /// The thread that archives the rest of the log before the lease is released.
+    ending: Option<JoinHandle<()>>,
+}
+
+impl Archive {
+    pub(crate) fn new(archiving: Option<Archiving>) -> Archive {
+        Archive { archiving, running: None, ending: None }
+    }
+}
+
+impl Reconciler for Archive {
+    fn name(&self) -> &'static str {
+        QUEUE
+    }
+
+    fn needs(&self) -> Option<ExternalService> {
+        Some(ExternalService::Backup)
+    }
+
+    fn begin(&mut self, _queue: &str) {
+        self.running = None;
+    }
+
+    fn is_busy(&self, _queue: &str) -> bool {
+        self.running.is_some() || self.ending.as_ref().is_some_and(|task| !task.is_finished())
+    }
+
+    fn pass<'a>(
+        &'a mut self,
+        context: &'a WorkerContext,
+        fences: &'a Fences,
+    ) -> BoxFuture<'a, Result<Pass, WorkerError>> {
+        match (fences.of(QUEUE), &self.archiving) {
+            (Some(fence), Some(archiving)) if self.running.is_none() => {
+                let stop = CancellationToken::new();
+                let (guard, runtime) = (stop.clone().drop_guard(), Handle::current());
+                let (node, context, progress) =
+                    (archiving.clone(), context.clone(), archiving.status.begin());
+                let holder = Arc::new(Holder { node, context, epoch: fence.epoch, progress, stop, runtime });
+                self.running = Some((guard, spawn_blocking(move || holder.run())));
+            }
+            (None, _) => self.ending = self.running.take().map(|(_, task)| task).or(self.ending.take()),
+            _ => {}
+        }
+        Box::pin(async { Ok(Pass::Idle) })
+    }
+}
+
+/// What the threads of one lease share.
+struct Holder {
+    node: Archiving,
+    context: WorkerContext,
+    epoch: u64,
+    progress: Arc<Progress>,
+    stop: CancellationToken,
+    runtime: Handle,
+}
+
+impl Holder {
+    fn run(self: Arc<Holder>) {
+        let timeline = loop {
+            match self.note(Part::Log, self.find_place()) {
+                Some(timeline) => break timeline,
+                None if self.pause(EVERY) => {}
+                None => return,
+            }
+        };
+        info!(timeline, "archiving");
+        let is_continuous = self.node.service.settings.continuous;
+        let (holder, name) = (self.clone(), timeline.clone());
+        spawn_blocking(move || backups::run(&holder, &name));
+        if is_continuous {
+            let (holder, name) = (self.clone(), timeline.clone());
+            spawn_blocking(move || images::run(&holder, &name));
+            log::run(&self, &timeline);
+        }
+    }
+
+    /// Reads the end of the archive into the progress, and returns the timeline to continue.
+    fn find_place(&self) -> Result<String, BackupError> {
+        let (host, (mut name, next)) = (&self.node.replica.host, self.node.service.timeline_names()?);
+        let writer = self.open(&name, RetryPolicy::Request)?;
+        let (mut run, mut backup) = (writer.timeline.runs()?.pop(), writer.timeline.backups()?.pop());
+        let mut proof = writer.timeline.proofs()?.into_iter().map(|proof| proof.at).max();
+        // After this, the node has applied all that any earlier holder had archived.
+        let read = host.read(Consistency::Linearizable, None, (Instant::now() + BARRIER_LIMIT).into());
+        self.runtime.block_on(read).map_err(|_| BackupError::Stopped)?;
+        let applied = self.position()?.index;
+        let mut has_forked = run.map(|run| run.end()).max(backup).is_some_and(|end| end.index > applied);
+        if let Some(run) = run.filter(|_| !has_forked) {
+            let own = host.read_log(run.end().index..=run.end().index, 1)?.and_then(|mut own| own.pop());
+            has_forked = own.zip(writer.last_entry(&run)?).is_some_and(|(own, archived)| own != archived);
+        }
+        if has_forked {
+            // The machines' disks were reset to a snapshot, for example.
+            warn!(
+                timeline = name,
+                "the archive has another history than this cluster: starting a new timeline"
+            );
+            (name, run, backup, proof) = (next, None, None, None);
+        }
+        self.progress.found(run, backup, proof);
+        Ok(name)
+    }
+
+    fn open(&self, timeline: &str, retry_policy: RetryPolicy) -> Result<ArchiveWriter, BackupError> {
+        ArchiveWriter::open(&self.node.service, timeline, retry_policy)
+    }
+
+    /// Runs a step with the connection in `writer`. After a failure the next step connects anew, and so reads the
+    /// credentials again.
+    fn step<T>(
+        &self,
+        writer: &mut Option<ArchiveWriter>,
+        timeline: &str,
+        retry_policy: RetryPolicy,
+        step: impl FnOnce(&ArchiveWriter) -> Result<T, BackupError>,
+    ) -> Result<T, BackupError> {
+        let open = writer.take().map_or_else(|| self.open(timeline, retry_policy), Ok)?;
+        let value = step(&open)?;
+        *writer = Some(open);
+        Ok(value)
+    }
+
+    /// Records the result of a part for the status, and logs when it begins or ceases to fail.
+    fn note<T>(&self, part: Part, result: Result<T, BackupError>) -> Option<T> {
+        match &result {
+            Err(BackupError::Stopped) => {}
+            Err(error) if self.progress.fail(part, error) => {
+                warn!(?part, code = error.code(), %error, "archiving failed")
+            }
+            Ok(_) if self.progress.succeed(part) => info!(?part, "archiving works again"),
+            _ => {}
+        }
+        result.ok()
+    }
+
+    fn position(&self) -> Result<Position, BackupError> {
+        Ok(Position::of(&self.node.replica.store.view())?)
+    }
+
+    fn goes_on(&self) -> bool {
+        !self.stop.is_cancelled()
+    }
+
+    /// Waits, and returns whether the work goes on. No pass runs after the lease is lost, so this checks it.
+    fn pause(&self, length: Duration) -> bool {
+        let _ = self.runtime.block_on(async { tokio::time::timeout(length, self.stop.cancelled()).await });
+        let lease = self.context.read_blocking(|view| shop::lease::lease(view, QUEUE));
+        if lease.is_ok_and(|lease| lease.is_some_and(|lease| lease.epoch > self.epoch)) {
+            self.stop.cancel();
+        }
+        self.goes_on()
+    }
+}
