@@ -51,9 +51,24 @@ pub struct InitArguments {
 
 #[derive(Debug, Args)]
 pub struct RestoreArguments {
-    /// A backup from `shopctl backup create`: a file, or s3://BUCKET/KEY
-    #[arg(long, value_name = "FILE|URL")]
+    /// The backup directory or s3://BUCKET/PREFIX, or one file from `shopctl backup create`
+    #[arg(long, value_name = "DIR|URL|FILE")]
     pub from: String,
+    /// Restore this moment, such as 2027-01-31T13:05:00+01:00 (default: the end of the archive)
+    #[arg(long, value_name = "TIME", conflicts_with = "until_index")]
+    pub until: Option<shop::Timestamp>,
+    /// Restore the log up to and including this index; to undo an entry of the audit trail, use its index minus 1
+    #[arg(long, value_name = "N")]
+    pub until_index: Option<u64>,
+    /// The timeline to restore, if several have the point; see `shopctl backup list`
+    #[arg(long, value_name = "ID")]
+    pub timeline: Option<String>,
+    /// How many orders may have been placed after the end of the archive; their numbers are skipped
+    #[arg(long, value_name = "ORDERS", default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(..=10_000_000))]
+    pub margin: u64,
+    /// Create a harmless copy: new keys, and no providers, webhooks, workers or backups
+    #[arg(long)]
+    pub rehearse: bool,
     #[command(flatten)]
     pub bucket: BucketArguments,
     /// The data directory to create

@@ -1,6 +1,6 @@
 //! `shopnode init`: creates the data directory of a new cluster's first node.
 
-mod first_commands;
+pub(super) mod first_commands;
 
 use std::path::Path;
 use std::sync::Arc;

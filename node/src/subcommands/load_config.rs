@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use shopnode_base::config::Config;
-use shopnode_base::data_dir::DataDir;
+use shopnode_base::data_dir::{DataDir, REHEARSAL};
 
 /// Returns the data directory and the configuration. `--data` and `--config` can each name the other.
 ///
@@ -30,5 +30,6 @@ pub fn load_config(data: Option<&Path>, file: Option<&Path>) -> Result<(PathBuf,
             anyhow::bail!("no data directory: pass --data, or set node.data in {}", file.display())
         }
     };
-    Ok((data, config))
+    let is_rehearsal = data.join(REHEARSAL).exists();
+    Ok((data, if is_rehearsal { config.for_rehearsal() } else { config }))
 }

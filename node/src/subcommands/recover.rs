@@ -76,7 +76,7 @@ impl Recovery {
             self.swap_state()?;
             self.save_step(3)?;
         }
-        begin(&self.root, &self.config, &self.directory, None).await?;
+        begin(&self.root, &self.config, &self.directory, None, async |_| Ok(())).await?;
         std::fs::remove_file(&self.mark)
             .context("the recovery is complete, but its marker file cannot be removed")?;
         eprintln!(

@@ -1,8 +1,12 @@
-//! `shopnode restore`: creates a new cluster of one node with the shop of a backup.
+//! `shopnode restore`: creates a new cluster of one node with the shop of a backup, or of any point in an archive.
 //!
-//! The state is that of the backup, without the records of the old cluster's machines: nodes, join tokens and
+//! The state is that of the point, without the records of the old cluster's machines: nodes, join tokens and
 //! certificate authorities. The new cluster therefore knows none of the old nodes. Its log is empty and continues after
-//! the backup's index. It has its own id, so its nodes and the old ones reject each other.
+//! the last known index. It has its own id, so its nodes and the old ones reject each other.
+
+mod later;
+mod report;
+mod resume;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,17 +14,18 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use net::Isolated;
+use shop::event::Counters;
 use shop::job::{FinishJob, JobKind, JobStatus};
 use shop::{Actor, tables};
+use shopnode_backup::archive::{Plan, Point, Until};
 use shopnode_backup::bucket::{Bucket, RetryPolicy};
 use shopnode_backup::error::BackupError;
-use shopnode_backup::manifest::{Manifest, tables as digests_by_table};
-use shopnode_backup::open::{OpenBackup, frame_error};
+use shopnode_backup::open::OpenBackup;
 use shopnode_backup::passphrase::Passphrase;
-use shopnode_backup::store::Source;
-use shopnode_base::clock::SystemClock;
+use shopnode_backup::store::{BackupStore, Source};
+use shopnode_base::clock::{SystemClock, fresh_request_id};
 use shopnode_base::config::{BucketUrl, Config, SecretFile};
-use shopnode_base::data_dir::{DataDir, READ_MODEL, write_private};
+use shopnode_base::data_dir::{DataDir, READ_MODEL, REHEARSAL, SCRATCH, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
 use shopnode_base::secrets::SealKey;
@@ -31,11 +36,13 @@ use shopnode_cluster::replica::compaction::segments::open_state;
 use shopnode_cluster::replica::fresh_copy;
 use shopnode_cluster::replica::proposer::Proposer;
 use shopnode_telemetry::Metrics;
-use storage::{BlobStore, Received, Store};
+use storage::{BlobStore, Store};
+use tokio::task::block_in_place;
 use zeroize::Zeroizing;
 
+use self::later::Later;
 use crate::subcommands::arguments::RestoreArguments;
-use crate::subcommands::init;
+use crate::subcommands::init::{self, first_commands};
 
 /// The result of jobs that were running when the backup was made.
 const JOB_ENDED: &str = "the shop was restored from a backup made while this job was running: start it again";
@@ -43,6 +50,11 @@ const JOB_ENDED: &str = "the shop was restored from a backup made while this job
 const MAX_PIECES: usize = 1_000;
 /// The limit for the node to elect itself, which takes a second.
 const READY_WITHIN: Duration = Duration::from_secs(30);
+/// The file in the data directory that lists what a restore has discarded.
+const REPORT: &str = "restore-report.txt";
+/// Generous figures for one order, with which the margin is applied to log indexes and event numbers.
+const ENTRIES_PER_ORDER: u64 = 10;
+const EVENTS_PER_ORDER: u64 = 100;
 
 /// Creates the data directory of the new cluster's first node.
 ///
@@ -50,97 +62,319 @@ const READY_WITHIN: Duration = Duration::from_secs(30);
 /// When the backup cannot be used, or the directory contains files already.
 pub fn restore(arguments: &RestoreArguments) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
-    let text = init::configuration(&arguments.founding())?;
+    let (text, root) = (init::configuration(&arguments.founding())?, arguments.data.clone());
     let passphrase =
         Passphrase::read(&SecretFile::new(arguments.passphrase_file.to_string_lossy())).map_err(with_code)?;
-    let manifest = runtime.block_on(async {
-        let from = source(arguments)?;
-        Restoring { from, root: arguments.data.clone(), text, passphrase }.run().await
+    let summary = runtime.block_on(async {
+        let from = block_in_place(|| origin(arguments))?;
+        Restoring { from, root, text, passphrase, is_rehearsal: arguments.rehearse }.run().await
     })?;
-    let Manifest { cluster, index, records, created_at, .. } = &manifest;
-    eprintln!(
-        "restored {records} records of {cluster} as of index {index} ({created_at}) to {}",
-        arguments.data.display()
-    );
-    eprintln!(
-        "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
-         email"
-    );
+    for line in &summary.lines {
+        eprintln!("{line}");
+    }
+    if let Some(key) = &summary.admin_key {
+        eprintln!("a new admin key follows; it is shown only once");
+        println!("{key}");
+    }
     eprintln!("start the node with: shopnode run --data {}", arguments.data.display());
     Ok(())
 }
 
-/// Returns the location of the backup. Must be called in a runtime.
-fn source(arguments: &RestoreArguments) -> Result<Source> {
-    if !BucketUrl::is_meant(&arguments.from) {
-        return Ok(Source::File(PathBuf::from(&arguments.from)));
-    }
-    let url: BucketUrl = arguments.from.parse().with_context(|| arguments.from.clone())?;
-    let bucket = Bucket::open(&url, &arguments.bucket.settings(), RetryPolicy::Job).map_err(with_code)?;
-    Ok(Source::Object(bucket.object().map_err(with_code)?))
+/// What is restored.
+pub(crate) enum Origin {
+    /// One complete backup. Nothing is known of the time after it.
+    File(Source),
+    /// A point in a destination. `margin` is the number of orders that may have followed its end.
+    Archive { plan: Box<Plan>, margin: u64 },
+}
+
+/// Finds what the arguments name. Must be called in a runtime, and blocks.
+fn origin(arguments: &RestoreArguments) -> Result<Origin> {
+    let until = arguments.until.map(Until::Time).or(arguments.until_index.map(Until::Index));
+    let file = |source: Source| match until.is_some() || arguments.timeline.is_some() {
+        true => bail!("{source} is one backup: to choose a point, pass its directory or prefix to --from"),
+        false => Ok(Origin::File(source)),
+    };
+    let path = Path::new(&arguments.from);
+    let store = if BucketUrl::is_meant(&arguments.from) {
+        let url: BucketUrl = arguments.from.parse().with_context(|| arguments.from.clone())?;
+        let bucket = Bucket::open(&url, &arguments.bucket.settings(), RetryPolicy::Job).map_err(with_code)?;
+        if let Some(object) = bucket.object() {
+            return file(Source::Object(object));
+        }
+        BackupStore::bucket(bucket)
+    } else if path.is_dir() {
+        BackupStore::existing_directory(path)
+    } else {
+        return file(Source::File(path.to_path_buf()));
+    };
+    let plan = Plan::find(&store, arguments.timeline.as_deref(), until.unwrap_or(Until::End));
+    Ok(Origin::Archive { plan: Box::new(plan.map_err(with_code)?), margin: arguments.margin })
 }
 
 pub(crate) struct Restoring {
-    pub from: Source,
+    pub from: Origin,
     pub root: PathBuf,
     /// The text of the new configuration.
     pub text: String,
     pub passphrase: Passphrase,
+    pub is_rehearsal: bool,
+}
+
+/// What the operator is told.
+#[derive(Debug, Default)]
+pub(crate) struct Summary {
+    pub lines: Vec<String>,
+    pub admin_key: Option<String>,
+}
+
+/// A state that is ready for its new cluster.
+struct Prepared {
+    seal: SealKey,
+    /// The node that made the backup, if a job did, and the state is that of the backup.
+    backed_up_by: Option<u64>,
+    /// With an archive, what followed the point, and the number of restores up to this one.
+    later: Option<(Later, usize)>,
+    lines: Vec<String>,
 }
 
 impl Restoring {
-    /// Creates the directory. Only the last step turns it into a node's.
-    pub(crate) async fn run(self) -> Result<Manifest> {
-        let Restoring { from, root, text, passphrase } = self;
-        let config = Config::parse(&text, &root.join("config.toml"), std::env::vars())?;
-        let opened = tokio::task::spawn_blocking({
-            let from = from.clone();
-            move || OpenBackup::open(&from, &passphrase)
-        });
+    /// Creates the directory. Only the last step turns it into a node's. After a failure, it can be used again.
+    pub(crate) async fn run(self) -> Result<Summary> {
+        let config = Config::parse(&self.text, &self.root.join("config.toml"), std::env::vars())?;
+        if let Some(file) = config.node.seal_key_file.as_ref().filter(|_| self.is_rehearsal) {
+            bail!("a rehearsal gets a new seal key, but node.seal_key_file names {file}: unset it");
+        }
         // Opened first, so that an unusable backup leaves no files behind.
-        let mut backup = opened.await?.map_err(with_code)?;
-        version::check_version(backup.manifest.active_version)?;
-        let directory = DataDir::create(&root)?;
-        seal_key(&config, &directory, backup.seal_key.clone())?;
-        let node = Identity::FIRST.node;
-        let (state, settings) = (directory.state(), config.storage.clone());
-        let (info, images) = (node_info(&config), directory.blobs());
-        let received = tokio::task::spawn_blocking(move || -> Result<Manifest> {
-            let store = open_state(&state, &settings)?;
-            receive_images(&BlobStore::open(&images)?, &mut backup).map_err(with_code)?;
-            let (received, manifest) = receive(&store, &from, backup).map_err(with_code)?;
-            raft::restore_as_new_group(&store, received, manifest.index, node, info)?;
-            Ok(manifest)
-        });
-        let manifest = received.await?.context("the state cannot be restored")?;
-        begin(&root, &config, &directory, Some(manifest.node)).await?;
+        let backup = match &self.from {
+            Origin::File(source) => Some(block_in_place(|| open_file(source, &self.passphrase))?),
+            Origin::Archive { .. } => None,
+        };
+        let directory = DataDir::create(&self.root)?;
+        let filled = self.fill(&config, &directory, backup).await;
+        if filled.is_err() {
+            directory.discard();
+        }
+        filled
+    }
+
+    async fn fill(
+        &self,
+        config: &Config,
+        directory: &DataDir,
+        backup: Option<OpenBackup>,
+    ) -> Result<Summary> {
+        let prepared = block_in_place(|| self.prepare(config, directory, backup))?;
+        let Prepared { seal, backed_up_by, mut later, mut lines } = prepared;
+        let first_commands = async |replica: &Replica| {
+            let mut needs_key = self.is_rehearsal;
+            if let Some((later, restores)) = &mut later {
+                resume::raise_version(replica).await?;
+                needs_key |= resume::repeat(replica, later).await?;
+                let prefix = resume::new_series(replica, later, *restores).await?;
+                lines.extend(prefix.map(|prefix| format!("invoices continue in the new series {prefix}")));
+            }
+            if self.is_rehearsal {
+                first_commands::run(&replica.proposer, first_commands::signing_key(&seal)?).await?;
+            }
+            Ok(if needs_key {
+                Some(first_commands::create_admin_key(&replica.proposer).await?)
+            } else {
+                None
+            })
+        };
+        let admin_key = begin(&self.root, config, directory, backed_up_by, first_commands).await?;
+        if let Some((later, _)) = later.filter(|(later, _)| !later.lines.is_empty()) {
+            let (path, all) = (self.root.join(REPORT), report::sections(&later.lines, usize::MAX));
+            write_private(&path, format!("{}\n{all}", lines.join("\n")).as_bytes())?;
+            lines.push(report::sections(&later.lines, report::SHOWN_LINES));
+            lines.push(format!("the full report is in {}", path.display()));
+        }
+        lines.push(self.advice().to_owned());
+        if self.is_rehearsal {
+            write_private(&self.root.join(REHEARSAL), format!("{}\n", self.advice()).as_bytes())?;
+        }
         // A package links this name to the file in /etc, which must remain the one that the node reads.
         if !directory.config_file().exists() {
-            write_private(&directory.config_file(), text.as_bytes())?;
+            write_private(&directory.config_file(), self.text.as_bytes())?;
         }
         directory.finish()?;
-        Ok(manifest)
+        Ok(Summary { lines, admin_key })
+    }
+
+    fn advice(&self) -> &'static str {
+        match self.is_rehearsal {
+            true => {
+                "this is a rehearsal: it has new keys, and never charges cards, sends messages or makes backups"
+            }
+            false => {
+                "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
+                 email\nthe node reconciles payments with the card processor; `shopctl payment list --status \
+                 unknown` and `shopctl payment unmatched` then list what is left to you"
+            }
+        }
+    }
+
+    /// Writes the state, the images and the seal key. The call blocks.
+    fn prepare(&self, config: &Config, directory: &DataDir, backup: Option<OpenBackup>) -> Result<Prepared> {
+        let store = Arc::new(open_state(&directory.state(), &config.storage)?);
+        let images = BlobStore::open(&directory.blobs())?;
+        let mut prepared = match (&self.from, backup) {
+            (Origin::Archive { plan, margin }, _) => self.replay(plan, *margin, config, &store, &images)?,
+            (Origin::File(_), backup) => {
+                self.receive(backup.context("the backup is not open")?, config, &store, &images)?
+            }
+        };
+        prepared.seal = match self.is_rehearsal {
+            true => {
+                change(&store, shop::restore::forget_secrets)?;
+                SealKey::create(&directory.secrets())?
+            }
+            false => seal_key(config, directory, prepared.seal.bytes())?,
+        };
+        store.flush()?;
+        Ok(prepared)
+    }
+
+    fn receive(
+        &self,
+        mut backup: OpenBackup,
+        config: &Config,
+        store: &Store,
+        images: &BlobStore,
+    ) -> Result<Prepared> {
+        let (total, mut progress) = (backup.manifest.records, report::progress("", 0));
+        let each = |done| progress(shopnode_backup::archive::Step::Records { done, total });
+        let received = backup.receive(store, Some(images), is_the_shop_s, each).map_err(with_code)?;
+        let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
+        raft::restore_as_new_group(store, received, index, Identity::FIRST.node, node_info(config))?;
+        let root = self.root.display();
+        Ok(Prepared {
+            seal: SealKey::from_bytes(backup.seal_key),
+            backed_up_by: Some(node),
+            later: None,
+            lines: vec![format!(
+                "restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"
+            )],
+        })
+    }
+
+    fn replay(
+        &self,
+        plan: &Plan,
+        margin: u64,
+        config: &Config,
+        store: &Arc<Store>,
+        images: &BlobStore,
+    ) -> Result<Prepared> {
+        let mut progress = report::progress("replaying the log", plan.end.index);
+        let restored =
+            plan.restore(&self.passphrase, store.clone(), Some(images), &mut progress).map_err(with_code)?;
+        let mut lines: Vec<String> =
+            restored.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
+        let (timeline, root) = (&plan.timeline.name, self.root.display());
+        lines.push(format!("restored {} of timeline {timeline} to {root}", restored.point));
+        lines.push(format!("from the backup at {}, with digest {:032x}", restored.backup, restored.digest));
+        lines.push(format!("the digest matched the cluster's at index {}", restored.verified.index));
+        let (later, known) =
+            self.find_later(plan, &restored.seal, restored.point, config, store, &mut lines)?;
+        // Each entry that was not replayed may have been an order.
+        let orders = margin + plan.largest_index.saturating_sub(known.index);
+        let next = Counters {
+            next_seq: later.counters.next_seq + orders * EVENTS_PER_ORDER,
+            next_order_number: later.counters.next_order_number + orders,
+        };
+        let (index, clock) =
+            (plan.largest_index.max(known.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
+        let stamp = (fresh_request_id(&clock)?, clock.now());
+        change(store, |tx| {
+            shop::restore::forget_machines(tx)?;
+            later.carry_over(tx, clock.now())?;
+            shop::restore::continue_at(tx, next, restored.point.index, index, stamp)
+        })?;
+        raft::continue_as_new_group(store, index, Identity::FIRST.node, node_info(config))?;
+        lines.push(format!(
+            "orders continue with number {}, events with {}, and the log after index {index}",
+            next.next_order_number, next.next_seq
+        ));
+        let later = Some((later, plan.timelines));
+        Ok(Prepared { seal: restored.seal, backed_up_by: restored.backed_up_by, later, lines })
+    }
+
+    /// Returns what followed the restored point, and the point up to which that is known.
+    fn find_later(
+        &self,
+        plan: &Plan,
+        seal: &SealKey,
+        point: Point,
+        config: &Config,
+        store: &Store,
+        lines: &mut Vec<String>,
+    ) -> Result<(Later, Point)> {
+        if point.index >= plan.end.index {
+            lines.push("this is the end of the archive: anything later is lost".to_owned());
+            return Ok((Later::nothing(store)?, point));
+        }
+        let scratch = self.root.join(SCRATCH);
+        let mut progress = report::progress("finding what is discarded", plan.end.index);
+        let found = Later::find(plan, seal, store, open_state(&scratch, &config.storage)?, &mut progress);
+        std::fs::remove_dir_all(&scratch).with_context(|| format!("cannot remove {}", scratch.display()))?;
+        let (later, discarded) = found.map_err(with_code)?;
+        lines.push(format!("everything from there to {} is discarded", plan.end));
+        if let Some(obstacle) = discarded.obstacle {
+            let last = discarded.replayed;
+            lines.push(format!("warning: {obstacle}; after {last}, check revocations and erasures yourself"));
+        }
+        Ok((later, discarded.replayed))
     }
 }
 
-/// Lets the new cluster's first node become leader once, and ends the jobs of the old cluster. `backed_up_by` is the node that
-/// made the backup, if the state comes from one.
-pub async fn begin(
+fn open_file(source: &Source, passphrase: &Passphrase) -> Result<OpenBackup> {
+    let backup = OpenBackup::open(source, passphrase).map_err(with_code)?;
+    version::check_version(backup.manifest.active_version)?;
+    if backup.archived_images.is_some() {
+        bail!(
+            "{source} is part of an archive: pass the directory or prefix that contains `archive` to --from"
+        );
+    }
+    Ok(backup)
+}
+
+/// Changes the shop's tables of a state on which no host runs.
+fn change(
+    store: &Store,
+    write: impl FnOnce(&mut storage::Txn<'_>) -> Result<(), storage::Fault>,
+) -> Result<()> {
+    let mut tx = store.begin();
+    tx.set_scope(STORE);
+    write(&mut tx)?;
+    Ok(store.commit(tx)?)
+}
+
+/// Lets the new cluster's first node become leader once, ends the jobs of the old cluster, and runs `first_commands`.
+/// `backed_up_by` is the node that made the backup, if the state comes from one.
+pub async fn begin<T>(
     root: &Path,
     config: &Config,
     directory: &DataDir,
     backed_up_by: Option<u64>,
-) -> Result<()> {
-    // The new cluster reuses log indexes, so the read model could not tell what it lacks.
+    first_commands: impl AsyncFnOnce(&Replica) -> Result<T>,
+) -> Result<T> {
+    // The new cluster may reuse log indexes, so the read model could not tell what it lacks.
     fresh_copy::remove(&root.join(READ_MODEL), |path| std::fs::remove_dir_all(path))?;
     let (identity, transport) = (Identity::FIRST, Arc::new(Isolated));
     let (clock, metrics) = (SystemClock::start(), Metrics::new()?);
     let replica = Replica::open(config, &identity, directory, transport, clock, &metrics).await?;
-    replica.ready(READY_WITHIN).await?;
-    let ended = end_jobs(&replica.store, &replica.proposer, backed_up_by).await;
+    let begun = async {
+        replica.ready(READY_WITHIN).await?;
+        end_jobs(&replica.store, &replica.proposer, backed_up_by).await?;
+        first_commands(&replica).await
+    };
+    let begun = begun.await;
     replica.close().await;
-    ended?;
-    Ok(identity.store(root)?)
+    let value = begun?;
+    identity.store(root)?;
+    Ok(value)
 }
 
 /// Returns whether a table belongs to the shop and not to the machines of a cluster.
@@ -149,44 +383,13 @@ pub fn is_the_shop_s(prefix: u8) -> bool {
         && ![tables::NODES, tables::JOIN_TOKENS, tables::AUTHORITIES].contains(&prefix)
 }
 
-/// Receives the images, which come first in a backup.
-fn receive_images(images: &BlobStore, backup: &mut OpenBackup) -> Result<(), BackupError> {
-    while let Some(image) = backup.next_image()? {
-        images.put(&image)?;
-    }
-    Ok(())
-}
-
-/// Receives the shop's tables, and checks the whole backup.
-fn receive(
-    store: &Store,
-    from: &Source,
-    mut backup: OpenBackup,
-) -> Result<(Received, Manifest), BackupError> {
-    let mut incoming = store.receive_only(is_the_shop_s)?;
-    while let Some(piece) = backup.next_piece()? {
-        incoming.push(&piece).map_err(frame_error(from))?;
-    }
-    let (records, manifest) = (incoming.records(), backup.manifest);
-    let received = incoming.finish().map_err(frame_error(from))?;
-    let kept: Vec<(String, String)> = digests_by_table(received.digests()).into_iter().collect();
-    let shop_s = |name: &String| u8::from_str_radix(name, 16).is_ok_and(is_the_shop_s);
-    let promised: Vec<(String, String)> =
-        manifest.tables.clone().into_iter().filter(|(name, _)| shop_s(name)).collect();
-    if records != manifest.records || kept != promised {
-        let detail = "its records do not match its manifest";
-        return Err(BackupError::damaged(&from.to_string(), detail));
-    }
-    Ok((received, manifest))
-}
-
 /// Stores the backup's seal key where the configuration expects it. An existing key must be the same.
-fn seal_key(config: &Config, directory: &DataDir, key: Zeroizing<[u8; 32]>) -> Result<SealKey> {
+fn seal_key(config: &Config, directory: &DataDir, key: &[u8; 32]) -> Result<SealKey> {
     let Some(file) = &config.node.seal_key_file else {
-        return Ok(SealKey::restore(key, &directory.secrets())?);
+        return Ok(SealKey::restore(Zeroizing::new(*key), &directory.secrets())?);
     };
     let present = SealKey::load(Some(file), &directory.secrets())?;
-    if present.bytes() != &*key {
+    if present.bytes() != key {
         bail!(
             "{file} is not the seal key of this backup: unset node.seal_key_file so that the key is \
              restored from the backup"

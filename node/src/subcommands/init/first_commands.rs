@@ -69,12 +69,12 @@ fn topics() -> Vec<CreateTopic> {
 }
 
 /// Creates the key that signs access tokens. The private key is encrypted before it leaves this function.
-fn signing_key(seal: &SealKey) -> Result<AddSigningKey> {
+pub(crate) fn signing_key(seal: &SealKey) -> Result<AddSigningKey> {
     let key = new_signing_key(seal)?;
     Ok(AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed })
 }
 
-async fn create_admin_key(proposer: &Proposer) -> Result<String> {
+pub(crate) async fn create_admin_key(proposer: &Proposer) -> Result<String> {
     let secret = ApiKeySecret::generate()?;
     let command = CreateApiKey {
         name: "admin".to_owned(),
@@ -132,7 +132,7 @@ async fn run_all(proposer: &Proposer, commands: Vec<impl Into<Command>>) -> Resu
         .await
 }
 
-async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome> {
+pub(crate) async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome> {
     let command = command.into();
     let name = command.name();
     let reply = proposer.run(Actor::System, command).await?;

@@ -24,7 +24,7 @@ use shopnode_telemetry::Metrics;
 use storage::{BlobHash, BlobStore, MAX_BLOB_BYTES, MemoryEngine, Scope, Store};
 use zeroize::Zeroizing;
 
-use crate::subcommands::restore::Restoring;
+use crate::subcommands::restore::{Origin, Restoring};
 
 /// A cheap key: these tests do not depend on its cost.
 const LIGHT: Strength = Strength { memory_kib: 32, passes: 1, lanes: 1 };
@@ -36,6 +36,11 @@ fn passphrase(text: &str) -> Passphrase {
 
 fn right() -> Passphrase {
     passphrase("correct horse battery")
+}
+
+fn restoring(file: &Path, root: &Path) -> Restoring {
+    let (from, text) = (Origin::File(Source::File(file.to_owned())), SHIPPED.to_owned());
+    Restoring { from, root: root.to_owned(), text, passphrase: right(), is_rehearsal: false }
 }
 
 fn origin() -> BackupOrigin {
@@ -125,13 +130,9 @@ async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
     assert_eq!(verify(&file, &right(), |_| true).unwrap(), manifest);
     replica.close().await;
 
-    let restoring = Restoring {
-        from: Source::File(file),
-        root: new.clone(),
-        text: SHIPPED.to_owned(),
-        passphrase: right(),
-    };
-    assert_eq!(restoring.run().await.unwrap(), manifest);
+    let summary = restoring(&file, &new).run().await.unwrap().lines.remove(0);
+    let expected = format!("restored {} records of shop as of index {} ", manifest.records, manifest.index);
+    assert!(summary.starts_with(&expected), "{summary}");
     assert_eq!(std::fs::read(new.join("secrets/seal.key")).unwrap(), key);
     let blobs = BlobStore::open(&new.join("blobs")).unwrap();
     for image in &images {
@@ -179,11 +180,10 @@ async fn a_backup_without_images_is_one_of_the_first_version() {
     let mut out = std::fs::File::create(&file).unwrap();
     let manifest = create(&captured, &origin(), &seal, &right(), LIGHT, &mut out, "it", |_| true).unwrap();
     replica.close().await;
-    let from = Source::File(file);
-    let mut opened = OpenBackup::open(&from, &right()).unwrap();
+    let mut opened = OpenBackup::open(&Source::File(file.clone()), &right()).unwrap();
+    assert_eq!(opened.manifest, manifest);
     assert_eq!((opened.has_images, opened.next_image().unwrap()), (false, None));
-    let restoring = Restoring { from, root: new.clone(), text: SHIPPED.to_owned(), passphrase: right() };
-    assert_eq!(restoring.run().await.unwrap(), manifest);
+    restoring(&file, &new).run().await.unwrap();
     assert_eq!(std::fs::read_dir(new.join("blobs")).unwrap().count(), 0);
 }
 
@@ -295,12 +295,7 @@ async fn a_backup_that_cannot_be_used_leaves_no_node() {
     let (home, path, bytes) = small();
     let restore = async |passphrase| {
         let root = home.path().join("new");
-        let restoring = Restoring {
-            from: Source::File(path.clone()),
-            root: root.clone(),
-            text: SHIPPED.to_owned(),
-            passphrase,
-        };
+        let restoring = Restoring { passphrase, ..restoring(&path, &root) };
         let error = format!("{:#}", restoring.run().await.unwrap_err());
         assert!(!DataDir::is_initialised(&root));
         let _ = std::fs::remove_dir_all(root);
@@ -324,8 +319,7 @@ async fn a_linked_configuration_stays_a_link() {
     std::fs::create_dir(&new).unwrap();
     std::os::unix::fs::symlink(&managed, new.join("config.toml")).unwrap();
 
-    let (from, text) = (Source::File(file), SHIPPED.to_owned());
-    Restoring { from, root: new.clone(), text, passphrase: right() }.run().await.unwrap();
+    restoring(&file, &new).run().await.unwrap();
     assert!(DataDir::is_initialised(&new));
     assert_eq!(std::fs::read_link(new.join("config.toml")).ok(), Some(managed));
 }
