@@ -10,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
 use crate::api::Api;
+use crate::backups::Destination;
 use crate::dev::{binary, signal};
 use crate::network::{Machine, Network};
 use crate::shopctl::{Ran, shopctl};
@@ -186,7 +187,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When it is not restored, or does not become ready.
-    pub async fn restored(&self, network: Network, backup: &Path, passphrase: &Path) -> Result<Cluster> {
+    pub async fn restored(&self, network: Network, destination: &Destination) -> Result<Cluster> {
         let mut cluster = Cluster {
             network,
             members: Vec::new(),
@@ -197,7 +198,10 @@ impl Cluster {
         };
         let mut member = cluster.new_member()?;
         let mut restore = member.shopnode(&["restore"])?;
-        restore.arg("--from").arg(backup).arg("--passphrase-file").arg(passphrase);
+        restore
+            .arg("--from")
+            .arg(destination.only_backup()?)
+            .args(["--passphrase-file", &destination.passphrase]);
         let restored = Ran::of(restore.output()?)?;
         ensure!(restored.code == 0, "restore: {}", restored.stderr);
         (member.id, member.process) = (1, Some(cluster.run(&member)?));

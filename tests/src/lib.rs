@@ -6,6 +6,7 @@
 pub mod api;
 pub mod apps;
 pub mod authenticator;
+pub mod backups;
 pub mod browser;
 pub mod buyers;
 pub mod cluster;

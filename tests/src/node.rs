@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 
 use crate::api::Api;
-use crate::dev::binary;
+use crate::dev::{binary, signal};
 use crate::ports::free_port;
 use crate::{turn, wait};
 
@@ -100,6 +100,15 @@ impl Peer {
             Some(status) => anyhow::bail!("the counterpart exited: {status}"),
             None => Ok(peer),
         }
+    }
+
+    /// Pauses the program: it neither responds nor ends.
+    pub fn pause(&self) -> Result<()> {
+        Ok(signal(self.child.id() as i32, libc::SIGSTOP)?)
+    }
+
+    pub fn resume(&self) -> Result<()> {
+        Ok(signal(self.child.id() as i32, libc::SIGCONT)?)
     }
 }
 

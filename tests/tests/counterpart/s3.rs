@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use shopnode_tests::backups::{findings, lose_every_machine};
 use shopnode_tests::node::{Peer, counterpart, python};
 use shopnode_tests::shopctl::{Ran, shopctl};
 use shopnode_tests::{Node, dev, orders, ports, turn, wait};
@@ -20,7 +21,7 @@ const PASSPHRASE: &str = "correct horse battery staple";
 
 /// The server, with a directory for the test's files.
 struct Bucket {
-    _server: Peer,
+    server: Peer,
     endpoint: String,
     home: tempfile::TempDir,
 }
@@ -68,7 +69,7 @@ impl Bucket {
             .spawn()?;
         let told = || std::fs::read_to_string(home.path().join("weed.log")).unwrap_or_default();
         let server = Peer::on_port(child, ports[3]).await.with_context(told)?;
-        let bucket = Self { _server: server, endpoint: format!("http://127.0.0.1:{}", ports[3]), home };
+        let bucket = Self { server, endpoint: format!("http://127.0.0.1:{}", ports[3]), home };
         let made = || async { bucket.sdk(&["make", "shop"]).ok() };
         wait::until("the bucket to be made", Duration::from_secs(60), made).await?;
         Ok(bucket)
@@ -219,4 +220,39 @@ async fn what_the_bucket_refuses_is_told_with_its_cure() -> Result<()> {
     let told = restored("x.shopbackup", &open)?;
     assert!(told.contains("[backup_credentials_unreadable]") && told.contains("chmod 600"), "{told}");
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_lost_nodes_are_restored_from_a_bucket_that_was_away_for_a_minute() -> Result<()> {
+    let bucket = Bucket::start().await?;
+    let credentials = bucket.credentials("right", KEY, SECRET)?.display().to_string();
+    let passphrase = bucket.secret("passphrase", PASSPHRASE)?.display().to_string();
+    let (url, endpoint) = ("s3://shop/live", bucket.endpoint.as_str());
+    let environment = [
+        ("SHOPNODE_BACKUP__S3__URL", url),
+        ("SHOPNODE_BACKUP__S3__ENDPOINT", endpoint),
+        ("SHOPNODE_BACKUP__S3__CREDENTIALS_FILE", &credentials),
+        ("SHOPNODE_BACKUP__PASSPHRASE_FILE", &passphrase),
+    ];
+    let from = [
+        "--from",
+        url,
+        "--s3-endpoint",
+        endpoint,
+        "--s3-credentials-file",
+        &credentials,
+        "--passphrase-file",
+        &passphrase,
+    ];
+    lose_every_machine(&environment, &from, async |admin, buyers| {
+        // A paused server accepts connections and never responds, which is the slowest way to fail.
+        bucket.server.pause()?;
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        buyers.more(20).await?;
+        let is_behind = |found: &Value| found["archive"]["is_behind"] == true;
+        let found = findings(admin, "the lag to be reported", is_behind).await?;
+        ensure!(found["data"].to_string().contains("archive_behind"), "{found:#}");
+        bucket.server.resume()
+    })
+    .await
 }

@@ -1,11 +1,11 @@
 //! Two of three machines are lost for good. The remaining node reports that, serves reads and accepts no
 //! changes. The shop comes back with the disk of a lost machine in another one, or else with the last backup.
 
-use std::os::unix::fs::PermissionsExt;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use shopnode_tests::api::Answer;
+use shopnode_tests::backups::Destination;
 use shopnode_tests::network::with_network;
 use shopnode_tests::{Cluster, orders, wait};
 
@@ -180,18 +180,9 @@ fn the_node_that_is_left_becomes_a_shop_of_its_own() -> Result<()> {
 #[test]
 fn without_any_of_their_disks_the_last_backup_is_the_shop() -> Result<()> {
     with_network(|network| async move {
-        let files = tempfile::tempdir()?;
-        let (shelf, passphrase) = (files.path().join("backups"), files.path().join("passphrase"));
-        std::fs::create_dir(&shelf)?;
-        std::fs::write(&passphrase, "correct horse battery staple\n")?;
-        std::fs::set_permissions(&passphrase, std::fs::Permissions::from_mode(0o600))?;
-        let (shelf_text, passphrase_text) = (shelf.to_string_lossy(), passphrase.to_string_lossy());
-        let settings = [
-            ("SHOPNODE_BACKUP__DIRECTORY", shelf_text.as_ref()),
-            ("SHOPNODE_BACKUP__PASSPHRASE_FILE", passphrase_text.as_ref()),
-        ];
+        let destination = Destination::new()?;
         let others = network.clone();
-        let mut old = Cluster::start(network, 3, &settings).await?;
+        let mut old = Cluster::start(network, 3, &destination.environment()).await?;
         let admin = old.admin(0);
         orders::enable_manual(&admin).await?;
         orders::sell(&admin, SKU, 100).await?;
@@ -208,8 +199,7 @@ fn without_any_of_their_disks_the_last_backup_is_the_shop() -> Result<()> {
         ensure!(shown["id"] == later.as_str(), "{shown}");
 
         old.kill(0)?;
-        let backup = shelf.read_dir()?.next().context("no backup")??.path();
-        let mut new = old.restored(others, &backup, &passphrase).await?;
+        let mut new = old.restored(others, &destination).await?;
         is_kept(&new, 0, &kept).await?;
         new.admin(0).get(&format!("/admin/v1/orders/{later}")).await?.expect(404)?;
         for _ in 0..2 {

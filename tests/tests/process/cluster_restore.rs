@@ -2,13 +2,12 @@
 //! and rejects those of the old cluster.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use reqwest::Method;
 use serde_json::Value;
+use shopnode_tests::backups::Destination;
 use shopnode_tests::network::with_network;
 use shopnode_tests::{Buyers, Cluster, Shopping, api, orders};
 
@@ -17,13 +16,6 @@ const IMAGE: &str = "GIF89a\u{1}\0\u{1}\0\0\0\0;";
 const STOCKED: u32 = 1_000_000;
 /// Many times the duration of a connection attempt.
 const STRANGERS: Duration = Duration::from_secs(5);
-
-/// Returns the only backup in a directory.
-fn only_backup(directory: &Path) -> Result<PathBuf> {
-    let mut files = std::fs::read_dir(directory)?.collect::<Result<Vec<_>, _>>()?;
-    ensure!(files.len() == 1, "{files:?}");
-    Ok(files.remove(0).path())
-}
 
 /// Returns the manifest at the head of a backup: JSON after a short prefix.
 fn promised(backup: &[u8]) -> Result<Value> {
@@ -42,18 +34,9 @@ fn settled(tables: &Value) -> Result<BTreeMap<String, String>> {
 #[test]
 fn a_backup_of_a_selling_shop_becomes_another_shop() -> Result<()> {
     with_network(|network| async move {
-        let files = tempfile::tempdir()?;
-        let (shelf, passphrase) = (files.path().join("backups"), files.path().join("passphrase"));
-        std::fs::create_dir(&shelf)?;
-        std::fs::write(&passphrase, "correct horse battery staple\n")?;
-        std::fs::set_permissions(&passphrase, std::fs::Permissions::from_mode(0o600))?;
-        let (shelf_text, passphrase_text) = (shelf.to_string_lossy(), passphrase.to_string_lossy());
-        let settings = [
-            ("SHOPNODE_BACKUP__DIRECTORY", shelf_text.as_ref()),
-            ("SHOPNODE_BACKUP__PASSPHRASE_FILE", passphrase_text.as_ref()),
-        ];
+        let destination = Destination::new()?;
         let others = network.clone();
-        let mut old = Cluster::start(network, 3, &settings).await?;
+        let mut old = Cluster::start(network, 3, &destination.environment()).await?;
         let admin = old.admin(0);
         orders::enable_manual(&admin).await?;
         for sku in SKUS {
@@ -77,7 +60,7 @@ fn a_backup_of_a_selling_shop_becomes_another_shop() -> Result<()> {
         ensure!(memory.failed.is_empty(), "{:?}", memory.failed);
 
         let token_of_old = old.token().await?;
-        let mut new = old.restored(others, &only_backup(&shelf)?, &passphrase).await?;
+        let mut new = old.restored(others, &destination).await?;
         // The restored shop has every order that was acknowledged before the backup began.
         // It has no order that no client placed.
         let restored = new.admin(0);
@@ -114,7 +97,7 @@ fn a_backup_of_a_selling_shop_becomes_another_shop() -> Result<()> {
             "its log does not go on behind {index}: {status:#}"
         );
         ensure!(status["nodes"].as_array().is_some_and(|nodes| nodes.len() == 1), "{status:#}");
-        let wanted = settled(&promised(&std::fs::read(only_backup(&shelf)?)?)?["tables"])?;
+        let wanted = settled(&promised(&std::fs::read(destination.only_backup()?)?)?["tables"])?;
         let has = settled(&status["nodes"][0]["digest"]["tables"])?;
         ensure!(wanted.len() > 10 && has == wanted, "backed up: {wanted:#?}, restored: {has:#?}");
 

@@ -19,7 +19,7 @@ async fn mailed(dev: &Dev, email: &str) -> Result<String> {
 }
 
 /// Signs in as an app that requests the code from one node and sends it to another.
-async fn sign_in(dev: &Dev, email: &str, asked: usize, typed: usize) -> Result<Value> {
+pub async fn sign_in(dev: &Dev, email: &str, asked: usize, typed: usize) -> Result<Value> {
     let guest = |place| dev.admin_at(place).with_token(None);
     let told = guest(asked).post("/store/v1/session/code", &json!({"email": email})).await?.expect(202)?;
     let code = mailed(dev, email).await?;

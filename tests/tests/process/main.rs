@@ -1,6 +1,7 @@
 //! Tests of real `shopnode` processes, alone and in clusters. They are one binary, so that they are linked once
 //! and run in parallel.
 
+mod archive;
 mod canaries;
 mod cluster_apps;
 mod cluster_audit;

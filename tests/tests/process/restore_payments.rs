@@ -1,49 +1,35 @@
 //! A restored shop does not repeat charges or refunds that the old shop made after the backup. This holds
 //! even when the processor has forgotten the keys of those calls. The processor's own ledger is the proof.
 
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use shopnode_tests::node::Peer;
+use shopnode_tests::backups::{Destination, Restored};
 use shopnode_tests::processor::{self, control, did};
-use shopnode_tests::{Api, Dev, dev, orders, ports, wait};
+use shopnode_tests::{Api, Dev, orders, wait};
 
 const WORKERS: &str = "SHOPNODE_WORKERS__ENABLED";
 
 /// A shop that can make backups, with 10 units of TEA-1.
 struct Old {
     dev: Dev,
-    home: tempfile::TempDir,
+    destination: Destination,
 }
 
 /// The shop that was restored from the backup, with the same processor.
 struct New {
     api: Api,
-    _node: Peer,
-    log: PathBuf,
+    restored: Restored,
 }
 
 impl Old {
     async fn new() -> Result<Self> {
-        let home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
-        let passphrase = home.path().join("passphrase");
-        let mut file =
-            std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&passphrase)?;
-        file.write_all(b"correct horse battery staple\n")?;
-        let directory = home.path().join("backups");
-        let dev = Dev::empty_with(&[
-            ("SHOPNODE_BACKUP__DIRECTORY", &directory.display().to_string()),
-            ("SHOPNODE_BACKUP__PASSPHRASE_FILE", &passphrase.display().to_string()),
-        ])
-        .await?;
+        let destination = Destination::new()?;
+        let dev = Dev::empty_with(&destination.environment()).await?;
         orders::sell(&dev.admin(), "TEA-1", 10).await?;
         control(&dev, &json!({"webhooks": {"mode": "off"}})).await?;
-        Ok(Self { dev, home })
+        Ok(Self { dev, destination })
     }
 
     /// Places an order of two units, 19.98 EUR. Returns the ids of the order and its payment.
@@ -60,7 +46,7 @@ impl Old {
         self.dev.run_node().await
     }
 
-    async fn back_up(&self) -> Result<PathBuf> {
+    async fn back_up(&self) -> Result<String> {
         let admin = self.dev.admin();
         let job = admin.post("/admin/v1/backups", &json!({})).await?.expect(202)?;
         let path = format!("/admin/v1/jobs/{}", job["id"].as_str().context("a job's id")?);
@@ -69,42 +55,13 @@ impl Old {
         });
         let ended = ended.await?;
         ensure!(ended["status"] == "completed", "{ended:#}");
-        let made = std::fs::read_dir(self.home.path().join("backups"))?.next().context("no backup")??;
-        Ok(made.path())
+        Ok(self.destination.only_backup()?.display().to_string())
     }
 
-    async fn restore(&self, backup: &Path) -> Result<New> {
-        let (data, port) = (self.home.path().join("new"), ports::free_port()?);
-        let made = Command::new(dev::binary("shopnode")?)
-            .arg("restore")
-            .arg("--from")
-            .arg(backup)
-            .arg("--data")
-            .arg(&data)
-            .arg("--passphrase-file")
-            .arg(self.home.path().join("passphrase"))
-            .args(["--http", &format!("127.0.0.1:{port}")])
-            .args(["--cluster", &format!("127.0.0.1:{}", ports::free_port()?)])
-            .output()?;
-        ensure!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-        let log = self.home.path().join("new.log");
-        let out = std::fs::File::create(&log)?;
-        let secret = |name: &str| self.dev.home().join("secrets").join(name);
-        let child = Command::new(dev::binary("shopnode")?)
-            .arg("run")
-            .arg("--data")
-            .arg(&data)
-            .env("SHOPNODE_PAYMENTS__SANDBOX__ENABLED", "true")
-            .env("SHOPNODE_PAYMENTS__SANDBOX__BASE_URL", &self.dev.file.sandbox)
-            .env("SHOPNODE_PAYMENTS__SANDBOX__KEY_FILE", secret("sandbox-key"))
-            .env("SHOPNODE_PAYMENTS__SANDBOX__WEBHOOK_SECRET_FILE", secret("sandbox-webhook"))
-            .stdin(Stdio::null())
-            .stdout(out.try_clone()?)
-            .stderr(out)
-            .spawn()?;
-        let node = Peer::on_port(child, port).await?;
-        let api = self.dev.admin().to(&format!("http://127.0.0.1:{port}"), Some(&self.dev.file.admin_token));
-        Ok(New { api, _node: node, log })
+    async fn restore(&self, backup: &str) -> Result<New> {
+        let mut restored =
+            Restored::from(&["--from", backup, "--passphrase-file", &self.destination.passphrase], &[])?;
+        Ok(New { api: restored.start(&self.dev, &[]).await?, restored })
     }
 }
 
@@ -116,7 +73,7 @@ impl New {
             let view = self.api.get(&path).await.ok()?.json();
             (view["payment_attempt"]["status"] == status).then_some(())
         });
-        seen.await.with_context(|| std::fs::read_to_string(&self.log).unwrap_or_default())
+        seen.await.with_context(|| self.restored.log())
     }
 }
 
