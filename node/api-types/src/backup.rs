@@ -36,14 +36,14 @@ pub struct BackupManifest {
 
 /// The points that the archive can restore.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct SpansView {
+pub struct BackupSpansView {
     /// Newest first.
-    pub data: Vec<SpanView>,
+    pub data: Vec<BackupSpanView>,
 }
 
 /// A scheduled backup and the archived log that follows it. Every point in between can be restored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct SpanView {
+pub struct BackupSpanView {
     /// One history of the shop. Every restore begins a new one.
     pub timeline: String,
     pub from: Timestamp,

@@ -5,7 +5,7 @@ mod view;
 use std::time::Duration;
 
 use shop::job::JobStatus;
-use shopnode_api_types::backup::{BackupsQuery, SpansView};
+use shopnode_api_types::backup::{BackupSpansView, BackupsQuery};
 use shopnode_api_types::job::{JobAccepted, JobView};
 
 use crate::client::Payload;
@@ -81,12 +81,12 @@ async fn spans(context: &Context, is_alone: bool) -> Result<(), Failure> {
         answer => answer?,
     };
     if !is_alone {
-        if output::read::<SpansView>(&answer.body)?.data.is_empty() {
+        if output::read::<BackupSpansView>(&answer.body)?.data.is_empty() {
             return Ok(());
         }
         context.output.line("")?;
     }
-    context.output.answer(&answer.body, |spans: &SpansView| vec![view::spans(&spans.data)])
+    context.output.answer(&answer.body, |spans: &BackupSpansView| vec![view::spans(&spans.data)])
 }
 
 impl Waiting {

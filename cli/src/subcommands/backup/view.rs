@@ -1,6 +1,6 @@
 //! Backups as a table.
 
-use shopnode_api_types::backup::{BackupView, SpanView};
+use shopnode_api_types::backup::{BackupSpanView, BackupView};
 
 use crate::table::{Cell, Table, Tone};
 
@@ -32,7 +32,7 @@ pub fn list(backups: &[BackupView]) -> Table {
 }
 
 /// Makes a table with one line for each span. Its times are exact, so that `shopnode restore --until` can take them.
-pub fn spans(spans: &[SpanView]) -> Table {
+pub fn spans(spans: &[BackupSpanView]) -> Table {
     let mut table = Table::new(&["TIMELINE", "FROM", "TO", "FROM INDEX", "TO INDEX", "BACKUPS"]);
     for span in spans {
         table.row(vec![

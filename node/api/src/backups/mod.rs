@@ -7,7 +7,7 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::backup::{BackupView, BackupsQuery, SpansView};
+use shopnode_api_types::backup::{BackupSpansView, BackupView, BackupsQuery};
 use shopnode_api_types::job::JobAccepted;
 use shopnode_app::backups::{list_backups, list_spans, start_backup, start_verification};
 use shopnode_backup::Name;
@@ -41,7 +41,7 @@ async fn list(call: Call, Query(query): Query<BackupsQuery>) -> Result<Response,
 /// The list is empty if backups are not configured on this node.
 #[utoipa::path(
     get, path = "/admin/v1/backups/spans", tag = "backups", operation_id = "list_backup_spans",
-    responses((status = 200, description = "Spans", body = SpansView))
+    responses((status = 200, description = "Spans", body = BackupSpansView))
 )]
 async fn spans(call: Call) -> Result<Response, Problem> {
     json(StatusCode::OK, &list_spans(&call).await?, None)

@@ -4,7 +4,7 @@ mod run;
 
 use shop::job::{CreateJob, JobKind};
 use shop::{Code, Rejection};
-use shopnode_api_types::backup::{BackupManifest, BackupView, BackupsQuery, SpanView, SpansView};
+use shopnode_api_types::backup::{BackupManifest, BackupSpanView, BackupSpansView, BackupView, BackupsQuery};
 use shopnode_api_types::{Cursor, Page};
 use shopnode_backup::archive::{Span, Timeline};
 use shopnode_backup::{BackupError, Name, StoredBackup};
@@ -52,7 +52,7 @@ fn view(node: u64, shelved: StoredBackup) -> BackupView {
 ///
 /// # Errors
 /// When the destination cannot be read.
-pub async fn list_spans(call: &Call) -> Result<SpansView, Problem> {
+pub async fn list_spans(call: &Call) -> Result<BackupSpansView, Problem> {
     let service = call.app.backups.clone();
     let listed = tokio::task::spawn_blocking(move || {
         let timelines = match service.open_store() {
@@ -61,7 +61,7 @@ pub async fn list_spans(call: &Call) -> Result<SpansView, Problem> {
         };
         let mut data = Vec::new();
         for timeline in timelines {
-            data.extend(timeline.spans()?.into_iter().map(|Span { from, to, backups }| SpanView {
+            data.extend(timeline.spans()?.into_iter().map(|Span { from, to, backups }| BackupSpanView {
                 timeline: timeline.name.clone(),
                 from: from.at,
                 from_index: from.index,
@@ -71,7 +71,7 @@ pub async fn list_spans(call: &Call) -> Result<SpansView, Problem> {
             }));
         }
         data.sort_by_key(|span| std::cmp::Reverse(span.to));
-        Ok::<_, BackupError>(SpansView { data })
+        Ok::<_, BackupError>(BackupSpansView { data })
     });
     Ok(listed.await.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??)
 }

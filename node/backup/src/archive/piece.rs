@@ -77,7 +77,7 @@ mod tests {
         let piece = key.seal_with([2; 16], "a/b", b"tea".to_vec()).unwrap();
         assert_eq!(piece[..25], [&b"shoppart\x01"[..], &[2; 16]].concat());
         let sealed: String = piece[25..].iter().map(|byte| format!("{byte:02x}")).collect();
-        assert_eq!(sealed, "GOLDEN");
+        assert_eq!(sealed, "e52620e5969e03ad9e7327dbc7ab0a429e76bd");
         assert_eq!(key.open("a/b", &piece, "it").unwrap(), b"tea");
         assert_eq!(key.open("a/c", &piece, "it").unwrap_err().code(), "backup_damaged");
         for at in 0..piece.len() {
