@@ -256,7 +256,10 @@ async fn no_damaged_piece_gives_a_wrong_shop() -> Result<()> {
     };
 
     let (mut refused, mut shorter, mut warned) = (0, 0, 0);
-    for file in destination.files()? {
+    // The kill may have interrupted a write.
+    for file in
+        destination.files()?.into_iter().filter(|file| file.extension().is_none_or(|it| it != "unfinished"))
+    {
         let (bytes, name) = (std::fs::read(&file)?, file.display().to_string());
         let mut flipped = bytes.clone();
         flipped[bytes.len() / 2] ^= 1;
@@ -306,6 +309,8 @@ async fn an_idle_shop_uploads_nothing_and_damage_is_found() -> Result<()> {
     let mut dev = Dev::empty_with(&destination.environment()).await?;
     let admin = dev.admin();
     orders::digests_at_rest(&admin).await?;
+    // The first backup must come before the last segment, or no restore would need that.
+    archived(&admin, 1).await?;
     archived(&admin, mark(&admin).await?).await?;
     let is_safe = |found: &Value| {
         found["archive"]["proven_at"].is_string() && found["archive"]["unsaved_since"].is_null()
