@@ -274,6 +274,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::REFUNDS_TO_SEND,
         tables::PAYMENT_DEADLINES,
         tables::PAYMENT_REMINDERS,
+        tables::SENT_BEFORE_RESTORE,
         tables::OPEN_DISPUTES,
         tables::DISPUTE_LOSSES,
         tables::GIFT_CARD_HISTORY,
