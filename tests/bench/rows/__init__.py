@@ -4,6 +4,7 @@ from harness.bench import Row
 from harness.load import EARLIER
 from rows import (
     alongside,
+    archive,
     catalogue,
     commits,
     cost,
@@ -36,6 +37,8 @@ ROWS = {
     "elections": Row(elections.run),
     "growth": Row(growth.run, programs=("history",)),
     "alongside": Row(alongside.run),
+    "archiving": Row(archive.archiving),
+    "replay": Row(archive.replay),
     "idle": Row(idle.run),
     "cost": Row(cost.run, programs=("cost",)),
     "sign-ins": Row(sign_ins.run),

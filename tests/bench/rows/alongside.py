@@ -16,7 +16,7 @@ from harness.bench import Bench
 from harness.case import Case
 from harness.figures import Figure, Named, Sample, known
 from rows.growth import BATCH, CLIENTS, place
-from subjects.shop import Answer, Shop
+from subjects.shop import Answer, Shop, backups_in
 
 #: Changes the shop, and returns the number of the node that does the work, if one does.
 Step = Callable[[Shop], int | None]
@@ -51,14 +51,10 @@ def run(bench: Bench) -> list[Figure]:
 
     The steps directly follow a load at full speed, so the read model is still catching up, also in the baselines.
     """
-    # Compaction by size would begin by itself, at any moment.
-    environment = {"SHOPNODE_STORAGE__COMPACT_RATIO": "0"}
+    # Compaction by size and the archive's backups would begin by themselves, at any moment.
+    on_demand = {"SHOPNODE_STORAGE__COMPACT_RATIO": "0", "SHOPNODE_BACKUP__CONTINUOUS": "false", "SHOPNODE_BACKUP__EVERY_HOURS": "0"}
     with tempfile.TemporaryDirectory(dir=bench.directory) as name:
-        passphrase = Path(name) / "passphrase"
-        passphrase.touch(0o600)
-        passphrase.write_text("correct horse battery staple\n")
-        environment["SHOPNODE_BACKUP__PASSPHRASE_FILE"] = str(passphrase)
-        environment["SHOPNODE_BACKUP__DIRECTORY"] = f"{name}/backups"
+        environment = on_demand | backups_in(Path(name))
         with bench.open(Shop, "shop-alongside", 1, bench.skus, environment) as shop:
             placed = 0
             while placed < bench.orders:

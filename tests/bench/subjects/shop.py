@@ -40,6 +40,11 @@ class NodeView(TypedDict):
     lag: int
 
 
+class Archive(TypedDict):
+    archived_index: int
+    proven_at: str | None
+
+
 class Answer(TypedDict, total=False):
     """The fields of the API's answers that the benchmarks read."""
 
@@ -57,6 +62,7 @@ class Answer(TypedDict, total=False):
     totp: dict[str, str]
     session: dict[str, str]
     payment_status: str
+    archive: Archive | None
 
 
 class Shop:
@@ -265,6 +271,14 @@ class Shop:
         """Waits until there are so many voters."""
         processes.until(f"{count} voters", lambda: count == sum(
             node["role"] == "voter" for node in self.view()["nodes"]), within, pause=0.1)
+
+
+def backups_in(directory: Path) -> dict[str, str]:
+    """Writes a passphrase into a directory, and returns the configuration of a node that backs up there."""
+    passphrase = directory / "passphrase"
+    passphrase.touch(0o600)
+    passphrase.write_text("correct horse battery staple\n")
+    return {"SHOPNODE_BACKUP__PASSPHRASE_FILE": str(passphrase), "SHOPNODE_BACKUP__DIRECTORY": str(directory / "backups")}
 
 
 def _totp(secret: str) -> str:
