@@ -138,6 +138,24 @@ tests:
         eval_time: 35m
         exp_samples: [{labels: 'ALERTS{alertname="NoLeader", alertstate="firing", severity="critical"}', value: 1}]
 
+  # The shop `well` proves a restore on the third day, and `none` has no destination.
+  - interval: 5m
+    input_series:
+      - {series: 'shopnode_backup_unsaved_seconds{job="ill"}', values: 301x2600}
+      - {series: 'shopnode_backup_unsaved_seconds{job="well"}', values: 300x2600}
+      - {series: 'shopnode_backup_last_timestamp_seconds{job="ill"}', values: 1x2600}
+      - {series: 'shopnode_backup_last_timestamp_seconds{job="well"}', values: 1x2600}
+      - {series: 'shopnode_backup_last_timestamp_seconds{job="none"}', values: 0x2600}
+      - {series: 'shopnode_backup_proven_timestamp_seconds{job="ill"}', values: 1x2600}
+      - {series: 'shopnode_backup_proven_timestamp_seconds{job="well"}', values: 1x599 180000x2000}
+      - {series: 'shopnode_backup_proven_timestamp_seconds{job="none"}', values: 0x2600}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing", job!=""})
+        eval_time: 9d
+        exp_samples:
+          - {labels: '{alertname="BackupBehind", job="ill"}', value: 1}
+          - {labels: '{alertname="RestoreUnproven", job="ill"}', value: 1}
+
   # An upgrade may take a day.
   - interval: 4m
     input_series:

@@ -173,6 +173,26 @@ groups:
         annotations:
           summary: A node has too little disk space for compaction
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#noroomtocompact
+  - name: "shopnode: backups"
+    rules:
+      - alert: BackupBehind
+        # Raise the limit if `backup.continuous` is off.
+        expr: max by (job) (shopnode_backup_unsaved_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A restore would lose more than the last five minutes
+          runbook: /usr/share/doc/shopnode/docs/monitoring.md#backupbehind
+      - alert: RestoreUnproven
+        # Eight days, for the default of `backup.prove_every_hours`.
+        expr: >-
+          time() - max by (job) (shopnode_backup_proven_timestamp_seconds) > 691200
+          and max by (job) (shopnode_backup_last_timestamp_seconds) > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: No test restore has succeeded for more than a week
+          runbook: /usr/share/doc/shopnode/docs/monitoring.md#restoreunproven
   - name: "shopnode: https"
     rules:
       - alert: CertificateOld
