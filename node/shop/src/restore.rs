@@ -11,7 +11,13 @@ use crate::ids::RequestId;
 use crate::time::Timestamp;
 use crate::{certificate, cluster, oauth, providers, staff, user};
 
-/// Deletes the records of the old cluster's machines.
+/// Returns whether a table belongs to the shop, and not to the machines of the old cluster.
+pub fn is_kept(prefix: u8) -> bool {
+    let machines = [cluster::Nodes::PREFIX, cluster::JoinTokens::PREFIX, cluster::Authorities::PREFIX];
+    storage::key::is_replicated(prefix) && !machines.contains(&prefix)
+}
+
+/// Deletes the replicated records that are not [kept](is_kept). A replay needs them until its end.
 ///
 /// # Errors
 /// A fault of the store, as in the other functions.

@@ -33,7 +33,7 @@ use tokio::time::timeout;
 use crate::node::unfinished_recovery::RECOVERY_FILE;
 use crate::subcommands::arguments::RecoverArguments;
 use crate::subcommands::load_config::load_config;
-use crate::subcommands::restore::{begin, is_the_shop_s};
+use crate::subcommands::restore::begin;
 
 /// How long the node may take to apply its log: as long as at any start after a crash.
 const READY_WITHIN: Duration = Duration::from_secs(600);
@@ -228,7 +228,7 @@ fn copy(store: &Store, new: &Path, settings: &Storage, info: raft::NodeInfo) -> 
     let export = view.export()?;
     drop(view);
     let into = open_state(new, settings)?;
-    let mut incoming = into.receive_only(is_the_shop_s)?;
+    let mut incoming = into.receive_only(shop::restore::is_kept)?;
     let mut reader = export.reader(&[])?;
     while let Some(frame) = reader.next_frame()? {
         incoming.push(&frame)?;

@@ -14,9 +14,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use net::Isolated;
+use shop::Actor;
 use shop::event::Counters;
 use shop::job::{FinishJob, JobKind, JobStatus};
-use shop::{Actor, tables};
 use shopnode_backup::archive::{Plan, Point, Until};
 use shopnode_backup::bucket::{Bucket, RetryPolicy};
 use shopnode_backup::error::BackupError;
@@ -245,7 +245,8 @@ impl Restoring {
     ) -> Result<Prepared> {
         let (total, mut progress) = (backup.manifest.records, report::progress("", 0));
         let each = |done| progress(shopnode_backup::archive::Step::Records { done, total });
-        let received = backup.receive(store, Some(images), is_the_shop_s, each).map_err(with_code)?;
+        let received =
+            backup.receive(store, Some(images), shop::restore::is_kept, each).map_err(with_code)?;
         let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
         raft::restore_as_new_group(store, received, index, Identity::FIRST.node, node_info(config))?;
         let root = self.root.display();
@@ -375,12 +376,6 @@ pub async fn begin<T>(
     let value = begun?;
     identity.store(root)?;
     Ok(value)
-}
-
-/// Returns whether a table belongs to the shop and not to the machines of a cluster.
-pub fn is_the_shop_s(prefix: u8) -> bool {
-    storage::key::is_replicated(prefix)
-        && ![tables::NODES, tables::JOIN_TOKENS, tables::AUTHORITIES].contains(&prefix)
 }
 
 /// Stores the backup's seal key where the configuration expects it. An existing key must be the same.

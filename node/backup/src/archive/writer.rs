@@ -60,7 +60,6 @@ impl BackupService {
     }
 }
 
-#[allow(clippy::missing_errors_doc, reason = "the type documents them")]
 impl ArchiveWriter {
     pub fn open(
         service: &Arc<BackupService>,
