@@ -7,7 +7,8 @@ use anyhow::{Context, Result, ensure};
 use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::backups::{Destination, Restored, archived, findings, lose_every_machine, mark};
-use shopnode_tests::{Api, Dev, api, orders, processor, turn, wait};
+use shopnode_tests::shopctl::shopctl;
+use shopnode_tests::{Api, Dev, api, orders, processor, staff, turn, wait};
 
 use crate::cluster_sessions::sign_in;
 
@@ -55,6 +56,14 @@ async fn emails_about(dev: &Dev, order: &Value) -> Result<usize> {
     Ok(emails["data"].as_array().context("a list")?.iter().filter(is_about).count())
 }
 
+async fn issue_invoices(shop: &Api) -> Result<()> {
+    let address =
+        json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
+    orders::patch(shop, "/admin/v1/storefront", &json!({"identity": {"address": address}})).await?;
+    let invoices = json!({"issue_on": "payment", "tax_number": "1/2/3", "invoice_prefix": "I-"});
+    orders::patch(shop, "/admin/v1/invoice-settings", &invoices).await.map(drop)
+}
+
 async fn upload(shop: &Api, width: char) -> Result<String> {
     let request = shop.request(Method::POST, "/admin/v1/images").header("Content-Type", "image/gif");
     text(&api::answer(request.body(format!("GIF89a{width}\0\u{1}\0\0\0\0;"))).await?.expect(201)?["url"])
@@ -73,11 +82,7 @@ async fn a_restore_undoes_an_import_and_repeats_no_effect() -> Result<()> {
     let mut dev = Dev::empty_with(&destination.environment()).await?;
     let old = dev.admin();
     orders::sell(&old, "TEA-1", 100).await?;
-    let address =
-        json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
-    orders::patch(&old, "/admin/v1/storefront", &json!({"identity": {"address": address}})).await?;
-    let invoices = json!({"issue_on": "payment", "tax_number": "1/2/3", "invoice_prefix": "I-"});
-    orders::patch(&old, "/admin/v1/invoice-settings", &invoices).await?;
+    issue_invoices(&old).await?;
     archived(&old, 1).await?;
     let image = upload(&old, '\u{1}').await?;
     let amount = json!({"amount": {"amount": 5_000, "currency": "EUR"}});
@@ -192,6 +197,83 @@ async fn a_restore_undoes_an_import_and_repeats_no_effect() -> Result<()> {
     ensure!(Restored::from(&destination.arguments(), &[])?.point()?.0 >= index);
     let before = Restored::from(&destination.arguments(), &["--until", &text(&spans[1]["to"])?])?;
     ensure!(spans[1]["to_index"] == before.point()?.0, "{spans:#}\n{}", before.ran.stderr);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_locks_out_old_credentials_and_sends_a_new_invoice() -> Result<()> {
+    let destination = Destination::new()?;
+    let mut dev = Dev::empty_with(&destination.environment()).await?;
+    let old = dev.admin();
+    orders::sell(&old, "TEA-1", 100).await?;
+    let order = text(&buy_and_pay(&old).await?["id"])?;
+    notified(&old, &order).await?;
+    issue_invoices(&old).await?;
+    let invited = json!({"email": "ada@example.com", "role": "owner"});
+    let ada = staff::join(&old, &old.post("/admin/v1/staff", &invited).await?.expect(201)?).await?;
+    archived(&old, 1).await?;
+    let point = mark(&old).await?.to_string();
+
+    let sign_in = async |shop: &Api, code: usize| {
+        let typed = staff::sign_in("ada@example.com", &ada.recovery_codes[code]);
+        shop.with_token(None).post("/admin/v1/session", &typed).await
+    };
+    let invoice = async |shop: &Api| {
+        ensure!(shop.post(&format!("/admin/v1/orders/{order}/invoices"), &json!({})).await?.status < 300);
+        wait::until("the invoice's email", WITHIN, || async {
+            let list = shop.get("/admin/v1/notifications").await.ok()?.json();
+            let is_sent = |email: &Value| email["kind"] == "invoice" && email["status"] == "sent";
+            list["data"].as_array()?.iter().any(is_sent).then_some(())
+        })
+        .await
+    };
+    sign_in(&old, 0).await?.expect(201)?;
+    invoice(&old).await?;
+    let (owner, key) = (old.with_token(Some(&ada.session)), &dev.file.admin_token[3..29]);
+    api::answer(owner.request(Method::DELETE, &format!("/admin/v1/keys/key_{key}"))).await?.expect(204)?;
+    archived(&owner, mark(&owner).await?).await?;
+    dev.kill_node().await?;
+
+    let mut restored = Restored::from(&destination.arguments(), &["--until-index", &point])?;
+    let revoked = restored.start(&dev, &[]).await?;
+    revoked.get("/admin/v1/orders").await?.expect(401)?;
+    let new = revoked.with_token(Some(restored.ran.stdout.trim()));
+    sign_in(&new, 0).await?.expect(422)?;
+    sign_in(&new, 1).await?.expect(201)?;
+    invoice(&new).await?;
+    let emails = dev.mail().get("/mail").await?.text;
+    ensure!(emails.matches("invoice for order").count() == 2, "{emails}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_disk_that_was_rolled_back_begins_a_new_timeline() -> Result<()> {
+    let destination = Destination::new()?;
+    let mut dev = Dev::empty_with(&destination.environment()).await?;
+    let (admin, data, snapshot) = (dev.admin(), dev.node().data.clone(), dev.home().join("snapshot"));
+    archived(&admin, 1).await?;
+    dev.kill_node().await?;
+    ensure!(std::process::Command::new("cp").arg("-a").args([&data, &snapshot]).status()?.success());
+    dev.run_node().await?;
+    orders::sell(&admin, "TEA-1", 100).await?;
+    archived(&admin, mark(&admin).await?).await?;
+    dev.kill_node().await?;
+    let first = Restored::from(&destination.arguments(), &[])?;
+    std::fs::remove_dir_all(&data)?;
+    std::fs::rename(&snapshot, &data)?;
+    dev.run_node().await?;
+    let index = mark(&admin).await?;
+    archived(&admin, index).await?;
+
+    let ctl = |arguments| shopctl(&[("SHOPNODE_DEV_JSON", &dev.home().join("dev.json"))], arguments, "");
+    let (timeline, spans) = (first.word_after("of timeline")?, ctl(&["backup", "spans"])?.done()?);
+    ensure!(spans.matches(timeline).count() == 2 && spans.contains(&format!("{timeline}-2")), "{spans}");
+    let doctor = ctl(&["doctor"])?;
+    ensure!((doctor.stdout + &doctor.stderr).contains("A restore would now lose"));
+    let mut second = Restored::from(&destination.arguments(), &[])?;
+    ensure!(second.point()?.0 >= index, "{}", second.ran.stderr);
+    ensure!(second.start(&dev, &[]).await?.get("/admin/v1/products").await?.json()["data"] == json!([]));
+    ensure!(Restored::from(&destination.arguments(), &["--timeline", timeline])?.point()? == first.point()?);
     Ok(())
 }
 
