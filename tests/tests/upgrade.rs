@@ -9,6 +9,7 @@ use anyhow::{Context, Result, bail, ensure};
 use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::api::answer;
+use shopnode_tests::backups::{Destination, Restored, archived, mark};
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
 use shopnode_tests::shopctl::{Ran, shopctl};
@@ -269,6 +270,39 @@ fn a_new_program_joins_a_cluster_of_the_earlier_one_through_any_node() -> Result
         let newest = view["newest_version"].as_u64().context("no newest version")?;
         ensure!(view["active_version"] == newest - 1 && view["step"] == "upgrade_nodes", "{view:#}");
         cluster.converged().await
+    })
+}
+
+#[test]
+fn a_restore_replays_the_archive_across_the_upgrade() -> Result<()> {
+    with_network(|network| async move {
+        let destination = Destination::new()?;
+        let mut cluster = Cluster::start_with(network, 1, &[], Program::Earlier).await?;
+        let admin = cluster.admin(0);
+        orders::enable_manual(&admin).await?;
+        orders::sell(&admin, SKUS[0], STOCKED).await?;
+        cluster.stop(0).await?;
+        cluster.install(0, Program::Current)?;
+        cluster.configure(&destination.environment());
+        cluster.start_again(0)?;
+        cluster.ready(0).await?;
+        archived(&admin, 1).await?;
+        let order = orders::order(SKUS[0], 1, "manual", "");
+        admin.post("/store/v1/orders", &order).await?.expect(201)?;
+        let before = mark(&admin).await?;
+        admin.post("/admin/v1/cluster/upgrade/finalize", &json!({})).await?.expect(200)?;
+        send_new_field(&cluster, 200).await?;
+        admin.post("/store/v1/orders", &order).await?.expect(201)?;
+        let after = mark(&admin).await?;
+        archived(&admin, after).await?;
+        cluster.kill(0)?;
+
+        let restored = Restored::from(&destination.arguments(), &[])?;
+        let index = |words| anyhow::Ok(restored.word_after(words)?.parse::<u64>()?);
+        let (start, verified) =
+            (index("from the backup at index")?, index("matched the cluster's at index")?);
+        ensure!(start < before && verified >= after, "{}", restored.ran.stderr);
+        Restored::from(&destination.arguments(), &["--until-index", &before.to_string()]).map(drop)
     })
 }
 
