@@ -17,6 +17,7 @@
 //! - Batches are atomic only within one tree and with one writer. There is one of each.
 //! - A reverse scan panics if a leaf begins with the bytes `q i` and another lies above `q (i-1) ff ff ff
 //!   ff`. Ascending numbers and UTF-8 never make such keys. Take care with descending numbers.
+//! - Closing panics if the last sync fails, which would hide why the node stops. [`Database`] catches that.
 //! - Opening after a crash reads sled's log, which takes seconds with millions of keys. Drop a store to close
 //!   it.
 
@@ -24,6 +25,8 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
+use std::ops::Deref;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -40,9 +43,29 @@ const SHORT_SCAN: usize = 4;
 /// Records in one sled tree, so that one batch is one atomic write.
 pub struct SledEngine {
     // Fields drop in this order: sled must close its files before they are removed.
-    db: sled::Db,
+    db: Database,
+
     sync: FileSync,
     files: Files,
+}
+
+/// An open sled. It is `None` only while it is dropped.
+struct Database(Option<sled::Db>);
+
+impl Deref for Database {
+    type Target = sled::Db;
+
+    fn deref(&self) -> &sled::Db {
+        self.0.as_ref().unwrap_or_else(|| unreachable!("only `drop` takes the database"))
+    }
+}
+
+impl Drop for Database {
+    fn drop(&mut self) {
+        if catch_unwind(AssertUnwindSafe(|| drop(self.0.take()))).is_err() {
+            tracing::error!("could not sync the state while closing it; the next start replays the log");
+        }
+    }
 }
 
 /// Syncs what sled's own flush leaves out. On Linux sled calls `sync_file_range`, which neither writes the
@@ -119,7 +142,7 @@ impl SledEngine {
             .open()
             .map_err(|error| fault(directory, "open its files", &error))?;
         Ok(SledEngine {
-            db,
+            db: Database(Some(db)),
             sync: FileSync::open(directory)?,
             files: Files { directory: directory.to_owned(), retired: AtomicBool::new(false) },
         })
