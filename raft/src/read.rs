@@ -47,6 +47,7 @@ impl Host {
     ) -> Result<u64, ReadError> {
         let proven = match consistency {
             Consistency::Local => 0,
+            Consistency::Lease if storage::planted!("stale-lease-read") => 0,
             Consistency::Linearizable => self.inner.prove(Proof::Fresh, deadline).await?,
             Consistency::Lease => self.inner.prove(Proof::Lease, deadline).await?,
         };

@@ -16,6 +16,7 @@ pub mod key;
 mod live_size;
 mod memory;
 mod overlay;
+pub mod planted;
 mod read;
 mod rebuild;
 mod removal;

@@ -179,6 +179,7 @@ impl Shop {
         if let Some(slot) = &mut slot
             && let Some(stored) = slot.find(tx)?
             && now.since(stored.at) < slot.kept_millis
+            && !storage::planted!("key-applied-twice")
         {
             if stored.fingerprint != slot.fingerprint {
                 let detail = "this key was already used with a different request body";
@@ -209,7 +210,12 @@ impl Shop {
         };
         let outcome = match envelope.command.execute(&mut ctx) {
             Ok(outcome) => outcome,
-            Err(Halt::Rejected(rejection)) => return Ok(done(Err(rejection))),
+            Err(Halt::Rejected(rejection)) => {
+                if storage::planted!("rejection-takes-a-number") {
+                    self.counters = Some(Counters { next_seq: counters.next_seq, ..ctx.counters });
+                }
+                return Ok(done(Err(rejection)));
+            }
             Err(Halt::Fault(fault)) => return Err(fault),
         };
         // Responses to request ids need no place in a batch: their keys are in time order, and are kept for

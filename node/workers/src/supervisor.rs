@@ -179,6 +179,9 @@ impl Supervisor {
             let epoch = lease.as_ref().map_or(0, |lease| lease.epoch);
             // The state of this node may be older than the response that gave it the lease.
             if held.get(&queue).is_some_and(|held| held.fence.epoch < epoch) {
+                if storage::planted!("worker-ignores-fence") {
+                    continue;
+                }
                 info!(queue, epoch, "lost the lease");
                 held.remove(&queue);
             }

@@ -49,7 +49,7 @@ impl Machine for ShopMachine {
         let started = Instant::now();
         let info = EntryInfo {
             index: entry.index,
-            now_ms: entry.now_ms,
+            now_ms: if storage::planted!("apply-reads-the-clock") { wall_us() / 1_000 } else { entry.now_ms },
             seed: entry.seed,
             active_version: entry.active_version,
         };

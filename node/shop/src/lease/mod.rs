@@ -45,7 +45,7 @@ impl Fence {
     /// Rejects with `stale_epoch` unless this is the queue's current lease.
     pub fn check(&self, read: &impl Read) -> Result<(), Halt> {
         let current = read.get::<Leases>(&self.queue)?.map_or(0, |lease| lease.epoch);
-        if current == self.epoch && current > 0 {
+        if current == self.epoch && current > 0 || storage::planted!("worker-ignores-fence") {
             return Ok(());
         }
         let detail = format!(

@@ -241,7 +241,7 @@ pub(super) fn credit(ctx: &mut Ctx<'_, '_>, attempt: &Attempt, amount: i64) -> R
     let id =
         attempt.method.parse().map_err(|_| Rejection::new(Code::Conflict, "the payment has no gift card"))?;
     let mut card = get(&*ctx.tx, id)?;
-    card.balance.amount += amount;
+    card.balance.amount += if storage::planted!("gift-card-not-credited") { 0 } else { amount };
     Ok(ctx.tx.put::<GiftCards>(&id, &card)?)
 }
 

@@ -196,6 +196,13 @@ impl Work<'_> {
         step: &Step,
         call: Call,
     ) -> Result<Answer, CallError> {
+        let mut call = call;
+        if match step {
+            Step::Refund { .. } => storage::planted!("refund-under-new-key"),
+            _ => storage::planted!("charge-under-new-key"),
+        } {
+            call.sequence = self.context.now().millis() as _;
+        }
         let (key, traceparent) = (IdempotencyKey::of(&call), self.trace.as_ref().map(format_traceparent));
         let (attempt_id, order_id) = (call.payment.to_string(), self.order.to_string());
         let kind = match step {

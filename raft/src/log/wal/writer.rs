@@ -203,7 +203,7 @@ impl Writer {
         }
         let file = &self.current().file;
         file.write_all_at(&batch.bytes, at)?;
-        file.sync_data()
+        if storage::planted!("ack-before-fsync") { Ok(()) } else { file.sync_data() }
     }
 
     fn current(&self) -> &Segment {

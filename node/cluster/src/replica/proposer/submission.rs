@@ -61,6 +61,7 @@ impl Submission<'_> {
             let pause = backoff::delay(failures, PAUSE.0, PAUSE.1);
             if !error.may_pass() || Instant::now() + pause >= self.deadline {
                 return Err(match (doubt, error) {
+                    (Some(_), _) if storage::planted!("unknown-reported-as-failed") => Unavailable::NoQuorum,
                     (Some((_, why)), _) => Unavailable::OutcomeUnknown(why),
                     // The client need not know which node leads. The error says that no leader was found in time.
                     (None, Unavailable::NotLeader { .. }) => Unavailable::NoQuorum,

@@ -369,7 +369,11 @@ fn claim_stock(
         .map(|(line, record)| Demand {
             sku: &line.sku,
             quantity: line.stock_units(),
-            backorder: backorder(record),
+            backorder: if storage::planted!("stock-not-checked") {
+                Backorder::Allow
+            } else {
+                backorder(record)
+            },
         })
         .collect();
     match inventory::claim(ctx, id, &demands, claim)? {

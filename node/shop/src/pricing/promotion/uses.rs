@@ -167,6 +167,7 @@ fn exhausted(
     };
     let Some(limit) = limit.map(u64::from) else { return Ok(None) };
     let Uses { held, used } = read.get::<PromotionUses>(counter)?.unwrap_or_default();
+    let held = if storage::planted!("held-code-not-counted") { 0 } else { held };
     Ok(if used >= limit { Some(status) } else { (used + held >= limit).then_some(PromotionStatus::Held) })
 }
 
