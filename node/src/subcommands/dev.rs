@@ -63,6 +63,7 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
         secrets: &secrets,
     };
     let founding = Founding {
+        active_version: shop::VERSIONS.most,
         store_name: "Demo Shop".to_owned(),
         manual_payments: true,
         demo: !arguments.no_demo,

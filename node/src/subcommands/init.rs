@@ -27,11 +27,12 @@ const READY_WITHIN: Duration = Duration::from_secs(30);
 /// The settings of a new cluster, beside those that every shop has.
 #[derive(Debug, Clone)]
 pub struct Founding {
-    /// Whether orders may be paid outside the shop (provider `manual`).
     pub store_name: String,
-    /// Whether to create the demo's catalogue, stock and customers.
+    /// The newest, except in a simulation of an upgrade.
+    pub active_version: u32,
+    /// Whether orders may be paid outside the shop (provider `manual`).
     pub manual_payments: bool,
-    /// The demo's catalogue, stock and customers.
+    /// Whether to create the demo's catalogue, stock and customers.
     pub demo: bool,
     /// The email address of the first owner, who is invited.
     pub owner: Option<String>,
@@ -64,8 +65,14 @@ pub fn init(arguments: &InitArguments) -> Result<String> {
     let root = &arguments.data;
     let store_name = arguments.name.clone().unwrap_or_else(|| "Shop".to_owned());
     let owner = arguments.owner.clone();
-    let founding =
-        Founding { store_name, manual_payments: false, demo: false, owner, protects_storefront: true };
+    let founding = Founding {
+        store_name,
+        active_version: shop::VERSIONS.most,
+        manual_payments: false,
+        demo: false,
+        owner,
+        protects_storefront: true,
+    };
     let founded = runtime.block_on(found(root, &text, &founding))?;
     let Founded { admin_key, join_token, address, invitation, staff_sign_in, storefront_password } = founded;
     eprintln!("created {}; the admin API key is shown only once, on standard output", root.display());

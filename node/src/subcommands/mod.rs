@@ -8,7 +8,7 @@ pub mod init;
 pub mod join;
 mod load_config;
 pub mod recover;
-mod rejoin;
+pub mod rejoin;
 pub mod restore;
 pub mod run;
 

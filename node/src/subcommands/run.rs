@@ -107,7 +107,7 @@ fn warn_of_public_path(config: &Config) {
 }
 
 /// The reason why the node has stopped serving.
-enum Ending {
+pub enum Ending {
     Asked,
     /// A majority has another state: this node restarts and fetches a copy of it.
     NeedsCopy,
@@ -126,7 +126,11 @@ fn start_again() -> Result<()> {
     Err(error).context("cannot restart to fetch a copy of the state: restart this node manually")
 }
 
-async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result<Ending> {
+/// Serves an open node until it stops. Unlike [`run`], this can run several times in one process.
+///
+/// # Errors
+/// As [`run`].
+pub async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Result<Ending> {
     let writer = kept.as_ref().map(|kept| kept.start_writer(data, &node.config.storage));
     let _writer = writer.transpose().context("cannot start threads")?;
     if let Some(kept) = &kept {

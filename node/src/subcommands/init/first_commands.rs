@@ -11,7 +11,7 @@ use shop::settings::{Settings, UpdateSettings};
 use shop::staff::{InviteMember, OWNER, Personal};
 use shop::storefront::{Access, StorefrontSettings, UpdateStorefront};
 use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
-use shop::version::{FIRST_VERSION, VERSIONS};
+use shop::version::FIRST_VERSION;
 use shop::{Actor, Command, Currency, Outcome};
 use shopnode_api_types::storefront::storefront_password;
 use shopnode_app::staff::invitation::Secret;
@@ -32,7 +32,7 @@ const FIRST_LOCATION: &str = "Main";
 
 /// Submits the first commands, and returns the admin's API key.
 pub(super) async fn submit(proposer: &Proposer, seal: &SealKey, founding: &Founding) -> Result<String> {
-    for to in FIRST_VERSION + 1..=VERSIONS.most {
+    for to in FIRST_VERSION + 1..=founding.active_version {
         // The cluster has only this node, so its program decides the active version.
         run(proposer, RaiseActiveVersion { to, program: env!("CARGO_PKG_VERSION").to_owned() }).await?;
     }
