@@ -314,7 +314,7 @@ impl Drop for Dev {
     unsafe_code,
     reason = "kill(2) has no safe wrapper in std; the pid is a process that this test started"
 )]
-pub(crate) fn signal(pid: i32, signal: i32) -> std::io::Result<()> {
+pub fn signal(pid: i32, signal: i32) -> std::io::Result<()> {
     // SAFETY: kill(2) takes two integers and touches no memory of ours.
     match unsafe { libc::kill(pid, signal) } {
         0 => Ok(()),

@@ -4,6 +4,7 @@
 
 use std::future::Future;
 use std::net::Ipv4Addr;
+use std::os::fd::AsRawFd;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -86,6 +87,36 @@ impl Machine {
         self.run(&["nft", &format!("add rule ip cut in ip saddr {} drop", from.address)])
     }
 
+    /// Drops so many of 1,000 UDP datagrams that arrive from now on.
+    ///
+    /// # Errors
+    /// When the rule cannot be set.
+    pub fn lose_datagrams(&self, per_mille: u64) -> Result<()> {
+        self.run(&[
+            "nft",
+            &format!("add rule ip cut in meta l4proto udp numgen random mod 1000 < {per_mille} drop"),
+        ])
+    }
+
+    /// Listens on a port of this machine's loopback address.
+    ///
+    /// # Errors
+    /// When the port is in use.
+    #[allow(unsafe_code, reason = "setns(2) has no safe wrapper in std")]
+    pub fn listen(&self, port: u16) -> Result<tokio::net::TcpListener> {
+        let namespace = std::fs::File::open(format!("/proc/{}/ns/net", self.keeper.id()))?;
+        let bind = move || {
+            // SAFETY: setns(2) takes integers, and changes the network of this short thread only.
+            match unsafe { libc::setns(namespace.as_raw_fd(), libc::CLONE_NEWNET) } {
+                0 => std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)),
+                _ => Err(std::io::Error::last_os_error()),
+            }
+        };
+        let listener = std::thread::spawn(bind).join().ok().context("the thread has panicked")??;
+        listener.set_nonblocking(true)?;
+        Ok(tokio::net::TcpListener::from_std(listener)?)
+    }
+
     /// Removes all cuts of this machine.
     ///
     /// # Errors
@@ -129,7 +160,7 @@ fn leave_the_machines_network() -> std::io::Result<()> {
 #[allow(unsafe_code, reason = "a namespace for a child is made between fork and exec")]
 fn keep_a_namespace() -> Result<Child> {
     let mut keeper = Command::new("sleep");
-    keeper.arg("3600").stdin(Stdio::null()).stdout(Stdio::null());
+    keeper.arg("1d").stdin(Stdio::null()).stdout(Stdio::null());
     let before_exec = || {
         // SAFETY: both take integers and are async-signal-safe; the keeper ends with the thread that made it.
         unsafe { libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL) };

@@ -1,0 +1,105 @@
+//! Everything that the shop and the card processor show at one moment.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use shopnode_tests::Api;
+
+use super::{each, number};
+use crate::trade::{STOCK, text};
+
+#[derive(Debug, Default)]
+pub struct Evidence {
+    pub orders: Vec<Value>,
+    pub emails: Vec<Value>,
+    pub jobs: Vec<Value>,
+    /// The card processor's entries for each order.
+    pub ledger: BTreeMap<String, Vec<Value>>,
+    pub returns: Vec<Value>,
+    pub invoices: Vec<Value>,
+    pub gift_cards: Vec<Value>,
+    pub promotions: Vec<Value>,
+    pub products: Vec<Value>,
+    pub stock: Vec<Value>,
+    pub events: Vec<Value>,
+    pub unmatched: Vec<Value>,
+    /// The orders in each node's read model.
+    pub read_models: Vec<Value>,
+    last_seq: Value,
+}
+
+impl Evidence {
+    /// Reads the parts that show unfinished work.
+    pub async fn begin(shop: &Api, cards: &Api) -> Result<Evidence> {
+        let mut evidence = Evidence { last_seq: last_seq(shop).await?, ..Evidence::default() };
+        (evidence.orders, evidence.emails) =
+            (list(shop, "orders").await?, list(shop, "notifications").await?);
+        evidence.jobs = list(shop, "jobs").await?;
+        let mut after = json!(0);
+        while !after.is_null() {
+            let mut page = cards.get(&format!("/sandbox/ledger?after={after}")).await?.expect(200)?;
+            for entry in each(&page, "data") {
+                evidence
+                    .ledger
+                    .entry(text(&entry["metadata"], "order").to_owned())
+                    .or_default()
+                    .push(entry.clone());
+            }
+            after = page["next_after"].take();
+        }
+        Ok(evidence)
+    }
+
+    /// Reads the rest. Fails if the shop has changed since [`Evidence::begin`].
+    pub async fn complete(&mut self, nodes: &[Api], promotions: &[String]) -> Result<()> {
+        let shop = nodes.first().context("a node")?;
+        (self.returns, self.invoices) = (list(shop, "returns").await?, list(shop, "invoices").await?);
+        (self.gift_cards, self.products) = (list(shop, "gift-cards").await?, list(shop, "products").await?);
+        self.unmatched = list(shop, "payments/unmatched").await?;
+        for name in promotions {
+            self.promotions.push(shop.get(&format!("/admin/v1/promotions/{name}")).await?.expect(200)?);
+        }
+        for (sku, _) in STOCK {
+            self.stock.push(shopnode_tests::orders::stock(shop, sku).await?);
+        }
+        let mut page = json!({"more": true, "next_after": 0});
+        while page["more"] == true {
+            page = shop
+                .get(&format!("/admin/v1/events?after={}&limit=100", page["next_after"]))
+                .await?
+                .expect(200)?;
+            self.events.extend(each(&page, "data").cloned());
+        }
+        let query = json!({"query": "SELECT status, count(*), sum(number), sum(total) FROM orders GROUP BY 1 ORDER BY 1"});
+        for node in nodes {
+            self.read_models.push(node.post("/admin/v1/sql", &query).await?.expect(200)?["rows"].take());
+        }
+        ensure!(last_seq(shop).await? == self.last_seq, "the shop still changes");
+        Ok(())
+    }
+
+    /// Returns the card processor's entries of these kinds for an order.
+    pub fn entries(&self, order: &Value, kinds: &[&str]) -> Vec<&Value> {
+        let entries = self.ledger.get(text(order, "id")).into_iter().flatten();
+        entries.filter(|entry| kinds.contains(&text(entry, "kind"))).collect()
+    }
+
+    pub fn moved(&self, order: &Value, kinds: &[&str]) -> i64 {
+        self.entries(order, kinds).iter().map(|entry| number(entry, "amount")).sum()
+    }
+}
+
+async fn last_seq(shop: &Api) -> Result<Value> {
+    Ok(shop.get("/admin/v1/events?after=0&limit=1").await?.expect(200)?["last_seq"].take())
+}
+
+async fn list(shop: &Api, what: &str) -> Result<Vec<Value>> {
+    let (mut items, mut cursor) = (Vec::new(), String::new());
+    loop {
+        let page = shop.get(&format!("/admin/v1/{what}?limit=100{cursor}")).await?.expect(200)?;
+        items.extend(each(&page, "data").cloned());
+        let Some(next) = page["next_cursor"].as_str() else { return Ok(items) };
+        cursor = format!("&cursor={next}");
+    }
+}

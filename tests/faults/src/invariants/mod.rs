@@ -1,0 +1,56 @@
+//! The promises, one file each. All are checked from outside, with the HTTP API and the providers' own records.
+//!
+//! Clients call `check` while faults strike. `check_at_rest` runs when everything has healed and settled.
+
+mod codes_conserved;
+pub mod digests_agree;
+mod evidence;
+pub mod fresh_reads;
+mod gift_cards_conserved;
+mod money_conserved;
+pub mod no_gaps;
+pub mod no_write_lost;
+pub mod one_charge;
+pub mod one_email;
+pub mod one_leader;
+pub mod outcomes_resolved;
+mod read_model_agrees;
+pub mod repeated_keys;
+mod stock_conserved;
+
+use anyhow::{Context, Result};
+use serde_json::Value;
+
+pub use self::evidence::Evidence;
+use crate::trade::History;
+
+type Check = fn(&Evidence, &History) -> Result<()>;
+
+pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
+    let checks: [(&str, Check); 8] = [
+        ("no_write_lost", no_write_lost::check_at_rest),
+        ("repeated_keys", repeated_keys::check_at_rest),
+        ("money_conserved", money_conserved::check_at_rest),
+        ("stock_conserved", stock_conserved::check_at_rest),
+        ("gift_cards_conserved", gift_cards_conserved::check_at_rest),
+        ("codes_conserved", codes_conserved::check_at_rest),
+        ("no_gaps", no_gaps::check_at_rest),
+        ("read_model_agrees", read_model_agrees::check_at_rest),
+    ];
+    checks.iter().try_for_each(|(name, check)| check(evidence, history).context(*name))
+}
+
+/// Returns the items of a member; none if it is no array.
+fn each<'a>(value: &'a Value, member: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    value[member].as_array().into_iter().flatten()
+}
+
+/// Returns a member that is a number or an amount of money.
+fn number(value: &Value, member: &str) -> i64 {
+    value[member].as_i64().or(value[member]["amount"].as_i64()).unwrap_or_default()
+}
+
+/// Returns whether an order still claims its stock and its codes.
+fn is_alive(order: &Value) -> bool {
+    order["status"] != "canceled" && order["status"] != "expired"
+}

@@ -1,0 +1,75 @@
+//! What was acknowledged exists, and what was refused does not.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, ensure};
+use serde_json::Value;
+use shopnode_tests::Answer;
+
+use super::Evidence;
+use crate::trade::{Acknowledged, History, Request, text};
+
+/// Checks an order that a node has returned against the one that was acknowledged.
+pub fn check(placed: &Acknowledged, order: &Value) -> Result<()> {
+    let facts = |order: &Value| {
+        let lines = super::each(order, "lines")
+            .map(|line| ["sku", "quantity", "total"].map(|fact| line[fact].clone()));
+        (["id", "number", "total"].map(|fact| order[fact].clone()), lines.collect::<Vec<_>>())
+    };
+    // The response to an order has no personal data.
+    let is_same = facts(order) == facts(&placed.response) && order["email"] == placed.request.body["email"];
+    ensure!(is_same, "no_write_lost: {} has become {order}", placed.response);
+    Ok(())
+}
+
+/// Checks the first success of a request. It can be a replay only after an attempt with an unknown outcome.
+pub fn check_first(request: &Request, has_doubt: bool, response: &Answer) -> Result<()> {
+    let is_replay = response.header("Idempotent-Replayed") == Some("true");
+    ensure!(
+        has_doubt || !is_replay,
+        "no_write_lost: the shop has refused this, and executed it: {request:?}"
+    );
+    Ok(())
+}
+
+pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
+    let orders: BTreeMap<&str, &Value> =
+        evidence.orders.iter().map(|order| (text(order, "id"), order)).collect();
+    let order = |id: &str| orders.get(id).copied().unwrap_or(&Value::Null);
+    let records = [&evidence.orders, &evidence.returns, &evidence.gift_cards, &evidence.jobs];
+    let known: BTreeSet<&str> = records.into_iter().flatten().flat_map(ids).collect();
+    for write in history.acknowledged.iter().filter(|write| write.request.action != "cart") {
+        let id = text(&write.response, "id");
+        ensure!(ids(&write.response).iter().all(|id| known.contains(id)), "this is lost: {write:?}");
+        match write.request.action {
+            "cancellation" => ensure!(!super::is_alive(order(id)), "this is lost: {write:?}"),
+            "import" => {
+                let is_imported = |product: &Value| {
+                    write.request.body.to_string().contains(&format!("n{},", text(product, "slug")))
+                };
+                let is_complete =
+                    evidence.jobs.iter().any(|job| job["id"] == id && job["status"] == "completed");
+                ensure!(!is_complete || evidence.products.iter().any(is_imported), "this is lost: {write:?}");
+            }
+            _ if write.is_order() => check(write, order(id))?,
+            _ => {}
+        }
+    }
+    let emails: BTreeSet<&str> = evidence.orders.iter().map(|order| text(order, "email")).collect();
+    for body in &history.not_executed {
+        ensure!(
+            !emails.contains(text(body, "email")),
+            "the shop has refused this order, and placed it: {body}"
+        );
+    }
+    Ok(())
+}
+
+/// Returns the IDs of a record and of its parts.
+fn ids(record: &Value) -> Vec<&str> {
+    match record {
+        Value::Object(members) => members.values().flat_map(ids).chain(record["id"].as_str()).collect(),
+        Value::Array(items) => items.iter().flat_map(ids).collect(),
+        _ => Vec::new(),
+    }
+}

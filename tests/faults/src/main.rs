@@ -1,0 +1,272 @@
+//! Runs a shop through seeded faults, and checks its promises. See `docs/testing.md`.
+
+mod disk;
+mod invariants;
+mod os;
+mod platform;
+mod providers;
+mod scenario;
+mod simulation;
+mod trade;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Mutex;
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+use anyhow::{Result, anyhow, bail, ensure};
+use clap::{Args, Parser};
+use net::sim::Random;
+use shopnode_tests::disk::leave_the_machines_mounts;
+use shopnode_tests::network::with_network;
+
+use crate::disk::Disks;
+use crate::platform::Real;
+use crate::scenario::{Counts, Fault, Plan};
+use crate::simulation::in_parallel;
+
+/// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
+const BUGS: [(&str, &[&str], u64); 12] = [
+    ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
+    ("apply-reads-the-clock", &["digests_agree"], 10),
+    ("charge-under-new-key", &["one_charge"], 10),
+    ("gift-card-not-credited", &["gift_cards_conserved"], 10),
+    ("held-code-not-counted", &["codes_conserved"], 10),
+    ("key-applied-twice", &["repeated_keys"], 10),
+    ("refund-under-new-key", &["one_charge"], 10),
+    ("rejection-takes-a-number", &["no_gaps"], 10),
+    ("stale-lease-read", &["fresh_reads"], 20),
+    ("stock-not-checked", &["stock_conserved"], 10),
+    ("unknown-reported-as-failed", &["no_write_lost"], 10),
+    ("worker-ignores-fence", &["one_email"], 60),
+];
+
+/// Runs a shop through seeded faults, and checks its promises. Needs root.
+#[derive(Parser)]
+enum Command {
+    /// Simulate many seeds
+    Sim {
+        #[arg(long, default_value_t = 12)]
+        seeds: u64,
+        /// The first seed
+        #[arg(long, default_value_t = 0)]
+        from: u64,
+        /// Also run this many of them a second time, and compare the traces
+        #[arg(long, default_value_t = 2)]
+        twice: u64,
+        #[arg(long)]
+        bug: Option<String>,
+    },
+    /// Simulate one seed, and show its log
+    Replay {
+        seed: u64,
+        #[arg(long)]
+        bug: Option<String>,
+        /// As telemetry.log_filter
+        #[arg(long, default_value = "info,openraft=error")]
+        log: String,
+    },
+    /// Check that the simulation finds each planted bug
+    Planted,
+    /// Break the disks under real processes, and check the acknowledged orders after each fault
+    Disk {
+        #[arg(long, default_value_t = 5)]
+        power_cuts: u64,
+        #[command(flatten)]
+        processes: Processes,
+    },
+    /// Cause overlapping faults of all kinds under real processes
+    Chaos {
+        #[arg(long, default_value_t = 5)]
+        minutes: u64,
+        #[command(flatten)]
+        processes: Processes,
+    },
+    #[command(hide = true)]
+    Simulate {
+        seed: u64,
+        #[arg(long)]
+        bug: Option<String>,
+    },
+}
+
+#[derive(Args)]
+struct Processes {
+    /// Chooses the faults and the requests, but not their timing
+    #[arg(long, default_value_t = 0)]
+    seed: u64,
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=5))]
+    nodes: u8,
+    /// The binary to test (default: shopnode beside this program)
+    #[arg(long)]
+    program: Option<PathBuf>,
+}
+
+fn main() -> ExitCode {
+    match execute() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("FAILED: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn execute() -> Result<()> {
+    let command = Command::parse();
+    if !matches!(command, Command::Simulate { .. }) {
+        leave_the_machines_mounts()?;
+    }
+    match command {
+        Command::Simulate { seed, bug } => simulation::simulate(seed, bug.as_deref()),
+        Command::Sim { seeds, from, twice, bug } => simulate_many(from..from + seeds, twice, bug.as_deref()),
+        Command::Replay { seed, bug, log } => {
+            os::pin(0);
+            let report =
+                simulation::run(seed, bug.as_deref(), Some(&log))?.map_err(|failure| anyhow!(failure))?;
+            println!("{report:?}");
+            Ok(())
+        }
+        Command::Planted => find_planted_bugs(),
+        Command::Disk { power_cuts, processes } => {
+            // A single node has no peers to heal from.
+            let kinds =
+                Fault::OF_DISKS.iter().filter(|fault| processes.nodes >= 3 || **fault != Fault::FlippedBit);
+            let is_over = |counts: &Counts| counts.get("power cut").is_some_and(|cuts| *cuts >= power_cuts);
+            on_processes(&processes, &kinds.copied().collect::<Vec<_>>(), true, is_over)
+        }
+        Command::Chaos { minutes, processes } => {
+            let end = Instant::now() + Duration::from_secs(60 * minutes);
+            on_processes(&processes, Fault::OF_PROCESSES, false, |_| Instant::now() >= end)
+        }
+    }
+}
+
+fn replay_command(seed: u64, bug: Option<&str>) -> String {
+    let program = std::env::args().next().unwrap_or_default();
+    format!("{program} replay {seed}{}", bug.map(|bug| format!(" --bug {bug}")).unwrap_or_default())
+}
+
+fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> Result<()> {
+    let (totals, began) = (Mutex::new(Counts::new()), Instant::now());
+    in_parallel(seeds.clone(), |seed| {
+        let mut outcome = simulation::run(seed, bug, None)?;
+
+        if let Some(first) =
+            outcome.as_ref().ok().filter(|_| seed < seeds.start + twice).map(|report| report.trace)
+        {
+            let is_same = |second: &simulation::Report| second.trace == first;
+            outcome = simulation::run(seed, bug, None)?
+                .ok()
+                .filter(is_same)
+                .ok_or("its second run differs".to_owned());
+        }
+        let counts = outcome.map_or_else(
+            |failure| {
+                println!("seed {seed} FAILED: {failure}\n  replay: {}", replay_command(seed, bug));
+                Counts::from([("failed seed".to_owned(), 1)])
+            },
+            |report| {
+                report
+                    .counts
+                    .into_iter()
+                    .chain([("simulated second".to_owned(), report.simulated.as_secs())])
+                    .collect()
+            },
+        );
+        let mut totals = totals.lock().map_err(|_| anyhow!("a worker has panicked"))?;
+        counts
+            .into_iter()
+            .chain([("seed".to_owned(), 1)])
+            .for_each(|(what, count)| *totals.entry(what).or_default() += count);
+        if totals["seed"] % 100 == 0 {
+            eprintln!("{} seeds in {:.0?}", totals["seed"], began.elapsed());
+        }
+        Ok(true)
+    })?;
+    let totals = totals.into_inner()?;
+    let actions = trade::ACTIONS.map(|(action, _)| action.to_owned());
+    let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
+    ensure!(
+        !totals.contains_key("failed seed"),
+        "{} of {} seeds have failed",
+        totals["failed seed"],
+        totals["seed"]
+    );
+    summarize(&totals, Fault::ALL.map(Fault::name).into_iter().chain(actions).chain(datagrams))
+}
+
+/// Prints the counts. A run in which something never happened has not tested it, and fails.
+fn summarize(counts: &Counts, required: impl Iterator<Item = String>) -> Result<()> {
+    println!(
+        "{}",
+        counts.iter().map(|(what, count)| format!("{what}: {count}")).collect::<Vec<_>>().join(", ")
+    );
+    let required =
+        required.chain(["paid order", "read", "unknown outcome", "unsynced change"].map(str::to_owned));
+    let missing: Vec<String> =
+        required.filter(|what| counts.get(what).is_none_or(|count| *count == 0)).collect();
+    ensure!(missing.is_empty(), "the run is too short, because these never happened: {}", missing.join(", "));
+    Ok(())
+}
+
+fn find_planted_bugs() -> Result<()> {
+    // The slowest come first.
+    in_parallel(BUGS.iter().rev(), |(bug, invariants, seeds)| {
+        for seed in 0..*seeds {
+            let failure = simulation::run(seed, Some(bug), None)?.err();
+            if let Some(failure) =
+                failure.filter(|failure| invariants.iter().any(|name| failure.contains(name)))
+            {
+                println!("{bug}: found by seed {seed} of {seeds}: {failure:.150}");
+                return Ok(true);
+            }
+        }
+        bail!("{bug} was not found within {seeds} seeds")
+    })
+}
+
+/// Deals the kinds of fault in shuffled rounds, until `is_over` and each has struck.
+fn on_processes(
+    options: &Processes,
+    kinds: &[Fault],
+    heals_each: bool,
+    is_over: impl Fn(&Counts) -> bool,
+) -> Result<()> {
+    /// The attempts at faults that have not struck when the run is otherwise over.
+    const EXTRA: usize = 40;
+    let program = options
+        .program
+        .clone()
+        .map_or_else(|| Ok(std::env::current_exe()?.with_file_name("shopnode")), std::fs::canonicalize)?;
+    let mut home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
+    let now = UNIX_EPOCH + Duration::from_micros(shopnode_base::clock::wall_us());
+    let (disks, _session) = Disks::mount(&home.path().join("disks"), options.seed, now)?;
+    let (mut random, mut deck, mut extra) = (Random::new(!options.seed), Vec::new(), 0..EXTRA);
+    let next_fault = |counts: &Counts| {
+        if is_over(counts) {
+            let mut missing = kinds
+                .iter()
+                .filter(|fault| counts.get(&fault.name()).is_none_or(|count| *count == 0))
+                .cycle();
+            return missing.nth(extra.next()?).copied();
+        }
+        if deck.is_empty() {
+            deck = kinds.to_vec();
+        }
+        Some(deck.swap_remove(random.below(deck.len() as u64) as usize))
+    };
+    let plan = Plan { seed: options.seed, nodes: options.nodes.into(), is_old: false, heals_each };
+    let result = with_network(|network| async {
+        let platform = Real::new(&program, home.path(), disks.clone(), network)?;
+        let counts = tokio::task::LocalSet::new()
+            .run_until(scenario::run(platform, disks, home.path(), plan, next_fault))
+            .await?;
+        summarize(&counts, kinds.iter().map(|fault| fault.name()))
+    });
+    home.disable_cleanup(result.is_err());
+    let again = std::env::args().collect::<Vec<_>>().join(" ");
+    result.map_err(|error| {
+        anyhow!("{error:#}\nlogs: {}\nagain, with other timing: {again}", home.path().display())
+    })
+}

@@ -1,0 +1,243 @@
+//! One run: a cluster sells while faults strike. Then everything heals, the shop must settle, and its promises are checked.
+
+mod faults;
+mod operator;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use net::sim::Random;
+use reqwest::Method;
+use serde_json::json;
+use shopnode_tests::{Api, orders};
+use tokio::time::Instant;
+
+pub use self::faults::Fault;
+use self::operator::Slot;
+use crate::disk::Disks;
+use crate::invariants::{
+    self, Evidence, digests_agree, no_write_lost, one_charge, one_email, outcomes_resolved,
+};
+use crate::platform::{MACHINES, Platform};
+use crate::providers::Providers;
+use crate::trade::{self, STOCK, Trade, text};
+
+/// How long the shop may take to finish all work after the last fault. It waits 10 minutes before it
+/// believes that a payment does not exist, and up to 10 more for the next look-up (`node/shop/src/payment/step.rs`).
+const SETTLE_WITHIN: Duration = Duration::from_secs(25 * 60);
+/// The time without commands after which nodes compute a digest.
+const CHECKPOINT_AFTER: Duration = Duration::from_secs(10);
+
+/// How often each fault has struck and each action has succeeded.
+pub type Counts = BTreeMap<String, u64>;
+
+pub struct Plan {
+    pub seed: u64,
+    pub nodes: usize,
+    /// Whether the shop begins at the active version of the last release.
+    pub is_old: bool,
+    /// Whether everything heals after each fault, so that faults never overlap.
+    pub heals_each: bool,
+}
+
+struct Scenario<P> {
+    platform: P,
+    disks: Disks,
+    providers: Providers,
+    trade: Rc<Trade>,
+    random: Random,
+    admin: Api,
+    slots: [Slot; MACHINES],
+    /// The one machine whose files may be damaged. With more, a majority could be lost.
+    suspect: Option<usize>,
+    is_old: bool,
+    /// The number of acknowledged writes that were read back.
+    verified: usize,
+    began: Instant,
+}
+
+/// `next_fault` gets the counts so far, and ends the faults with `None`.
+pub async fn run<P: Platform>(
+    platform: P,
+    disks: Disks,
+    home: &Path,
+    plan: Plan,
+    mut next_fault: impl FnMut(&Counts) -> Option<Fault>,
+) -> Result<Counts> {
+    let (mut random, providers) = (Random::new(plan.seed), Providers::start(&platform, home).await?);
+    let (trade, admin) = (Trade::new(random.fork()), providers.cards.clone());
+    let (slots, suspect, verified) = Default::default();
+    let (is_old, began) = (plan.is_old, Instant::now());
+    let mut scenario = Scenario {
+        platform,
+        disks,
+        providers,
+        trade,
+        random,
+        admin,
+        slots,
+        suspect,
+        is_old,
+        verified,
+        began,
+    };
+    scenario.open(plan.nodes).await.context("while opening the shop")?;
+    let (trade, clients) = (scenario.trade.clone(), scenario.trade.begin());
+
+    while let Some(fault) = {
+        let counts = trade.history.borrow().counts.clone();
+        next_fault(&counts)
+    } {
+        scenario.wait_between(200, 1_500).await?;
+        scenario.strike(fault).await.with_context(|| format!("during {fault:?}"))?;
+        if plan.heals_each {
+            scenario.recover().await?;
+            scenario.verify().await?;
+        } else if scenario.random.chance(600) {
+            scenario.say("healing");
+            scenario.heal().await?;
+        }
+    }
+    scenario.say("the faults are over");
+    scenario.recover().await?;
+    trade.finish();
+    scenario
+        .until("every request to have an outcome", SETTLE_WITHIN, async |_| {
+            Ok(clients.iter().all(|client| client.is_finished()))
+        })
+        .await?;
+    scenario.check().await?;
+    Ok(trade.history.borrow().counts.clone())
+}
+
+impl<P: Platform> Scenario<P> {
+    fn say(&self, what: impl std::fmt::Display) {
+        eprintln!("{:9.3} -- {what}", self.began.elapsed().as_secs_f64());
+    }
+
+    async fn open(&mut self, nodes: usize) -> Result<()> {
+        self.prepare(0)?;
+        let key = self.platform.init(0, shop::VERSIONS.most - u32::from(self.is_old)).await?;
+        self.admin = self.admin.with_token(Some(&key));
+        self.enlist(0)?;
+        self.recover().await?;
+        let admin = self.trade.any_node()?;
+        let mut autopilot = admin.get("/admin/v1/cluster/autopilot").await?.expect(200)?;
+        autopilot["stable_ms"] = 200.into();
+        self.trade
+            .insist(&self.trade.request("", Method::PUT, "/admin/v1/cluster/autopilot", autopilot))
+            .await?
+            .expect(200)?;
+        for (sku, units) in STOCK {
+            orders::sell(&admin, sku, units).await?;
+        }
+        if !self.is_old {
+            self.issue_invoices().await?;
+        }
+        for machine in 1..nodes {
+            self.add(machine).await?;
+        }
+        self.recover().await
+    }
+
+    async fn issue_invoices(&mut self) -> Result<()> {
+        let address = json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
+        for (path, patch) in [
+            ("/admin/v1/storefront", json!({"identity": {"address": address}})),
+            ("/admin/v1/invoice-settings", json!({"issue_on": "payment", "tax_number": "1/2/3"})),
+        ] {
+            self.insist(Method::PATCH, path, patch).await?.expect(200)?;
+        }
+        Ok(())
+    }
+
+    /// Reads back the orders that were acknowledged since the last call, from every node.
+    async fn verify(&mut self) -> Result<()> {
+        let new = self.trade.history.borrow().acknowledged[self.verified..].to_vec();
+        self.verified += new.len();
+        for order in new.iter().filter(|write| write.is_order()) {
+            for node in self.nodes() {
+                let path = format!("/admin/v1/orders/{}", text(&order.response, "id"));
+                // A node that has only just started may not serve yet.
+                if let Some(response) = node.get(&path).await.ok().filter(|response| response.status < 500) {
+                    no_write_lost::check(order, &response.json())?;
+                    self.trade.count("read back", 1);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn check(&mut self) -> Result<()> {
+        let (began, mut calm_order) = (Instant::now(), None);
+        let evidence = loop {
+            self.recover().await?;
+            let evidence = Evidence::begin(&self.trade.any_node()?, &self.providers.cards).await;
+            // A second charge may keep the shop from settling, so this does not wait for that.
+            if let Ok(evidence) = &evidence {
+                one_charge::check(evidence)?;
+            }
+            match (self.complete(evidence).await, &calm_order) {
+                (Ok(evidence), Some(_)) => break evidence,
+                (Ok(_), None) => calm_order = self.place_last_order().await?,
+                (Err(error), _) => {
+                    self.say(format!("{error:#}"));
+                    ensure!(began.elapsed() < SETTLE_WITHIN, error.context("the shop does not settle"));
+                }
+            }
+            // Simulating minutes of heartbeats would take most of a seed's time.
+            if calm_order.is_none() {
+                self.platform.skip(began.elapsed().min(SETTLE_WITHIN / 10));
+            }
+            self.wait(Duration::from_millis(700)).await?;
+        };
+        invariants::check_at_rest(&evidence, &self.trade.history.borrow())?;
+        one_email::check(
+            &self.providers.mail.get("/mail").await?.json(),
+            &calm_order.unwrap_or_default()["email"],
+        )?;
+        let paid =
+            evidence.orders.iter().filter(|order| evidence.moved(order, &["charge"]) > 0).count() as u64;
+        // The last order does not count.
+        self.trade.count("paid order", paid.saturating_sub(1));
+        self.trade.count("invoice", evidence.invoices.len() as u64);
+        let newest = self.trade.history.borrow().newest_index;
+        self.until("the digests of all nodes", SETTLE_WITHIN, async |scenario| {
+            scenario.recover().await?;
+            let view = scenario.view().await?;
+            digests_agree::check(&mut scenario.trade.history.borrow_mut().digests, &view)?;
+            if digests_agree::covers(&view, newest) {
+                return Ok(true);
+            }
+            scenario.platform.skip(CHECKPOINT_AFTER);
+            scenario.wait(Duration::from_secs(1)).await.map(|()| false)
+        })
+        .await
+    }
+
+    async fn place_last_order(&self) -> Result<Option<serde_json::Value>> {
+        let (lines, payment) = (
+            json!([{"sku": STOCK[0].0, "quantity": 1}]),
+            json!({"provider": "sandbox", "method": "card_ok"}),
+        );
+        let order = trade::order(&self.trade.name("last"), lines, payment);
+        let request = self.trade.request("order", Method::POST, "/store/v1/orders", order.clone());
+        Ok(self.trade.write(request).await?.map(|_| order))
+    }
+
+    /// Fails while the shop has unfinished work.
+    async fn complete(&self, begun: Result<Evidence>) -> Result<Evidence> {
+        let mut evidence = begun?;
+        outcomes_resolved::check(&evidence)?;
+        let promotions = Vec::from_iter(self.trade.history.borrow().promotions.clone());
+        evidence.complete(&self.nodes(), &promotions).await?;
+        Ok(evidence)
+    }
+
+    fn nodes(&self) -> Vec<Api> {
+        self.trade.nodes.borrow().values().cloned().collect()
+    }
+}

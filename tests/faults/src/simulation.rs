@@ -1,0 +1,160 @@
+//! Runs seeds of the simulation. Each gets a new process, because killed threads keep their memory.
+
+use std::fs::File;
+use std::num::NonZero;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+use anyhow::{Context, Result, anyhow};
+use net::sim::Random;
+use serde::{Deserialize, Serialize};
+use tracing_subscriber::filter::{EnvFilter, FilterExt, filter_fn};
+use tracing_subscriber::fmt::format::Writer;
+use tracing_subscriber::prelude::*;
+
+use crate::disk::Disks;
+use crate::os;
+use crate::platform::Simulated;
+use crate::scenario::{self, Counts, Fault, Plan};
+
+const FAULTS_PER_SEED: usize = 6;
+/// A seed takes seconds. This ends one in which a thread spins.
+const REAL_LIMIT: Duration = Duration::from_secs(600);
+const DISKS: &str = "disks";
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Report {
+    pub counts: Counts,
+    /// A hash of every switch of threads and of every datagram.
+    pub trace: u64,
+    pub simulated: Duration,
+}
+
+/// The report of a seed, or the promise that it has broken.
+pub type Outcome = Result<Report, String>;
+
+/// Runs jobs on all processors, until one returns `false`.
+pub fn in_parallel<T>(
+    jobs: impl Iterator<Item = T> + Send,
+    run: impl Fn(T) -> Result<bool> + Sync,
+) -> Result<()> {
+    let (jobs, goes_on) = (Mutex::new(jobs), AtomicBool::new(true));
+    let work = |processor| {
+        os::pin(processor);
+        while let Some(job) =
+            jobs.lock().ok().and_then(|mut jobs| jobs.next()).filter(|_| goes_on.load(Ordering::Relaxed))
+        {
+            let result = run(job);
+            goes_on.fetch_and(matches!(result, Ok(true)), Ordering::Relaxed);
+            result?;
+        }
+        Ok(())
+    };
+    std::thread::scope(|scope| {
+        let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
+        let workers: Vec<_> = (0..processors).map(|processor| scope.spawn(move || work(processor))).collect();
+        workers
+            .into_iter()
+            .try_for_each(|worker| worker.join().map_err(|_| anyhow!("a worker has panicked"))?)
+    })
+}
+
+/// Runs a seed in a new process. With a `log` filter, the nodes' logs go to standard error.
+pub fn run(seed: u64, bug: Option<&str>, log: Option<&str>) -> Result<Outcome> {
+    let home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
+    let _disks = Disks::mount(&home.path().join(DISKS), seed, UNIX_EPOCH + os::EPOCH)?;
+    let (output, errors) = (home.path().join("output"), home.path().join("errors"));
+    let mut command = Command::new("/proc/self/exe");
+    command.args(["simulate", &seed.to_string()]).args(bug.into_iter().flat_map(|bug| ["--bug", bug]));
+    command.current_dir(&home).env_clear().env("RUST_LOG", log.unwrap_or("off")).stdin(Stdio::null());
+    // Nothing here uses the system's certificates, and each node would read all of them.
+    command.env("SSL_CERT_FILE", "/dev/null");
+    let stderr = if log.is_some() { Stdio::inherit() } else { File::create(&errors)?.into() };
+    let (mut child, began) = (command.stdout(File::create(&output)?).stderr(stderr).spawn()?, Instant::now());
+    let status = loop {
+        match child.try_wait()? {
+            Some(status) => break status,
+            None if began.elapsed() > REAL_LIMIT => child.kill()?,
+            None => std::thread::sleep(Duration::from_millis(10)),
+        }
+    };
+    if let Ok(outcome) = serde_json::from_slice(&std::fs::read(output)?) {
+        return Ok(outcome);
+    }
+    let errors = std::fs::read_to_string(errors).unwrap_or_default();
+    let last: Vec<&str> = errors.lines().rev().take(3).collect();
+    Ok(Err(format!("the simulation has ended with {status}: {last:?}")))
+}
+
+/// Is the main function of that process, which starts in its home directory. Prints the outcome.
+pub fn simulate(seed: u64, bug: Option<&str>) -> Result<()> {
+    anyhow::ensure!(bug.is_none() || cfg!(debug_assertions), "a release build has no planted bugs");
+    os::end_with_parent();
+    // Nodes tell each other paths, so those must be the same in every run.
+    let home = Path::new("/proc/self/cwd");
+    std::panic::set_hook(Box::new(|panic| {
+        // `storage/src/sled.rs` catches this one.
+        if !panic.location().is_some_and(|at| at.file().ends_with("/pagecache/logger.rs") && at.line() == 467)
+        {
+            conclude(&Err(format!("a thread {panic}")))
+        }
+    }));
+    // Spans would cost time, and change the use of randomness with the filter.
+    let filter = EnvFilter::from_default_env().and(filter_fn(|site| site.is_event()));
+    let log = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).with_ansi(false);
+    tracing_subscriber::registry()
+        .with(log.with_timer(place as fn(&mut Writer<'_>) -> _).with_filter(filter))
+        .init();
+    os::start(seed);
+    // This thread has already seeded its hash maps from the real system.
+    std::thread::scope(|scope| {
+        let simulated = scope.spawn(|| {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+            let tasks = tokio::task::LocalSet::new();
+            let counts = tasks.block_on(&runtime, play(seed, bug, home));
+            let (trace, simulated) = os::with(|world| (world.trace(), world.now)).context("no simulation")?;
+            conclude(
+                &counts
+                    .map(|counts| Report { counts, trace, simulated })
+                    .map_err(|error| format!("{error:#}")),
+            )
+        });
+        simulated.join().map_err(|_| anyhow!("the simulation has panicked"))?
+    })
+}
+
+#[expect(clippy::disallowed_methods, reason = "the threads of the nodes never end")]
+fn conclude(outcome: &Outcome) -> ! {
+    println!("{}", serde_json::json!(outcome));
+    std::process::exit(0)
+}
+
+/// Begins a log line with the true time and the machine.
+fn place(line: &mut Writer<'_>) -> std::fmt::Result {
+    let (now, machine) = os::with(|world| (world.now, world.machine())).unwrap_or_default();
+    write!(line, "{:9.3} m{machine}", now.as_secs_f64())
+}
+
+async fn play(seed: u64, bug: Option<&str>, home: &Path) -> Result<Counts> {
+    let mut random = Random::new(!seed);
+    // Consecutive seeds take turns, so that a few of them have every fault.
+    let dealt = (0..2).map(|card| Fault::ALL[(2 * seed + card) as usize % Fault::ALL.len()]);
+    let drawn = (2..FAULTS_PER_SEED).map(|_| Fault::ALL[random.below(Fault::ALL.len() as u64) as usize]);
+    let mut faults: Vec<Fault> = dealt.chain(drawn).collect();
+    faults.rotate_right(random.below(FAULTS_PER_SEED as u64) as usize);
+    let nodes = [3, 1, 3, 2, 3, 5, 3, 4, 3, 1, 3][seed as usize % 11];
+    let plan = Plan { seed, nodes, is_old: faults.contains(&Fault::Upgrade), heals_each: false };
+    let (disks, mut faults) = (Disks(home.join(DISKS)), faults.into_iter());
+    let platform = Simulated::new(disks.clone(), &mut random)?;
+    let next_fault = |_: &Counts| {
+        // The bug waits until the shop is open, so that an invariant has to find it.
+        bug.into_iter().for_each(storage::planted::plant);
+        faults.next()
+    };
+    let mut counts = scenario::run(platform, disks, home, plan, next_fault).await?;
+    os::with(|world| counts.extend(world.network.traffic.counts()));
+    Ok(counts)
+}
