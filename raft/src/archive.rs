@@ -209,7 +209,7 @@ mod tests {
 
     /// Archives are kept for months: a change here needs a new version.
     #[test]
-    fn the_bytes_are_pinned() {
+    fn the_bytes_are_pinned_and_fuzzed() {
         let log_id = LogId::new(LeaderId::new(1, 2), 3);
         let entries = vec![ArchivedEntry(RaftEntry { log_id, payload: EntryPayload::Blank }); 2];
         let one = [&1u64.to_be_bytes()[..], &2u64.to_be_bytes(), &3u64.to_be_bytes(), &[0, 0, 0, 2, 1, 0]];
@@ -217,5 +217,6 @@ mod tests {
         assert_eq!(bytes, one.concat().repeat(2));
         assert_eq!(ArchivedEntry::decode_all(bytes.clone()), Ok(entries));
         assert!(ArchivedEntry::decode_all(bytes.slice(..bytes.len() - 1)).is_err());
+        shopnode_fuzz::fuzz(&[bytes], |bytes| ArchivedEntry::decode_all(bytes.to_vec().into()).is_ok());
     }
 }

@@ -332,10 +332,15 @@ mod tests {
         for end in 0..bytes.len() {
             assert!(M::decode(bytes.slice(..end)).is_err(), "{message:?} cut at {end}");
         }
+        shopnode_fuzz::fuzz(&[bytes], |bytes| {
+            let Ok(message) = M::decode(Bytes::copy_from_slice(bytes)) else { return false };
+            assert_eq!(format!("{:?}", M::decode(message.encode()).unwrap()), format!("{message:?}"));
+            true
+        });
     }
 
     #[test]
-    fn appends_are_pinned() {
+    fn appends_are_pinned_and_fuzzed() {
         let entries = vec![RaftEntry { log_id: id(9), payload: EntryPayload::Blank }];
         let request =
             AppendEntriesRequest { vote: vote(), prev_log_id: Some(id(8)), entries, leader_commit: None };
@@ -359,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn votes_and_transfers_are_pinned() {
+    fn votes_and_transfers_are_pinned_and_fuzzed() {
         let mut request = VoteRequest::<TypeConfig>::new(vote(), Some(id(7)));
         request.leadership_transfer = true;
         check(request, &format!("01{VOTE_HEX}01{ID_HEX}000000000000000701"));
@@ -377,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn read_indices_are_pinned() {
+    fn read_indices_are_pinned_and_fuzzed() {
         check(Proof::Fresh, "0100");
         check(Proof::Lease, "0101");
         let found: ReadIndexAnswer = Ok(5);

@@ -236,7 +236,7 @@ mod tests {
     const HELLO: Hello = Hello { cluster: CLUSTER, node: 1, protocol: 1, group: GroupId(1) };
 
     #[test]
-    fn the_bytes_are_pinned() {
+    fn the_bytes_are_pinned_and_fuzzed() {
         let expect = [[1].as_slice(), &[7; 16], &[0, 0, 0, 0, 0, 0, 0, 1], &[0, 1], &[0, 0, 0, 1]].concat();
         assert_eq!(HELLO.encode().as_slice(), expect);
         assert_eq!(Hello::decode(HELLO.encode()), Ok(HELLO));
@@ -257,6 +257,9 @@ mod tests {
         pinned(HelloStatus::Welcome, 2, [1, 0, 0, 2]);
         pinned(HelloStatus::OtherProtocol, 0x102, [1, 3, 1, 2]);
         assert!(Answer::decode([1, 9, 0, 1]).is_err());
+        shopnode_fuzz::fuzz(&[expect], |bytes| {
+            bytes.try_into().is_ok_and(|bytes| Hello::decode(bytes).is_ok())
+        });
     }
 
     #[test]

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_are_pinned() {
+    fn the_bytes_are_pinned_and_fuzzed() {
         let received = announcement((8, 9));
         let expect = [
             &[1u8][..],
@@ -136,6 +136,7 @@ mod tests {
         assert_eq!(received.encode().as_slice(), expect);
         assert_eq!(Announcement::decode(&expect), Some(received));
         assert_eq!(Announcement::decode(&expect[1..]), None);
+        shopnode_fuzz::fuzz(&[&expect], |bytes| Announcement::decode(bytes).is_some());
         assert_eq!(Announcement::decode(&[&[2], &expect[1..]].concat()), None);
     }
 

@@ -120,7 +120,7 @@ mod tests {
 
     /// Backups are kept for years: a change here needs a new version.
     #[test]
-    fn golden_bytes() {
+    fn the_bytes_are_pinned_and_fuzzed() {
         let manifest = Manifest {
             cluster: "shop".to_owned(),
             cluster_id: String::new(),
@@ -143,6 +143,9 @@ mod tests {
             [&[1, 0, 0, 0, 8, 0, 0, 0, 1, 0, 0, 0, 1][..], &[1; 16], &[2; 7], &[3; 16], &hash].concat();
         assert_eq!(&bytes[14 + json.len()..], tail);
         assert_eq!(Head::read(&mut bytes.as_slice(), "x").unwrap(), (head, hash));
+        shopnode_fuzz::fuzz(&[&bytes[..bytes.len() - hash.len()]], |bytes| {
+            Head::read(&mut [bytes, &super::hash(bytes)].concat().as_slice(), "x").is_ok()
+        });
         for end in 0..bytes.len() {
             assert!(Head::read(&mut &bytes[..end], "x").is_err(), "{end}");
         }

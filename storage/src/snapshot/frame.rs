@@ -282,4 +282,16 @@ mod tests {
             let _ = decoder.next();
         }
     }
+
+    #[test]
+    fn fuzz_frames_that_pass_their_checksum() {
+        let frames = [header(b"note"), records(&sample()), trailer(1, &digests())];
+        let samples = frames.map(|frame| [&frame[..1], &frame[super::HEAD_BYTES..]].concat());
+        shopnode_fuzz::fuzz(&samples, |bytes| {
+            let Some((kind, payload)) = bytes.split_first() else { return false };
+            let mut decoder = Decoder::default();
+            decoder.push(&frame(*kind, |out| out.extend_from_slice(payload)));
+            decoder.next().is_ok()
+        });
+    }
 }

@@ -163,3 +163,29 @@ impl<R: Read> Rows<R> {
         Ok(read)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Cursor, Spreadsheet, io};
+
+    #[test]
+    fn fuzz_csv_files() {
+        let text =
+            "sep=;\r\nHandle;Title;Price\r\ntea;\"Grüner \"\"Tee\"\"\n100 g\";4,90\r\n\r\ncup;Cup;12\r";
+        let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let read = |bytes: &[u8]| -> io::Result<()> {
+            let sheet = Spreadsheet::open(&mut Cursor::new(bytes), None, None, |header| header.len())?;
+            let (mut rows, mut last) = (sheet.rows(bytes)?, 0);
+            while rows.advance()? {
+                assert!(
+                    rows.number > std::mem::replace(&mut last, rows.number),
+                    "errors would name a wrong row"
+                );
+            }
+            Ok(())
+        };
+        shopnode_fuzz::fuzz(&[text.as_bytes(), &utf16, b"SKU,Title\nT-1,Gr\xfcn\n"], |bytes| {
+            read(bytes).is_ok()
+        });
+    }
+}

@@ -249,4 +249,14 @@ mod tests {
             assert!(parse(text).unwrap_err().contains(place), "{text}: {:?}", parse(text));
         }
     }
+
+    #[test]
+    fn fuzz_queries() {
+        let samples = [
+            r#"sum by (level) (rate({node=~"1|2", a!="\"x"} |= `b` | json | status >= 500 | drop __error__[1m]))"#,
+            r#"count_over_time({level="warn"} !~ "é.*" [90s])"#,
+            "vector(1)+vector(1)",
+        ];
+        shopnode_fuzz::fuzz(&samples, |bytes| parse(&String::from_utf8_lossy(bytes)).is_ok());
+    }
 }

@@ -192,3 +192,26 @@ fn the_relying_party_is_the_host_of_the_public_url() {
     check(None, "127.0.0.1:8080", Some(("localhost", "http://localhost:8080")));
     check(None, "0.0.0.0:8080", None);
 }
+
+#[test]
+fn fuzz_registrations() {
+    let answer = Answer::to_create(CHALLENGE, ORIGIN);
+    let samples = ALGORITHMS.map(|algorithm| Authenticator::new(algorithm).attestation_object(&answer));
+    shopnode_fuzz::fuzz(&samples, |bytes| party().new_passkey(bytes, true).is_ok());
+    shopnode_fuzz::fuzz(&[answer.client_data()], |bytes| {
+        party().challenge(Ceremony::Registration, bytes).is_ok()
+    });
+}
+
+#[test]
+fn fuzz_sign_ins() {
+    let (authenticator, answer) = (Authenticator::new(ALGORITHMS[0]), Answer::to_get(CHALLENGE, ORIGIN));
+    let (client, data) = (answer.client_data(), answer.authenticator_data(&[]));
+    let (key, signature) =
+        (encode(&Value::Map(authenticator.public_key())), authenticator.sign(&data, &client));
+    shopnode_fuzz::fuzz(&[&data], |bytes| {
+        let is_accepted = party().signed(&key, &client, bytes, &signature, true).is_ok();
+        assert_eq!(is_accepted, bytes == data);
+        is_accepted
+    });
+}

@@ -220,7 +220,7 @@ mod tests {
     use super::{ReadRequest, ReadResponse};
 
     #[test]
-    fn the_bytes_of_a_question_are_pinned() {
+    fn the_bytes_of_a_question_are_pinned_and_fuzzed() {
         let question = |address: &str| ReadRequest {
             remaining: Duration::from_millis(258),
             least_index: 3,
@@ -235,6 +235,7 @@ mod tests {
             let bytes = [&head[..], middle, &tail].concat();
             assert_eq!(question(address).encode().unwrap(), bytes);
             assert_eq!(ReadRequest::decode(bytes.clone().into()), Ok(question(address)));
+            shopnode_fuzz::fuzz(&[&bytes], |bytes| ReadRequest::decode(bytes.to_vec().into()).is_ok());
             for end in 0..bytes.len() {
                 assert!(ReadRequest::decode(bytes[..end].to_vec().into()).is_err(), "{end}");
             }
@@ -246,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_an_answer_are_pinned() {
+    fn the_bytes_of_an_answer_are_pinned_and_fuzzed() {
         let answer = ReadResponse {
             load_per_mille: 258,
             status: 200,
@@ -257,6 +258,7 @@ mod tests {
         assert_eq!(answer.encode().unwrap().as_ref(), bytes);
         assert_eq!(ReadResponse::decode(Bytes::copy_from_slice(&bytes)), Some(answer));
         assert_eq!(ReadResponse::decode(Bytes::from_static(&[2])), None);
+        shopnode_fuzz::fuzz(&[bytes], |bytes| ReadResponse::decode(bytes.to_vec().into()).is_some());
         assert_eq!(ReadResponse::decode(Bytes::from_static(&[1, 0, 0, 0, 200, 0, 1])), None);
     }
 

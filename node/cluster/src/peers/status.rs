@@ -460,7 +460,7 @@ mod tests {
     };
 
     #[test]
-    fn the_bytes_are_pinned() {
+    fn the_bytes_are_pinned_and_fuzzed() {
         let old = |with_digests| StatusRequest { with_digests, newest: 2 };
         assert_eq!(old(true).encode().as_ref(), [1, 3]);
         assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 127]);
@@ -548,5 +548,6 @@ mod tests {
         let bytes = report.encode(StatusRequest::new(true)).unwrap();
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));
+        shopnode_fuzz::fuzz(&[bytes], |bytes| Report::decode(bytes).is_ok());
     }
 }

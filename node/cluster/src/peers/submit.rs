@@ -210,4 +210,18 @@ mod tests {
             assert_eq!(Answer::decode(Bytes::copy_from_slice(strange)), None, "{strange:?}");
         }
     }
+
+    #[test]
+    fn fuzz_submissions() {
+        shopnode_fuzz::fuzz(&[[1, 0, 0, 5, 0xdc, 7, 8]], |bytes| {
+            Request::decode(bytes.to_vec().into()).is_ok()
+        });
+        let answers = [
+            Ok(Applied { index: 258, outcome: "ok".into() }),
+            Err(Unavailable::TooLarge { bytes: 2, limit: 1 }),
+        ];
+        shopnode_fuzz::fuzz(&answers.map(|answer| Answer(answer).encode()), |bytes| {
+            Answer::decode(bytes.to_vec().into()).is_some()
+        });
+    }
 }

@@ -321,4 +321,28 @@ mod tests {
             assert!(idle.over().now_or_never().is_none());
         }
     }
+
+    /// How the bytes are split must not change what passes, or a request could be smuggled.
+    #[tokio::test]
+    async fn fuzz_requests() {
+        let samples = [
+            "GET /a?b=1 HTTP/1.1\r\nHost: shop\r\n\r\nPOST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 3\r\n\r\nabc",
+            "POST / HTTP/1.1\r\nHost: shop\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\nGET / HTTP/1.1\r\nHost: shop\r\n\r\n",
+        ];
+        let hour = Duration::from_secs(3_600);
+        let idle = IdleTimer::start(IdleLimits { first: hour, idle: hour, answer: hour });
+        let passed = |bytes: &[u8], piece_bytes| {
+            let mut guard = HeadGuard::new((), LIMITS, Arc::clone(&idle));
+            for piece in bytes.chunks(piece_bytes) {
+                guard.inbox.extend_from_slice(piece);
+                guard.advance();
+            }
+            matches!(guard.state, State::Head { .. }).then_some(guard.outbox)
+        };
+        shopnode_fuzz::fuzz(&samples, |bytes| {
+            let whole = passed(bytes, usize::MAX);
+            assert_eq!(whole, passed(bytes, 3));
+            whole.inspect(|passed| assert!(bytes.starts_with(passed))).is_some()
+        });
+    }
 }

@@ -92,4 +92,15 @@ mod tests {
         assert_eq!(read(&header(0x21, 0x11, &[0; 5_000])).await, Err(InvalidData));
         assert_eq!(read(&header(0x21, 0x11, &[0; 12])[..20]).await, Err(UnexpectedEof));
     }
+
+    #[test]
+    fn fuzz_headers() {
+        let samples = [header(0x21, 0x11, &[7; 12]), header(0x21, 0x21, &[7; 40]), header(0x20, 0, &[])];
+        shopnode_fuzz::fuzz(&samples, |bytes| {
+            let Ok((_, left)) = futures::executor::block_on(read(bytes)) else { return false };
+            let length = usize::from(u16::from_be_bytes([bytes[14], bytes[15]]));
+            assert_eq!(left, bytes.len() - 16 - length, "it must read exactly the header");
+            true
+        });
+    }
 }

@@ -372,4 +372,37 @@ mod tests {
         let lines: Vec<_> = [hex(&batch)].into_iter().chain(records().iter().map(record)).collect();
         assert_eq!(lines.join("\n"), include_str!("golden.txt").trim_end());
     }
+
+    #[test]
+    fn fuzz_segments() {
+        let mut segment = Vec::new();
+        for record in records() {
+            let mut batch = vec![0; HEAD_BYTES];
+            put_record(&mut batch, &record);
+            seal(&mut batch, segment.len() as u64, segment.len());
+            segment.extend(batch);
+        }
+        let written: Vec<String> = records().iter().map(|record| format!("{record:?}")).collect();
+        shopnode_fuzz::fuzz(&[&segment], |bytes| {
+            let mut read = Vec::new();
+            let (_, end) = read_segment(&Bytes::copy_from_slice(bytes), 0, |_, _, record| {
+                read.push(format!("{record:?}"));
+                Ok(())
+            });
+            assert!(written.starts_with(&read), "damage has changed a record: {read:?}");
+            end == End::Clean
+        });
+    }
+
+    #[test]
+    fn fuzz_records_that_pass_their_checksum() {
+        let body = |record| {
+            let mut out = Vec::new();
+            put_record(&mut out, record);
+            out.split_off(FRAME_BYTES)
+        };
+        let records = records();
+        let samples: Vec<_> = records.iter().map(body).collect();
+        shopnode_fuzz::fuzz(&samples, |bytes| read_body(Bytes::copy_from_slice(bytes)).is_ok());
+    }
 }
