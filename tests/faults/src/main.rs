@@ -28,7 +28,7 @@ use crate::simulation::in_parallel;
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
 const BUGS: [(&str, &[&str], u64); 12] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
-    ("apply-reads-the-clock", &["digests_agree"], 10),
+    ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("charge-under-new-key", &["one_charge"], 10),
     ("gift-card-not-credited", &["gift_cards_conserved"], 10),
     ("held-code-not-counted", &["codes_conserved"], 10),
@@ -67,7 +67,11 @@ enum Command {
         log: String,
     },
     /// Check that the simulation finds each planted bug
-    Planted,
+    Planted {
+        /// Leave out the two that can take more than 10 seeds
+        #[arg(long)]
+        quick: bool,
+    },
     /// Break the disks under real processes, and check the acknowledged orders after each fault
     Disk {
         #[arg(long, default_value_t = 5)]
@@ -127,7 +131,7 @@ fn execute() -> Result<()> {
             println!("{report:?}");
             Ok(())
         }
-        Command::Planted => find_planted_bugs(),
+        Command::Planted { quick } => find_planted_bugs(if quick { 10 } else { u64::MAX }),
         Command::Disk { power_cuts, processes } => {
             // A single node has no peers to heal from.
             let kinds =
@@ -149,7 +153,14 @@ fn replay_command(seed: u64, bug: Option<&str>) -> String {
 
 fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> Result<()> {
     let (totals, began) = (Mutex::new(Counts::new()), Instant::now());
-    in_parallel(seeds.clone(), |seed| {
+    let actions = trade::ACTIONS.map(|(action, _)| action.to_owned());
+    let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
+    let required: Vec<String> =
+        Fault::ALL.map(Fault::name).into_iter().chain(actions).chain(datagrams).collect();
+    // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.
+    let is_incomplete = || totals.lock().is_ok_and(|totals| !missing(&totals, required.clone()).is_empty());
+    let extra = (seeds.end..seeds.end + Fault::ALL.len() as u64).take_while(|_| is_incomplete());
+    in_parallel(seeds.clone().chain(extra), |seed| {
         let mut outcome = simulation::run(seed, bug, None)?;
 
         if let Some(first) =
@@ -185,34 +196,39 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
         Ok(true)
     })?;
     let totals = totals.into_inner()?;
-    let actions = trade::ACTIONS.map(|(action, _)| action.to_owned());
-    let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
     ensure!(
         !totals.contains_key("failed seed"),
         "{} of {} seeds have failed",
         totals["failed seed"],
         totals["seed"]
     );
-    summarize(&totals, Fault::ALL.map(Fault::name).into_iter().chain(actions).chain(datagrams))
+    summarize(&totals, required)
 }
 
 /// Prints the counts. A run in which something never happened has not tested it, and fails.
-fn summarize(counts: &Counts, required: impl Iterator<Item = String>) -> Result<()> {
+fn summarize(counts: &Counts, required: Vec<String>) -> Result<()> {
     println!(
         "{}",
         counts.iter().map(|(what, count)| format!("{what}: {count}")).collect::<Vec<_>>().join(", ")
     );
-    let required =
-        required.chain(["paid order", "read", "unknown outcome", "unsynced change"].map(str::to_owned));
-    let missing: Vec<String> =
-        required.filter(|what| counts.get(what).is_none_or(|count| *count == 0)).collect();
+    let missing = missing(counts, required);
     ensure!(missing.is_empty(), "the run is too short, because these never happened: {}", missing.join(", "));
     Ok(())
 }
 
-fn find_planted_bugs() -> Result<()> {
+fn missing(counts: &Counts, mut required: Vec<String>) -> Vec<String> {
+    required.extend(["paid order", "read", "unknown outcome", "unsynced change"].map(str::to_owned));
+    required.retain(|what| counts.get(what).is_none_or(|count| *count == 0));
+    required
+}
+
+fn find_planted_bugs(max_seeds: u64) -> Result<()> {
     // The slowest come first.
     in_parallel(BUGS.iter().rev(), |(bug, invariants, seeds)| {
+        if *seeds > max_seeds {
+            println!("{bug}: left out, because it can take {seeds} seeds");
+            return Ok(true);
+        }
         for seed in 0..*seeds {
             let failure = simulation::run(seed, Some(bug), None)?.err();
             if let Some(failure) =
@@ -262,7 +278,7 @@ fn on_processes(
         let counts = tokio::task::LocalSet::new()
             .run_until(scenario::run(platform, disks, home.path(), plan, next_fault))
             .await?;
-        summarize(&counts, kinds.iter().map(|fault| fault.name()))
+        summarize(&counts, kinds.iter().map(|fault| fault.name()).collect())
     });
     home.disable_cleanup(result.is_err());
     let again = std::env::args().collect::<Vec<_>>().join(" ");

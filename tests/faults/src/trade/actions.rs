@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::api::answer;
 
-use super::{Acknowledged, Trade, text};
+use super::{Acknowledged, Request, Trade, text};
 use crate::invariants::repeated_keys;
 
 /// The products, with their stock at the start. One often runs out.
@@ -47,8 +47,7 @@ impl Trade {
         let weighted: Vec<_> =
             ACTIONS.iter().flat_map(|(action, weight)| (0..*weight).map(|_| *action)).collect();
         let action = self.pick(&weighted).unwrap_or_default();
-        let post =
-            async |path: String, body| self.write(self.request(action, Method::POST, path, body)).await;
+
         let recent = self.recent(8, Acknowledged::is_order).map(|order| order.response).unwrap_or_default();
         let (id, one_unit) = (text(&recent, "id"), json!([{"line": 0, "quantity": 1}]));
         let (path, body) = match action {
@@ -64,7 +63,16 @@ impl Trade {
                     json!({"currency": currency, "items": items}),
                 );
                 let Some(cart) = self.write(create).await? else { return Ok(()) };
-                (format!("/store/v1/carts/{}/place", text(&cart, "id")), order)
+                let place = self.request(
+                    action,
+                    Method::POST,
+                    format!("/store/v1/carts/{}/place", text(&cart, "id")),
+                    order,
+                );
+                return self
+                    .write(Request { cart_token: text(&cart, "cart_token").to_owned(), ..place })
+                    .await
+                    .map(drop);
             }
             "order with a code" => {
                 let mut order = self.order("buyer", self.card());
@@ -118,7 +126,7 @@ impl Trade {
                 (shipment.request.path.replace("/fulfilments", "/returns"), body)
             }
         };
-        post(path, body).await.map(drop)
+        self.write(self.request(action, Method::POST, path, body)).await.map(drop)
     }
 
     fn order(&self, prefix: &str, payment: Value) -> Value {

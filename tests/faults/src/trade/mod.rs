@@ -63,6 +63,7 @@ pub struct Request {
     /// A string is a CSV file.
     pub body: Value,
     pub key: String,
+    cart_token: String,
 }
 
 #[derive(Debug, Clone)]
@@ -140,13 +141,18 @@ impl Trade {
         path: impl Into<String>,
         body: Value,
     ) -> Request {
-        Request { action, method, path: path.into(), body, key: self.name("key") }
+        Request { action, method, path: path.into(), body, key: self.name("key"), cart_token: String::new() }
     }
 
     /// Sends a request to any node, once. Returns `None` if the response does not come.
     async fn send(&self, request: &Request) -> Result<Option<Answer>> {
         let head = self.any_node()?.request(request.method.clone(), &request.path).timeout(PATIENCE);
         let head = head.header("Idempotency-Key", &request.key);
+        let head = if request.cart_token.is_empty() {
+            head
+        } else {
+            head.header("Shopnode-Cart-Token", &request.cart_token)
+        };
         let whole = match &request.body {
             Value::Null => head,
             Value::String(csv) => head.header("Content-Type", "text/csv").body(csv.clone()),
