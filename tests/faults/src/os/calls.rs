@@ -218,6 +218,7 @@ extern "C" fn begin(start: *mut c_void) -> *mut c_void {
     let start = unsafe { Box::from_raw(start.cast::<Start>()) };
     threads::await_turn(start.turn);
     CURRENT.set(Some(start.thread));
+    with(|world| world.threads.running().locals = CURRENT.with(|local| local.as_ptr().addr()));
     let create = || {
         let mut key = 0;
         // SAFETY: the pointer is valid.
@@ -232,12 +233,10 @@ extern "C" fn begin(start: *mut c_void) -> *mut c_void {
 unsafe fn futex(word: *mut u32, operation: c_int, value: u32, time: *const timespec) -> Option<c_long> {
     let (event, operation) = (Event::Futex(word.addr()), operation & libc::FUTEX_CMD_MASK);
     if operation == libc::FUTEX_WAKE {
-        return threads::wake(event, value as usize).map(|woken| woken as c_long);
+        return threads::wake(word.addr(), value as usize).map(|woken| woken as c_long);
     }
     assert!(matches!(operation, libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET), "futex operation {operation}");
-    // Only parking_lot waits in this way. Whether it hands a lock straight to the woken thread depends on the lock's
-    // address. If that thread runs at once, it gets the lock either way.
-    with(|world| world.threads.running().runs_at_once = operation == libc::FUTEX_WAIT);
+
     // SAFETY: both pointers are the caller's.
     let (found, limit) = unsafe { (*word, limit(time, operation == libc::FUTEX_WAIT_BITSET)) };
     let result = match found == value {

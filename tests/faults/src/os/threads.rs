@@ -10,13 +10,16 @@ use super::{ProcessId, Timer, World, calls, with};
 /// The time that passes with each switch. Computing takes none, so a busy shop would otherwise stop the clock.
 const SWITCH_TIME: Duration = Duration::from_micros(10);
 
+/// More than this program's thread-local values take, and less than glibc's record of the thread beside them.
+const LOCALS_BYTES: usize = 2_048;
+
 pub type ThreadId = usize;
 
 pub struct Thread {
     pub process: ProcessId,
     pub has_ended: bool,
-    /// Whether it runs as soon as another thread wakes it.
-    pub runs_at_once: bool,
+    /// An address among its thread-local values.
+    pub locals: usize,
     /// 1 when it is this thread's turn.
     turn: &'static AtomicU32,
     waits_for: Option<Event>,
@@ -50,7 +53,7 @@ impl Thread {
         Thread {
             process,
             has_ended: false,
-            runs_at_once: false,
+            locals: 0,
             turn,
             waits_for: None,
             timer: None,
@@ -105,11 +108,14 @@ pub fn wait(event: Option<Event>, limit: Option<Duration>) -> Option<bool> {
 }
 
 /// Wakes up to `count` threads, and returns their number. Sometimes they run before this thread continues.
-pub fn wake(event: Event, count: usize) -> Option<usize> {
+pub fn wake(address: usize, count: usize) -> Option<usize> {
     let (woken, is_preempted) = with(|world| {
-        let woken = world.signal(event, count);
+        let woken = world.signal(Event::Futex(address), count);
         let Threads { all, ready, next, .. } = &mut world.threads;
-        *next = ready.pop_if(|thread| woken > 0 && all[*thread].runs_at_once);
+        // parking_lot's futexes are thread-local. Whether it hands a lock straight to their thread depends on the lock's
+        // address. If that thread runs at once, it gets the lock either way.
+        let owner = ready.iter().position(|thread| all[*thread].locals.abs_diff(address) < LOCALS_BYTES);
+        *next = owner.map(|position| ready.remove(position));
         (woken, next.is_some() || woken > 0 && world.random.chance(100))
     })?;
     if is_preempted {
