@@ -4,6 +4,7 @@
 
 pub mod books;
 pub mod check;
+mod checksums;
 mod error;
 pub mod export;
 mod follow;

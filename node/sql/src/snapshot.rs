@@ -8,7 +8,7 @@ use shop::Code;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::model::Shared;
-use crate::{Error, ReadModel};
+use crate::{Error, ReadModel, checksums};
 
 /// The connections that each lane has at most.
 const QUICK_READERS: usize = 8;
@@ -83,7 +83,7 @@ impl ReadModel {
 
 fn connect(shared: &Shared) -> rusqlite::Result<Connection> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let db = Connection::open_with_flags(shared.file(), flags)?;
+    let db = checksums::open(&shared.file(), flags)?;
     db.set_prepared_statement_cache_capacity(64);
     Ok(db)
 }

@@ -2,10 +2,11 @@
 
 #![allow(clippy::unwrap_used, reason = "test support")]
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rusqlite::Connection;
+use rusqlite::{Connection, OpenFlags};
 use shop::order::testing::Desk;
 use storage::{Read, Scope, Store};
 
@@ -53,6 +54,11 @@ impl Bench {
         self.catch_up().await;
         self.model.snapshot(Lane::Long, patience()).await?.run(patience(), work).await
     }
+}
+
+/// Opens the database of a read model, to change it behind the follower's back.
+pub(crate) fn connect(file: &Path) -> Connection {
+    crate::checksums::open(file, OpenFlags::default()).unwrap()
 }
 
 pub(crate) fn patience() -> Instant {

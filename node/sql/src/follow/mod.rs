@@ -23,7 +23,7 @@ use self::position::{Position, Start};
 use self::writer::Writer;
 use crate::model::Shared;
 use crate::record::{self, VIEW_BYTES};
-use crate::{Error, Phase};
+use crate::{Error, Phase, checksums};
 
 /// The memory for keys that wait. It holds the keys of about a million orders.
 const WATCH_BYTES: usize = 64 << 20;
@@ -127,9 +127,13 @@ impl Follower {
         if !self.shared.file().exists() {
             return Err(Exit::Rebuild("it does not exist".into()));
         }
+        let is_foreign = || Exit::Rebuild("another release has built it".into());
+        if checksums::are_missing(&self.shared.file()) {
+            return Err(is_foreign());
+        }
         let opened = Writer::open(&self.shared.file()).and_then(|writer| Ok((writer.position()?, writer)));
         let (stored, writer) = opened.map_err(|error| Exit::Rebuild(error.to_string()))?;
-        let stored = stored.ok_or_else(|| Exit::Rebuild("another release has built it".into()))?;
+        let stored = stored.ok_or_else(is_foreign)?;
         match stored.start_at(&self.first) {
             Start::Now => self.publish(self.first.index),
             Start::Never(reason) => return Err(Exit::Rebuild(reason.into())),

@@ -179,7 +179,7 @@ async fn a_restart_rebuilds_only_after_a_gap() {
     assert_eq!(rebuilds(20, 60).await, 0, "it is ahead");
     assert_eq!(rebuilds(80, 80).await, 1, "it is behind");
     let file = directory.path().join("sql/shop.db");
-    Connection::open(&file).unwrap().execute_batch("UPDATE position SET layout = 'other'").unwrap();
+    crate::testing::connect(&file).execute_batch("UPDATE position SET layout = 'other'").unwrap();
     assert_eq!(rebuilds(80, 80).await, 1, "it has another layout");
     std::fs::write(&file, [7; 8192]).unwrap();
     assert_eq!(rebuilds(80, 80).await, 1, "it is damaged");
@@ -217,7 +217,7 @@ async fn a_check_finds_wrong_missing_and_stray_rows_but_not_changes() {
     bench.catch_up().await;
     let tamper = "UPDATE orders SET total = 1; DELETE FROM stock WHERE sku = 'TEA-1';
                   INSERT INTO categories (slug) VALUES ('stray')";
-    Connection::open(bench.directory.path().join("sql/shop.db")).unwrap().execute_batch(tamper).unwrap();
+    crate::testing::connect(&bench.model.shared.file()).execute_batch(tamper).unwrap();
     let expected = [
         format!("orders: the rows of {order} differ"),
         format!("stock: the rows of TEA-1 {} differ", bench.desk.location),

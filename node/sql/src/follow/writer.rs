@@ -5,15 +5,15 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rusqlite::types::Value;
-use rusqlite::{Connection, OptionalExtension, params, params_from_iter};
+use rusqlite::{Connection, OpenFlags, OptionalExtension, params, params_from_iter};
 use storage::Raw;
 
 use super::position::Position;
-use crate::Error;
 use crate::record::{Record, Statements, are_same};
 use crate::schema::{self, Row, Table};
 use crate::search::derived::{self, Changes};
 use crate::tables::{EXTRA, REVISION};
+use crate::{Error, checksums};
 
 /// For every connection that writes. `secure_delete` overwrites deleted content.
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA synchronous = NORMAL;";
@@ -54,6 +54,7 @@ impl Writer {
     /// Creates a database without indexes and without a journal, for [`Writer::load`].
     pub fn create(file: &Path) -> Result<Writer, Error> {
         let writer = Writer::connect(file)?;
+        checksums::reserve(&writer.db)?;
         let tables: String = schema::tables().map(Table::create).collect();
         writer.db.execute_batch(&format!(
             "{BUILDING} BEGIN; {tables}
@@ -63,7 +64,7 @@ impl Writer {
     }
 
     fn connect(file: &Path) -> Result<Writer, Error> {
-        let db = Connection::open(file)?;
+        let db = checksums::open(file, OpenFlags::default())?;
         db.execute_batch(SETTINGS)?;
         db.busy_timeout(PURGE_WAIT)?;
         db.set_prepared_statement_cache_capacity(256);

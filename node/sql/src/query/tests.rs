@@ -145,7 +145,7 @@ async fn nothing_but_the_documented_tables_can_be_reached() {
     // Whatever tables the schema has, these kinds must stay hidden.
     let internal = "CREATE VIRTUAL TABLE words USING fts5(word); INSERT INTO words VALUES ('ada');
         CREATE VIRTUAL TABLE terms USING fts5vocab(words, row);";
-    rusqlite::Connection::open(directory.join("sql/shop.db")).unwrap().execute_batch(internal).unwrap();
+    crate::testing::connect(&directory.join("sql/shop.db")).execute_batch(internal).unwrap();
     let mut queries = Vec::from(
         [
             "DELETE FROM orders",

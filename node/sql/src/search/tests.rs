@@ -344,7 +344,7 @@ async fn sales_and_stock_follow_orders_and_survive_a_rebuild() {
     rebuild(&bench).await;
     best(&bench, "B, C, A").await;
 
-    let db = rusqlite::Connection::open(bench.model.shared.file()).unwrap();
+    let db = crate::testing::connect(&bench.model.shared.file());
     db.execute_batch("UPDATE catalog_sales SET units = 9; UPDATE catalog_listings SET in_stock = '0'")
         .unwrap();
     let differences = differences(&bench).await.join("\n");
@@ -390,7 +390,7 @@ async fn pages_fit_although_rowids_differ() {
             seen.extend(page.products);
             cursor = page.next_cursor.map(|cursor| cursor.as_str().to_owned()).unwrap_or_default();
             // Another node has the products in another order.
-            let db = rusqlite::Connection::open(bench.model.shared.file()).unwrap();
+            let db = crate::testing::connect(&bench.model.shared.file());
             db.execute_batch(
                 "BEGIN IMMEDIATE;
                  UPDATE catalog_listings SET product = 1000 - product;
