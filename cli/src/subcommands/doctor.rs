@@ -26,10 +26,14 @@ struct Findings {
 struct Archive {
     unsaved_since: Option<Timestamp>,
     proven_at: Option<Timestamp>,
+    proof_error: Option<String>,
 }
 
 impl Archive {
     fn summary(&self) -> String {
+        if self.proof_error.is_some() {
+            return "The last test restore failed, so it is unknown what a restore would lose.".to_owned();
+        }
         let loss =
             self.unsaved_since.map_or("nothing".to_owned(), |since| format!("the changes since {since}"));
         let proof = match self.proven_at {
