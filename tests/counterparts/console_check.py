@@ -5,6 +5,7 @@ The arguments are the link of an owner's invitation, and the path of the shop's 
 
 import json
 import re
+import time
 import urllib.request
 import uuid
 from pathlib import Path
@@ -101,6 +102,8 @@ def main() -> None:
         join_staff_with_passkey(owner, INVITATION)
         open_pages_with_hostile_text(browser, owner, see_changes_live(owner))
         kill_the_leader()
+        # Nodes keep each other's status for a second, and a new leader can be quicker than that.
+        time.sleep(1)
         owner.open("/console")
         owner.page.get_by_role("link", name="See what to do").click()
         expect(owner.page.get_by_text("systemctl start shopnode")).to_be_visible()
