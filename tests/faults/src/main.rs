@@ -141,7 +141,8 @@ fn execute() -> Result<()> {
         }
         Command::Chaos { minutes, processes } => {
             let end = Instant::now() + Duration::from_secs(60 * minutes);
-            on_processes(&processes, Fault::OF_PROCESSES, false, |_| Instant::now() >= end)
+            let kinds = Fault::ALL.into_iter().filter(|fault| !Fault::ONLY_SIMULATED.contains(fault));
+            on_processes(&processes, &kinds.collect::<Vec<_>>(), false, |_| Instant::now() >= end)
         }
     }
 }

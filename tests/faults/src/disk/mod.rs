@@ -34,7 +34,7 @@ pub enum Command {
     },
     /// In real time.
     SetSyncTime(Duration),
-    /// Ends all faults. Counts the operations that they have refused or delayed.
+    /// Ends all faults but a loss of power. Counts the operations that they have refused or delayed.
     Repair,
     Replace,
 }

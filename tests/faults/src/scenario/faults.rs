@@ -77,9 +77,12 @@ impl Fault {
             Upgrade,
         ]
     };
-    pub const OF_DISKS: &[Fault] = Fault::ALL.split_at(10).0.split_at(3).1;
-    /// The others need the simulation's clocks, or its shops at an earlier active version.
-    pub const OF_PROCESSES: &[Fault] = Fault::ALL.split_at(21).0;
+    pub const OF_DISKS: [Fault; 7] = {
+        use Fault::*;
+        [PowerCut, PowerCutWhileWriting, Blackout, SlowDisk, FullDisk, DiskError, FlippedBit]
+    };
+    /// These need the simulation's clocks, or its shops at an earlier active version.
+    pub const ONLY_SIMULATED: [Fault; 3] = [Fault::ClockJump, Fault::LongBlackout, Fault::Upgrade];
 
     pub fn name(self) -> String {
         format!("{self:?}")
