@@ -254,7 +254,10 @@ impl Later {
         for (order, kinds) in &self.sent {
             // A document that is issued again has a new number, so its email is no repeat.
             let kept = tx.get::<invoice::Ledgers>(order)?.map_or(0, |ledger| ledger.documents.len());
-            let is_discarded = |kind: &Kind| matches!(kind, Kind::Invoice(at) | Kind::CreditNote(at) if usize::from(*at) >= kept);
+            let is_discarded = |kind: &Kind| match kind {
+                Kind::Invoice(at) | Kind::CreditNote(at) => usize::from(*at) >= kept,
+                _ => false,
+            };
             let kinds: Vec<Kind> = kinds.iter().copied().filter(|kind| !is_discarded(kind)).collect();
             if !kinds.is_empty() && tx.contains::<Orders>(order)? {
                 tx.put::<email::SentBeforeRestore>(order, &email::SentEmails { kinds, restored_at: now })?;
