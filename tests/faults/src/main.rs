@@ -26,13 +26,15 @@ use crate::scenario::{Counts, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 12] = [
+const BUGS: [(&str, &[&str], u64); 14] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
+    ("cancellation-not-refunded", &["money_conserved"], 10),
     ("charge-under-new-key", &["one_charge"], 10),
     ("gift-card-not-credited", &["gift_cards_conserved"], 10),
     ("held-code-not-counted", &["codes_conserved"], 10),
     ("key-applied-twice", &["repeated_keys"], 10),
+    ("read-model-skips-changes", &["read_model_agrees"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
     ("rejection-takes-a-number", &["no_gaps"], 10),
     ("stale-lease-read", &["fresh_reads"], 20),

@@ -78,6 +78,7 @@ pub(crate) fn undo(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt>
         let owed = not_returned(&draft.order, position, |refund| {
             refund.state != RefundState::Failed || tried(refund)
         });
+        let owed = if storage::planted!("cancellation-not-refunded") { 0 } else { owed };
         give_back(ctx, draft, position, owed, RefundCause::OrderCanceled)?;
     }
     let rest = Purpose::of_rest(&draft.order);

@@ -185,7 +185,9 @@ impl Follower {
             for taken in (self.watch.position().taken..).take(VIEW_KEYS) {
                 let Some(key) = self.watch.take() else { break };
                 // This batch has read the record after that change.
-                if taken < first.noted && batch.contains_key(&key) {
+                if taken < first.noted && batch.contains_key(&key)
+                    || storage::planted!("read-model-skips-changes") && taken % 8 == 0
+                {
                     continue;
                 }
                 let value = view.get_bytes(&key)?;

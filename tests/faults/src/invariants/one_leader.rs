@@ -12,3 +12,17 @@ pub fn check(leaders: &mut BTreeMap<u64, u64>, view: &Value) -> Result<()> {
     ensure!(first == leader, "one_leader: nodes {first} and {leader} lead in term {term}");
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_second_leader_of_a_term_is_found() {
+        let mut leaders = BTreeMap::new();
+        let mut see = |term, leader| check(&mut leaders, &json!({"term": term, "leader": leader})).is_ok();
+        assert_eq!([see(1, 1), see(2, 2), see(1, 1), see(1, 2)], [true, true, true, false]);
+    }
+}
