@@ -23,6 +23,9 @@ use crate::scenario::{self, Counts, Fault, Plan};
 const FAULTS_PER_SEED: usize = 6;
 /// A seed takes seconds. This ends one in which a thread spins.
 const REAL_LIMIT: Duration = Duration::from_secs(600);
+/// Only one thread runs at a time, and the process is short. So one large heap saves system calls and page faults.
+const ALLOCATOR: &str = "glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x4000000:glibc.malloc.hugetlb=1:\
+    glibc.malloc.mmap_threshold=0x2000000:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.tcache_count=1000";
 const DISKS: &str = "disks";
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -72,6 +75,7 @@ pub fn run(seed: u64, bug: Option<&str>, log: Option<&str>) -> Result<Outcome> {
     command.current_dir(&home).env_clear().env("RUST_LOG", log.unwrap_or("off")).stdin(Stdio::null());
     // Nothing here uses the system's certificates, and each node would read all of them.
     command.env("SSL_CERT_FILE", "/dev/null");
+    command.env("GLIBC_TUNABLES", ALLOCATOR);
     let stderr = if log.is_some() { Stdio::inherit() } else { File::create(&errors)?.into() };
     let (mut child, began) = (command.stdout(File::create(&output)?).stderr(stderr).spawn()?, Instant::now());
     let status = loop {
