@@ -30,8 +30,9 @@ struct Entries {
     refused: BTreeSet<NodeId>,
     /// The authorities that this node trusts.
     trusted: Vec<CertificateDer<'static>>,
-    /// By peer and connection.
+    /// By peer, oldest first.
     open: BTreeMap<(NodeId, usize), Open>,
+    added: usize,
     /// Bytes sent and received over connections that have ended, by peer.
     ended: BTreeMap<NodeId, (u64, u64)>,
 }
@@ -95,7 +96,8 @@ impl Connections {
         if !entries.is_trusted(connection) {
             return refused(CLOSE_RENEWED, NOT_TRUSTED);
         }
-        let entry = (peer, connection.stable_id());
+        entries.added += 1;
+        let entry = (peer, entries.added);
         entries.open.insert(entry, Open { connection: connection.clone(), protocol });
         drop(entries);
         let (connections, connection) = (self.clone(), connection.clone());
