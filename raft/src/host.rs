@@ -151,6 +151,11 @@ impl Host {
         self.inner.fault_line.watch()
     }
 
+    /// Returns the time that a command would get from this node. It is ahead of the node's clock while the log is.
+    pub fn log_time_ms(&self) -> u64 {
+        self.inner.stamper.log_time_ms(self.inner.clock.now_ms())
+    }
+
     /// Returns how far this node's clock is ahead of the log, if that is so far that the node refuses to
     /// stamp.
     pub fn excessive_clock_skew(&self) -> Option<Duration> {

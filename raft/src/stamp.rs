@@ -7,8 +7,11 @@
 //! therefore compares its clock with the last stamp and the time since it saw that stamp. If the clock is
 //! further ahead than [`Skew`] allows, the leader refuses to stamp.
 //!
-//! A cluster that was switched off looks the same. Only the other voters' clocks show the difference: see
-//! [`crate::Host::confirm_clock_by_majority`]. Without them an operator must confirm the clock: see
+//! If such a stamp did get into the log, time goes on from there at seven eighths of its speed until the clocks have
+//! caught up. Standing still would keep leases from expiring and retries from becoming due.
+//!
+//! A cluster that was switched off looks like a clock that runs ahead. Only the other voters' clocks show the
+//! difference: see [`crate::Host::confirm_clock_by_majority`]. Without them an operator must confirm the clock: see
 //! [`crate::Host::confirm_clock`].
 
 use std::{sync::Mutex, time::Duration};
@@ -57,6 +60,16 @@ struct KnownTime {
     at: Instant,
     /// Whether an operator has confirmed the clock.
     confirmed: bool,
+    /// A stamp, and when it was seen. It is replaced only by a stamp that is ahead of [`KnownTime::earliest_ms`],
+    /// or the time that each entry takes to commit would be lost.
+    floor: (u64, Instant),
+}
+
+impl KnownTime {
+    fn earliest_ms(&self) -> u64 {
+        let (stamp_ms, seen) = self.floor;
+        stamp_ms.saturating_add(seen.elapsed().as_millis() as u64 * 7 / 8)
+    }
 }
 
 impl Stamper {
@@ -67,6 +80,7 @@ impl Stamper {
             time_ms: last_stamp_ms,
             at: Instant::now(),
             confirmed: false,
+            floor: (last_stamp_ms, Instant::now()),
         };
         Stamper { skew, known: Mutex::new(known) }
     }
@@ -77,6 +91,14 @@ impl Stamper {
         if stamp_ms > known.stamp_ms {
             *known = KnownTime { stamp_ms, time_ms: stamp_ms, at: Instant::now(), ..*known };
         }
+        if stamp_ms > known.earliest_ms() {
+            known.floor = (stamp_ms, Instant::now());
+        }
+    }
+
+    /// Returns the time that a command would get now, if the clock shows `clock_ms`.
+    pub(crate) fn log_time_ms(&self, clock_ms: u64) -> u64 {
+        clock_ms.max(self.lock().earliest_ms())
     }
 
     /// Records that a majority of the voters' clocks show `now_ms`. The time since the last stamp has really
@@ -109,7 +131,7 @@ impl Stamper {
         let now_ms = clock.now_ms();
         match self.excessive_skew(now_ms, alone) {
             Some(ahead) => Err(SubmitError::ClockAhead { ahead }),
-            None => Ok(Stamp { now_ms, seed: clock.seed() }),
+            None => Ok(Stamp { now_ms: self.log_time_ms(now_ms), seed: clock.seed() }),
         }
     }
 
@@ -155,7 +177,7 @@ mod tests {
         check(0, t, false, true); // the first entry of all
         check(t, t + HOUR_MS, false, true);
         check(t, t + HOUR_MS + 1, false, false);
-        check(t, t - HOUR_MS, false, true); // behind: apply clamps
+        check(t, t - HOUR_MS, false, true); // behind
         check(t, t + 48 * HOUR_MS, true, true); // a sole voter that was off for two days
         check(t, t + 401 * 24 * HOUR_MS, true, false);
     }
@@ -195,6 +217,23 @@ mod tests {
         check_stamp(&stamper, t + 25 * HOUR_MS + 1, false);
         stamper.confirm();
         check_stamp(&stamper, t + 25 * HOUR_MS + 1, true);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn time_goes_on_after_a_stamp_from_the_future_until_the_clock_catches_up() {
+        let t = 1_000 * HOUR_MS;
+        let (stamper, clock) = (Stamper::new(Skew::default(), t), Manual(AtomicU64::new(t)));
+        stamper.observe(t + HOUR_MS);
+        let mut stamps = Vec::new();
+        for _ in 0..10 {
+            let stamp_ms = stamper.stamp(&clock, false).unwrap().now_ms;
+            stamps.push((stamp_ms - t) * 8 / HOUR_MS);
+            // The entry takes this long to commit.
+            tokio::time::advance(Duration::from_secs(3600)).await;
+            clock.0.fetch_add(HOUR_MS, Ordering::Relaxed);
+            stamper.observe(stamp_ms);
+        }
+        assert_eq!(stamps, [8, 15, 22, 29, 36, 43, 50, 57, 64, 72]);
     }
 
     #[tokio::test(start_paused = true)]

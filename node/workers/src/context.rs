@@ -96,7 +96,13 @@ impl WorkerContext {
         self.wake_signal.notified().await;
     }
 
+    /// Returns the shop's time, which decides what is due.
     pub fn now(&self) -> Timestamp {
+        Timestamp::from_millis(self.replica.host.log_time_ms()).max(self.clock.now())
+    }
+
+    /// Returns the machine's time, which other systems share. The shop's time is ahead after a wrong clock.
+    pub fn wall_time(&self) -> Timestamp {
         self.clock.now()
     }
 

@@ -95,7 +95,7 @@ impl Certificates {
         }
         let read = |view: &storage::View<'_>| Ok((queries::certificate(view)?, queries::tries(view)?));
         let (saved, tries) = context.read(read).await?;
-        let now = context.now();
+        let now = context.wall_time();
         let current = saved.filter(|saved| self.orders.wants(saved));
         self.suggestion = self.suggestion.take().filter(|suggestion| suggestion.is_for(current.as_ref()));
         if let Some(current) = &current
