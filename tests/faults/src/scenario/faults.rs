@@ -278,8 +278,8 @@ impl<P: Platform> Scenario<P> {
     async fn fail_disk(&mut self, machine: usize, failure: Command, reboots: bool) -> Result<bool> {
         self.say(format!("{failure:?}"));
         self.disks.command(machine, failure)?;
-        self.slots[machine].is_failing = true;
         self.start(machine)?;
+        self.slots[machine].is_failing = true;
         self.wait_between(1_500, 6_000).await?;
         let has_failed = self.disks.command(machine, Command::Repair)?.count > 0;
         if reboots {
@@ -292,7 +292,8 @@ impl<P: Platform> Scenario<P> {
                 self.kill(machine)?;
             }
         }
-        self.slots[machine].is_failing = false;
+        // A node whose background thread has met the error exits at its next write.
+        self.slots[machine].is_failing = has_failed && self.slots[machine].state == State::Up;
         Ok(has_failed)
     }
 

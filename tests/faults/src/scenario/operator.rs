@@ -96,6 +96,7 @@ impl<P: Platform> Scenario<P> {
         if self.slots[machine].state == State::Down {
             self.platform.start(machine)?;
             self.slots[machine].state = State::Up;
+            self.slots[machine].is_failing = false;
         }
         Ok(())
     }
