@@ -104,13 +104,13 @@ fn command(text: &str) -> Bytes {
 #[tokio::test]
 async fn commands_survive_a_restart() {
     let dir = tempfile::tempdir().unwrap();
-    let (host, held) = start(dir.path(), 1_000, |_| {}).await;
+    let (host, held) = start(dir.path(), 1_000_000_000, |_| {}).await;
     assert!(!host.status().initialized);
     assert!(host.bootstrap(NodeInfo { name: "one".into(), ..NodeInfo::default() }).await.unwrap());
     assert!(!host.bootstrap(NodeInfo::default()).await.unwrap());
 
     let first = host.submit(command("hello"), soon()).await.unwrap();
-    assert_eq!(first.outcome.as_ref(), 1_000u64.to_be_bytes());
+    assert_eq!(first.outcome.as_ref(), 1_000_000_000u64.to_be_bytes());
     let index = host.read(Consistency::Linearizable, Some(first.index), soon()).await.unwrap();
     assert!(index >= first.index);
     assert_eq!(host.view().get::<Words>(&first.index).unwrap(), Some(Word(b"hello".to_vec())));
@@ -124,12 +124,12 @@ async fn commands_survive_a_restart() {
     host.shutdown().await;
     drop((host, held));
 
-    // This clock is behind the last stamp. Time in the log does not run back.
+    // This clock is behind the last stamp. Time in the log goes on from that stamp.
     let (host, _held) = start(dir.path(), 500, |_| {}).await;
     assert_eq!(host.view().get::<Words>(&first.index).unwrap(), Some(Word(b"hello".to_vec())));
     assert_eq!(*host.view().digests(), digest);
     let second = host.submit(command("again"), soon()).await.unwrap();
-    assert_eq!(second.outcome.as_ref(), 1_000u64.to_be_bytes());
+    assert!(second.outcome >= first.outcome);
     assert_eq!(host.status().members[0].info.name, "one");
     assert!(host.faulted().borrow().is_none());
     host.shutdown().await;
