@@ -8,6 +8,7 @@
 //! - A partial `snap.N.generating` makes every later open fail. `open` removes it first.
 //! - Missing files look like an empty database. A new generation gets its digests first, and a generation
 //!   without digests is refused.
+//! - A damaged byte in its log looks like the log's end, so sled opens without all later writes. [`Flushes`] notices.
 //! - The default cache is 1 GB, and sled flushes by its own timer. `open` sets both.
 //! - Each of the cache's 256 shards evicts only after 64 accesses (`lru.rs`), and a scan touches each page once. So a
 //!   long scan would overfill the cache by 16,384 pages. `scan` touches the page again for each of its keys.
@@ -26,6 +27,7 @@ use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::ops::Deref;
+use std::os::unix::fs::FileExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -39,10 +41,13 @@ use crate::removal;
 const MIN_CACHE_BYTES: u64 = 8 << 20;
 /// A scan of up to so many values, such as those of apply, cannot overfill the cache.
 const SHORT_SCAN: usize = 4;
+/// The name of the file of [`Flushes`], of its tree, and of its key.
+pub(crate) const FLUSHES: &str = "flushes";
 
 /// Records in one sled tree, so that one batch is one atomic write.
 pub struct SledEngine {
     // Fields drop in this order: sled must close its files before they are removed.
+    flushes: Flushes,
     db: Database,
 
     sync: FileSync,
@@ -65,6 +70,41 @@ impl Drop for Database {
         if catch_unwind(AssertUnwindSafe(|| drop(self.0.take()))).is_err() {
             tracing::error!("could not sync the state while closing it; the next start replays the log");
         }
+    }
+}
+
+/// Counts flushes twice: in sled before each, and in a file after it. So sled's count is never the lower one, unless
+/// sled has lost durable writes. Earlier releases ignore both.
+///
+/// ```text
+/// file   count u64 | the same with all bits inverted      (big-endian)
+/// ```
+struct Flushes {
+    tree: sled::Tree,
+    file: File,
+    count: Mutex<u64>,
+}
+
+impl Flushes {
+    fn open(db: &sled::Db, directory: &Path) -> Result<Flushes, Fault> {
+        let failed = |error| fault(directory, "read its count of flushes", &error);
+        let (tree, path) = (db.open_tree(FLUSHES).map_err(failed)?, directory.join(FLUSHES));
+        let stored = tree.get(FLUSHES).map_err(failed)?;
+        let count = stored.and_then(|bytes| bytes.first_chunk().copied()).map_or(0, u64::from_be_bytes);
+        let file = File::options().create(true).truncate(false).write(true).open(&path);
+        let file = file.map_err(|error| Fault::io("open", &path, error))?;
+        let bytes = fs::read(&path).map_err(|error| Fault::io("read", &path, error))?;
+        // The file is not synced, so it may be older, empty or torn.
+        if let ([seen, inverted], []) = bytes.as_chunks()
+            && let seen = u64::from_be_bytes(*seen)
+            && seen == !u64::from_be_bytes(*inverted)
+            && seen > count
+        {
+            let file = directory.join("db");
+            let detail = format!("{} ends after {count} of its {seen} flushes", file.display());
+            return Err(Fault::corrupt("the state", detail));
+        }
+        Ok(Flushes { tree, file, count: Mutex::new(count) })
     }
 }
 
@@ -141,8 +181,10 @@ impl SledEngine {
             .flush_every_ms(None)
             .open()
             .map_err(|error| fault(directory, "open its files", &error))?;
+        let db = Database(Some(db));
         Ok(SledEngine {
-            db: Database(Some(db)),
+            flushes: Flushes::open(&db, directory)?,
+            db,
             sync: FileSync::open(directory)?,
             files: Files { directory: directory.to_owned(), retired: AtomicBool::new(false) },
         })
@@ -201,8 +243,14 @@ impl Engine for SledEngine {
     }
 
     fn flush(&self) -> Result<(), Fault> {
+        let Flushes { tree, file, count } = &self.flushes;
+        let mut count = count.lock().unwrap_or_else(PoisonError::into_inner);
+        *count += 1;
+        tree.insert(FLUSHES, &count.to_be_bytes()).map_err(|error| self.fault("flush", &error))?;
         self.db.flush().map_err(|error| self.fault("flush", &error))?;
-        self.sync.run()
+        self.sync.run()?;
+        file.write_all_at(&[count.to_be_bytes(), (!*count).to_be_bytes()].concat(), 0)
+            .map_err(|error| Fault::io("write", self.files.directory.join(FLUSHES), error))
     }
 
     fn size_bytes(&self) -> Result<u64, Fault> {
@@ -250,7 +298,27 @@ fn fault(directory: &Path, doing: &'static str, error: &sled::Error) -> Fault {
 mod tests {
     use std::sync::atomic::AtomicBool;
 
-    use super::Files;
+    use super::{Engine, Files, Raw, SledEngine};
+
+    #[test]
+    fn a_flipped_bit_does_not_silently_end_the_log() {
+        let (first, second) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let engine = SledEngine::open(first.path(), 0).unwrap();
+        for key in [&b"earlier"[..], b"damaged", b"later"] {
+            engine.write(&Raw::from(key), Some(&Raw::from(key))).unwrap();
+            engine.flush().unwrap();
+        }
+        // A copy, as a crash leaves the files.
+        for name in ["db", "conf", "flushes"] {
+            let mut bytes = std::fs::read(first.path().join(name)).unwrap();
+            if let Some(at) = bytes.windows(7).position(|window| window == b"damaged") {
+                bytes[at] ^= 1;
+            }
+            std::fs::write(second.path().join(name), bytes).unwrap();
+        }
+        let fault = SledEngine::open(second.path(), 0).err().expect("sled has opened without two writes");
+        assert_eq!(fault.code(), "storage_corrupt", "{fault}");
+    }
 
     #[test]
     fn only_a_retired_engine_removes_its_files() {

@@ -126,7 +126,8 @@ impl Files {
             // The first sled shares its directory with other files, so it moves into one of its own first.
             for path in list(&self.generation)? {
                 let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-                if ["db", "conf", "blobs"].contains(&name) || name.starts_with("snap.") {
+                if ["db", "conf", "blobs", crate::sled::FLUSHES].contains(&name) || name.starts_with("snap.")
+                {
                     let moved =
                         fs::create_dir_all(&directory).and_then(|()| fs::rename(&path, directory.join(name)));
                     moved.map_err(|error| Fault::io("move", &path, error))?;
