@@ -356,7 +356,7 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     let blobs = AbortOnDropHandle::new(tokio::spawn(node.blobs.clone().follow()));
     let archive = archiving(node, &app).map(|archiving| archive::follow(archiving, node.metrics.clone()));
     let _archive = archive.map(|following| AbortOnDropHandle::new(tokio::spawn(following)));
-    let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_app::jobs::resume_jobs(app.clone())));
+    let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_app::jobs::supervise_jobs(app.clone())));
     let serving = tokio::spawn(clients.serve(app, node.shutdown.clone()));
     let ending = tokio::select! {
         () = node.shutdown.begun() => Ok(Ending::Asked),

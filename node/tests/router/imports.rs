@@ -9,7 +9,7 @@ use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind, Progress, ReportJob};
 use shop::money::Currency;
 use shopnode_api_types::import::Hints;
-use shopnode_app::jobs::resume_jobs;
+use shopnode_app::jobs::{AbandonedJobs, resume_jobs};
 use shopnode_base::clock::random;
 use shopnode_gateway::state::spool::Spool;
 
@@ -176,6 +176,21 @@ async fn a_dry_run_that_a_stop_has_interrupted_looks_again() {
         (&json!(120), &json!(240)),
         "{ended:#}"
     );
+}
+
+/// The request that created the job got no response from the cluster, so it started no work.
+#[tokio::test]
+async fn a_job_that_nobody_works_on_is_ended() {
+    let (harness, mut abandoned) = (selling().await, AbandonedJobs::default());
+    let slot = harness.app.jobs.begin_import().await.unwrap();
+    let request = format!("GET /admin/v1/jobs/{}", begun(&harness, false));
+    let mut status = async || {
+        abandoned.end(&harness.app).await.unwrap();
+        harness.admin(&request, &[], "").await.expect(200)["status"].take()
+    };
+    assert_eq!([status().await, status().await], ["running", "running"]);
+    drop(slot);
+    assert_eq!(status().await, "failed");
 }
 
 /// After an hour, the stock in the file may have been sold.

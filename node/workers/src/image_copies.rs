@@ -8,9 +8,7 @@ use futures::future::BoxFuture;
 use shop::Timestamp;
 use shop::ids::JobId;
 use shop::job::JobKind;
-use shop::job::{JobStatus, Jobs};
 use shop::lease::Fence;
-use storage::{Fault, Read, Span, View};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::context::{WorkerContext, WorkerError};
@@ -53,10 +51,11 @@ impl Reconciler for ImageCopies {
             if let Some(fence) = fences.of(QUEUE).filter(|_| is_due) {
                 self.looked = Some(Instant::now());
                 let since = self.since;
-                let (job, since) = context.read(move |view| next_job(view, since)).await?;
+                let (jobs, since) = context.read(move |view| shop::job::running(view, since)).await?;
+                let job = jobs.into_iter().find(|(_, job)| job.kind == JobKind::ImageCopy);
                 self.since = since;
                 self.running =
-                    job.map(|id| AbortOnDropHandle::new(tokio::spawn((self.copy)(id, fence.clone()))));
+                    job.map(|(id, _)| AbortOnDropHandle::new(tokio::spawn((self.copy)(id, fence.clone()))));
             }
             Ok(Pass::Idle)
         })
@@ -65,20 +64,4 @@ impl Reconciler for ImageCopies {
     fn begin(&mut self, _queue: &str) {
         self.running = None;
     }
-}
-
-/// Returns the oldest unfinished job, and the time from which to search the next time.
-fn next_job(view: &View<'_>, since: Timestamp) -> Result<(Option<JobId>, Timestamp), Fault> {
-    let (mut oldest, mut newest) = (None, since);
-    for record in view.scan::<Jobs>(Span::all().reversed()) {
-        let (id, job) = record?;
-        if job.created_at < since {
-            break;
-        }
-        newest = newest.max(job.created_at);
-        if job.status == JobStatus::Running && job.kind == JobKind::ImageCopy {
-            oldest = Some((Some(id), job.created_at));
-        }
-    }
-    Ok(oldest.unwrap_or((None, newest)))
 }

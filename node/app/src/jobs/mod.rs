@@ -4,9 +4,11 @@
 //! reported. After a stop, a job resumes at the next start if its input is still on this node. Otherwise it is marked
 //! as failed.
 
+mod abandoned;
 mod resume;
 mod run;
 
+pub use abandoned::{AbandonedJobs, supervise_jobs};
 pub use resume::resume_jobs;
 pub use run::StartedJob;
 pub(crate) use run::{JobResult, RunningJob, start_job};

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use shop::Actor;
 use shop::ids::JobId;
 use shop::job::{FinishJob, Job, JobKind, JobStatus};
+use shopnode_base::terms::Consistency;
 use shopnode_gateway::{App, Problem};
 
 const SEND_AGAIN: &str =
@@ -51,6 +52,8 @@ pub async fn resume_jobs(app: App) {
 }
 
 async fn try_all(app: &App, resumed: &mut BTreeSet<JobId>) -> Result<usize, Problem> {
+    // After a power cut, the last jobs may not be applied yet.
+    app.core.barrier(Consistency::Linearizable, None, Instant::now() + SUBMIT_WITHIN).await?;
     let (mut after, mut ended) = (None, 0);
     // Jobs come newest first. An earlier import must not overwrite what a later one has written.
     let mut is_replaced = false;
@@ -99,7 +102,7 @@ fn advice(kind: JobKind) -> &'static str {
     }
 }
 
-async fn end(app: &App, id: JobId, advice: &str) -> Result<(), Problem> {
+pub(super) async fn end(app: &App, id: JobId, advice: &str) -> Result<(), Problem> {
     let command = FinishJob { id, status: JobStatus::Failed, detail: Some(advice.to_owned()) };
     let request = app.fresh_request()?;
     app.submit_as(Actor::System, request, command, Instant::now() + SUBMIT_WITHIN).await?;

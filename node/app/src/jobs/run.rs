@@ -84,9 +84,7 @@ impl RunningJob {
             if matches!(self.submit(FinishJob { id: self.id, status, detail }).await, Ok(Ok(_))) {
                 self.app.spool.remove(self.id);
             } else {
-                tracing::error!(
-                    "failed to store the result of a job: the job will be marked as ended when this node restarts"
-                );
+                tracing::error!("failed to store the result of a job: the job will be marked as failed");
             }
         };
         tokio::spawn(task.instrument(span));

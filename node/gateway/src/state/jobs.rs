@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use shop::Code;
+use shop::job::JobKind;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
@@ -69,6 +70,13 @@ impl Jobs {
     /// Takes a slot for an interrupted import, before new jobs may begin. Returns `None` if all are taken.
     pub fn take_up(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.imports).try_acquire_owned().ok()
+    }
+
+    /// Returns whether all slots for this kind are free. A job has one from before its creation until its result is stored.
+    pub fn is_idle(&self, kind: JobKind) -> bool {
+        let is_backup = matches!(kind, JobKind::Backup | JobKind::BackupVerification);
+        let slots = if is_backup { &self.backups } else { &self.imports };
+        slots.available_permits() == AT_ONCE
     }
 
     /// Allows new jobs from now on.

@@ -131,3 +131,21 @@ pub fn jobs(
     };
     Found::of(read.scan::<Jobs>(span), limit)
 }
+
+/// Returns the running jobs that were created at `since` or later, oldest first, and the `since` for the next search.
+pub fn running(read: &impl Read, since: Timestamp) -> Result<(Vec<(JobId, Job)>, Timestamp), Fault> {
+    let (mut running, mut newest) = (Vec::new(), since);
+    for record in read.scan::<Jobs>(Span::all().reversed()) {
+        let (id, job) = record?;
+        if job.created_at < since {
+            break;
+        }
+        newest = newest.max(job.created_at);
+        if job.status == JobStatus::Running {
+            running.push((id, job));
+        }
+    }
+    running.reverse();
+    let since = running.first().map_or(newest, |(_, job)| job.created_at);
+    Ok((running, since))
+}
