@@ -94,7 +94,10 @@ impl Flushes {
         let file = File::options().create(true).truncate(false).write(true).open(&path);
         let file = file.map_err(|error| Fault::io("open", &path, error))?;
         let bytes = fs::read(&path).map_err(|error| Fault::io("read", &path, error))?;
-        // The file is not synced, so it may be older, empty or torn.
+        if bytes.is_empty() {
+            sync_if_there(directory)?;
+        }
+        // A damaged count says nothing about sled.
         if let ([seen, inverted], []) = bytes.as_chunks()
             && let seen = u64::from_be_bytes(*seen)
             && seen == !u64::from_be_bytes(*inverted)
@@ -250,6 +253,7 @@ impl Engine for SledEngine {
         self.db.flush().map_err(|error| self.fault("flush", &error))?;
         self.sync.run()?;
         file.write_all_at(&[count.to_be_bytes(), (!*count).to_be_bytes()].concat(), 0)
+            .and_then(|()| file.sync_data())
             .map_err(|error| Fault::io("write", self.files.directory.join(FLUSHES), error))
     }
 
@@ -298,7 +302,7 @@ fn fault(directory: &Path, doing: &'static str, error: &sled::Error) -> Fault {
 mod tests {
     use std::sync::atomic::AtomicBool;
 
-    use super::{Engine, Files, Raw, SledEngine};
+    use super::{Engine, Files, Flushes, Raw, SledEngine};
 
     #[test]
     fn a_flipped_bit_does_not_silently_end_the_log() {
@@ -318,6 +322,19 @@ mod tests {
         }
         let fault = SledEngine::open(second.path(), 0).err().expect("sled has opened without two writes");
         assert_eq!(fault.code(), "storage_corrupt", "{fault}");
+    }
+
+    #[test]
+    fn the_count_of_flushes_keeps_its_format_and_may_be_damaged() {
+        let home = tempfile::tempdir().unwrap();
+        let engine = SledEngine::open(home.path(), 0).unwrap();
+        engine.flush().unwrap();
+        let path = home.path().join("flushes");
+        assert_eq!(std::fs::read(&path).unwrap(), b"\0\0\0\0\0\0\0\x01\xff\xff\xff\xff\xff\xff\xff\xfe");
+        for damaged in [&[9; 16][..], &[9; 8], &[]] {
+            std::fs::write(&path, damaged).unwrap();
+            assert!(Flushes::open(&engine.db, home.path()).is_ok());
+        }
     }
 
     #[test]

@@ -79,6 +79,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_count_of_flushes_survives_a_power_cut() -> Result<()> {
+        shopnode_tests::disk::leave_the_machines_mounts()?;
+        let home = tempfile::tempdir()?;
+        let (disks, _session) = Disks::mount(&home.path().join("disks"), 0, SystemTime::UNIX_EPOCH)?;
+        let engine = SledEngine::open(&disks.0.join("0"), 0)?;
+        engine.flush()?;
+        let count = std::fs::read(disks.0.join("0/flushes"))?;
+        disks.command(0, Command::LosePower(Survivors::None))?;
+        assert_eq!(std::fs::read(disks.0.join("0/flushes"))?, count);
+        Ok(())
+    }
+
+    #[test]
     fn the_state_closes_without_a_panic_on_a_disk_that_fails() -> Result<()> {
         shopnode_tests::disk::leave_the_machines_mounts()?;
         let home = tempfile::tempdir()?;
