@@ -107,7 +107,7 @@ impl Certificates {
             }
             return Ok(());
         }
-        if may_order(tries.as_ref(), now, self.is_fresh) {
+        if may_order(tries.as_ref(), context.now(), self.is_fresh) {
             self.is_fresh = false;
             let replaced =
                 current.filter(|_| self.suggestion.as_ref().is_some_and(|known| known.at.is_some()));

@@ -182,7 +182,7 @@ impl Orders {
         context: &WorkerContext,
         account: &Account,
     ) -> Result<Option<(String, Vec<u8>)>, OrderError> {
-        let (directory, now) = (self.authority.directory(), context.wall_time());
+        let (directory, now) = (self.authority.directory(), context.now());
         let request = context.read(|view| queries::requested(view)).await?.filter(|request| {
             let is_recent = now.since(request.sent_at) < REQUEST_MILLIS;
             is_recent && request.directory == directory && request.names == self.names
