@@ -279,7 +279,10 @@ async fn a_full_disk_fails_requests_until_there_is_room() {
 
 #[tokio::test]
 async fn a_file_that_is_deleted_in_use_is_rebuilt() {
-    let bench = Bench::new();
+    let mut bench = Bench::new();
+    bench.catch_up().await;
+    // The follower is ready before it has opened its journal. After a change, it touches no file until the next one.
+    bench.desk.place(lines(&[("CUP-1", 1)]));
     bench.catch_up().await;
     std::fs::remove_dir_all(bench.directory.path().join("sql")).unwrap();
     assert!(bench.model.snapshot(Lane::Long, patience()).await.is_err());
