@@ -125,11 +125,13 @@ async fn commands_survive_a_restart() {
     drop((host, held));
 
     // This clock is behind the last stamp. Time in the log goes on from that stamp.
+    let restarted = std::time::Instant::now();
     let (host, _held) = start(dir.path(), 500, |_| {}).await;
     assert_eq!(host.view().get::<Words>(&first.index).unwrap(), Some(Word(b"hello".to_vec())));
     assert_eq!(*host.view().digests(), digest);
     let second = host.submit(command("again"), soon()).await.unwrap();
-    assert!(second.outcome >= first.outcome);
+    let stamp_ms = u64::from_be_bytes(second.outcome.as_ref().try_into().unwrap());
+    assert!((1_000_000_000..=1_000_000_000 + restarted.elapsed().as_millis() as u64).contains(&stamp_ms));
     assert_eq!(host.status().members[0].info.name, "one");
     assert!(host.faulted().borrow().is_none());
     host.shutdown().await;
