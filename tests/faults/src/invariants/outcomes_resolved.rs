@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 
-use super::{Evidence, each};
+use super::{Evidence, each, is_alive};
 use crate::trade::text;
 
 /// Fails while something is unfinished.
@@ -10,7 +10,9 @@ pub fn check(evidence: &Evidence) -> Result<()> {
     for order in &evidence.orders {
         for payment in each(order, "payment_attempts") {
             let is_done = match text(payment, "status") {
-                "authorized" | "captured" | "voided" | "canceled" | "declined" => true,
+                // A dead order still has to release the money.
+                "authorized" => is_alive(order),
+                "captured" | "voided" | "canceled" | "declined" => true,
                 // It waits for the buyer, unless the buyer has paid.
                 "requires_action" => {
                     order["cancel_requested"] == false

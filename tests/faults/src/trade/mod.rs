@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use net::sim::Random;
 use reqwest::Method;
 use serde_json::Value;
 use shopnode_tests::api::{Answer, Api, answer};
 use tokio::task::{JoinHandle, spawn_local};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 pub use self::actions::{ACTIONS, STOCK, order};
 use crate::invariants::no_write_lost;
@@ -23,8 +23,8 @@ const BUYERS: usize = 5;
 const READERS: usize = 2;
 /// How long a client waits for a response. A node may execute the request later.
 const PATIENCE: Duration = Duration::from_secs(4);
-/// How long a request may stay without an outcome. Faults end much sooner, but time may be skipped.
-const RETRY_FOR: Duration = Duration::from_secs(2 * 3_600);
+/// How often a request is sent. The limit is no time, because blackouts skip hours.
+const MAX_ATTEMPTS: usize = 5_000;
 /// The codes that promise that a request was not executed (docs/api.md).
 const NOT_EXECUTED: [&str; 5] = ["no_quorum", "not_ready", "clock_ahead", "overloaded", "disk_full"];
 
@@ -170,8 +170,8 @@ impl Trade {
     /// As [`Trade::insist`], but may give up a request that was not executed. Also returns whether an attempt had an
     /// unknown outcome.
     async fn resolve(&self, request: &Request, give_up_percent: u64) -> Result<(Answer, bool)> {
-        let (began, mut has_doubt) = (Instant::now(), false);
-        loop {
+        let mut has_doubt = false;
+        for _ in 0..MAX_ATTEMPTS {
             match self.send(request).await? {
                 Some(response) if NOT_EXECUTED.contains(&response.code().as_str()) => {
                     if !has_doubt && self.chance(give_up_percent) {
@@ -183,9 +183,9 @@ impl Trade {
                 }
                 _ => has_doubt = true,
             }
-            ensure!(began.elapsed() < RETRY_FOR, "this request never gets an outcome: {request:?}");
             sleep(Duration::from_millis(self.between(20, 300))).await;
         }
+        bail!("this request never gets an outcome: {request:?}")
     }
 
     /// Sends a write, and records its outcome. Returns the response if the shop has accepted it.
