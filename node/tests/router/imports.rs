@@ -193,6 +193,34 @@ async fn a_job_that_nobody_works_on_is_ended() {
     assert_eq!(status().await, "failed");
 }
 
+#[tokio::test]
+async fn the_job_of_a_removed_node_is_ended() {
+    use shop::cluster::{
+        self, CreateJoinToken, NodeInfo, RedeemJoinToken, RegisterNode, SetNodeStanding, Standing,
+    };
+    let (harness, mut abandoned, secret_sha256) = (selling().await, AbandonedJobs::default(), [9; 32]);
+    let info = NodeInfo {
+        cluster: "127.0.0.1:7080".into(),
+        http: "127.0.0.1:8080".into(),
+        version: "1".into(),
+        ..NodeInfo::default()
+    };
+    harness.run(RegisterNode { info: info.clone(), key_sha256: [1; 32] });
+    let created = harness.run(CreateJoinToken { secret_sha256, lifetime_ms: 3_600_000 });
+    let shop::Outcome::Cluster(cluster::Outcome::Token { id: token, .. }) = created else {
+        panic!("{created:?}")
+    };
+    harness.run(RedeemJoinToken { token, secret_sha256, info, key_sha256: [2; 32] });
+    harness.run(CreateJob { kind: JobKind::Backup, node: 2, dry_run: false, total: 0 });
+    let mut status = async || {
+        abandoned.end(&harness.app).await.unwrap();
+        harness.admin("GET /admin/v1/jobs", &[], "").await.expect(200)["data"][0]["status"].take()
+    };
+    assert_eq!([status().await, status().await], ["running", "running"]);
+    harness.run(SetNodeStanding { id: 2, standing: Standing::Removed });
+    assert_eq!(status().await, "failed");
+}
+
 /// After an hour, the stock in the file may have been sold.
 #[tokio::test]
 async fn an_import_that_waited_for_too_long_is_ended() {
