@@ -7,8 +7,9 @@ step() ( # NAME COMMAND...
   name=$1 began=$SECONDS result=ok
   shift
   set +e
-  (set -e; "$@") 2>&1 | sed -u "s/^/[$name] /"
+  (set -e; "$@") 2>&1 | sed -u "s/^/[$name] /" | tee "$STEP_RESULTS.$name"
   [ "${PIPESTATUS[0]}" = 0 ] || result=FAILED
+  if [ $result = ok ]; then rm "$STEP_RESULTS.$name"; fi
   record "$name" $result $((SECONDS - began))
 )
 
@@ -28,6 +29,13 @@ background() { # COMMAND...
 summary() {
   local status=$?
   wait
+  # Steps print at the same time, so a failure is hard to find above.
+  for output in "$STEP_RESULTS".*; do
+    [ -e "$output" ] || continue
+    printf '\n== what failed in %s\n' "${output##*.}"
+    { grep -E -A 2 'FAILED|panicked|Error|error[:[]|File ".*tests/' "$output" || cat "$output"; } | tail -n 30 | cut -c 1-200
+    rm "$output"
+  done
   printf '\n== summary after %s s\n' "$SECONDS"
   cat "$STEP_RESULTS"
   if grep -q FAILED "$STEP_RESULTS"; then status=1; fi
