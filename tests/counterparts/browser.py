@@ -13,7 +13,7 @@ import sys
 import time
 import urllib.request
 
-from axe_playwright_python.sync_playwright import Axe
+from axe_playwright_python.base import AXE_SCRIPT, AxeResults
 from playwright.sync_api import Browser, ConsoleMessage, Page, Playwright, expect
 
 SHOP, CATCHER, *ARGUMENTS = sys.argv[1:]
@@ -35,6 +35,15 @@ expect.set_options(timeout=TIMEOUT_MS)
 
 def launch(playwright: Playwright) -> Browser:
     return playwright.chromium.launch(executable_path=shutil.which("chromium"), args=QUIET)
+
+
+def violations(page: Page, part: str | None = None) -> str:
+    """Returns axe's report on the page or a part of it; empty if it finds nothing."""
+    # The package's own `run` loads axe again for each call, and also transfers all that has passed.
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE_SCRIPT)
+    found = page.evaluate("async part => (await axe.run(part ?? document, {resultTypes: ['violations']})).violations", part)
+    return AxeResults({"violations": found}).generate_report() if found else ""
 
 
 def kill_the_leader() -> None:
@@ -113,8 +122,8 @@ class Visitor:
         for scheme in ("dark", "light"):
             # Otherwise axe would see colours in the middle of their transition.
             page.emulate_media(color_scheme=scheme, reduced_motion="reduce")
-            found = Axe().run(page)
-            assert found.violations_count == 0, f"{page.url} in {scheme}\n{found.generate_report()}"
+            found = violations(page)
+            assert not found, f"{page.url} in {scheme}\n{found}"
 
     def open(self, path: str) -> None:
         self.page.goto(SHOP + path)

@@ -51,14 +51,14 @@ def preview_of_an_import(owner: Merchant) -> str:
     return owner.page.url
 
 
-def pages(owner: Merchant, more: list[str]) -> Iterator[str]:
-    """Opens each page, and yields its address. `more` has paths that are opened even if their kind is known."""
+def pages(owner: Merchant, more: list[str], reader: Merchant | None = None) -> Iterator[str]:
+    """Opens each page as the reader or the owner, and yields its address. `more` has paths that are opened even if their kind is known."""
     waiting = [f"{SHOP}/console{path}" for path in starts()] + [SHOP + path for path in more] + [preview_of_an_import(owner)]
-    known = {kind(url) for url in waiting}
+    known, page = {kind(url) for url in waiting}, (reader or owner).page
     for url in waiting:
-        response = owner.page.goto(url)
+        response = page.goto(url)
         assert response and response.status == 200, url
-        for link in owner.page.evaluate(LINKS):
+        for link in page.evaluate(LINKS):
             if link.startswith(f"{SHOP}/console/") and not NO_PAGES.search(urlsplit(link).path) and kind(link) not in known:
                 known.add(kind(link))
                 waiting.append(link.partition("#")[0])

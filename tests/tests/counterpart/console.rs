@@ -19,8 +19,13 @@ async fn a_merchant_does_each_task_within_its_steps() -> Result<()> {
 }
 
 #[tokio::test]
-async fn axe_finds_no_fault_in_any_page() -> Result<()> {
-    visit("console_pages_check.py", true, &[]).await
+async fn axe_finds_no_fault_in_any_page_at_a_desk() -> Result<()> {
+    visit("console_pages_check.py", true, &["desk"]).await
+}
+
+#[tokio::test]
+async fn axe_finds_no_fault_in_any_page_on_a_phone() -> Result<()> {
+    visit("console_pages_check.py", true, &["phone"]).await
 }
 
 #[tokio::test]
