@@ -28,6 +28,8 @@ use crate::trade::{self, STOCK, Trade, text};
 /// How long the shop may take to finish all work after the last fault. It waits 10 minutes before it
 /// believes that a payment does not exist, and up to 10 more for the next look-up (`node/shop/src/payment/step.rs`).
 const SETTLE_WITHIN: Duration = Duration::from_secs(25 * 60);
+/// The newest unpaid orders, whose stock and codes are still held at the last check.
+const UNPAID_KEPT: usize = 50;
 /// The time without commands after which nodes compute a digest.
 const CHECKPOINT_AFTER: Duration = Duration::from_secs(10);
 
@@ -232,9 +234,22 @@ impl<P: Platform> Scenario<P> {
     async fn complete(&self, begun: Result<Evidence>) -> Result<Evidence> {
         let mut evidence = begun?;
         outcomes_resolved::check(&evidence)?;
+        self.cancel_old_unpaid_orders(&evidence).await?;
         let promotions = Vec::from_iter(self.trade.history.borrow().promotions.clone());
         evidence.complete(&self.nodes(), &promotions).await?;
         Ok(evidence)
+    }
+
+    /// After a long run they expire one by one for half an hour, so the shop would never be at rest.
+    async fn cancel_old_unpaid_orders(&self, evidence: &Evidence) -> Result<()> {
+        let mut unpaid: Vec<_> =
+            evidence.orders.iter().filter(|order| order["status"] == "pending_payment").collect();
+        unpaid.sort_by_key(|order| order["number"].as_u64());
+        for order in unpaid.iter().rev().skip(UNPAID_KEPT) {
+            let path = format!("/admin/v1/orders/{}/cancel", text(order, "id"));
+            self.trade.write(self.trade.request("cancellation", Method::POST, path, json!({}))).await?;
+        }
+        Ok(())
     }
 
     fn nodes(&self) -> Vec<Api> {
