@@ -67,7 +67,7 @@ impl Providers {
 }
 
 pub fn webhook_url(platform: &impl Platform, machine: usize) -> String {
-    format!("http://{}/hooks/stripe", platform.addresses(machine).0)
+    format!("http://{}/hooks/sandbox", platform.addresses(machine).0)
 }
 
 async fn relay(listener: TcpListener, to: SocketAddr, is_down: watch::Receiver<bool>) {

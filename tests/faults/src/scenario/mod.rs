@@ -206,6 +206,8 @@ impl<P: Platform> Scenario<P> {
         // The last order does not count.
         self.trade.count("paid order", paid.saturating_sub(1));
         self.trade.count("invoice", evidence.invoices.len() as u64);
+        let accepted = self.providers.control(json!({})).await?["webhooks"]["delivered"].as_u64();
+        self.trade.count("accepted webhook", accepted.unwrap_or_default());
         let newest = self.trade.history.borrow().newest_index;
         self.until("the digests of all nodes", SETTLE_WITHIN, async |scenario| {
             scenario.recover().await?;
