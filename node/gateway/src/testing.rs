@@ -70,6 +70,8 @@ pub struct Direct {
     pub heartbeats: Mutex<Vec<String>>,
     /// A test holds this lock to keep commands waiting.
     pub gate: Arc<tokio::sync::RwLock<()>>,
+    /// Commands that are committed, but that only a linearizable barrier applies.
+    pub unapplied: Mutex<Vec<Envelope>>,
 }
 
 impl Direct {
@@ -127,11 +129,14 @@ impl Core for Direct {
 
     fn barrier(
         &self,
-        _: Consistency,
+        consistency: Consistency,
         min_index: Option<u64>,
         _: Instant,
     ) -> BoxFuture<'_, Result<(), Unavailable>> {
         Box::pin(async move {
+            if consistency == Consistency::Linearizable {
+                self.unapplied.lock().unwrap().drain(..).for_each(|envelope| _ = self.apply(&envelope));
+            }
             let applied = self.applied.load(Ordering::Acquire);
             if min_index.is_some_and(|wanted| wanted > applied) {
                 Err(Unavailable::IndexNotReached)
@@ -366,6 +371,7 @@ impl<S: Site> Harness<S> {
             signers: Mutex::default(),
             heartbeats: Mutex::default(),
             gate: Arc::new(tokio::sync::RwLock::new(())),
+            unapplied: Mutex::default(),
         });
         let countries = Countries::load(config.http.countries_file.as_deref()).unwrap();
         let outside_provider = shopnode_integrations::configured::open_id(&config).unwrap();
@@ -433,7 +439,12 @@ impl<S: Site> Harness<S> {
 
     /// Executes a command as the system.
     pub fn run(&self, command: impl Into<Command>) -> Outcome {
-        let envelope = Envelope {
+        self.core.apply(&Self::envelope(command)).result.unwrap()
+    }
+
+    /// Returns a command of the system with a new request id.
+    pub fn envelope(command: impl Into<Command>) -> Envelope {
+        Envelope {
             store: 1,
             request: shop::ids::RequestId(random().unwrap()),
             actor: Actor::System,
@@ -442,8 +453,7 @@ impl<S: Site> Harness<S> {
             command: command.into(),
             address: None,
             tracestate: None,
-        };
-        self.core.apply(&envelope).result.unwrap()
+        }
     }
 
     /// Returns a new API key.

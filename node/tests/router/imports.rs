@@ -178,6 +178,17 @@ async fn a_dry_run_that_a_stop_has_interrupted_looks_again() {
     );
 }
 
+/// After a power cut, a node applies its last commands again only when it has found a leader.
+#[tokio::test]
+async fn a_job_that_is_not_applied_yet_is_ended_after_a_start() {
+    let harness = selling().await;
+    let job = Harness::envelope(CreateJob { kind: JobKind::Backup, node: 1, dry_run: false, total: 0 });
+    harness.core.unapplied.lock().unwrap().push(job);
+    resume_jobs(harness.app.clone()).await;
+    let jobs = harness.admin("GET /admin/v1/jobs", &[], "").await.expect(200);
+    assert_eq!(jobs["data"][0]["status"], "failed", "{jobs}");
+}
+
 /// The request that created the job got no response from the cluster, so it started no work.
 #[tokio::test]
 async fn a_job_that_nobody_works_on_is_ended() {
