@@ -9,8 +9,7 @@ use shopnode_api_types::audit::{
     AuditChangeView, AuditEntryDetail, AuditEntryView, AuditQuery, AuditRetention,
 };
 use shopnode_app::audit::{entry_not_found, list_entries, undo_change};
-use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

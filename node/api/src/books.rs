@@ -8,8 +8,7 @@ use shopnode_api_types::books::{
 use shopnode_api_types::export::CSV;
 use shopnode_api_types::report::ReportFormat;
 use shopnode_app::books;
-use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

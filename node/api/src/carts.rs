@@ -10,8 +10,7 @@ use shopnode_api_types::pricing::CartQuery;
 use shopnode_app::carts::{
     ChangedCart, add_to_cart, create_cart, find_cart, place_cart, remove_item, replace_items, update_item,
 };
-use shopnode_gateway::{Call, Field, Json, PathId, PathIds, Policy, Problem, Query, Routes, Tagged};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Field, Json, PathId, PathIds, Policy, Problem, Query, Routes, Tagged, routes};
 
 use super::orders::placed;
 

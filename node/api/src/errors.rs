@@ -5,9 +5,8 @@ use axum::response::Response;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use shop::Code;
-use shopnode_gateway::{Policy, Problem, Routes, json};
+use shopnode_gateway::{Policy, Problem, Routes, json, routes};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(get), Policy::open().stateless())

@@ -14,9 +14,8 @@ use shopnode_app::exports::{
     CsvExport, SqliteExport, export_csv, export_customers, export_order_lines, export_orders,
     export_products, export_sqlite, export_stock,
 };
-use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download};
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download, routes};
 use shopnode_sql::export::{each_gift_card, each_payment};
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

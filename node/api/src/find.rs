@@ -3,8 +3,7 @@
 use axum::response::Response;
 use shopnode_api_types::find::{FindQuery, Matches};
 use shopnode_app::find::find;
-use shopnode_gateway::{Call, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(search), Policy::any_staff())

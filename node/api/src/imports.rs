@@ -12,8 +12,7 @@ use shopnode_app::imports::{
     FileSource, ImportQuery, find_import, list_changes, list_errors, list_imports, start_image_copy,
     start_import, start_previewed, undo_import,
 };
-use shopnode_gateway::{Call, Media, PathId, Policy, Problem, Query, Routes, Upload};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Media, PathId, Policy, Problem, Query, Routes, Upload, routes};
 
 use crate::broker::job_accepted;
 

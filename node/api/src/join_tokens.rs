@@ -10,9 +10,8 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::cluster::{JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery};
 use shopnode_cluster::enrolment::{JoinSecret, JoinTokenText};
-use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, unexpected};
+use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, routes, unexpected};
 use storage::View;
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

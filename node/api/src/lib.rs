@@ -88,17 +88,12 @@ fn all(app: &App) -> Routes {
     cluster::routes(routes)
 }
 
-/// Returns the router of all routes, and their OpenAPI document. `pages` adds the routes that are not in the document.
-pub fn router_with(
-    app: &App,
-    pages: impl FnOnce(Routes) -> Routes,
-) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
+/// Returns the router of all routes. `pages` adds those that are not in the OpenAPI document.
+pub fn router_with(app: &App, pages: impl FnOnce(Routes) -> Routes) -> axum::Router<App> {
     let (router, document) = pages(all(app)).split();
-    let text = openapi::text(&document);
-    let router = router.layer(axum::Extension(text)).method_not_allowed_fallback(async || {
+    router.layer(axum::Extension(openapi::text(document))).method_not_allowed_fallback(async || {
         Problem::new(Code::MethodNotAllowed, "this path does not support this method")
-    });
-    (router, document)
+    })
 }
 
 #[cfg(test)]

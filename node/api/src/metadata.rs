@@ -11,10 +11,9 @@ use shopnode_api_types::order::OrderView;
 use shopnode_api_types::user::CustomerView;
 use shopnode_api_types::{Cursor, Limit, Page};
 use shopnode_app::catalog::products::shown_to;
-use shopnode_gateway::{Call, Policy, Problem, Query, Routes};
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, routes};
 use storage::{Fault, View};
 use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -6,8 +6,7 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::email::{NotificationText, NotificationView, NotificationsQuery};
 use shopnode_app::orders::history::read_email;
-use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

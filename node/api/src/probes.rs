@@ -9,11 +9,10 @@ use http::header::CONTENT_TYPE;
 use serde::{Deserialize, Serialize};
 use shop::Code;
 use shopnode_app::backlog::count_backlog;
-use shopnode_gateway::{App, Policy, Problem, Routes, json};
+use shopnode_gateway::{App, Policy, Problem, Routes, json, routes};
 use shopnode_telemetry::metrics;
 use shopnode_workers::backlog::Part;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 const COUNT_EVERY: Duration = Duration::from_secs(5);
 const COUNT_WITHIN: Duration = Duration::from_secs(1);

@@ -10,8 +10,7 @@ use shopnode_api_types::email_settings::{
 };
 use shopnode_api_types::providers::{MailServerInput, MailServerView, StripeCheck, StripeInput, StripeView};
 use shopnode_app::providers::{SECRETS, email, mail_server, stripe};
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Routes, Tagged, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Routes, Tagged, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let settings = Policy::only(Scope::SettingsWrite);

@@ -12,8 +12,7 @@ use shopnode_api_types::report::{
     TaxReportQuery,
 };
 use shopnode_app::reports;
-use shopnode_gateway::{Call, INDEX, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, INDEX, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

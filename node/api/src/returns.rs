@@ -13,9 +13,8 @@ use shopnode_api_types::returns::{
 };
 use shopnode_app::returns::{self, ReturnStep, handle_return, preview_return};
 use shopnode_gateway::{
-    Call, CommandResult, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, Tagged,
+    Call, CommandResult, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, Tagged, routes,
 };
-use utoipa_axum::routes;
 
 use crate::names::Named;
 

@@ -5,8 +5,7 @@ use shop::sms::{RetryMessage, queries};
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::sms::{SmsQuery, SmsView};
-use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -5,9 +5,8 @@ use http::StatusCode;
 use shop::user::Scope;
 use shopnode_api_types::sql::{SqlQuery, SqlResult, SqlSchema};
 use shopnode_app::sql::run_query;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, json};
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, json, routes};
 use shopnode_sql::query::describe;
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

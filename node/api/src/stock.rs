@@ -17,9 +17,10 @@ use shopnode_api_types::{CountedPage, Page};
 use shopnode_app::lists::list_stock;
 use shopnode_app::names::{Place, resolve};
 use shopnode_app::stock::{self, change_stock, list_movements, named_location};
-use shopnode_gateway::{Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, unexpected};
+use shopnode_gateway::{
+    Call, CommandResult, Json, Policy, Problem, Query, Routes, Tagged, routes, unexpected,
+};
 use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::routes;
 
 use crate::names::Named;
 

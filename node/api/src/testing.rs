@@ -8,7 +8,7 @@ pub type Harness = shopnode_gateway::testing::Harness<Api>;
 pub struct Api;
 
 impl Site for Api {
-    fn routes(app: &App) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
+    fn routes(app: &App) -> axum::Router<App> {
         crate::router_with(app, |routes| routes)
     }
 }

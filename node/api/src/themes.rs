@@ -7,8 +7,9 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::theme::{MAX_PUSH_BYTES, ThemeFilesView, ThemeInput, ThemePreview, ThemeView};
 use shopnode_app::themes;
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, Media, PathId, Policy, Problem, ReadResult, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{
+    Call, Empty, Json, MaybeJson, Media, PathId, Policy, Problem, ReadResult, Routes, routes,
+};
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::ThemesWrite);

@@ -11,8 +11,7 @@ macro_rules! views_of {
             use shopnode_api_types::Page;
             use shopnode_api_types::views::{SavedView, SavedViewInput};
             use shopnode_app::views::{delete_view, list_views, save_view};
-            use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes, json};
-            use utoipa_axum::routes;
+            use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes, json, routes};
 
             const LIST: &str = stringify!($list);
 

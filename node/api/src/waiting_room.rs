@@ -4,8 +4,9 @@ use axum::extract::Extension;
 use axum::response::Response;
 use http::StatusCode;
 use shopnode_api_types::guard::WaitingRoomView;
-use shopnode_gateway::{Call, ClientAddress, Field, Policy, Problem, Routes, json, place_in_waiting_room};
-use utoipa_axum::routes;
+use shopnode_gateway::{
+    Call, ClientAddress, Field, Policy, Problem, Routes, json, place_in_waiting_room, routes,
+};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(get), Policy::open().stateless().looks_at(&[Field::Ticket]))

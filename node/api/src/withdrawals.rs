@@ -13,8 +13,7 @@ use shopnode_api_types::withdrawal::{
 use shopnode_app::withdrawals::{
     self, accept_withdrawal, cancel_withdrawn, find_withdrawal, list_withdrawals,
 };
-use shopnode_gateway::{Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let (read, write) = (Policy::only(Scope::OrdersRead), Policy::only(Scope::OrdersWrite));

@@ -43,7 +43,7 @@ pub use steps::hygiene::ClientAddress;
 pub use steps::limits::MAX_CONCURRENT_REQUESTS;
 pub use steps::observe::REQUEST_ID;
 pub use steps::rate_limit::exchange as exchange_limits;
-pub use steps::route::{Routes, operations};
+pub use steps::route::{Endpoint, Routes, operations};
 pub use steps::verify;
 pub use steps::waiting_room::{check as check_waiting_room, place as place_in_waiting_room};
 pub use upstream::UpstreamProxy;

@@ -35,8 +35,7 @@ pub struct Pipeline {
 
 impl Pipeline {
     pub fn new(app: App) -> Self {
-        let (routes, _) = (app.routes)(&app);
-        Self { routes: routes.with_state(app.clone()), app }
+        Self { routes: (app.routes)(&app).with_state(app.clone()), app }
     }
 
     /// Passes a request through all steps.

@@ -39,7 +39,6 @@ use shopnode_integrations::stripe::webhook::{SigningSecrets, WebhookSecrets};
 use shopnode_telemetry::Metrics;
 use shopnode_telemetry::store::Query;
 use storage::{BlobHash, BlobStore, Fault, MemoryEngine, Store, View};
-use utoipa::openapi::OpenApi;
 
 use crate::pipeline::Pipeline;
 use crate::state::app::{App, Resources};
@@ -300,7 +299,7 @@ fn signing() -> SigningSecrets {
 
 /// The routes and error pages that a [`Harness`] serves. The crates above the gateway supply theirs.
 pub trait Site {
-    fn routes(app: &App) -> (axum::Router<App>, OpenApi);
+    fn routes(app: &App) -> axum::Router<App>;
 
     fn error_page(_: &App, _: &Reader, _: &Problem, _request_id: &str) -> Option<Response> {
         None
@@ -311,7 +310,7 @@ pub trait Site {
 pub struct NoRoutes;
 
 impl Site for NoRoutes {
-    fn routes(_: &App) -> (axum::Router<App>, OpenApi) {
+    fn routes(_: &App) -> axum::Router<App> {
         Default::default()
     }
 }

@@ -54,7 +54,7 @@ type Harness = shopnode_gateway::testing::Harness<ApiAndPages>;
 struct ApiAndPages;
 
 impl Site for ApiAndPages {
-    fn routes(app: &App) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
+    fn routes(app: &App) -> axum::Router<App> {
         shopnode::router(app)
     }
 

@@ -11,8 +11,7 @@ use shopnode_api_types::backup::{BackupSpansView, BackupView, BackupsQuery};
 use shopnode_api_types::job::JobAccepted;
 use shopnode_app::backups::{list_backups, list_spans, start_backup, start_verification};
 use shopnode_backup::Name;
-use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, json, routes};
 
 use crate::broker::job_accepted;
 

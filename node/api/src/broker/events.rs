@@ -5,8 +5,7 @@ use shop::broker::{Outcome, queries};
 use shop::user::Scope;
 use shopnode_api_types::broker::{FeedQuery, FeedView, PublishInput, Published};
 use shopnode_base::terms::STORE;
-use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, unexpected};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, routes, unexpected};
 
 use super::topics::missing;
 

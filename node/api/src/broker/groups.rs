@@ -13,10 +13,9 @@ use shopnode_api_types::broker::{
 };
 use shopnode_base::terms::READ_TIMEOUT;
 use shopnode_gateway::{
-    Call, CommandResult, Json, PathId, PathIds, Policy, Problem, Query, Routes, unexpected,
+    Call, CommandResult, Json, PathId, PathIds, Policy, Problem, Query, Routes, routes, unexpected,
 };
 use storage::View;
-use utoipa_axum::routes;
 
 /// Members need only the scope to read events. Resetting a position needs the scope to write them.
 pub fn routes(routes: Routes) -> Routes {

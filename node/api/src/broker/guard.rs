@@ -10,8 +10,7 @@ use shop::user::Scope;
 use shopnode_api_types::guard::{
     GuardInput, GuardRuleView, GuardTestQuery, GuardTestView, GuardView, WaitingRoomInput,
 };
-use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

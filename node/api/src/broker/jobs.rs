@@ -8,8 +8,7 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
 use shopnode_app::jobs::{StartedJob, may_see_job};
-use shopnode_gateway::{Call, PathId, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, PathId, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -7,8 +7,7 @@ use shop::settings::settings;
 use shop::user::Scope;
 use shopnode_api_types::settings::{SettingsInput, SettingsView};
 use shopnode_app::settings::update_settings;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, Tagged};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, Tagged, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -6,8 +6,7 @@ use shop::broker::{Outcome, queries};
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::broker::{TopicInput, TopicView};
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, unexpected};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, routes, unexpected};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

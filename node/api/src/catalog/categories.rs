@@ -9,9 +9,9 @@ use shopnode_api_types::Page;
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryInput, CategoryPatch, CategoryView};
 use shopnode_app::catalog::categories::{category_not_found, create_category, update_category};
 use shopnode_gateway::{
-    Call, CommandResult, Json, PathId, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
+    Call, CommandResult, Json, PathId, Policy, Problem, Query, Routes, Tagged, expected_revision, routes,
+    unexpected,
 };
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

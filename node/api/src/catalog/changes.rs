@@ -6,8 +6,7 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::catalog::{ProductChanged, ProductChanges, VariantChanges};
 use shopnode_app::catalog::changes::{change_products, change_variants};
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let write = Policy::only(Scope::CatalogWrite);

@@ -19,14 +19,13 @@ use shopnode_api_types::catalog::{ImageBytes, ImageQuery, ImageView, ImageWidth}
 use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_cluster::replica::images::Image;
 use shopnode_gateway::{
-    Call, ClientAddress, Media, PathId, Policy, Problem, Query, Raw, Routes, json, media_type, tagged,
-    wanted_bytes,
+    Call, ClientAddress, Media, PathId, Policy, Problem, Query, Raw, Routes, json, media_type, routes,
+    tagged, wanted_bytes,
 };
 use shopnode_images::Rendition;
 use storage::{BlobHash, Fault, MAX_BLOB_BYTES};
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio_util::io::ReaderStream;
-use utoipa_axum::routes;
 
 /// The bytes of a file that are in memory at once while it is sent.
 const PIECE_BYTES: usize = 64 * 1024;

@@ -14,9 +14,9 @@ use shopnode_app::catalog::products::{
 use shopnode_app::lists::list_products;
 use shopnode_app::names::{Place, resolve};
 use shopnode_gateway::{
-    Call, CommandResult, Json, PathIds, Policy, Problem, Query, Routes, Tagged, expected_revision, unexpected,
+    Call, CommandResult, Json, PathIds, Policy, Problem, Query, Routes, Tagged, expected_revision, routes,
+    unexpected,
 };
-use utoipa_axum::routes;
 
 use crate::names::Named;
 

@@ -13,8 +13,9 @@ use shopnode_api_types::catalog::{
 use shopnode_app::catalog::products::{PublicProduct, public_product};
 use shopnode_app::catalog::search::search_products;
 use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
-use shopnode_gateway::{Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil, form_pairs};
-use utoipa_axum::routes;
+use shopnode_gateway::{
+    Call, PathId, Policy, Problem, Query, ReadResult, Routes, ValidUntil, form_pairs, routes,
+};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

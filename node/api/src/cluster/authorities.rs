@@ -13,8 +13,7 @@ use shop::Code;
 use shop::cluster::{self, Authority, RetireAuthority};
 use shop::user::Scope;
 use shopnode_api_types::cluster::{AuthoritiesView, AuthorityState, AuthorityView, RetireAuthorityInput};
-use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -4,8 +4,7 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::cluster::{self, Autopilot, Outcome, SetAutopilot};
 use shop::user::Scope;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, unexpected};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, routes, unexpected};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

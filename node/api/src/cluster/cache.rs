@@ -4,8 +4,7 @@ use axum::body::Body;
 use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;
-use shopnode_gateway::{CacheView, Call, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{CacheView, Call, Policy, Problem, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -6,8 +6,7 @@ use shop::audit::Operation;
 use shop::user::Scope;
 use shopnode_app::names::NodeId;
 use shopnode_cluster::view::ClocksView;
-use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json, routes};
 
 use super::tell;
 use crate::names::Named;

@@ -7,9 +7,8 @@ use shop::user::Scope;
 use shopnode_app::findings::find;
 use shopnode_cluster::peers::ArchiveCondition;
 use shopnode_cluster::view::FindingView;
-use shopnode_gateway::{Call, Policy, Problem, Routes, json};
+use shopnode_gateway::{Call, Policy, Problem, Routes, json, routes};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::only(Scope::ClusterRead).stateless())

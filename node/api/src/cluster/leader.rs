@@ -8,9 +8,8 @@ use shop::user::Scope;
 use shopnode_api_types::Reference;
 use shopnode_app::names::{NodeId, Place, resolve_locally};
 use shopnode_cluster::peers::membership::MembershipChange;
-use shopnode_gateway::{Call, MaybeJson, Policy, Problem, Routes, json};
+use shopnode_gateway::{Call, MaybeJson, Policy, Problem, Routes, json, routes};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::tell;
 

@@ -9,8 +9,7 @@ use shop::user::Scope;
 use shopnode_app::names::NodeId;
 use shopnode_cluster::peers::membership::MembershipChange;
 use shopnode_cluster::view::{NodeRole, NodeState, NodeView};
-use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json, routes};
 
 use super::tell;
 use super::view::view_of;

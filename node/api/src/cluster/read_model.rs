@@ -9,10 +9,9 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;
 use shopnode_api_types::read_model::{ReadModelCheckStatus, ReadModelCheckView, ReadModelRebuildView};
-use shopnode_gateway::{BodyWriter, Call, Policy, Problem, Routes, json, streamed};
+use shopnode_gateway::{BodyWriter, Call, Policy, Problem, Routes, json, routes, streamed};
 use shopnode_sql::check::{Check, Report};
 use tokio::sync::watch;
-use utoipa_axum::routes;
 
 /// The time between two lines. They also keep proxies from closing the connection.
 const PROGRESS_EVERY: Duration = Duration::from_secs(1);

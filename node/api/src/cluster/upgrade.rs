@@ -4,8 +4,7 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;
 use shopnode_app::upgrade::{UpgradeView, finalize_upgrade, upgrade_status};
-use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

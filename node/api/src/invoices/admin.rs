@@ -8,8 +8,7 @@ use shopnode_api_types::invoice::{InvoiceView, InvoicesQuery, IssueInvoiceInput}
 use shopnode_app::invoices::files::{ZIP, export_invoices, invoice_pdf, invoice_xml};
 use shopnode_app::invoices::list::list_invoices;
 use shopnode_app::invoices::{find_invoice, issue_invoice, resend_invoice};
-use shopnode_gateway::{Call, Empty, File, MaybeJson, Policy, Problem, Query, Routes, download};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, File, MaybeJson, Policy, Problem, Query, Routes, download, routes};
 
 use crate::names::Named;
 

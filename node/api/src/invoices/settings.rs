@@ -6,8 +6,7 @@ use serde_json::Value;
 use shop::user::Scope;
 use shopnode_api_types::invoice::InvoiceSettingsView;
 use shopnode_app::invoices::settings::{invoice_settings, sample_pdf, update_invoice_settings};
-use shopnode_gateway::{Call, File, Json, Policy, Problem, Routes, Tagged};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, File, Json, Policy, Problem, Routes, Tagged, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::SettingsWrite);

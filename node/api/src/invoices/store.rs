@@ -8,8 +8,7 @@ use shopnode_api_types::Page;
 use shopnode_api_types::invoice::InvoiceView;
 use shopnode_app::invoices::files::own_invoice_pdf;
 use shopnode_app::invoices::own_invoices;
-use shopnode_gateway::{Call, Field, File, PathId, PathIds, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Field, File, PathId, PathIds, Policy, Problem, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::guest_or(Scope::OrdersPlace).looks_at(&[Field::OrderToken]);

@@ -5,9 +5,8 @@ use axum::response::Response;
 use http::header::HeaderMap;
 use serde::{Deserialize, Serialize};
 use shopnode_app::oauth::device::{DeviceAuthorizationView, authorize_device};
-use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, Raw, Routes};
+use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, Raw, Routes, routes};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::error::{TokenErrorView, answer};
 use super::token::BODY_BYTES;

@@ -9,9 +9,8 @@ use shop::user::Scope;
 use shopnode_app::oauth::id_token;
 use shopnode_app::oauth::token::DEVICE_CODE;
 use shopnode_auth::{Jwk, id_token as tokens};
-use shopnode_gateway::{App, Policy, Problem, Routes, json, verify};
+use shopnode_gateway::{App, Policy, Problem, Routes, json, routes, verify};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 /// The active version from which people can sign in for apps.
 const APPS_SINCE: u32 = 8;

@@ -6,9 +6,8 @@ use http::header::HeaderMap;
 use serde::{Deserialize, Serialize};
 use shopnode_app::oauth::introspect::{IntrospectionView, introspect_token};
 use shopnode_app::oauth::revoke::{RevokedView, revoke_token};
-use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, Raw, Routes};
+use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, Raw, Routes, routes};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::error::{TokenErrorView, answer};
 use super::token::BODY_BYTES;

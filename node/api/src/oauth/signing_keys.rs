@@ -5,9 +5,8 @@ use serde::{Deserialize, Serialize};
 use shop::user::{RemoveSigningKey, Scope};
 use shopnode_api_types::Page;
 use shopnode_app::oauth::signing_keys::{SigningAlgorithm, SigningKeyView, all_keys, rotate_key};
-use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes};
+use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes, routes};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

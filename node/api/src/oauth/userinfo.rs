@@ -3,8 +3,7 @@
 use axum::response::Response;
 use shop::user::Scope;
 use shopnode_app::oauth::userinfo::{UserInfoView, claims};
-use shopnode_gateway::{Call, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::OpenId).local().stateless();

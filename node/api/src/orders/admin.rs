@@ -13,8 +13,7 @@ use shopnode_api_types::{CountedPage, Page};
 use shopnode_app::lists::list_orders;
 use shopnode_app::orders::{erase_order, history, order_not_found, order_of, update_order};
 use shopnode_app::payments::execute_refund;
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes, routes};
 
 use crate::names::Named;
 

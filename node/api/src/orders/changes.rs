@@ -10,8 +10,7 @@ use shopnode_app::orders::edit::{edit_order, preview_edit};
 use shopnode_app::orders::explanation::explain_price;
 use shopnode_app::orders::order_of;
 use shopnode_app::payments::preview_refund;
-use shopnode_gateway::{Call, Json, MaybeJson, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, MaybeJson, Policy, Problem, Routes, routes};
 
 use crate::names::Named;
 

@@ -10,8 +10,7 @@ use shopnode_api_types::email::ResendInput;
 use shopnode_api_types::order::{ContactPatch, OrderView, TrackingInput};
 use shopnode_app::orders::corrections::correct_contact;
 use shopnode_app::orders::order_of;
-use shopnode_gateway::{Call, Json, MaybeJson, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, MaybeJson, Policy, Problem, Routes, routes};
 
 use crate::names::Named;
 

@@ -11,8 +11,7 @@ use shopnode_api_types::order::{
 };
 use shopnode_api_types::pricing::QuoteView;
 use shopnode_app::drafts;
-use shopnode_gateway::{Call, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, Tagged};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, Tagged, routes};
 
 use crate::names::Named;
 

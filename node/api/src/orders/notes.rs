@@ -9,8 +9,7 @@ use shopnode_api_types::{Page, Reference};
 use shopnode_app::names::{Place, resolve};
 use shopnode_app::orders::history::notes_of;
 use shopnode_app::orders::order_not_found;
-use shopnode_gateway::{Call, Json, PathIds, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, PathIds, Policy, Problem, Routes, routes};
 
 use crate::names::Named;
 

@@ -15,8 +15,7 @@ use sha2::{Digest, Sha256};
 use shop::ids::OrderId;
 use shop::order::{Order, Status, queries};
 use shop::payment::{Provider, State};
-use shopnode_gateway::{Call, OwnErrorBody, PathId, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, OwnErrorBody, PathId, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     // The provider adds its own parameters, among them the payment's client secret. The page reads none of them.

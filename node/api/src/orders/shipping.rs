@@ -7,8 +7,7 @@ use shopnode_api_types::Page;
 use shopnode_api_types::order::{PackingList, PackingQuery, ShipmentResult, ShipmentsInput};
 use shopnode_app::orders::packing::{named_orders, packing_list};
 use shopnode_app::orders::shipments::ship_orders;
-use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

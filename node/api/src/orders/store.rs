@@ -11,9 +11,8 @@ use shopnode_api_types::payment::{AttemptView, PaymentInput};
 use shopnode_api_types::{Cursor, Page, Sort};
 use shopnode_app::orders::{VisibleOrder, cancel_order, find_order, order_of, pay_order, place_order};
 use shopnode_gateway::{
-    Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
+    Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, routes, unexpected,
 };
-use utoipa_axum::routes;
 
 use super::placed;
 

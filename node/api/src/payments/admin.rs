@@ -15,10 +15,9 @@ use shopnode_api_types::payment::{
 use shopnode_api_types::{Cursor, Limit, Page};
 use shopnode_app::payments::{self, capture_payment, payment_not_found, refund_payment};
 use shopnode_gateway::{
-    Call, CommandResult, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, unexpected,
+    Call, CommandResult, Empty, MaybeJson, PathId, Policy, Problem, Query, Routes, routes, unexpected,
 };
 use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::routes;
 
 use crate::names::Named;
 

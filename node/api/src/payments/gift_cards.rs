@@ -14,9 +14,8 @@ use shopnode_app::payments::gift_cards::{
     disable_card, find_card, issue_card, renew_card, resend_card, set_card_details,
 };
 use shopnode_gateway::{
-    Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, optional_revision,
+    Call, Empty, Field, Json, MaybeJson, PathId, Policy, Problem, Query, Routes, optional_revision, routes,
 };
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     let shows_a_code = Policy::only(Scope::PaymentsWrite).key_required().recent();

@@ -7,10 +7,9 @@ use serde::{Deserialize, Serialize};
 use shop::Code;
 use shop::payment::Provider;
 use shopnode_app::payments::webhooks::process_event;
-use shopnode_gateway::{Call, Field, Media, Policy, Problem, Raw, Routes, json};
+use shopnode_gateway::{Call, Field, Media, Policy, Problem, Raw, Routes, json, routes};
 use shopnode_integrations::stripe::webhook::{MAX_BODY_BYTES, SigningSecrets};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 const SIGNATURE: &str = "stripe-signature";
 

@@ -14,8 +14,9 @@ use shopnode_api_types::pricing::{
 };
 use shopnode_api_types::{IfMatch, Page};
 use shopnode_app::pricing::promotions::{self, codes_csv, delete_promotion, find_promotion, save_promotion};
-use shopnode_gateway::{Call, Field, INDEX, Json, PathId, Policy, Problem, Query, Routes, expected_revision};
-use utoipa_axum::routes;
+use shopnode_gateway::{
+    Call, Field, INDEX, Json, PathId, Policy, Problem, Query, Routes, expected_revision, routes,
+};
 
 use super::zone::{read_in_zone, with_zone};
 

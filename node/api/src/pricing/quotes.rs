@@ -4,8 +4,7 @@ use axum::response::Response;
 use shop::user::Scope;
 use shopnode_api_types::pricing::{QuoteInput, QuoteView};
 use shopnode_app::pricing::quotes::create_quote;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(create), Policy::guest_or(Scope::OrdersPlace))

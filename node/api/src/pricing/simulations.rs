@@ -4,8 +4,7 @@ use axum::response::Response;
 use shop::user::Scope;
 use shopnode_api_types::pricing::{SimulationInput, SimulationView};
 use shopnode_app::pricing::simulations::run_simulation;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(simulate), Policy::staff(Scope::OrdersRead))

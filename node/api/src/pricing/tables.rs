@@ -7,9 +7,8 @@ use shop::pricing::shipping::{Shipping, ShippingTable};
 use shop::pricing::tax::{Tax, TaxTable};
 use shop::user::Scope;
 use shopnode_app::pricing::tax_table::put_tax_table;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, routes};
 use storage::Read;
-use utoipa_axum::routes;
 
 use super::zone::with_zone;
 

@@ -9,8 +9,7 @@ use shopnode_api_types::staff::{
 };
 use shopnode_app::staff::invitation::Invitation;
 use shopnode_gateway::cookies::refuse_cross_site;
-use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Routes, json, routes};
 
 use super::sign_in::created;
 

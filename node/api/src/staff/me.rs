@@ -14,8 +14,7 @@ use shopnode_app::staff::account::{
     revoke_sessions,
 };
 use shopnode_app::staff::member_not_found;
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, PathId, Policy, Problem, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, PathId, Policy, Problem, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

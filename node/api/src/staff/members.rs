@@ -9,8 +9,7 @@ use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleInput, StaffInput, StaffInvited, StaffQuery, StaffView};
 use shopnode_app::staff::member_not_found;
 use shopnode_app::staff::members::{invite_member, reset_member};
-use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Empty, Json, MaybeJson, Policy, Problem, Query, Routes, routes};
 
 use crate::names::Named;
 

@@ -16,8 +16,9 @@ use shopnode_app::passkeys;
 use shopnode_app::staff::passkeys::{passkey_owner, registration_options, sign_in_with_passkey};
 use shopnode_app::staff::require_enabled;
 use shopnode_auth::passkey::People;
-use shopnode_gateway::{Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, unexpected};
-use utoipa_axum::routes;
+use shopnode_gateway::{
+    Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, routes, unexpected,
+};
 
 use super::sign_in::session_response;
 use crate::users::passkeys::BODY_BYTES;

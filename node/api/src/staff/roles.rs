@@ -6,8 +6,7 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleScopes, RoleView};
 use shopnode_app::staff::roles::all_roles;
-use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

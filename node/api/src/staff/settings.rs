@@ -4,8 +4,7 @@ use axum::response::Response;
 use shop::staff::settings;
 use shop::user::Scope;
 use shopnode_api_types::staff::StaffSettings;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -9,8 +9,7 @@ use shopnode_api_types::staff::{ProofInput, StaffSignInInput, StaffSignedInView}
 use shopnode_app::staff::sign_in::{
     SignedIn, clear_session_cookie, reauthenticate, revoke_current_session, sign_in_with_password,
 };
-use shopnode_gateway::{Call, ClientAddress, Json, OwnersOnly, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, ClientAddress, Json, OwnersOnly, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

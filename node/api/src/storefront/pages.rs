@@ -11,9 +11,8 @@ use shopnode_api_types::storefront::{ContentPageSummary, ContentPageView, Conten
 use shopnode_app::storefront::{SavedPage, delete_page, find_page, list_pages, page_not_found, put_page};
 use shopnode_cluster::replica::changes::STOREFRONT;
 use shopnode_gateway::{
-    Call, Field, Json, PathId, Policy, Problem, Query, Routes, Tagged, expected_revision,
+    Call, Field, Json, PathId, Policy, Problem, Query, Routes, Tagged, expected_revision, routes,
 };
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

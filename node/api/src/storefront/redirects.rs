@@ -6,8 +6,7 @@ use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsPatch, RedirectsQuery};
 use shopnode_app::storefront::update_redirects;
-use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -9,8 +9,7 @@ use shop::user::Scope;
 use shopnode_api_types::storefront::{PublicStorefrontView, StorefrontView};
 use shopnode_app::storefront::update_storefront;
 use shopnode_cluster::replica::changes::STOREFRONT;
-use shopnode_gateway::{Call, Json, Policy, Problem, Routes, Tagged};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Routes, Tagged, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -5,8 +5,7 @@ use http::StatusCode;
 use shop::user::Scope;
 use shopnode_app::telemetry::logs::{LevelQuery, LogsView, search};
 use shopnode_app::telemetry::parameters::SearchQuery;
-use shopnode_gateway::{Call, Policy, Problem, Query, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::only(Scope::LogsRead).stateless())

@@ -4,8 +4,7 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;
 use shopnode_app::telemetry::metrics::{MetricsRangeView, RangeQuery, range};
-use shopnode_gateway::{Call, Policy, Problem, Query, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Policy, Problem, Query, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(get), Policy::only(Scope::ClusterRead).stateless())

@@ -5,8 +5,7 @@ use http::StatusCode;
 use shop::user::Scope;
 use shopnode_app::telemetry::parameters::SearchQuery;
 use shopnode_app::telemetry::traces::{OutcomeQuery, SpansView, TraceView, find, search};
-use shopnode_gateway::{Call, PathId, Policy, Problem, Query, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, PathId, Policy, Problem, Query, Routes, json, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::only(Scope::LogsRead).stateless();

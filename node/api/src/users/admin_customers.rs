@@ -14,8 +14,7 @@ use shopnode_app::customer::erase_customer;
 use shopnode_app::customer::export::{CustomerExport, ExportQuery, export_customer};
 use shopnode_app::customer::privacy::{PrivacyExport, erase_person, export_person};
 use shopnode_app::lists::list_customers;
-use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, json};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, json, routes};
 
 use crate::names::Named;
 

@@ -5,8 +5,7 @@ use shop::ids::ClientId;
 use shopnode_api_types::Page;
 use shopnode_api_types::oauth::GrantedAppView;
 use shopnode_app::customer::apps::{granted_apps, revoke_app};
-use shopnode_gateway::{Call, PathId, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, PathId, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes.add(routes!(list), Policy::customer()).add(routes!(forget), Policy::customer())

@@ -14,8 +14,7 @@ use shopnode_api_types::user::{
 use shopnode_app::clients::{
     check_may_change, create_api_key, create_client, list_clients, revoke_api_key, revoke_client, view_of,
 };
-use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, Json, Policy, Problem, Query, Routes, routes};
 
 use crate::names::Named;
 

@@ -9,9 +9,8 @@ use shop::user::{Outcome, Scope, customer};
 use shopnode_api_types::user::{CustomerInput, CustomerView, patch_customer};
 use shopnode_app::customer::{create_customer, customer_not_found, erase_customer};
 use shopnode_gateway::{
-    Call, ClientAddress, Json, PathId, Policy, Problem, ReadResult, Routes, Tagged, unexpected,
+    Call, ClientAddress, Json, PathId, Policy, Problem, ReadResult, Routes, Tagged, routes, unexpected,
 };
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     routes

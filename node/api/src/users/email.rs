@@ -7,8 +7,7 @@ use shop::user::CODE_MILLIS;
 use shopnode_api_types::user::{ChangeEmailInput, CustomerView, NewEmailInput, NewEmailView, UndoEmailInput};
 use shopnode_app::customer::email::{change_email, send_verification_code, undo_email_change};
 use shopnode_auth::CODE_DIGITS;
-use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

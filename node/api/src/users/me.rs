@@ -22,9 +22,8 @@ use shopnode_app::customer::{current_customer, current_session, customer_not_fou
 use shopnode_app::orders::order_of;
 use shopnode_auth::ORDER_TOKEN;
 use shopnode_gateway::{
-    Call, CommandResult, Field, Json, PathId, Policy, Problem, Query, Routes, Tagged, unexpected,
+    Call, CommandResult, Field, Json, PathId, Policy, Problem, Query, Routes, Tagged, routes, unexpected,
 };
-use utoipa_axum::routes;
 
 pub fn routes(routes: Routes) -> Routes {
     let changing = Policy::account().looks_at(&[Field::Revision]);

@@ -18,8 +18,9 @@ use shopnode_app::customer::sign_in::require_enabled;
 use shopnode_app::passkeys;
 use shopnode_auth::passkey::People;
 use shopnode_gateway::cookies::{self, set_cookie};
-use shopnode_gateway::{Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, unexpected};
-use utoipa_axum::routes;
+use shopnode_gateway::{
+    Call, ClientAddress, Json, Media, PathId, Policy, Problem, Routes, json, routes, unexpected,
+};
 
 /// The maximum size of a browser's response. An attestation with certificates has a few thousand bytes.
 pub(crate) const BODY_BYTES: usize = 64 * 1_024;

@@ -11,8 +11,7 @@ use shopnode_api_types::user::{SignInCodeInput, SignInCodeView, SignInInput, Sig
 use shopnode_app::customer::sign_in::{
     clear_session_cookie, open_session, pending_sign_in_cookie, revoke_current_session, send_code,
 };
-use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Routes};
-use utoipa_axum::routes;
+use shopnode_gateway::{Call, ClientAddress, Json, Policy, Problem, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes

@@ -106,8 +106,8 @@ pub struct Resources {
     pub outbound: GuardedClient,
     /// The files of running imports.
     pub spool: Spool,
-    /// Makes all routes and their OpenAPI document.
-    pub routes: fn(&App) -> (axum::Router<App>, utoipa::openapi::OpenApi),
+    /// Makes all routes.
+    pub routes: fn(&App) -> axum::Router<App>,
     /// Makes the page for an error, for the request with this id.
     pub error_page: fn(&App, &Reader, &Problem, &str) -> Option<Response>,
     /// The images that this node has scaled.

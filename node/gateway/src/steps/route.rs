@@ -12,9 +12,11 @@ use http::{HeaderMap, HeaderName, HeaderValue, Uri};
 use shop::Code;
 use shopnode_auth::Principal;
 use shopnode_base::terms::Consistency;
+use utoipa::__dev::{SchemaReferences, Tags};
 use utoipa::openapi::path::{Operation, ParameterIn, PathItem};
-use utoipa::openapi::{RefOr, Schema};
-use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
+use utoipa::openapi::{OpenApi, Paths, RefOr, Schema};
+use utoipa_axum::PathItemExt;
+use utoipa_axum::router::OpenApiRouter;
 
 use super::hygiene::ClientAddress;
 use super::limits::Deadline;
@@ -46,23 +48,58 @@ struct Contract {
     query: Vec<String>,
 }
 
+/// Adds the schemas that an operation refers to.
+type AddSchemas = fn(&mut Vec<(String, RefOr<Schema>)>);
+
+/// A handler with its operation.
+pub struct Endpoint {
+    paths: Paths,
+    router: MethodRouter<App>,
+    schemas: AddSchemas,
+}
+
+/// Returns the [`Endpoint`] of a handler with `#[utoipa::path]`. The macro of this name in `utoipa_axum` builds all
+/// schemas at once, which would take most of a node's start.
+#[macro_export]
+macro_rules! routes {
+    ($handler:ident) => {
+        ::utoipa_axum::paste! { $crate::Endpoint::new::<[<__path_ $handler>], _>($handler) }
+    };
+}
+
+impl Endpoint {
+    pub fn new<P, T: 'static>(handler: impl axum::handler::Handler<T, App>) -> Self
+    where
+        P: utoipa::Path + Tags<'static> + SchemaReferences,
+    {
+        let (mut operation, mut paths, mut router) = (P::operation(), Paths::new(), MethodRouter::new());
+        for tag in P::tags() {
+            operation.tags.get_or_insert_default().push(tag.to_owned());
+        }
+        for method in P::methods() {
+            router = router.on(method.to_method_filter(), handler.clone());
+        }
+        paths.add_path_operation(P::path(), P::methods(), operation);
+        Self { paths, router, schemas: P::schemas }
+    }
+}
+
 /// Collects routes and their OpenAPI document.
 pub struct Routes {
     router: OpenApiRouter<App>,
     app: App,
-    /// The schemas of all operations, with repetitions.
-    schemas: Vec<(String, RefOr<Schema>)>,
+    schemas: Vec<AddSchemas>,
 }
 
 impl Routes {
-    pub fn new(app: &App, document: utoipa::openapi::OpenApi) -> Self {
+    pub fn new(app: &App, document: OpenApi) -> Self {
         let router = OpenApiRouter::with_openapi(document).fallback(crate::upstream::answer);
         Self { router, app: app.clone(), schemas: Vec::new() }
     }
 
     /// Adds one operation.
     #[must_use]
-    pub fn add(mut self, (schemas, mut paths, router): UtoipaMethodRouter<App>, policy: Policy) -> Self {
+    pub fn add(mut self, Endpoint { mut paths, router, schemas }: Endpoint, policy: Policy) -> Self {
         let mut contract =
             Contract { app: self.app.clone(), policy, name: RouteName("".into()), query: Vec::new() };
         for (path, item) in &mut paths.paths {
@@ -72,7 +109,7 @@ impl Routes {
                 document::complete(operation, method, &policy);
             }
         }
-        self.schemas.extend(schemas);
+        self.schemas.push(schemas);
         let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
         self.router = self.router.routes((Vec::new(), paths, router));
         self
@@ -111,20 +148,28 @@ impl Routes {
     }
 
     /// Returns the names that two types share in the document. The later type would hide the earlier one.
-    pub fn clashes(&self) -> BTreeSet<&str> {
-        let last: BTreeMap<_, _> = self.schemas.iter().map(|(name, schema)| (name, schema)).collect();
-        self.schemas
-            .iter()
-            .filter(|(name, schema)| last[name] != schema)
-            .map(|(name, _)| name.as_str())
-            .collect()
+    pub fn clashes(&self) -> BTreeSet<String> {
+        let schemas = build_schemas(&self.schemas);
+        let last: BTreeMap<_, _> = schemas.iter().map(|(name, schema)| (name, schema)).collect();
+        schemas.iter().filter(|(name, schema)| last[name] != schema).map(|(name, _)| name.clone()).collect()
     }
 
-    pub fn split(self) -> (axum::Router<App>, utoipa::openapi::OpenApi) {
-        let (router, mut document) = self.router.split_for_parts();
-        document.components.get_or_insert_default().schemas.extend(self.schemas);
-        (router, document)
+    /// Returns the router, and a function that builds the OpenAPI document.
+    pub fn split(self) -> (axum::Router<App>, impl FnOnce() -> OpenApi + Send + 'static) {
+        let ((router, mut document), schemas) = (self.router.split_for_parts(), self.schemas);
+        let complete = move || {
+            document.components.get_or_insert_default().schemas.extend(build_schemas(&schemas));
+            document
+        };
+        (router, complete)
     }
+}
+
+/// Returns the schemas of all operations, with repetitions.
+fn build_schemas(operations: &[AddSchemas]) -> Vec<(String, RefOr<Schema>)> {
+    let mut schemas = Vec::new();
+    operations.iter().for_each(|add| add(&mut schemas));
+    schemas
 }
 
 /// Returns the operations of a path with their methods.
