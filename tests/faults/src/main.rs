@@ -220,7 +220,9 @@ fn summarize(counts: &Counts, required: Vec<String>) -> Result<()> {
 }
 
 fn missing(counts: &Counts, mut required: Vec<String>) -> Vec<String> {
-    required.extend(["accepted webhook", "paid order", "read", "unknown outcome", "unsynced change"].map(str::to_owned));
+    required.extend(
+        ["accepted webhook", "paid order", "read", "unknown outcome", "unsynced change"].map(str::to_owned),
+    );
     required.retain(|what| counts.get(what).is_none_or(|count| *count == 0));
     required
 }

@@ -191,8 +191,9 @@ impl<P: Platform> Scenario<P> {
                 }
             }
             // Simulating minutes of heartbeats would take most of a seed's time.
-            if calm_order.is_none() {
-                self.platform.skip(began.elapsed().min(SETTLE_WITHIN / 10));
+            if calm_order.is_none() && !self.platform.skip(began.elapsed().min(SETTLE_WITHIN / 10)) {
+                // Each look reads all orders.
+                self.wait(began.elapsed() / 20).await?;
             }
             self.wait(Duration::from_millis(700)).await?;
         };
