@@ -19,7 +19,7 @@ use crate::output::Output;
 use crate::retry::{self, Verdict};
 use crate::target::Target;
 
-pub use wire::{Answer, Payload};
+pub use wire::{Answer, Payload, cause};
 use wire::{Request, Seen, pairs};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);

@@ -55,6 +55,7 @@ mod theme;
 mod token;
 mod topic;
 mod upgrade;
+mod webhook;
 mod withdrawal;
 mod words;
 
@@ -138,6 +139,8 @@ pub enum Noun {
     Topic(topic::Topic),
     #[command(subcommand)]
     Group(group::Group),
+    #[command(subcommand)]
+    Webhook(webhook::Webhook),
     #[command(subcommand)]
     Member(member::Member),
     #[command(subcommand)]
@@ -223,6 +226,7 @@ impl Noun {
             Self::Authority(verb) => verb.run(context).await,
             Self::Topic(verb) => verb.run(context).await,
             Self::Group(verb) => verb.run(context).await,
+            Self::Webhook(verb) => verb.run(context).await,
             Self::Member(verb) => verb.run(context).await,
             Self::Node(verb) => verb.run(context).await,
             Self::Leader(verb) => verb.run(context).await,

@@ -370,6 +370,12 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
         tables::WITHDRAWALS => of::<shop::withdrawal::Withdrawals, _>(key, bytes, |id, withdrawal| {
             shop::withdrawal::Changed::of(id, &withdrawal)
         }),
+        tables::WEBHOOKS => of::<shop::webhook::Endpoints, _>(key, bytes, |_, endpoint| {
+            serde_json::json!({
+                "url": endpoint.url, "events": endpoint.events, "description": endpoint.description,
+                "enabled": endpoint.is_enabled, "previous_secret_expires_at": endpoint.previous_secret.map(|(_, at)| at),
+            })
+        }),
         _ => Ok(Value::Object(serde_json::Map::new())),
     }
 }

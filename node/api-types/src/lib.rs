@@ -51,6 +51,7 @@ pub mod storefront;
 pub mod theme;
 pub mod user;
 pub mod views;
+pub mod webhook;
 pub mod withdrawal;
 
 pub use body::{from_body, from_value, misread, without_content};

@@ -42,6 +42,7 @@ mod themes;
 mod users;
 mod views;
 mod waiting_room;
+mod webhooks;
 mod withdrawals;
 
 use shop::Code;
@@ -76,6 +77,7 @@ fn all(app: &App) -> Routes {
     let routes = notifications::routes(routes);
     let routes = sms::routes(routes);
     let routes = broker::routes(routes);
+    let routes = webhooks::routes(routes);
     let routes = backups::routes(routes);
     let routes = join_tokens::routes(routes);
     let routes = audit::routes(routes);

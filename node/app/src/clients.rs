@@ -125,7 +125,7 @@ pub fn view_of(view: &View<'_>, id: ClientId, client: &Client) -> Result<ClientV
     Ok(ClientView::of(id, client, &keys, app(view, id)?))
 }
 
-fn minted(call: &Call, fingerprint: [u8; 32]) -> Result<Zeroizing<[u8; 32]>, Problem> {
+pub(crate) fn minted(call: &Call, fingerprint: [u8; 32]) -> Result<Zeroizing<[u8; 32]>, Problem> {
     call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
         tracing::error!(%error, "failed to generate a secret");
         Problem::new(Code::Internal, "failed to generate a secret")

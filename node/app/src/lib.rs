@@ -42,4 +42,5 @@ pub mod telemetry;
 pub mod themes;
 pub mod upgrade;
 pub mod views;
+pub mod webhooks;
 pub mod withdrawals;

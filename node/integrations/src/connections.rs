@@ -15,6 +15,7 @@ use crate::email::{Mailer, MailerConfig, Security};
 use crate::guarded::GuardedClient;
 use crate::stripe::Stripe;
 use crate::stripe::webhook::SigningSecrets;
+use crate::webhooks::WebhookClient;
 
 /// The places for which Stripe's secrets are sealed.
 pub const STRIPE_KEY: &str = "stripe key";
@@ -22,6 +23,7 @@ pub const STRIPE_WEBHOOK_SECRET: &str = "stripe webhook secret";
 
 pub struct Connections {
     pub config: Config,
+    pub webhooks: Arc<WebhookClient>,
     seal: Arc<SealKey>,
     /// The client with the key in the configuration file.
     pub configured_stripe: Option<Arc<Stripe>>,
@@ -53,6 +55,7 @@ impl Connections {
         let key = key.transpose().context("payments.stripe.key_file")?;
         let connections = Self {
             config: config.clone(),
+            webhooks: Arc::new(WebhookClient::new(config)),
             seal,
             configured_stripe: key
                 .map(|key| configured::stripe(config, key, None))

@@ -18,3 +18,4 @@ pub mod sms;
 pub mod stripe;
 pub mod tax;
 pub mod vies;
+pub mod webhooks;

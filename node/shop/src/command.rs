@@ -186,6 +186,7 @@ slices! {
     Invoice: invoice,
     Return: returns,
     Withdrawal: withdrawal,
+    Webhook: webhook,
 }
 
 impl Command {

@@ -297,7 +297,8 @@ fresh!(
     PasskeyId,
     WithdrawalId,
     AccountMailId,
-    GiftCardId
+    GiftCardId,
+    WebhookId
 );
 of_order!(PaymentId, RefundId, FulfilmentId, ReturnId);
 

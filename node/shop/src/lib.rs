@@ -57,6 +57,7 @@ pub mod time;
 pub mod user;
 pub mod version;
 pub mod views;
+pub mod webhook;
 pub mod withdrawal;
 
 pub use actor::Actor;

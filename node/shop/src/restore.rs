@@ -9,7 +9,7 @@ use crate::broker::{self, Events};
 use crate::event::{Batch, Counters, Event};
 use crate::ids::RequestId;
 use crate::time::Timestamp;
-use crate::{certificate, cluster, oauth, providers, staff, user};
+use crate::{certificate, cluster, oauth, providers, staff, user, webhook};
 
 /// Returns whether a table belongs to the shop, and not to the machines of the old cluster.
 pub fn is_kept(prefix: u8) -> bool {
@@ -37,6 +37,9 @@ pub fn forget_secrets(tx: &mut Txn<'_>) -> Result<(), Fault> {
     clear::<oauth::IdTokenKeys>(tx)?;
     clear::<providers::StripeTable>(tx)?;
     clear::<providers::MailServerTable>(tx)?;
+    clear::<webhook::Endpoints>(tx)?;
+    clear::<webhook::Progresses>(tx)?;
+    clear::<webhook::Deliveries>(tx)?;
     clear::<certificate::Accounts>(tx)?;
     clear::<certificate::Certificates>(tx)?;
     clear::<certificate::RequestedCertificate>(tx)?;

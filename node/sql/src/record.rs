@@ -45,7 +45,7 @@ impl Source {
     }
 
     /// Returns the prefix and scope with which all its whole keys start.
-    fn head(&self) -> Vec<u8> {
+    pub fn head(&self) -> Vec<u8> {
         [&[self.prefix][..], &STORE.0.to_be_bytes()].concat()
     }
 

@@ -286,6 +286,8 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
             guests: app.keys.guests.clone(),
         },
         tax: Arc::new(move || for_tax.stripe()),
+        webhooks: app.connections.webhooks.clone(),
+        seal: node.seal.clone(),
         mail: external_services::mail(&node.config, app.clone()),
         findings: finding_mails(&node.config, app.clone()),
         account_mails: app.keys.account_mails.clone(),

@@ -25,6 +25,7 @@ mod retention;
 pub mod sms;
 mod supervisor;
 mod tax;
+mod webhooks;
 
 use std::sync::Arc;
 
@@ -35,6 +36,7 @@ use shopnode_cluster::replica::Replica;
 use shopnode_integrations::email::Mailer;
 use shopnode_integrations::sms::Twilio;
 use shopnode_integrations::stripe::Stripe;
+use shopnode_integrations::webhooks::WebhookClient;
 use shopnode_telemetry::Metrics;
 use shopnode_theme::Themes;
 use tokio_util::sync::CancellationToken;
@@ -62,6 +64,9 @@ pub struct Resources {
     pub sms: Option<Arc<Twilio>>,
     pub copy_images: CopyImages,
     pub tax: FindStripe,
+    pub webhooks: Arc<WebhookClient>,
+    /// Opens the secrets of webhook endpoints.
+    pub seal: Arc<SealKey>,
     /// `None`: the certificate for clients comes from files, or there is none.
     pub certificate: Option<certificate::Orders>,
     /// `None`: this node has no destination for backups, or writes to it only on request.

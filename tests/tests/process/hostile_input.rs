@@ -882,6 +882,10 @@ const WANT_NONE: &[&str] = &[
     "preview_create_return",
     "preview_receive_return",
     "reject_return",
+    "create_webhook",
+    "replay_webhook",
+    "resend_webhook",
+    "rotate_webhook_secret",
 ];
 
 /// Returns whether the document says that a request needs a key.

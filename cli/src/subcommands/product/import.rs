@@ -42,7 +42,7 @@ pub struct Import {
     options: Options,
 }
 
-// The arguments of the verbs that import redirects, pages, collections and menus.
+// The arguments of the verbs that import anything but products.
 #[derive(Debug, clap::Args)]
 pub struct ImportContent {
     /// CSV or .xlsx file (`-` for stdin)

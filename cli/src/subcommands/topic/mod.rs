@@ -1,6 +1,6 @@
 //! `shopctl topic`: topics and their events.
 
-mod tail;
+pub(super) mod tail;
 
 use shopnode_api_types::Page;
 use shopnode_api_types::broker::TopicView;

@@ -83,7 +83,7 @@ impl Tail {
 }
 
 /// Returns the last sequence number of the feed.
-async fn end_of_feed(context: &Context, path: &[&str]) -> Result<u64, Failure> {
+pub async fn end_of_feed(context: &Context, path: &[&str]) -> Result<u64, Failure> {
     let query = FeedQuery { limit: Limit::new(1), ..FeedQuery::default() };
     let answer = context.client.get(path, &query).await?;
     Ok(output::read::<FeedView>(&answer.body)?.last_seq)

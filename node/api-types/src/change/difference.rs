@@ -140,6 +140,7 @@ fn kind_of(table: u8) -> &'static str {
         tables::GIFT_CARDS | tables::GIFT_CARD_DETAILS => "gift_card",
         tables::LOCATIONS => "locations",
         tables::JOBS => "job",
+        tables::WEBHOOKS => "webhook",
         tables::THEMES | tables::LIVE_THEME => "theme",
         tables::STAFF_SESSIONS | tables::SESSIONS | tables::PASSKEYS => "sign_in",
         _ => "other",

@@ -3,6 +3,7 @@
 mod pricing;
 mod rules;
 mod tax;
+mod webhooks;
 
 use shop::email::{self, NotificationsDue};
 use shop::job::{JobKind, JobStatus, Jobs};
@@ -28,6 +29,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let now = app.clock.now();
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
+    findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     let active_version = cluster.active_version;
     findings.extend(app.read_local(move |view| Ok(pricing::find(view, now, active_version)?)).await?.value);
     Ok(findings)

@@ -38,8 +38,8 @@ fn require_every_scope(call: &Call) -> Result<(), Problem> {
     Err(Problem::new(Code::Forbidden, "these credentials lack the scope *"))
 }
 
-fn seal(call: &Call, place: &str, secret: &str) -> Result<Vec<u8>, Problem> {
-    call.app.keys.seal.seal(place, secret.as_bytes()).map_err(|error| {
+pub(crate) fn seal(call: &Call, place: &str, secret: impl AsRef<[u8]>) -> Result<Vec<u8>, Problem> {
+    call.app.keys.seal.seal(place, secret.as_ref()).map_err(|error| {
         tracing::error!(%error, "cannot seal a secret");
         Problem::new(Code::Internal, "cannot seal the secret")
     })

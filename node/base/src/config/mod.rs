@@ -30,6 +30,7 @@ mod telemetry;
 mod tls;
 mod unset;
 mod upstream;
+mod webhooks;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -57,6 +58,7 @@ pub use tax::Tax;
 pub use telemetry::{LogFormat, Telemetry};
 pub use tls::Tls;
 pub use upstream::{Edge, Upstream};
+pub use webhooks::Webhooks;
 
 use document::Document;
 use problems::Problems;
@@ -86,6 +88,7 @@ pub struct Config {
     pub workers: Workers,
     pub cache: Cache,
     pub outbound: Outbound,
+    pub webhooks: Webhooks,
     pub edge: Edge,
 }
 

@@ -177,11 +177,7 @@ impl Cluster {
         let seeds = self.seeds.iter().map(|seed| ("cluster.seeds", seed));
         for (key, address) in self.advertise.iter().map(|address| ("cluster.advertise", address)).chain(seeds)
         {
-            let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port);
-            let is_port = port.is_some_and(|port| port.parse::<u16>().is_ok_and(|port| port > 0));
-            if !is_port || address.len() > 255 || address.chars().any(|c| c.is_control() || c == ' ') {
-                problems.value(key, format_args!("must be HOST:PORT, got {address:?}"));
-            }
+            check_address(key, address, problems);
         }
         if self.seeds.len() > MAX_SEEDS {
             problems.value(
@@ -215,6 +211,14 @@ impl Cluster {
 pub fn is_loopback(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
     host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+pub(super) fn check_address(key: &str, address: &str, problems: &mut Problems<'_>) {
+    let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port);
+    let is_port = port.is_some_and(|port| port.parse::<u16>().is_ok_and(|port| port > 0));
+    if !is_port || address.len() > 255 || address.chars().any(|c| c.is_control() || c == ' ') {
+        problems.value(key, format_args!("must be HOST:PORT, got {address:?}"));
+    }
 }
 
 pub(super) fn check_url(key: &str, url: Option<&Url>, problems: &mut Problems<'_>) {

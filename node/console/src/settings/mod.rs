@@ -1,16 +1,18 @@
-//! Settings of the shop, tax, shipping, staff and API clients.
+//! Settings of the shop, tax, shipping, staff, API clients and webhooks.
 
 mod clients;
 mod general;
 mod shipping;
 mod staff;
 mod tax;
+mod webhooks;
 
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::Code;
 use shop::pricing::SetTax;
 use shop::user::Scope;
+use shopnode_app::webhooks::WEBHOOKS;
 use shopnode_gateway::{Policy, Problem, Routes, recent_staff};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};
@@ -39,6 +41,10 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/settings/staff/roles", staff::change_role, staff.recent())
         .get("/console/settings/clients", clients::show, clients)
         .post("/console/settings/clients", clients::change, clients.recent())
+        .get(webhooks::LIST, webhooks::list, WEBHOOKS)
+        .post(webhooks::LIST, webhooks::create, WEBHOOKS)
+        .get("/console/settings/webhooks/{id}", webhooks::show, WEBHOOKS)
+        .post("/console/settings/webhooks/{id}", webhooks::change, WEBHOOKS)
 }
 
 /// Checks that the form showed this revision. Its command must still name the revision, because it may change meanwhile.

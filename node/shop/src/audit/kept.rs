@@ -75,6 +75,7 @@ pub const TABLES: &[u8] = &[
     tables::WITHDRAWALS,
     tables::ORDER_NOTES,
     tables::RETURN_SETTINGS,
+    tables::WEBHOOKS,
 ];
 
 /// Makes the trail's record of a change.
@@ -148,6 +149,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::THEMES => format!("themes/{}", key_of::<storefront::Themes>(key)?),
         tables::VIEWS => format!("views/{}", key_of::<crate::views::Views>(key)?.0),
         tables::WITHDRAWALS => key_of::<crate::withdrawal::Withdrawals>(key)?.to_string(),
+        tables::WEBHOOKS => key_of::<crate::webhook::Endpoints>(key)?.to_string(),
         tables::TAX => "tax".to_owned(),
         tables::SHIPPING => "shipping".to_owned(),
         other => tables::called(other),
@@ -232,6 +234,11 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         }),
         tables::MAIL_SERVER => empty::<crate::providers::MailServerTable>(bytes, |record| {
             record.server.iter_mut().flat_map(|server| &mut server.sealed_password).for_each(Vec::clear);
+        }),
+        tables::WEBHOOKS => empty::<crate::webhook::Endpoints>(bytes, |endpoint| {
+            endpoint.url = endpoint.origin().to_owned();
+            endpoint.sealed_secret.clear();
+            endpoint.previous_secret.iter_mut().for_each(|(sealed, _)| sealed.clear());
         }),
         tables::PRODUCTS
         | tables::PAGES

@@ -327,6 +327,8 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::INVOICE_COUNTERS,
         tables::INVOICES_TO_ERASE,
         tables::UTC_OFFSETS,
+        tables::WEBHOOK_PROGRESS,
+        tables::WEBHOOK_DELIVERIES,
     ];
     for table in tables::ALL {
         let places = [kept::TABLES, LEFT_OUT].concat().iter().filter(|listed| *listed == table).count();

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::broker::Topic;
-use crate::ids::JobId;
+use crate::ids::{JobId, WebhookId};
 use crate::settings::Settings;
 
 /// The outcomes of this slice's commands. Stored by position: append only.
@@ -29,6 +29,9 @@ pub enum Outcome {
     Trimmed {
         removed: u32,
         more: bool,
+    },
+    Webhook {
+        id: WebhookId,
     },
 }
 

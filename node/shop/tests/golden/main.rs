@@ -32,6 +32,7 @@ mod staff;
 mod storefront;
 mod user;
 mod variants;
+mod webhook;
 mod withdrawal;
 
 use std::collections::BTreeMap;

@@ -48,6 +48,7 @@ mod storefront;
 mod tax_transactions;
 mod upgrade;
 mod void;
+mod webhooks;
 mod withdrawals;
 
 use std::collections::BTreeSet;
@@ -113,6 +114,7 @@ const LOGS: [(&str, Script); 40] = [
     ("from7_hosted", hosted::play),
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_payments", payments::play),
+    ("from7_webhooks", webhooks::play),
 ];
 
 /// Logs whose first orders are at levels below 7, at which no release sells. Only their entries are pinned.

@@ -26,3 +26,8 @@ pub fn one_after_the_other(first: SocketAddr, count: u8) -> Result<Vec<SocketAdd
 pub fn free_udp() -> io::Result<SocketAddr> {
     UdpSocket::bind("127.0.0.1:0")?.local_addr()
 }
+
+/// As [`free_udp`], for TCP.
+pub fn free_tcp() -> io::Result<SocketAddr> {
+    TcpListener::bind("127.0.0.1:0")?.local_addr()
+}

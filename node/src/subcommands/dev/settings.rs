@@ -38,6 +38,7 @@ impl Settings<'_> {
         settings.push(("sms.account", Value::from(SMS_ACCOUNT)));
         settings.push(("sms.token_file", path(&self.secrets.sms_file)));
         settings.push(("sms.from", Value::from(SMS_FROM)));
+        settings.push(("webhooks.allow_networks", Value::from(LOOPBACK.to_vec())));
         text_with(SHIPPED, &settings).map_err(anyhow::Error::msg)
     }
 

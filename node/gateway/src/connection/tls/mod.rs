@@ -70,7 +70,7 @@ impl Tls {
 
     /// Runs the handshake. Returns `None` if the client was an authority with a challenge, which has its response. The
     /// caller sets the deadline.
-    pub(super) async fn accept(&self, stream: TcpStream) -> io::Result<Option<TlsStream<TcpStream>>> {
+    pub async fn accept(&self, stream: TcpStream) -> io::Result<Option<TlsStream<TcpStream>>> {
         let started = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let answers = self.answers.as_ref();
         let proof = answers.and_then(|answers| challenge::answer(&started.client_hello(), answers));

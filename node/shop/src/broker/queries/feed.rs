@@ -104,6 +104,19 @@ pub fn event_at(read: &impl Read, seq: u64) -> Result<Option<Recorded>, Fault> {
     }))
 }
 
+/// Returns the sequence number and the time of the first retained event that is not older than `time`.
+pub fn first_since(read: &impl Read, time: Timestamp) -> Result<Option<(u64, Timestamp)>, Fault> {
+    let (mut low, mut high, mut found) = (0, last_seq(read)? + 1, None);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        match read.scan::<Events>(Span::from(&middle)).next().transpose()? {
+            Some((first, batch)) if batch.at < time => low = first + 1,
+            later => (high, found) = (middle, later.map(|(first, batch)| (first, batch.at))),
+        }
+    }
+    Ok(found)
+}
+
 /// Returns the sequence number of the oldest event that is kept. In an empty feed it is that of the next
 /// event.
 pub fn first_seq(read: &impl Read) -> Result<u64, Fault> {

@@ -1,0 +1,215 @@
+//! `shopctl webhook`: the endpoints to which the shop sends events.
+
+mod listen;
+
+use shop::Timestamp;
+use shop::ids::{EventId, WebhookId};
+use shop::webhook::short_type;
+use shopnode_api_types::Page;
+use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::webhook::{
+    DeliveriesQuery, EVENT_TYPES, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch, WebhookReplay,
+    WebhookResend, WebhookRotation, WebhookSecret, WebhookView,
+};
+
+use crate::client::Payload;
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::paging::{self, Paging};
+use crate::table::{Cell, Table};
+
+const WEBHOOKS: [&str; 3] = ["admin", "v1", "webhooks"];
+
+/// Send events to other systems
+#[derive(Debug, clap::Subcommand)]
+pub enum Webhook {
+    /// List endpoints with their status
+    List,
+    /// Show one endpoint
+    Get {
+        id: WebhookId,
+    },
+    /// List the events that an endpoint can get
+    Events,
+    /// Create an endpoint, and print its signing secret
+    Create {
+        url: String,
+        /// Events, separated by commas, e.g. 'order.*,refund.succeeded'
+        #[arg(long, value_name = "PATTERNS", value_delimiter = ',', required = true)]
+        events: Vec<String>,
+        /// What the endpoint is for
+        #[arg(long, value_name = "TEXT")]
+        description: Option<String>,
+    },
+    /// Change, disable or enable an endpoint
+    Set {
+        id: WebhookId,
+        /// New URL
+        #[arg(long)]
+        url: Option<String>,
+        /// Events, separated by commas
+        #[arg(long, value_name = "PATTERNS", value_delimiter = ',')]
+        events: Option<Vec<String>>,
+        /// What the endpoint is for
+        #[arg(long, value_name = "TEXT")]
+        description: Option<String>,
+        /// An endpoint that you enable again gets the events that it has missed
+        #[arg(long, value_name = "BOOL")]
+        enabled: Option<bool>,
+    },
+    /// Delete an endpoint
+    Delete {
+        id: WebhookId,
+    },
+    /// List the latest attempts to deliver events, newest first
+    Deliveries {
+        id: WebhookId,
+        /// Only attempts that have failed
+        #[arg(long)]
+        failed: bool,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Send one event again
+    Resend {
+        id: WebhookId,
+        event: EventId,
+    },
+    /// Send all retained events since a time
+    Replay {
+        id: WebhookId,
+        /// Time of the first event, e.g. 2027-01-31T09:00:00Z
+        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        since: Timestamp,
+    },
+    /// Replace the signing secret, and print the new one
+    Rotate {
+        id: WebhookId,
+        /// How long the current secret signs too (default: one day). Use 0 after a leak
+        #[arg(long, value_name = "SECONDS")]
+        overlap: Option<u32>,
+    },
+    Listen(listen::Listen),
+}
+
+impl Webhook {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let client = &context.client;
+        match self {
+            Self::List => {
+                let answer = client.get(&WEBHOOKS, &()).await?;
+                context.output.answer(&answer.body, |page: &Page<WebhookView>| vec![list(&page.data)])
+            }
+            Self::Get { id } => {
+                context.output.answer(&client.get(&of(&id.to_string(), &[]), &()).await?.body, one)
+            }
+            Self::Events => {
+                let names = EVENT_TYPES
+                    .iter()
+                    .flat_map(|(noun, verbs)| verbs.split(' ').map(move |verb| format!("{noun}.{verb}")));
+                let names = Vec::from_iter(names);
+                context.output.line(&if context.output.is_json() {
+                    serde_json::json!(names).to_string()
+                } else {
+                    names.join("\n")
+                })
+            }
+            Self::Create { url, events, description } => {
+                let input = WebhookInput { url, events, description: description.unwrap_or_default() };
+                context.changed(
+                    &client.post(&WEBHOOKS, &(), Payload::json(&input)?).await?,
+                    |new: &WebhookCreated| {
+                        let details = Table::details([
+                            ("id", Cell::of(new.id)),
+                            ("secret", Cell::text(new.secret.reveal())),
+                        ]);
+                        ("created the endpoint; its secret is not shown again".to_owned(), vec![details])
+                    },
+                )
+            }
+            Self::Set { id, url, events, description, enabled } => {
+                let patch = Payload::json(&WebhookPatch { url, events, description, enabled })?;
+                let answer = client.patch(&of(&id.to_string(), &[]), patch).await?;
+                context.changed(&answer, |view| ("updated the endpoint".to_owned(), one(view)))
+            }
+            Self::Delete { id } => {
+                context.ended(&client.delete(&of(&id.to_string(), &[])).await?, "deleted the endpoint")
+            }
+            Self::Deliveries { id, failed, paging } => {
+                let query = |limit, cursor| DeliveriesQuery { failed, limit, cursor };
+                paging::list(context, &of(&id.to_string(), &["deliveries"]), paging, query, deliveries).await
+            }
+            Self::Resend { id, event } => {
+                let body = Payload::json(&WebhookResend { event_id: event })?;
+                context.ended(
+                    &client.post(&of(&id.to_string(), &["resend"]), &(), body).await?,
+                    "queued the event",
+                )
+            }
+            Self::Replay { id, since } => {
+                let body = Payload::json(&WebhookReplay { since })?;
+                let answer = client.post(&of(&id.to_string(), &["replay"]), &(), body).await?;
+                context.ended(&answer, &format!("queued the events since {since}"))
+            }
+            Self::Rotate { id, overlap } => {
+                let body = Payload::json(&WebhookRotation { overlap_seconds: overlap })?;
+                let answer = client.post(&of(&id.to_string(), &["secret", "rotate"]), &(), body).await?;
+                context.changed(&answer, |new: &WebhookSecret| {
+                    let until = ("previous secret expires", Cell::time(new.previous_secret_expires_at));
+                    let details = Table::details([("secret", Cell::text(new.secret.reveal())), until]);
+                    ("replaced the secret; it is not shown again".to_owned(), vec![details])
+                })
+            }
+            Self::Listen(verb) => verb.run(context).await,
+        }
+    }
+}
+
+fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
+    [&WEBHOOKS[..], &[id], rest].concat()
+}
+
+fn list(endpoints: &[WebhookView]) -> Table {
+    let mut table = Table::new(&["ID", "URL", "EVENTS", "STATUS", "LAG", "RETRYING"]);
+    for endpoint in endpoints {
+        table.row(vec![
+            Cell::of(endpoint.id),
+            Cell::text(&endpoint.url),
+            Cell::text(endpoint.events.join(", ")),
+            Cell::word(&endpoint.status),
+            Cell::number(endpoint.lag),
+            Cell::number(endpoint.retrying),
+        ]);
+    }
+    table
+}
+
+fn one(endpoint: &WebhookView) -> Vec<Table> {
+    vec![Table::details([
+        ("id", Cell::of(endpoint.id)),
+        ("url", Cell::text(&endpoint.url)),
+        ("description", Cell::text(&endpoint.description)),
+        ("events", Cell::text(endpoint.events.join(", "))),
+        ("status", Cell::word(&endpoint.status)),
+        ("lag", Cell::of(endpoint.lag)),
+        ("retrying", Cell::of(endpoint.retrying)),
+        ("last success", Cell::maybe(endpoint.last_success_at)),
+        ("failing since", Cell::maybe(endpoint.failing_since)),
+        ("error", Cell::maybe(endpoint.error.as_ref())),
+    ])]
+}
+
+fn deliveries(attempts: &[WebhookDelivery]) -> Table {
+    let mut table = Table::new(&["TIME", "EVENT", "TYPE", "ATTEMPT", "MS", "RESULT"]);
+    for attempt in attempts {
+        table.row(vec![
+            Cell::time(attempt.created_at),
+            Cell::maybe(attempt.event_id),
+            Cell::maybe(attempt.event_type.as_deref().map(|kind| short_type(kind).unwrap_or(kind))),
+            Cell::number(attempt.attempt),
+            Cell::number(attempt.duration_ms),
+            Cell::maybe(attempt.error.clone().or(attempt.status.map(|status| status.to_string()))),
+        ]);
+    }
+    table
+}

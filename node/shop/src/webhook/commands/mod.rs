@@ -1,0 +1,28 @@
+//! The commands of webhook endpoints, one file each.
+
+mod create;
+mod delete;
+mod replay;
+mod report;
+mod resend;
+mod rotate_secret;
+mod update;
+
+use crate::ids::WebhookId;
+use crate::webhook::{Endpoint, Progress, endpoint};
+use crate::{Code, Ctx, Halt, Rejection};
+
+crate::commands! {
+    "webhook":
+    "create" => create::CreateWebhook { adds_data: true, audited: true, since: 9 },
+    "update" => update::UpdateWebhook { adds_data: false, audited: true, since: 9 },
+    "delete" => delete::DeleteWebhook { adds_data: false, audited: true, since: 9 },
+    "rotate_secret" => rotate_secret::RotateWebhookSecret { adds_data: false, audited: true, since: 9 },
+    "resend" => resend::ResendWebhook { adds_data: false, audited: false, since: 9 },
+    "replay" => replay::ReplayWebhook { adds_data: false, audited: false, since: 9 },
+    "report" => report::ReportDeliveries { adds_data: false, audited: false, since: 9 },
+}
+
+fn find(ctx: &Ctx<'_, '_>, id: WebhookId) -> Result<(Endpoint, Progress), Halt> {
+    endpoint(&*ctx.tx, id)?.ok_or_else(|| Rejection::new(Code::NotFound, "webhook endpoint not found").into())
+}

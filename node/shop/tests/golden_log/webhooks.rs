@@ -1,0 +1,72 @@
+//! Webhook endpoints fail and recover, and Kafka consumers commit offsets, from active version 9 on.
+
+use shop::broker::{self, CommitKafkaOffsets};
+use shop::cluster::RaiseActiveVersion;
+use shop::ids::{EventId, WebhookId};
+use shop::lease::{Fence, TakeLease};
+use shop::webhook::{
+    CreateWebhook, DeleteWebhook, Delivery, QUEUE, ReplayWebhook, ReportDeliveries, ResendWebhook,
+    RotateWebhookSecret, UpdateWebhook,
+};
+use shop::{Outcome, Timestamp};
+
+use crate::Entry;
+use crate::script::{Player, content, fill, set_up};
+
+fn create(player: &mut Player) -> Result<WebhookId, shop::Rejection> {
+    let (url, events) = ("https://erp.example/in".into(), vec!["product.*".into()]);
+    let command = CreateWebhook { url, events, description: "ERP".into(), sealed_secret: vec![1; 5] };
+    match player.play(command, shop::command::Dedupe::Idempotent)? {
+        Outcome::Broker(broker::Outcome::Webhook { id }) => Ok(id),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn report(id: WebhookId, revision: u64, sent: &[(u64, u32, u16)]) -> ReportDeliveries {
+    let delivery = |&(seq, attempt, status): &(u64, u32, u16)| Delivery {
+        seq,
+        attempt,
+        status: Some(status),
+        millis: 40,
+        error: (status >= 300).then(|| "no".into()),
+    };
+    let (fence, deliveries) = (Fence { queue: QUEUE.into(), epoch: 1 }, sent.iter().map(delivery).collect());
+    ReportDeliveries { fence, id, revision, after: 12, deliveries, retry_after_millis: 0 }
+}
+
+pub fn play() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    player.ok(RaiseActiveVersion { to: 8, program: "0.2.0".into() });
+    assert!(create(&mut player).is_err());
+    player.ok(RaiseActiveVersion { to: 9, program: "0.3.0".into() });
+    let [kept, deleted] = [(); 2].map(|()| create(&mut player).expect("an endpoint"));
+    player.ok(shop::catalog::CreateProduct { content: content("hooks", 999) });
+    player.ok(TakeLease { queue: QUEUE.into(), holder: 1, after_epoch: 0 });
+
+    player.ok(report(kept, 0, &[(10, 1, 200), (11, 1, 500)]));
+    player.ok(report(kept, 1, &[(12, 1, 503)]));
+    player.ok(report(kept, 1, &[(12, 1, 200)]));
+    player.ok(ReportDeliveries { retry_after_millis: 30_000, ..report(kept, 2, &[(12, 2, 429)]) });
+    player.ok(report(kept, 3, &[(12, 3, 204)]));
+    player.ok(report(deleted, 0, &[(10, 1, 410)]));
+    let event = EventId::of(Timestamp::default(), 1);
+    player.refused(ResendWebhook { id: deleted, event }, "conflict");
+    player.refused(ResendWebhook { id: kept, event }, "not_found");
+    player.ok(DeleteWebhook { id: deleted });
+
+    let (url, events, description) = (None, Some(vec!["*".into()]), Some("All".into()));
+    let update =
+        UpdateWebhook { id: kept, if_revision: Some(1), url, events, description, is_enabled: Some(true) };
+    player.ok(update.clone());
+    player.refused(update, "precondition_failed");
+    player.ok(RotateWebhookSecret { id: kept, sealed_secret: vec![2; 5], overlap_millis: 60_000 });
+    player.ok(ReplayWebhook { id: kept, since: Timestamp::default() });
+
+    for (partition, next) in [(0, 9), (1, 7), (0, 3)] {
+        let offsets = [(("orders".into(), partition), (next, String::new()))].into();
+        player.ok(CommitKafkaOffsets { group: "erp".into(), offsets });
+    }
+    player.into_entries()
+}
