@@ -225,6 +225,7 @@ impl Node {
             },
             read_model: self.read_model_condition(),
             backup: self.config.archives().then(|| self.archive.condition(&self.config.backup)),
+            kafka: self.config.kafka.advertised(),
         }
     }
 

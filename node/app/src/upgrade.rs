@@ -240,6 +240,7 @@ mod tests {
             disk: None,
             certificates: CertificateExpiry::default(),
             read_model: None,
+            kafka: None,
             backup: None,
             digest: None,
         };

@@ -67,6 +67,8 @@ pub struct NodeView {
     pub read_model: Option<ReadModelCondition>,
     /// Null when the node makes no backups by itself, or does not respond.
     pub backup: Option<BackupCondition>,
+    /// Its address for Kafka consumers; null when that port is closed, or the node does not respond.
+    pub kafka: Option<String>,
     /// The digest of its state, with the index.
     pub digest: Option<DigestView>,
 }

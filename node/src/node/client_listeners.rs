@@ -19,6 +19,7 @@ pub struct ClientListeners {
     /// The address of `http.listen`, with the port that the system has assigned.
     pub address: SocketAddr,
     listeners: Vec<Listener>,
+    kafka: Option<shopnode_kafka::Port>,
     /// Keeps the certificate up to date.
     watch: Option<BoxFuture<'static, ()>>,
 }
@@ -33,6 +34,12 @@ impl ClientListeners {
         let begun = begin_tls(node).context("http.tls")?;
         let socket = listen(http.listen, "http.listen")?;
         let address = socket.local_addr()?;
+        let kafka = node.config.kafka.listen.map(|address| listen(address, "kafka.listen")).transpose()?;
+        let kafka = kafka.map(|socket| shopnode_kafka::Port {
+            socket,
+            tls: begun.as_ref().map(|(tls, _)| tls.clone()),
+            replica: node.replica.clone(),
+        });
         let (first, watch) = match begun {
             Some((tls, watch)) => (Listener::https(socket, tls), Some(watch)),
             None => (Listener::http(socket), None),
@@ -41,12 +48,13 @@ impl ClientListeners {
         if let Some(redirect) = http.tls.redirect_listen {
             listeners.push(Listener::redirect(listen(redirect, "http.tls.redirect_listen")?));
         }
-        Ok(ClientListeners { address, listeners, watch })
+        Ok(ClientListeners { address, listeners, kafka, watch })
     }
 
     /// Serves until a shutdown starts. Then requests in flight finish.
     pub async fn serve(self, app: App, shutdown: Shutdown) {
         let _watch = self.watch.map(|watch| AbortOnDropHandle::new(tokio::spawn(watch)));
+        let _kafka = self.kafka.map(|port| AbortOnDropHandle::new(tokio::spawn(port.serve(app.clone()))));
         let serve = |listener| shopnode_gateway::serve(listener, app.clone(), shutdown.begun());
         join_all(self.listeners.into_iter().map(serve)).await;
     }

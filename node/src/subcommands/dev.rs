@@ -96,6 +96,7 @@ async fn run(
     let api = cluster.api(home)?;
     seed::before_opening(home, &api).await.context("cannot set up the shop")?;
     let console = ConsoleLink::start(api.clone(), arguments.http).await?;
+    let nodes = cluster.entries()?;
     let file = DevFile {
         admin_token: home.admin_token()?,
         console_url: console.url.clone(),
@@ -103,7 +104,8 @@ async fn run(
         sandbox: stand_ins.sandbox.base_url(),
         sms: stand_ins.sms.base_url(),
         mail: format!("http://{}", stand_ins.mail.http_address()),
-        nodes: cluster.entries()?,
+        kafka: nodes.first().map(|node| node.kafka.clone()).unwrap_or_default(),
+        nodes,
     };
     home.write_dev_file(&file)?;
     print!("{}", welcome::text(&file, &home.dev_file(), !arguments.no_demo, home.is_temporary()));

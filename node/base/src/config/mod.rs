@@ -17,6 +17,7 @@ mod document;
 mod engine;
 mod environment;
 mod error;
+mod kafka;
 pub mod nearest;
 mod outbound;
 mod problems;
@@ -48,6 +49,7 @@ pub use cidr::Cidr;
 pub use commerce::{Mail, MailOAuth, Payments, ProviderAccount, Sandbox, Sms, SmtpTls};
 pub use engine::{Raft, RaftProfile, Storage, Workers};
 pub use error::ConfigError;
+pub use kafka::Kafka;
 pub use outbound::Outbound;
 pub use rate_limit::{RateLimit, RateLimitClass};
 pub use secret_file::{SecretFile, SecretFileError};
@@ -89,6 +91,7 @@ pub struct Config {
     pub cache: Cache,
     pub outbound: Outbound,
     pub webhooks: Webhooks,
+    pub kafka: Kafka,
     pub edge: Edge,
 }
 
@@ -154,6 +157,7 @@ impl Config {
         self.telemetry.check(problems);
         self.workers.check(problems);
         self.cache.check(problems);
+        self.kafka.check(self.http.tls.is_on(), problems);
         self.edge.upstream.check(problems);
     }
 }

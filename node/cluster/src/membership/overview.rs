@@ -95,6 +95,7 @@ impl Membership {
             certificates: report.map(|report| report.condition.certificates).unwrap_or_default(),
             read_model: report.and_then(|report| report.condition.read_model),
             backup: report.and_then(|report| report.condition.backup.clone()),
+            kafka: report.and_then(|report| report.condition.kafka.clone()),
             digest: None,
         }
     }
@@ -161,6 +162,7 @@ mod tests {
             disk: None,
             certificates: CertificateExpiry::default(),
             read_model: None,
+            kafka: None,
             backup: None,
         };
         Report {

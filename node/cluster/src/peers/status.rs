@@ -197,6 +197,7 @@ impl Condition {
             certificates: CertificateExpiry::default(),
             read_model: None,
             backup: None,
+            kafka: None,
         }
     }
 }
@@ -490,6 +491,7 @@ mod tests {
                 certificates: CertificateExpiry::default(),
                 read_model: None,
                 backup: None,
+                kafka: None,
             },
             term: 4,
             leader: Some(5),

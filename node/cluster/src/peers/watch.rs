@@ -29,6 +29,8 @@ pub struct LiveMembers {
     pub willing: BTreeSet<NodeId>,
     /// For each outside service, the willing members that lack it.
     pub lacking: BTreeMap<ExternalService, BTreeSet<NodeId>>,
+    /// The addresses of the members that serve Kafka consumers, and do not drain.
+    pub kafka: BTreeMap<NodeId, String>,
 }
 
 impl LiveMembers {
@@ -143,6 +145,8 @@ impl Peers {
             if own.is_none() && seen.answered.elapsed() >= GONE_AFTER {
                 continue;
             }
+            let serving = condition.filter(|condition| !condition.draining && seen.has_served);
+            present.kafka.extend(serving.and_then(|condition| Some((*node, condition.kafka.clone()?))));
             if condition.is_none_or(|condition| condition.works) {
                 present.workers.insert(*node);
             }

@@ -329,6 +329,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::UTC_OFFSETS,
         tables::WEBHOOK_PROGRESS,
         tables::WEBHOOK_DELIVERIES,
+        tables::KAFKA_GROUPS,
     ];
     for table in tables::ALL {
         let places = [kept::TABLES, LEFT_OUT].concat().iter().filter(|listed| *listed == table).count();

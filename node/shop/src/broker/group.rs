@@ -1,6 +1,8 @@
 //! Consumer groups: which members share the work of reading topics, and the position in each partition. Polls
 //! write nothing.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::table;
@@ -22,6 +24,22 @@ table!(
     /// The position of a group in each partition, by group, topic and partition.
     Offsets, OFFSETS, (String, String, u16) => Offset
 );
+
+table!(
+    /// The offsets that groups of Kafka consumers have committed. Their members are only in their coordinator's memory.
+    KafkaGroups, KAFKA_GROUPS, String => KafkaGroup
+);
+
+/// By topic and partition: the next sequence number to read, and the consumer's own note.
+pub type KafkaOffsets = BTreeMap<(String, u16), (u64, String)>;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KafkaGroup {
+    pub offsets: KafkaOffsets,
+    pub updated_at: Timestamp,
+}
+
+storage::versioned!(KafkaGroup, 1);
 
 /// A consumer group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

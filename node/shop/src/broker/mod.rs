@@ -11,10 +11,14 @@ pub mod queries;
 mod topic;
 
 pub use commands::{
-    Command, CommitOffsets, CreateTopic, JoinGroup, LeaveGroup, PublishEvent, ResetOffset, TrimEvents,
+    Command, CommitKafkaOffsets, CommitOffsets, CreateTopic, JoinGroup, LeaveGroup, PublishEvent,
+    ResetOffset, TrimEvents,
 };
 pub use event::Event;
-pub use group::{Group, Groups, MAX_GROUPS, MAX_MEMBERS, MAX_NAME_BYTES, Offset, Offsets, Position};
+pub use group::{
+    Group, Groups, KafkaGroup, KafkaGroups, KafkaOffsets, MAX_GROUPS, MAX_MEMBERS, MAX_NAME_BYTES, Offset,
+    Offsets, Position,
+};
 pub use outcome::Outcome;
 pub use topic::{
     DEFAULT_PARTITIONS, MAX_PARTITIONS, MAX_TOPIC_BYTES, MAX_TOPICS, STANDARD_TOPICS, Topic, Topics,

@@ -85,6 +85,7 @@ fn every_table_s_value_has_golden_bytes() {
         broker::Topics,
         broker::Groups,
         broker::Offsets,
+        broker::KafkaGroups,
         shop::webhook::Endpoints,
         shop::webhook::Progresses,
         shop::webhook::Deliveries,

@@ -20,6 +20,7 @@ mod grant;
 mod import;
 mod inventory;
 mod invoice;
+mod kafka;
 mod notification;
 mod order;
 mod passkey;

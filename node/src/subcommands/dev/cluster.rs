@@ -15,7 +15,7 @@ use super::child::Child;
 use super::file::NodeEntry;
 use super::home::Home;
 use super::ports;
-use super::settings::{Settings, cluster_address};
+use super::settings::{Settings, cluster_address, kafka_address};
 use crate::node::shutdown::Shutdown;
 use crate::subcommands::arguments::JoinArguments;
 use crate::subcommands::init::{Founding, found};
@@ -199,6 +199,7 @@ impl Cluster {
                 id: Identity::load(node.child.data())?.node,
                 http: format!("http://{}", node.http),
                 cluster: cluster_address(node.child.data())?,
+                kafka: kafka_address(node.child.data())?,
                 pid: node.child.pid(),
                 data: node.child.data().to_path_buf(),
             })

@@ -15,6 +15,9 @@ pub struct DevFile {
     pub mail: String,
     /// The SMS catcher's base URL.
     pub sms: String,
+    /// The `HOST:PORT` of the first node for Kafka consumers, which learn the others from it.
+    #[serde(default)]
+    pub kafka: String,
     /// A link that signs a browser in to the console.
     pub console_url: String,
     pub seeding: Seeding,
@@ -35,6 +38,8 @@ pub struct NodeEntry {
     pub id: u64,
     pub http: String,
     pub cluster: String,
+    #[serde(default)]
+    pub kafka: String,
     pub pid: u32,
     pub data: PathBuf,
 }

@@ -13,6 +13,7 @@ use super::home::Secrets;
 /// The account at the SMS catcher, and the number that sends the messages.
 pub const SMS_ACCOUNT: &str = "ACdev";
 const SMS_FROM: &str = "+15005550006";
+const LOOPBACK: [&str; 2] = ["127.0.0.0/8", "::1"];
 
 pub struct Settings<'a> {
     pub sandbox_url: String,
@@ -25,7 +26,7 @@ impl Settings<'_> {
     /// Returns the configuration of a new node in `data`. All nodes run on one host, so each is named after its
     /// directory in logs and traces.
     pub fn of_new(&self, data: &Path, http: SocketAddr, cluster: SocketAddr) -> Result<String> {
-        let mut settings = self.of_this_start(http);
+        let mut settings = self.of_this_start(http)?;
         if let Some(name) = data.file_name() {
             settings.push(("node.name", path(Path::new(name))));
         }
@@ -46,12 +47,15 @@ impl Settings<'_> {
     /// has set them.
     pub fn update(&self, data: &Path, http: SocketAddr) -> Result<()> {
         let file = data.join("config.toml");
-        let text =
+        let mut text =
             std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
-        let mut settings = self.of_this_start(http);
+        let mut settings = self.of_this_start(http)?;
         // The directory of an earlier version has no SMS section, and stays without one.
         if !text.lines().any(|line| line == "[sms]") {
             settings.retain(|(key, _)| !key.starts_with("sms."));
+        }
+        if !text.lines().any(|line| line == "[kafka]" || line == "[webhooks]") {
+            text += &format!("\n[webhooks]\nallow_networks = {LOOPBACK:?}\n\n[kafka]\nlisten = \"\"\n");
         }
         // Stripe is the sandbox too, unless the operator has chosen the real one.
         if text.contains("https://api.stripe.com\"") {
@@ -63,14 +67,15 @@ impl Settings<'_> {
         Ok(write_private(&file, text.as_bytes())?)
     }
 
-    fn of_this_start(&self, http: SocketAddr) -> Vec<(&'static str, Value)> {
-        vec![
+    fn of_this_start(&self, http: SocketAddr) -> Result<Vec<(&'static str, Value)>> {
+        Ok(vec![
+            ("kafka.listen", Value::from(super::ports::free_tcp()?.to_string())),
             ("http.listen", Value::from(http.to_string())),
             ("payments.sandbox.base_url", Value::from(self.sandbox_url.as_str())),
             ("payments.stripe.base_url", Value::from(self.sandbox_url.as_str())),
             ("mail.smtp_url", Value::from(format!("smtp://{}", self.smtp))),
             ("sms.base_url", Value::from(self.sms_url.as_str())),
-        ]
+        ])
     }
 }
 
@@ -78,6 +83,11 @@ impl Settings<'_> {
 pub fn cluster_address(data: &Path) -> Result<String> {
     let config = Config::load(&data.join("config.toml"), std::env::vars())?;
     Ok(config.cluster.listen.to_string())
+}
+
+/// Returns the address at which the node serves Kafka consumers.
+pub fn kafka_address(data: &Path) -> Result<String> {
+    Ok(Config::load(&data.join("config.toml"), std::env::vars())?.kafka.advertised().unwrap_or_default())
 }
 
 fn path(path: &Path) -> Value {

@@ -24,6 +24,7 @@ pub fn text(file: &DevFile, path: &Path, has_demo: bool, is_temporary: bool) -> 
     }
     let _ = writeln!(text, "  API description  {http}/openapi.json");
     let _ = writeln!(text, "  metrics          {http}/metrics");
+    let _ = writeln!(text, "  Kafka            {}", file.kafka);
     let _ = writeln!(text, "  SMS              {}", file.sms);
     let _ = writeln!(text, "  card processor   {}/sandbox/ledger", file.sandbox);
     let kept = if is_temporary { "deleted on exit; use --data DIR to keep it" } else { "kept" };
@@ -88,6 +89,7 @@ mod tests {
                 id: 1,
                 http: "http://127.0.0.1:8080".to_owned(),
                 cluster: "127.0.0.1:7080".to_owned(),
+                kafka: "127.0.0.1:9092".to_owned(),
                 pid: 7,
                 data: "/shop/node-1".into(),
             }],
@@ -95,6 +97,7 @@ mod tests {
             mail: "http://127.0.0.1:2".to_owned(),
             sms: "http://127.0.0.1:3".to_owned(),
             console_url: "http://127.0.0.1:4/secret".to_owned(),
+            kafka: "127.0.0.1:9092".to_owned(),
             seeding: Seeding::Done,
         }
     }

@@ -40,6 +40,7 @@ fn node(id: u64) -> NodeView {
         disk: None,
         certificates: CertificateExpiry::default(),
         read_model: None,
+        kafka: None,
         backup: None,
         digest: None,
     }

@@ -1,5 +1,6 @@
 //! The commands of the broker, one file each.
 
+mod commit_kafka_offsets;
 mod commit_offsets;
 mod create_topic;
 mod join_group;
@@ -32,4 +33,5 @@ crate::commands! {
     "set_waiting_room" => guard::SetWaitingRoom { adds_data: false, audited: true, since: 8 },
     "set_stripe" => providers::SetStripe { adds_data: false, audited: true, since: 9 },
     "set_mail_server" => providers::SetMailServer { adds_data: false, audited: true, since: 9 },
+    "commit_kafka_offsets" => commit_kafka_offsets::CommitKafkaOffsets { adds_data: false, audited: false, since: 9 },
 }
