@@ -4,6 +4,7 @@ pub mod client_listeners;
 mod core;
 pub mod duplicate_node;
 pub mod external_services;
+mod mirror;
 pub mod open_files;
 mod read_model;
 pub mod record_reconciler;
@@ -39,6 +40,7 @@ use shopnode_sql::ReadModel;
 use shopnode_telemetry::Metrics;
 use shopnode_workers::archive::ArchiveStatus;
 use shopnode_workers::consumers::Consumers;
+use shopnode_workers::mirror::MirrorStatus;
 use storage::BlobStore;
 
 use self::shutdown::Shutdown;
@@ -64,6 +66,7 @@ pub struct Node {
     pub compactor: Compactor,
     pub consumers: Consumers,
     pub archive: ArchiveStatus,
+    pub mirror: MirrorStatus,
     /// The transport to the other nodes. `replica` uses it too.
     pub endpoint: Arc<QuicTransport>,
     pub shutdown: Shutdown,
@@ -158,6 +161,7 @@ impl Node {
             compactor: Compactor::default(),
             consumers: Consumers::default(),
             archive: ArchiveStatus::new(clock),
+            mirror: MirrorStatus::default(),
             endpoint,
             shutdown,
             is_removed: AtomicBool::new(false),
@@ -226,6 +230,7 @@ impl Node {
             read_model: self.read_model_condition(),
             backup: self.config.archives().then(|| self.archive.condition(&self.config.backup)),
             kafka: self.config.kafka.advertised(),
+            mirror: self.mirror_condition(),
         }
     }
 

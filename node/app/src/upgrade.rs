@@ -241,6 +241,7 @@ mod tests {
             certificates: CertificateExpiry::default(),
             read_model: None,
             kafka: None,
+            mirror: None,
             backup: None,
             digest: None,
         };

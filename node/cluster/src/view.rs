@@ -69,6 +69,8 @@ pub struct NodeView {
     pub backup: Option<BackupCondition>,
     /// Its address for Kafka consumers; null when that port is closed, or the node does not respond.
     pub kafka: Option<String>,
+    /// Null when the node is not configured for a copy in PostgreSQL, or does not respond.
+    pub mirror: Option<crate::peers::MirrorCondition>,
     /// The digest of its state, with the index.
     pub digest: Option<DigestView>,
 }

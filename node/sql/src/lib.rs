@@ -10,6 +10,7 @@ pub mod export;
 mod follow;
 mod ledger;
 pub mod lists;
+pub mod mirror;
 mod model;
 mod packed;
 pub mod query;

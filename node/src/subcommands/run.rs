@@ -295,6 +295,7 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         sms: configured::sms(&node.config.sms)?,
         certificate: external_services::certificate(&node.config.http, &node.seal)?,
         archive: archiving(node, app),
+        mirror: node.mirroring()?,
     }))
 }
 

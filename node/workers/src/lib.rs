@@ -17,6 +17,7 @@ pub mod email;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
 mod image_copies;
+pub mod mirror;
 mod outbox;
 mod pace;
 pub mod payments;
@@ -32,6 +33,7 @@ use std::sync::Arc;
 use shopnode_auth::{AccountMailKeys, GuestTokens};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Workers as Settings;
+use shopnode_base::secrets::SealKey;
 use shopnode_cluster::replica::Replica;
 use shopnode_integrations::email::Mailer;
 use shopnode_integrations::sms::Twilio;
@@ -71,6 +73,8 @@ pub struct Resources {
     pub certificate: Option<certificate::Orders>,
     /// `None`: this node has no destination for backups, or writes to it only on request.
     pub archive: Option<archive::Archiving>,
+    /// `None`: this node has no database for the copy in PostgreSQL.
+    pub mirror: Option<mirror::Mirroring>,
 }
 
 /// Returns the mail server as it is now. Without one, the worker sends no mail and queues none.
@@ -129,6 +133,10 @@ impl Workers {
             supervise(Box::new(image_copies::ImageCopies::new(resources.copy_images)));
             supervise(Box::new(tax::TaxTransactions::new(resources.tax)));
             supervise(Box::new(archive::Archive::new(resources.archive)));
+            supervise(Box::new(webhooks::Webhooks::new(context.clone(), resources.webhooks, resources.seal)));
+            if let Some(mirroring) = resources.mirror {
+                supervise(Box::new(mirror::Mirror::new(mirroring)));
+            }
             match resources.certificate {
                 Some(orders) => supervise(Box::new(certificate::Certificates::new(orders))),
                 None => supervise(Box::new(certificate::NoCertificates)),

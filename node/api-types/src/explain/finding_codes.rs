@@ -120,6 +120,26 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Start the group's consumers, or add more. `shopctl group get` shows the members and each partition.",
     ),
     page(
+        "webhook_failing",
+        "A webhook endpoint has failed for over a minute, or keeps rejecting some events",
+        "`shopctl webhook deliveries ID --failed` shows its responses. Fix the receiver, or change the URL. The shop retries for as long as it retains the events.",
+    ),
+    page(
+        "webhook_disabled",
+        "A webhook endpoint has responded with 410 Gone, and is disabled",
+        "Delete the endpoint, or fix the receiver and run `shopctl webhook set ID --enabled true`. It then gets the events that it has missed.",
+    ),
+    page(
+        "webhook_events_expiring",
+        "Events that a webhook endpoint has not accepted expire soon, or have expired",
+        "Fix, enable or delete the endpoint. To gain time, raise the setting `event_days`.",
+    ),
+    page(
+        "mirror_failing",
+        "The copy in PostgreSQL has not been updated for over a minute",
+        "The finding has the database's error. Check that the server runs, and that the user in mirror.postgres_file may create the schema. Orders are not affected, and the copy catches up by itself.",
+    ),
+    page(
         "mail_waits",
         "Emails are more than ten minutes overdue",
         "The mail server is not accepting messages, or no node has both workers.enabled and [mail] configured. See the nodes' logs for details. The emails remain queued.",

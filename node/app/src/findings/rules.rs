@@ -62,6 +62,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     findings.extend(nodes().filter_map(disk_low));
     findings.extend(nodes().flat_map(|node| certificates_end(node, now)));
     findings.extend(nodes().filter_map(|node| read_model(node, now)));
+    findings.extend(nodes().filter_map(|node| mirror_failing(node, now)));
     findings.extend(backups::apply(cluster, &work.backups, now));
     findings.extend(work_waits(&work.backlog));
     findings.extend(
@@ -185,6 +186,17 @@ fn read_model(node: &NodeView, now: Timestamp) -> Option<FindingView> {
     let command =
         if state == ReadModelState::Failed { in_log("'read model'") } else { "shopctl top".to_owned() };
     Some(FindingView { since: Some(now.minus_millis(lag_ms)), ..finding(code, Some(id), cause, command) })
+}
+
+/// A shorter outage is usually a restart of the database.
+fn mirror_failing(node: &NodeView, now: Timestamp) -> Option<FindingView> {
+    let mirror = node.mirror.as_ref()?;
+    let since = mirror.failing_since.filter(|since| now.since(*since) > MINUTE_MS)?;
+    let cause = format!("the copy in PostgreSQL is not being updated: {}", mirror.error.as_ref()?);
+    Some(FindingView {
+        since: Some(since),
+        ..finding("mirror_failing", Some(node.id), cause, in_log("PostgreSQL"))
+    })
 }
 
 fn work_waits(backlog: &Backlog) -> Vec<FindingView> {

@@ -18,6 +18,7 @@ mod engine;
 mod environment;
 mod error;
 mod kafka;
+mod mirror;
 pub mod nearest;
 mod outbound;
 mod problems;
@@ -50,6 +51,7 @@ pub use commerce::{Mail, MailOAuth, Payments, ProviderAccount, Sandbox, Sms, Smt
 pub use engine::{Raft, RaftProfile, Storage, Workers};
 pub use error::ConfigError;
 pub use kafka::Kafka;
+pub use mirror::Mirror;
 pub use outbound::Outbound;
 pub use rate_limit::{RateLimit, RateLimitClass};
 pub use secret_file::{SecretFile, SecretFileError};
@@ -92,6 +94,7 @@ pub struct Config {
     pub outbound: Outbound,
     pub webhooks: Webhooks,
     pub kafka: Kafka,
+    pub mirror: Mirror,
     pub edge: Edge,
 }
 
@@ -158,6 +161,7 @@ impl Config {
         self.workers.check(problems);
         self.cache.check(problems);
         self.kafka.check(self.http.tls.is_on(), problems);
+        self.mirror.check(problems);
         self.edge.upstream.check(problems);
     }
 }

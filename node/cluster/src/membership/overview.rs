@@ -96,6 +96,7 @@ impl Membership {
             read_model: report.and_then(|report| report.condition.read_model),
             backup: report.and_then(|report| report.condition.backup.clone()),
             kafka: report.and_then(|report| report.condition.kafka.clone()),
+            mirror: report.and_then(|report| report.condition.mirror.clone()),
             digest: None,
         }
     }
@@ -163,6 +164,7 @@ mod tests {
             certificates: CertificateExpiry::default(),
             read_model: None,
             kafka: None,
+            mirror: None,
             backup: None,
         };
         Report {

@@ -42,7 +42,8 @@ pub use search::SearchResult;
 use service::NodeService;
 pub use status::{
     ArchiveCondition, BackupCondition, CertificateExpiry, Condition, DigestAt, ExternalService,
-    ExternalServices, ReadModelCondition, ReadModelState, Release, Report, Unanswered, namesake,
+    ExternalServices, MirrorCondition, ReadModelCondition, ReadModelState, Release, Report, Unanswered,
+    namesake,
 };
 use status::{Cache, StatusRequest};
 pub use watch::LiveMembers;

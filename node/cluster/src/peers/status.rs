@@ -1,7 +1,7 @@
 //! Asks a node for its status.
 //!
 //! ```text
-//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 6: answers of versions 2 to 7 are understood)
+//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 7: answers of versions 2 to 8 are understood)
 //! answer    version u8 = 2 | the report, as the state's values are written (bincode, positional)
 //!                          | of the program: least level, most level, when it was started
 //!           version u8 = 3 | as version 2 | whether it charges cards, sends mails, sends text messages, orders certificates
@@ -9,6 +9,7 @@
 //!           version u8 = 5 | as version 4 | when its certificates expire
 //!           version u8 = 6 | as version 5 | the condition of its read model
 //!           version u8 = 7 | as version 6 | the condition of its backups
+//!           version u8 = 8 | as version 7 | its address for Kafka consumers | the condition of its copy in PostgreSQL
 //! ```
 //!
 //! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
@@ -36,6 +37,7 @@ const WITH_DISK: u8 = 4;
 const WITH_CERTIFICATES: u8 = 5;
 const WITH_READ_MODEL: u8 = 6;
 const WITH_BACKUP: u8 = 7;
+const WITH_MIRROR: u8 = 8;
 const DIGESTS_FLAG: u8 = 1;
 const PROGRAM_FLAG: u8 = 2;
 const SERVICES_FLAG: u8 = 4;
@@ -43,6 +45,7 @@ const DISK_FLAG: u8 = 8;
 const CERTIFICATES_FLAG: u8 = 16;
 const READ_MODEL_FLAG: u8 = 32;
 const BACKUP_FLAG: u8 = 64;
+const MIRROR_FLAG: u8 = 128;
 /// How long a node may take to report its status.
 const DEADLINE: Duration = Duration::from_millis(500);
 /// How long a report is reused for later requests.
@@ -80,6 +83,21 @@ pub struct Condition {
     /// Reported since version 7. `None` if the node makes no backups by itself.
     #[serde(skip)]
     pub backup: Option<BackupCondition>,
+    /// Reported since version 8: the address at which it serves Kafka consumers.
+    #[serde(skip)]
+    pub kafka: Option<String>,
+    /// Reported since version 8. `None` if the node is not configured for it.
+    #[serde(skip)]
+    pub mirror: Option<MirrorCondition>,
+}
+
+/// A node's work on the copy in PostgreSQL. All fields are null while another node writes it. Peers send it by position.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MirrorCondition {
+    /// The copy has every change up to this index; null until this node has compared all rows.
+    pub log_index: Option<u64>,
+    pub failing_since: Option<Timestamp>,
+    pub error: Option<String>,
 }
 
 /// A node that makes backups by itself. Peers send it by position.
@@ -159,6 +177,8 @@ pub enum ExternalService {
     Certificates,
     /// A destination for backups.
     Backup,
+    /// A database for the copy.
+    Mirror,
 }
 
 /// Returns the services that a node lacks, with this report or without one.
@@ -170,6 +190,7 @@ pub(super) fn lacking(condition: Option<&Condition>) -> impl Iterator<Item = Ext
         (services.sms, ExternalService::Sms),
         (services.certificates, ExternalService::Certificates),
         (condition.is_some_and(|condition| condition.backup.is_some()), ExternalService::Backup),
+        (condition.is_some_and(|condition| condition.mirror.is_some()), ExternalService::Mirror),
     ]
     .into_iter()
     .filter_map(|(has, service)| (!has).then_some(service))
@@ -198,6 +219,7 @@ impl Condition {
             read_model: None,
             backup: None,
             kafka: None,
+            mirror: None,
         }
     }
 }
@@ -275,8 +297,9 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
-        let Condition { services, disk, certificates, read_model, backup, .. } = &self.condition;
-        let version = asked.newest.clamp(WITH_PROGRAM, WITH_BACKUP);
+        let Condition { services, disk, certificates, read_model, backup, kafka, mirror, .. } =
+            &self.condition;
+        let version = asked.newest.clamp(WITH_PROGRAM, WITH_MIRROR);
         let parts = [
             storage::encode(&(self, self.program)),
             storage::encode(services),
@@ -284,6 +307,7 @@ impl Report {
             storage::encode(certificates),
             storage::encode(read_model),
             storage::encode(backup),
+            storage::encode(&(kafka, mirror)),
         ];
         let mut bytes = vec![version];
         for (_, part) in (WITH_PROGRAM..=version).zip(parts) {
@@ -294,24 +318,32 @@ impl Report {
 
     fn decode(body: &[u8]) -> Result<Report, String> {
         type Newest = (Report, Release, ExternalServices, Option<DiskSpace>, CertificateExpiry);
-        let known = body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_BACKUP).contains(version));
+        let known = body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_MIRROR).contains(version));
         let (version, report) = known.ok_or("unknown version of a status report")?;
         // An older report gets the parts that it lacks from a node that has reported nothing.
-        let Condition { services, disk, certificates, read_model, backup, .. } = Condition::starting();
+        let Condition { services, disk, certificates, read_model, backup, kafka, mirror, .. } =
+            Condition::starting();
         let defaults = [
             storage::encode(&services),
             storage::encode(&disk),
             storage::encode(&certificates),
             storage::encode(&read_model),
             storage::encode(&backup),
+            storage::encode(&(kafka, mirror)),
         ];
         let mut whole = report.to_vec();
         for part in defaults.into_iter().skip(usize::from(version - WITH_PROGRAM)) {
             whole.extend(part.map_err(|fault| fault.to_string())?);
         }
-        let ((report, program, services, disk, certificates), read_model, backup): (Newest, _, _) =
-            storage::decode(&whole).map_err(|fault| fault.to_string())?;
-        let condition = Condition { services, disk, certificates, read_model, backup, ..report.condition };
+        let ((report, program, services, disk, certificates), read_model, backup, kafka, mirror): (
+            Newest,
+            _,
+            _,
+            _,
+            _,
+        ) = storage::decode(&whole).map_err(|fault| fault.to_string())?;
+        let condition =
+            Condition { services, disk, certificates, read_model, backup, kafka, mirror, ..report.condition };
         Ok(Report { program, condition, ..report })
     }
 }
@@ -346,7 +378,7 @@ pub(super) struct StatusRequest {
 impl StatusRequest {
     /// Returns a request of this program.
     pub(super) fn new(with_digests: bool) -> StatusRequest {
-        StatusRequest { with_digests, newest: WITH_BACKUP }
+        StatusRequest { with_digests, newest: WITH_MIRROR }
     }
 
     fn encode(self) -> Bytes {
@@ -357,7 +389,8 @@ impl StatusRequest {
             | flag(self.newest >= WITH_DISK, DISK_FLAG)
             | flag(self.newest >= WITH_CERTIFICATES, CERTIFICATES_FLAG)
             | flag(self.newest >= WITH_READ_MODEL, READ_MODEL_FLAG)
-            | flag(self.newest >= WITH_BACKUP, BACKUP_FLAG);
+            | flag(self.newest >= WITH_BACKUP, BACKUP_FLAG)
+            | flag(self.newest >= WITH_MIRROR, MIRROR_FLAG);
         Bytes::copy_from_slice(&[VERSION, flags])
     }
 
@@ -367,6 +400,7 @@ impl StatusRequest {
                 let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG | READ_MODEL_FLAG) {
                     0 => WITH_PROGRAM,
                     SERVICES_FLAG => WITH_SERVICES,
+                    _ if flags & MIRROR_FLAG != 0 => WITH_MIRROR,
                     _ if flags & BACKUP_FLAG != 0 => WITH_BACKUP,
                     known if known & READ_MODEL_FLAG != 0 => WITH_READ_MODEL,
                     known if known & CERTIFICATES_FLAG == 0 => WITH_DISK,
@@ -464,13 +498,14 @@ mod tests {
     fn the_bytes_are_pinned_and_fuzzed() {
         let old = |with_digests| StatusRequest { with_digests, newest: 2 };
         assert_eq!(old(true).encode().as_ref(), [1, 3]);
-        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 127]);
+        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 255]);
         assert_eq!(StatusRequest::decode(&[1, 2]), Ok(old(false)));
         assert_eq!(StatusRequest::decode(&[1, 6]), Ok(StatusRequest { with_digests: false, newest: 3 }));
         assert_eq!(StatusRequest::decode(&[1, 14]), Ok(StatusRequest { with_digests: false, newest: 4 }));
         assert_eq!(StatusRequest::decode(&[1, 30]), Ok(StatusRequest { with_digests: false, newest: 5 }));
         assert_eq!(StatusRequest::decode(&[1, 62]), Ok(StatusRequest { with_digests: false, newest: 6 }));
-        assert_eq!(StatusRequest::decode(&[1, 126]), Ok(StatusRequest::new(false)));
+        assert_eq!(StatusRequest::decode(&[1, 126]), Ok(StatusRequest { with_digests: false, newest: 7 }));
+        assert_eq!(StatusRequest::decode(&[1, 254]), Ok(StatusRequest::new(false)));
         assert_eq!(
             StatusRequest::decode(&[1, 0xc0]),
             Ok(old(false)),
@@ -492,6 +527,7 @@ mod tests {
                 read_model: None,
                 backup: None,
                 kafka: None,
+                mirror: None,
             },
             term: 4,
             leader: Some(5),
@@ -506,7 +542,7 @@ mod tests {
             [2, 1, b'1', 1, b'h', 1, 0, 1, 1, b'u', 3, 4, 1, 5, 6, 7, 1, 8, 1, 9, 10, 1, 0x20, 11, 2, 3, 12];
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-        assert!(Report::decode(&[8]).is_err() && Report::decode(&bytes[..9]).is_err());
+        assert!(Report::decode(&[9]).is_err() && Report::decode(&bytes[..9]).is_err());
 
         let mut report = report;
         report.condition.services =
@@ -547,6 +583,14 @@ mod tests {
             Some(BackupCondition { destination: Some("d".into()), archive: Some(archive) });
         let expect =
             [&[7][..], &bytes[1..], &[1, 1, 1, b'd', 1, 17, 1, 18, 1, 0, 1, 19, 1, 1, b'e', 0]].concat();
+        let bytes = report.encode(StatusRequest { with_digests: true, newest: 7 }).unwrap();
+        assert_eq!(bytes.as_ref(), expect);
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        let (failing_since, error) = (Some(Timestamp::from_millis(21)), Some("e".into()));
+        report.condition.kafka = Some("k".into());
+        report.condition.mirror = Some(super::MirrorCondition { log_index: Some(20), failing_since, error });
+        let expect = [&[8][..], &bytes[1..], &[1, 1, b'k', 1, 1, 20, 1, 21, 1, 1, b'e']].concat();
         let bytes = report.encode(StatusRequest::new(true)).unwrap();
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));

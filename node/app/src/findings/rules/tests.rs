@@ -41,6 +41,7 @@ fn node(id: u64) -> NodeView {
         certificates: CertificateExpiry::default(),
         read_model: None,
         kafka: None,
+        mirror: None,
         backup: None,
         digest: None,
     }
@@ -258,4 +259,14 @@ fn an_upgrade_that_is_not_finished_is_found() {
     check_levels(2, &[2, 2, 2], &[]);
     check_levels(2, &[3, 2, 3], &[("node_older", Some(2))]);
     check_levels(2, &[3, 3, 3], &[("active_version_behind", None)]);
+}
+
+#[test]
+fn a_copy_that_fails_for_over_a_minute_is_reported() {
+    let failing_for = |millis| {
+        let (failing_since, error) = (Some(NOW.minus_millis(millis)), Some("refused".to_owned()));
+        let mirror = Some(shopnode_cluster::peers::MirrorCondition { log_index: None, failing_since, error });
+        super::mirror_failing(&NodeView { mirror, ..node(2) }, NOW).map(|found| found.code)
+    };
+    assert_eq!((failing_for(60_000), failing_for(60_001)), (None, Some("mirror_failing".to_owned())));
 }

@@ -1,0 +1,159 @@
+//! Finds the records whose rows the copy lacks, and turns them into rows.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rusqlite::types::Value;
+use storage::{Fault, Raw, ReadBytes, Watch};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::statements::{copy_row, tables_of};
+use crate::Replica;
+use crate::record::{self, Record, Source, VIEW_BYTES};
+use crate::tables::{REVISION, SOURCES};
+
+/// The memory for keys that wait. Beyond it, the copy is compared again.
+const WATCH_BYTES: usize = 16 << 20;
+/// The most keys that are read in one view, because commits wait for it.
+const VIEW_KEYS: usize = 64;
+/// The most changes in one transaction.
+const BATCH_KEYS: u64 = 20_000;
+const BATCH_BYTES: usize = 16 << 20;
+
+/// A key of the state, with its table's prefix.
+pub(super) type Key = Vec<u8>;
+
+pub(super) struct Changes {
+    replica: Replica,
+    watch: Watch,
+    with_personal_data: bool,
+}
+
+pub(super) struct Batch {
+    pub records: Vec<Copied>,
+    /// With these records, the copy has every change up to this index. `None` if more are waiting.
+    pub index: Option<u64>,
+}
+
+pub(super) struct Copied {
+    pub key: Key,
+    /// `None` for a record that was deleted.
+    pub hash: Option<i64>,
+    pub source: &'static Source,
+    pub owner: Vec<Value>,
+    /// For each of the source's documented tables, in the text format of `COPY`.
+    pub rows: Vec<String>,
+}
+
+impl Changes {
+    pub fn begin(replica: Replica, with_personal_data: bool) -> Self {
+        let watch = replica.store.view().watch(&record::prefixes(), WATCH_BYTES);
+        Self { replica, watch, with_personal_data }
+    }
+
+    /// Returns whether changes were missed since the last call.
+    pub fn take_gap(&self) -> bool {
+        self.watch.position().has_gap && {
+            self.watch.reset();
+            true
+        }
+    }
+
+    /// The hash also changes with everything else that the rows depend on.
+    fn hash(&self, value: &[u8]) -> i64 {
+        xxh3_64_with_seed(value, u64::from(REVISION) << 1 | u64::from(self.with_personal_data)).cast_signed()
+    }
+
+    /// Compares the next records after a key with the hashes in the copy, of which `copied` has the next `page`. Returns
+    /// the keys that differ, and the last key that was compared unless this is the end.
+    pub fn compare(
+        &self,
+        after: &[u8],
+        mut copied: BTreeMap<Key, i64>,
+        page: usize,
+    ) -> Result<(Vec<Key>, Option<Key>), Fault> {
+        let mut sources =
+            Vec::from_iter(SOURCES.iter().filter(|source| after.first() <= Some(&source.prefix)));
+        sources.sort_by_key(|source| source.prefix);
+        let (mut own, mut bytes) = (BTreeMap::<Key, i64>::new(), 0);
+        let mut is_full = false;
+        for source in sources {
+            let mut last = Some(after.to_vec()).filter(|after| after.starts_with(&source.head()));
+            while !is_full {
+                let records = source.scan(&self.replica.store.view(), last.as_deref())?;
+                let Some((key, _)) = records.last() else { break };
+                last = Some(key.to_vec());
+                own.extend(records.iter().map(|(key, value)| (key.to_vec(), self.hash(value))));
+                bytes += records.iter().map(|(_, value)| value.len()).sum::<usize>();
+                is_full = own.len() >= page || bytes >= BATCH_BYTES;
+            }
+        }
+        let ends = [(&own, is_full), (&copied, copied.len() >= page)];
+        let end = ends
+            .iter()
+            .filter(|(_, is_full)| *is_full)
+            .filter_map(|(keys, _)| keys.keys().next_back())
+            .min()
+            .cloned();
+        own.retain(|key, hash| copied.remove(key) != Some(*hash));
+        let stale = own.into_keys().chain(copied.into_keys());
+        Ok((stale.filter(|key| end.as_ref().is_none_or(|end| key <= end)).collect(), end))
+    }
+
+    /// Reads the records of the `stale` keys, and of those that have changed.
+    pub fn read(&self, stale: Vec<Key>) -> Result<Batch, Fault> {
+        let (index, start) = {
+            let view = self.replica.store.view();
+            ((self.replica.index_of)(&view)?, self.watch.position())
+        };
+        let (mut values, mut bytes) = (BTreeMap::new(), 0);
+        self.read_values(stale.into_iter().collect(), &mut values)?;
+        let mut left = (start.noted - start.taken).min(BATCH_KEYS) as usize;
+        while left > 0 && bytes < BATCH_BYTES {
+            let keys = (0..left.min(VIEW_KEYS)).filter_map(|_| self.watch.take());
+            // A value that was read after the start has every change that was noted before it.
+            bytes += self.read_values(keys.filter(|key| !values.contains_key(key)).collect(), &mut values)?;
+            left = left.saturating_sub(VIEW_KEYS);
+        }
+        let mut records = Vec::new();
+        for (key, value) in values {
+            records.extend(self.copied(key, value.as_ref())?);
+        }
+        let end = self.watch.position();
+        Ok(Batch { records, index: (end.taken >= start.noted && !end.has_gap).then_some(index) })
+    }
+
+    /// Returns the number of bytes that it has read.
+    fn read_values(
+        &self,
+        mut keys: BTreeSet<Key>,
+        values: &mut BTreeMap<Key, Option<Raw>>,
+    ) -> Result<usize, Fault> {
+        let mut bytes = 0;
+        while !keys.is_empty() {
+            let (view, until) = (self.replica.store.view(), bytes + VIEW_BYTES);
+            for key in std::iter::from_fn(|| keys.pop_first()).take(VIEW_KEYS) {
+                let value = view.get_bytes(&key)?;
+                bytes += value.as_ref().map_or(0, |value| value.len());
+                values.insert(key, value);
+                if bytes > until {
+                    break;
+                }
+            }
+        }
+        Ok(bytes)
+    }
+
+    fn copied(&self, key: Key, value: Option<&Raw>) -> Result<Option<Copied>, Fault> {
+        let Some(mut record) = Record::of(&key, value)? else { return Ok(None) };
+        let rows = tables_of(record.source).map(|table| {
+            let mut text = String::new();
+            record
+                .take(table)
+                .iter()
+                .for_each(|row| copy_row(&mut text, table, row, self.with_personal_data));
+            text
+        });
+        let (rows, hash) = (rows.collect(), value.map(|value| self.hash(value)));
+        Ok(Some(Copied { key, hash, source: record.source, owner: record.owner, rows }))
+    }
+}

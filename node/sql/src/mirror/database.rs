@@ -1,0 +1,109 @@
+//! Reads and writes the copy.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+use std::pin::pin;
+
+use anyhow::{Result, ensure};
+use bytes::Bytes;
+use futures::SinkExt;
+use rusqlite::types::Value;
+use tokio_postgres::types::ToSql;
+use tokio_postgres::{Client, Transaction};
+
+use super::changes::{Copied, Key};
+use super::statements::{self, POSITION, RECORDS, tables_of};
+
+/// The server ends the transaction of a node that has frozen, because it would block the next writer. A crash of the server
+/// may lose the last transactions, but only whole ones, which the next comparison repeats.
+const SESSION: &str = "SET idle_in_transaction_session_timeout = '20s'; SET statement_timeout = '30s';
+    SET synchronous_commit = off; SET standard_conforming_strings = on;";
+const COLUMNS: &str = "SELECT table_name::text, column_name::text FROM information_schema.columns WHERE table_schema::text = $1";
+
+pub(super) struct Database {
+    client: Client,
+    /// Counts the takeovers. Only the latest may write.
+    writer: i64,
+}
+
+impl Database {
+    /// Creates what the schema lacks, and takes over from the previous writer.
+    pub async fn open(mut client: Client, schema: &str) -> Result<Self> {
+        client.batch_execute(&format!("{SESSION} SET search_path = \"{schema}\"")).await?;
+        let tx = client.transaction().await?;
+        // `IF NOT EXISTS` would need the right to create schemas even if this one exists.
+        if tx.query_opt("SELECT FROM pg_namespace WHERE nspname::text = $1", &[&schema]).await?.is_none() {
+            tx.batch_execute(&format!("CREATE SCHEMA \"{schema}\"")).await?;
+        }
+        let columns = tx.query(COLUMNS, &[&schema]).await?;
+        let columns =
+            columns.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect::<Result<_>>()?;
+        tx.batch_execute(&statements::additions(&columns)).await?;
+        let take_over = format!("UPDATE {POSITION} SET writer = writer + 1 RETURNING writer");
+        let writer = tx.query_one(&take_over, &[]).await?.try_get(0)?;
+        tx.commit().await?;
+        Ok(Self { client, writer })
+    }
+
+    /// Returns the hashes of the next `limit` records after a key.
+    pub async fn hashes(&self, after: &[u8], limit: usize) -> Result<BTreeMap<Key, i64>> {
+        let select = format!("SELECT key, hash FROM {RECORDS} WHERE key > $1 ORDER BY key LIMIT {limit}");
+        let rows = self.client.query(&select, &[&after]).await?;
+        rows.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect()
+    }
+
+    /// Replaces the rows of records, which are in the order of their keys, and the position, in one transaction.
+    pub async fn write(&mut self, records: Vec<Copied>, index: Option<u64>) -> Result<()> {
+        let tx = self.client.transaction().await?;
+        let update = format!("UPDATE {POSITION} SET log_index = $1, updated_at = now() WHERE writer = $2");
+        let updated = tx.execute(&update, &[&index.map(u64::cast_signed), &self.writer]).await?;
+        ensure!(updated == 1, "another node or shop writes to this schema");
+
+        let keys = Vec::from_iter(records.iter().map(|record| &record.key));
+        let known =
+            tx.query(&format!("DELETE FROM {RECORDS} WHERE key = ANY($1) RETURNING key"), &[&keys]).await?;
+        let known = known.iter().map(|row| row.try_get(0)).collect::<Result<BTreeSet<Key>, _>>()?;
+        for records in records.chunk_by(|one, other| one.source.prefix == other.source.prefix) {
+            replace(&tx, records, &known).await?;
+        }
+        let mut hashes = String::new();
+        for (key, hash) in records.iter().filter_map(|record| Some((&record.key, record.hash?))) {
+            hashes.push_str("\\\\x");
+            key.iter().try_for_each(|byte| write!(hashes, "{byte:02x}"))?;
+            writeln!(hashes, "\t{hash}")?;
+        }
+        copy(&tx, &format!("COPY {RECORDS} (key, hash) FROM STDIN"), hashes).await?;
+        Ok(tx.commit().await?)
+    }
+}
+
+/// Replaces the rows of records of one source. Only the `known` ones have any yet.
+async fn replace(tx: &Transaction<'_>, records: &[Copied], known: &BTreeSet<Key>) -> Result<()> {
+    let replaced = Vec::from_iter(records.iter().filter(|record| known.contains(&record.key)));
+    let text = |value: &Value| match value {
+        Value::Integer(number) => Some(number.to_string()),
+        Value::Text(text) => Some(text.clone()),
+        _ => None,
+    };
+    let column = |at: usize| Vec::from_iter(replaced.iter().map(|record| text(&record.owner[at])));
+    let owners = Vec::from_iter((0..records[0].owner.len()).map(column));
+    let owners = Vec::from_iter(owners.iter().map(|column| column as &(dyn ToSql + Sync)));
+    let tables = Vec::from_iter(tables_of(records[0].source));
+    for (at, table) in tables.into_iter().enumerate() {
+        if !replaced.is_empty() {
+            tx.execute(&statements::delete(table), &owners).await?;
+        }
+        let rows = String::from_iter(records.iter().map(|record| record.rows[at].as_str()));
+        copy(tx, &statements::copy(table), rows).await?;
+    }
+    Ok(())
+}
+
+async fn copy(tx: &Transaction<'_>, statement: &str, rows: String) -> Result<()> {
+    if !rows.is_empty() {
+        let mut sink = pin!(tx.copy_in(statement).await?);
+        sink.send(Bytes::from(rows)).await?;
+        sink.finish().await?;
+    }
+    Ok(())
+}

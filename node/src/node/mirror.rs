@@ -1,0 +1,42 @@
+//! Connects the copy in PostgreSQL with its worker.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use shopnode_cluster::peers::MirrorCondition;
+use shopnode_sql::Replica;
+use shopnode_sql::mirror::Mirror;
+use shopnode_workers::mirror::{Mirroring, QUEUE};
+
+use super::Node;
+
+impl Node {
+    /// # Errors
+    /// When a file of the configuration cannot be used.
+    pub(crate) fn mirroring(&self) -> Result<Option<Mirroring>> {
+        let Some(mirror) = Mirror::of(&self.config.mirror)?.map(Arc::new) else { return Ok(None) };
+        let (store, status) = (self.replica.store.clone(), self.mirror.clone());
+        let replica = Replica {
+            store,
+            index_of: Arc::new(|view| raft::applied_index(view)),
+            has_room: Arc::new(|| true),
+        };
+        Ok(Some(Mirroring {
+            status: status.clone(),
+            copy: Arc::new(move || {
+                let (mirror, replica, status) = (mirror.clone(), replica.clone(), status.clone());
+                let report = move |log_index| {
+                    *status.lock() = MirrorCondition { log_index, ..MirrorCondition::default() }
+                };
+                Box::pin(async move { mirror.run(replica, report).await })
+            }),
+        }))
+    }
+
+    pub(super) fn mirror_condition(&self) -> Option<MirrorCondition> {
+        self.config.mirror.postgres_file.as_ref()?;
+        let lease = shop::lease::lease(&self.replica.store.view().in_scope(super::STORE), QUEUE);
+        let is_writer = lease.ok().flatten().is_some_and(|lease| lease.holder == self.identity.node);
+        Some(if is_writer { self.mirror.lock().clone() } else { MirrorCondition::default() })
+    }
+}
