@@ -152,6 +152,8 @@ pub struct Columns {
     pub(super) is_own: bool,
     /// Whether the file is a list of SKUs: it has no handles.
     pub(super) is_list: bool,
+    /// Whether the rows were converted from another system's file. Several of them may then have the same line.
+    pub(super) is_converted: bool,
     /// In an inventory export with a column for each location: their places and names.
     pub(super) locations: Vec<(usize, String)>,
 }
@@ -217,6 +219,14 @@ impl Columns {
             }
         }
         columns
+    }
+
+    /// Describes converted rows, which have a field for each of [`Column::ALL`]. `named` has those that the file fills, with its
+    /// names for them.
+    pub(super) fn converted(named: &[(Column, &'static str)], unused: Vec<String>) -> Self {
+        let mut places = vec![None; Column::ALL.len()];
+        named.iter().for_each(|&(column, name)| places[column as usize] = Some((column as usize, name)));
+        Self { count: places.len(), places, unused, is_converted: true, ..Self::default() }
     }
 
     /// Returns the columns without which the file is no export.
@@ -319,7 +329,9 @@ impl<'a> Row<'a> {
     /// Returns whether the row repeats the header, as in files that were joined.
     pub(super) fn is_header(&self) -> bool {
         let mut known = self.columns.places.iter().flatten().take(2);
-        known.all(|(at, name)| self.field(*at).trim_start_matches('\u{feff}').eq_ignore_ascii_case(name))
+        !self.columns.is_converted
+            && known
+                .all(|(at, name)| self.field(*at).trim_start_matches('\u{feff}').eq_ignore_ascii_case(name))
     }
 
     /// Returns whether the row has more fields than the header.

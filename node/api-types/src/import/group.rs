@@ -142,7 +142,8 @@ impl Group {
         }
         self.own.add_collection(row, &mut self.notes);
         let speaks = [Column::Option1Value, Column::VariantSku, Column::VariantPrice];
-        let has_variant = row.line == self.line || speaks.iter().any(|column| !row.text(*column).is_empty());
+        let is_first = row.line == self.line && !self.columns.is_converted;
+        let has_variant = is_first || speaks.iter().any(|column| !row.text(*column).is_empty());
         if has_variant && self.variants.len() <= MAX_VARIANTS {
             let value = |(_, value): &(Column, Column)| row.text(*value).to_owned();
             let tracker = Column::VariantInventoryTracker;

@@ -10,7 +10,8 @@
 //! Other rows have only a further image. A product with an error is left out whole, and the others are
 //! imported. Data without a column in the file stays as it is.
 //!
-//! Two more kinds of files are read: this shop's own product export (`own.rs`), and lists of SKUs (`list.rs`).
+//! More kinds of files are read: this shop's own product export (`own.rs`), lists of SKUs (`list.rs`), and WooCommerce's
+//! product export (`woocommerce/`).
 
 pub(crate) mod amount;
 mod columns;
@@ -32,11 +33,13 @@ mod rows;
 mod sku;
 mod stock;
 mod survey;
+mod systems;
 #[cfg(test)]
 mod tests;
 mod unsaid;
 mod variant_images;
 mod view;
+mod woocommerce;
 
 pub use amount::{Decimal, minor_units, units};
 pub use content::{ContentFile, ContentKind, MAX_CONTENT_BYTES, Plan, Shop, Step};

@@ -33,6 +33,8 @@ pub struct Part {
 pub struct Products<R> {
     /// `None` if the survey has errors.
     rows: Option<Rows<R>>,
+    /// What the conversion of the file has noted. It is the first part.
+    notes: Option<Notes>,
     survey: Arc<Survey>,
     numbers: Numbers,
     /// The product whose rows are being read.
@@ -53,10 +55,10 @@ impl<R: Read> Products<R> {
     /// # Errors
     /// If the file cannot be read.
     pub fn of(file: R, survey: Arc<Survey>, currency: Currency) -> io::Result<Self> {
-        let rows =
-            survey.errors.is_empty().then(|| Rows::of(file, &survey.sheet, Arc::clone(&survey.columns)));
+        let rows = survey.errors.is_empty().then(|| Rows::of(file, &survey));
         Ok(Self {
             rows: rows.transpose()?,
+            notes: survey.converted.as_ref().map(|converted| converted.notes.clone()),
             numbers: Numbers { currency, decimal: survey.decimal },
             current: None,
             parked: BTreeMap::new(),
@@ -72,6 +74,9 @@ impl<R: Read> Products<R> {
     /// # Errors
     /// If the file cannot be read.
     pub fn next_part(&mut self) -> io::Result<Option<Part>> {
+        if let Some(notes) = self.notes.take() {
+            return Ok(Some(Part { notes, ..Part::default() }));
+        }
         loop {
             let Some(rows) = &mut self.rows else { return Ok(None) };
             match rows.next()? {

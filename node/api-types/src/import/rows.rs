@@ -7,11 +7,15 @@ use std::sync::Arc;
 use super::MAX_ROWS;
 use super::columns::{Column, Columns, Row};
 use super::handle::Handle;
-use crate::spreadsheet::{self, Spreadsheet, unreadable};
+use super::survey::Survey;
+use super::woocommerce::Converted;
+use crate::spreadsheet::{self, unreadable};
 
 /// Reads the rows of products one by one.
 pub(super) struct Rows<R> {
     rows: spreadsheet::Rows<R>,
+    /// Read in place of the file's own rows, with the position of the next one.
+    converted: Option<(Arc<Converted>, usize)>,
     columns: Arc<Columns>,
     read: u32,
     /// The handle of the previous row, as it is written and as it is read.
@@ -39,8 +43,17 @@ pub(super) enum Next<'a> {
 
 impl<R: Read> Rows<R> {
     /// Begins to read the rows below the header. The file is at its beginning.
-    pub(super) fn of(file: R, sheet: &Spreadsheet, columns: Arc<Columns>) -> io::Result<Self> {
-        Ok(Self { rows: sheet.rows(file)?, columns, read: 0, written: String::new(), handle: None })
+    pub(super) fn of(file: R, survey: &Survey) -> io::Result<Self> {
+        let (converted, columns) =
+            (survey.converted.clone().map(|rows| (rows, 0)), Arc::clone(&survey.columns));
+        Ok(Self {
+            rows: survey.sheet.rows(file)?,
+            converted,
+            columns,
+            read: 0,
+            written: String::new(),
+            handle: None,
+        })
     }
 
     /// Returns the line of the last row.
@@ -48,9 +61,17 @@ impl<R: Read> Rows<R> {
         self.rows.number
     }
 
+    fn advance(&mut self) -> io::Result<bool> {
+        let Some((converted, next)) = &mut self.converted else { return self.rows.advance() };
+        let Some(row) = converted.rows.get(*next) else { return Ok(false) };
+        (self.rows.number, self.rows.record) = row.clone();
+        *next += 1;
+        Ok(true)
+    }
+
     pub(super) fn next(&mut self) -> io::Result<Next<'_>> {
         loop {
-            if !self.rows.advance()? {
+            if !self.advance()? {
                 return Ok(Next::End);
             }
             if !Row::of(&self.columns, &self.rows.record, 0).is_header() {

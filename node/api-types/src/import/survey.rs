@@ -10,9 +10,10 @@ use shop::job::JobError;
 use super::amount::Decimal;
 use super::columns::{AMOUNTS, Column, Columns};
 use super::handle::Clashes;
-use super::list;
 use super::rows::{Next, Rows, hashed};
-use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable};
+use super::woocommerce::{Converted, Layout};
+use super::{list, systems};
+use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable, unreadable};
 
 /// How to read the file where it does not say so itself.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,6 +32,8 @@ pub struct Hints {
 pub struct Survey {
     pub(super) sheet: Spreadsheet,
     pub(super) columns: Arc<Columns>,
+    /// The rows, if the file is from WooCommerce.
+    pub(super) converted: Option<Arc<Converted>>,
     /// The decimal sign of its numbers, if a number shows it clearly.
     pub(super) decimal: Option<Decimal>,
     /// Products with non-consecutive rows: the number of runs of rows, by the key of the handle.
@@ -61,10 +64,21 @@ impl Survey {
     fn read(&mut self, mut file: impl Read + Seek, hints: Hints) -> io::Result<()> {
         self.sheet = Spreadsheet::open(&mut file, hints.encoding, hints.charset, |header| {
             let columns = Columns::of(header);
-            (columns.missing().is_empty(), columns.known())
+            let is_foreign = Layout::of(header).is_some() || systems::refusal(header, None).is_some();
+            (is_foreign, columns.missing().is_empty(), columns.known())
         })?;
         self.columns = Arc::new(Columns::of(&self.sheet.header));
-        let mut rows = Rows::of(file, &self.sheet, Arc::clone(&self.columns))?;
+        // A file with handles is in Shopify's layout, whatever other columns it has.
+        let foreign = Some(&self.sheet.header).filter(|_| !self.columns.has(Column::Handle));
+        if let Some(refusal) = foreign.and_then(|header| systems::refusal(header, None)) {
+            return Err(unreadable(0, refusal));
+        }
+        if let Some(layout) = foreign.and_then(Layout::of) {
+            self.converted = Some(Arc::new(layout.convert(self.sheet.rows(&mut file)?)?));
+            self.columns = Arc::new(layout.columns());
+            file.rewind()?;
+        }
+        let mut rows = Rows::of(file, self)?;
         for column in self.columns.missing() {
             self.errors.push(JobError {
                 row: if self.columns.known() == 0 { 1 } else { rows.line() },

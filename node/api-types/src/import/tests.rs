@@ -23,15 +23,15 @@ old,Old,,,,,TRUE,Title,Default Title,,,,-3,,,,archived\n";
 
 /// The result of a whole file.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Import {
-    products: Vec<Content>,
-    stock: Vec<Counted>,
-    errors: Vec<JobError>,
-    warnings: Vec<JobError>,
+pub(super) struct Import {
+    pub products: Vec<Content>,
+    pub stock: Vec<Counted>,
+    pub errors: Vec<JobError>,
+    pub warnings: Vec<JobError>,
     refused: u32,
 }
 
-fn parse(file: &[u8], currency: Currency) -> Import {
+pub(super) fn parse(file: &[u8], currency: Currency) -> Import {
     parse_with(file, currency, Hints::default())
 }
 

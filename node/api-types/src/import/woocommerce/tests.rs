@@ -1,0 +1,98 @@
+use shop::catalog::{Backorder, Content, Status};
+use shop::job::JobError;
+use shop::money::Currency;
+
+use crate::import::tests::parse;
+
+fn places(notes: &[JobError]) -> Vec<String> {
+    notes.iter().map(|note| format!("{} {}", note.row, note.column)).collect()
+}
+
+fn variants(product: &Content) -> Vec<String> {
+    let variants = product.variants.iter();
+    variants.map(|variant| format!("{} {}", variant.options.join("/"), variant.prices[0].amount)).collect()
+}
+
+#[test]
+fn products_keep_their_variations_prices_and_stock() {
+    let file = r#"ID,Type,SKU,Name,Published,Short description,Description,Date sale price ends,In stock?,Stock,Backorders allowed?,Weight (lbs),Sale price,Regular price,Categories,Images,Parent,Attribute 1 name,Attribute 1 value(s),Attribute 1 visible,Attribute 1 global,Attribute 2 name,Attribute 2 value(s)
+7,variation,,Hood - Red,1,,,,1,4,0,,,45,,https://x.example/r.jpg,id:6,Colour,Red,,1,Size,
+6,variable,,Hood &amp; Co,1,Warm,One\nTwo\n\nThree,,1,,0,1.5,,,"Clothing > Hoodies, Salt\, Pepper","https://x.example/1.jpg, https://x.example/2.jpg",,Colour,"Red, Blue",1,1,Size,"S, M"
+8,variation,H-RM,Hood - Red M,1,,,,1,3,notify,.5,40,50,,,id:6,Colour,Red,,1,Size,M
+9,variation,H-B,Hood - Blue,0,,,,1,,0,,,45,,,id:6,Colour,Blue,,1,Size,S
+10,"simple, virtual",CAP,Name,'-1,,,2026-01-01,0,,0,,1,.5,Uncategorized,,,,,,,,
+11,simple,CAP-2,Name,1,,,,1,,0,,,2,,,,,,,,,
+12,grouped,SET,Set,1,,,,1,,0,,,,,,,,,,,,
+13,variation,,Lost,1,,,,1,,0,,,1,,,GONE,Colour,Red,,1,,
+"#;
+    let import = parse(file.as_bytes(), Currency::EUR);
+    assert_eq!(places(&import.errors), ["8 Type", "9 Parent"]);
+    assert_eq!(places(&import.warnings), ["5 Published", "2 Stock", "6 Sale price"]);
+    let [hood, cap, other] = &import.products[..] else { panic!("{import:#?}") };
+    assert_eq!(
+        (hood.title.as_str(), hood.description.as_str()),
+        ("Hood & Co", "<p>Warm</p><p>One<br>Two</p><p>Three</p>")
+    );
+    assert_eq!(variants(hood), ["Red/M 4000", "Red/S 4500"]);
+    let (on_sale, any) = (&hood.variants[0], &hood.variants[1]);
+    assert_eq!((on_sale.details.compare_at[0].amount, on_sale.backorder), (5_000, Backorder::Allow));
+    assert_eq!([on_sale.details.weight_grams, any.details.weight_grams], [Some(227), Some(680)]);
+    assert_eq!(
+        (hood.category_title.as_deref(), hood.details.categories.len(), hood.images.len()),
+        (Some("Hoodies"), 2, 3)
+    );
+    assert_eq!(
+        (cap.status, variants(cap), cap.variants[0].details.needs_shipping),
+        (Status::Draft, vec![" 50".to_owned()], false)
+    );
+    assert_eq!(
+        (cap.slug.as_str(), other.slug.as_str(), other.variants[0].details.tracks_stock),
+        ("name", "name-2", false)
+    );
+    let stock = Vec::from_iter(import.stock.iter().map(|counted| (counted.sku.as_str(), counted.on_hand)));
+    assert_eq!(stock, [("H-RM", 3), ("CAP", 0)]);
+}
+
+#[test]
+fn columns_in_another_language_are_found_by_position() {
+    let header = "ID,Typ,Artikelnummer,GTIN,Name,Veröffentlicht,a,b,c,Beschreibung,d,e,f,g,Vorrätig?,Lager,Geringer Bestand,h,i,\
+                  Gewicht (g),Länge (cm),Breite (cm),Höhe (cm),j,k,Angebotspreis,Regulärer Preis,Kategorien,l,m,n,o,p,Übergeordnet,q,r,s,t,u,v,\
+                  Attribut 1 Name,Attribut 1 Wert(e),Attribut 1 Sichtbar,Attribut 1 Global";
+    let parent = [(1, "variable"), (2, "TEE"), (4, "Tee"), (5, "1"), (40, "Menge"), (41, "\"0\\,5 kg\"")];
+    let child = [
+        (1, "variation"),
+        (2, "TEE-1"),
+        (15, "7"),
+        (19, "500"),
+        (26, "\"9,90\""),
+        (33, "TEE"),
+        (40, "Menge"),
+        (41, "\"0\\,5 kg\""),
+    ];
+    for lacking in [&[][..], &[3], &[3, 16]] {
+        let kept = || (0..44).filter(|at| !lacking.contains(at));
+        let row = |cells: &[(usize, &str)]| {
+            Vec::from_iter(kept().map(|at| cells.iter().find(|cell| cell.0 == at).map_or("", |cell| cell.1)))
+                .join(",")
+        };
+        let names = Vec::from_iter(header.split(',').enumerate());
+        let import = parse([row(&names), row(&parent), row(&child)].join("\n").as_bytes(), Currency::EUR);
+        assert_eq!(Vec::from_iter(import.products.iter().flat_map(variants)), ["0,5 kg 990"], "{import:#?}");
+        assert_eq!(
+            (import.products[0].variants[0].details.weight_grams, import.stock[0].on_hand),
+            (Some(500), 7)
+        );
+    }
+}
+
+#[test]
+fn the_file_of_another_system_is_named() {
+    for (file, name) in [
+        ("sku,store_view_code,attribute_set_code,price\nA,,Default,1\n", "Magento"),
+        ("Product ID;Active (0/1);Name *\n1;1;Tea\n", "PrestaShop"),
+        ("Name,Email,Financial Status,Lineitem name\n#1,,paid,Tea\n", "import it as orders"),
+    ] {
+        let import = parse(file.as_bytes(), Currency::EUR);
+        assert!(import.errors.len() == 1 && import.errors[0].detail.contains(name), "{import:?}");
+    }
+}
