@@ -39,7 +39,7 @@ def starts() -> list[str]:
     some, (draft,) = ",".join(orders.values()), api("GET", "/admin/v1/drafts")["data"]
     return ["", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", f"/orders/print?orders={some}",
             f"/orders/ship?orders={some}", f"/drafts/{draft['id']}/payment", f"/products/change?ids={guest['lines'][0]['product_id']}",
-            f"/orders/{sent['id']}/return", "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
+            f"/orders/{sent['id']}/return", "/orders/past", "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
             *(f"/orders/{order}" for order in orders.values())]
 
 

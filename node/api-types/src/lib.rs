@@ -33,6 +33,7 @@ pub mod oauth;
 mod objects;
 pub mod order;
 pub mod passkey;
+pub mod past_order;
 pub mod payment;
 mod phone;
 pub mod pricing;

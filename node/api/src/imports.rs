@@ -29,14 +29,14 @@ pub fn routes(routes: Routes) -> Routes {
         .add(routes!(copy_images), Policy::only(Scope::CatalogWrite))
 }
 
-/// Imports products and stock from an export of this shop or of Shopify, as CSV or as an `.xlsx` workbook.
+/// Imports products and stock from an export of this shop, Shopify or WooCommerce, as CSV or as an `.xlsx` workbook.
 ///
 /// Poll the job for progress and for errors by row and column. Values that have no column in the file are left
 /// unchanged. Variants that are missing from a product file are removed, unless the file has no option columns. An
 /// inventory file only sets stock. A file with a SKU column and no handles sets the prices or the stock of those SKUs.
 ///
-/// With `kind`, the file has redirects, pages, collections or menus instead, and at most 32 MiB. Menus also require the
-/// scope `settings:write`.
+/// With `kind`, the file has redirects, pages, collections, menus, customers or past orders instead, and at most 32 MiB. Menus
+/// also require the scope `settings:write`, customers `customers:write`, and orders both that and `orders:write`.
 #[utoipa::path(
     post, path = "/admin/v1/imports", tag = "catalog", operation_id = "import_products",
     params(ImportQuery),

@@ -24,6 +24,7 @@ mod notifications;
 mod oauth;
 mod openapi;
 mod orders;
+mod past_orders;
 mod payments;
 mod pricing;
 mod probes;
@@ -66,6 +67,7 @@ fn all(app: &App) -> Routes {
     let routes = carts::routes(routes);
     let routes = pricing::routes(routes);
     let routes = orders::routes(routes);
+    let routes = past_orders::routes(routes);
     let routes = returns::routes(routes);
     let routes = invoices::routes(routes);
     let routes = metadata::routes(routes);

@@ -27,6 +27,7 @@ pub mod names;
 pub mod oauth;
 pub mod orders;
 pub mod passkeys;
+pub mod past_orders;
 pub mod payments;
 pub mod pricing;
 pub mod providers;

@@ -187,6 +187,7 @@ slices! {
     Return: returns,
     Withdrawal: withdrawal,
     Webhook: webhook,
+    PastOrder: past_order,
 }
 
 impl Command {

@@ -256,6 +256,10 @@ id!(/// An invoice or a credit note.
     InvoiceId, "inv_");
 id!(/// An event, as identified in the API.
     EventId, "evt_");
+id!(/// An order that was imported from another system.
+    PastOrderId, "pas_");
+id!(/// A webhook endpoint.
+    WebhookId, "whk_");
 
 /// Declares an id that is made from a time and a place in a sequence, so that ids sort as the sequence does.
 macro_rules! in_sequence {
@@ -274,6 +278,13 @@ macro_rules! in_sequence {
 }
 
 in_sequence!(EventId, InvoiceId);
+
+impl EventId {
+    /// Returns the event's number in the feed.
+    pub fn seq(&self) -> u64 {
+        u128::from_be_bytes(self.0) as u64 & (u64::MAX >> 2)
+    }
+}
 
 fresh!(
     ProductId,

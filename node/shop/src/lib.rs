@@ -39,6 +39,7 @@ pub mod outbox;
 pub mod outcome;
 pub mod pagination;
 pub mod passkey;
+pub mod past_order;
 pub mod payment;
 pub mod pricing;
 pub mod private;

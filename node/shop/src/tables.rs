@@ -227,6 +227,16 @@ prefixes! {
     // payment, continued
     GIFT_CARD_HISTORY = 0xeb;
     DISPUTE_LOSSES = 0xef;
+    // webhook
+    WEBHOOKS = 0x2a;
+    WEBHOOK_PROGRESS = 0x2b;
+    WEBHOOK_DELIVERIES = 0x2c;
+    // broker, continued
+    KAFKA_GROUPS = 0x2d;
+    // past_order
+    PAST_ORDERS = 0x52;
+    PAST_ORDERS_BY_NUMBER = 0x53;
+    PAST_ORDERS_BY_CUSTOMER = 0x54;
 }
 
 /// The value of an index whose keys hold everything.

@@ -190,7 +190,7 @@ cells!(&String, &str => |text| Value::Text(text.into()));
 cells!(
     Timestamp, Currency, &Sku, &Slug, ids::OrderId, ids::PaymentId, ids::RefundId, ids::FulfilmentId,
     ids::ProductId, ids::VariantId, ids::CustomerId, ids::ClientId, ids::LocationId, ids::GiftCardId,
-    ids::InvoiceId, ids::ReturnId, ids::WithdrawalId
+    ids::InvoiceId, ids::ReturnId, ids::WithdrawalId, ids::PastOrderId
     => |value| Value::Text(value.to_string())
 );
 

@@ -22,6 +22,7 @@ mod import_files;
 mod imports;
 mod limits;
 mod lists;
+mod moving_in;
 mod order_changes;
 mod outside;
 mod pages;

@@ -112,6 +112,7 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("PUT", "/store/v1/me/addresses/{position}", Who::Customer, "{}"),
     ("DELETE", "/store/v1/me/addresses/{position}", Who::Customer, ""),
     ("GET", "/store/v1/me/orders", Who::Customer, ""),
+    ("GET", "/store/v1/me/past-orders", Who::Customer, ""),
     ("POST", "/store/v1/me/orders/{id}", Who::Customer, ""),
     ("GET", "/store/v1/me/sessions", Who::Customer, ""),
     ("DELETE", "/store/v1/me/sessions", Who::Customer, ""),

@@ -11,12 +11,14 @@ use shopnode_api_types::pricing::sheet;
 use shopnode_api_types::user::{CustomerView, CustomersQuery, Erasure, GuestsQuery, PrivacyRequest};
 use shopnode_api_types::{Cursor, Limit, Reference, Sort, merge_patch};
 
+use super::product::ImportContent;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Counting, Paging};
+use shopnode_api_types::import::ContentKind;
 
 const CUSTOMERS: [&str; 3] = ["admin", "v1", "customers"];
 /// The maximum number of pages of orders in an export.
@@ -65,6 +67,10 @@ pub enum Customer {
         fields: set::Fields,
     },
     Set(set::Set),
+    /// Import customers from Shopify's export, with their marketing consent
+    ///
+    /// No email is sent. This cannot be undone.
+    Import(ImportContent),
     /// Print all data about a customer, with all their orders, as one JSON document
     ///
     /// Use it to answer a data subject access request.
@@ -148,6 +154,7 @@ impl Customer {
                 context.output.answer(&answer.body, view::one)
             }
             Self::Set(verb) => verb.run(context).await,
+            Self::Import(verb) => verb.run(context, ContentKind::Customers).await,
             Self::Guests { search } => {
                 let query = GuestsQuery { q: search.map(Private), email: None };
                 let answer = context.client.get(&["admin", "v1", "guests"], &query).await?;

@@ -59,6 +59,11 @@ pub fn one(customer: &CustomerView) -> Vec<Table> {
         ("note", Cell::maybe(details.note.as_ref())),
         ("internal tags", Cell::maybe((!internal.tags.is_empty()).then(|| internal.tags.join(", ")))),
     ];
+    for (title, answer) in
+        [("marketing by email", internal.marketing.email), ("marketing by SMS", internal.marketing.sms)]
+    {
+        rows.extend(answer.map(|is_given| (title, Cell::text(if is_given { "yes" } else { "no" }))));
+    }
     rows.extend(internal.note.as_ref().map(|note| ("internal note", Cell::text(note))));
     let metadata = internal.metadata.0.iter().map(|(key, value)| format!("{key}={}", json!(value)));
     rows.extend(metadata.map(|entry| ("internal metadata", Cell::text(entry))));

@@ -5,6 +5,7 @@ mod correct;
 mod edit;
 mod filters;
 mod notes;
+mod past;
 mod refund;
 mod ship;
 mod timeline;
@@ -29,6 +30,7 @@ pub use self::ship::parse_line;
 pub use self::view::address_line;
 pub use self::warnings::Confirm;
 use super::payment;
+use super::product::ImportContent;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
@@ -36,6 +38,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Counting};
 use crate::table::{format_money, word_of};
+use shopnode_api_types::import::ContentKind;
 
 const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
 
@@ -113,6 +116,11 @@ pub enum Order {
         #[arg(long, value_name = "SEQ")]
         notification: Option<u64>,
     },
+    /// Import past orders from Shopify's export, for reports and customers' histories
+    ///
+    /// They cause no charge, email, invoice or change of stock. Import products first.
+    Import(ImportContent),
+    Past(past::Past),
     /// Show each step of an order with the index of its log entry
     Timeline {
         /// Order number or id
@@ -193,6 +201,8 @@ impl Order {
                 let answer = context.client.post(&of(&id.to_string(), &["resend"]), &(), body).await?;
                 context.ended(&answer, &format!("the email about order {id} is queued"))
             }
+            Self::Import(verb) => verb.run(context, ContentKind::Orders).await,
+            Self::Past(verb) => verb.run(context).await,
             Self::Timeline { id } => {
                 let answer = context.client.get(&of(&id.to_string(), &["timeline"]), &()).await?;
                 context

@@ -21,7 +21,7 @@ const CONTEXT_CHARS: usize = 60;
 /// A list or an object with a longer JSON text is shown as an excerpt of that text.
 const MAX_VALUE_BYTES: usize = 1_000;
 /// What is shown of a record or a variant that is created or deleted.
-const HEADLINES: [&str; 5] = ["title", "status", "variants", "prices", "url"];
+const HEADLINES: [&str; 7] = ["title", "status", "variants", "prices", "url", "total", "marketing"];
 
 /// A record that is created, changed or deleted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

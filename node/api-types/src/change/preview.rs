@@ -1,7 +1,8 @@
 //! What the commands of an import would change.
 
 use serde_json::{Value, json};
-use shop::{Command, catalog, inventory, storefront};
+use shop::user::{InternalDetails, Personal};
+use shop::{Command, Private, catalog, inventory, past_order, storefront, user};
 use storage::{Fault, Read};
 
 use super::difference::RecordChange;
@@ -60,7 +61,37 @@ pub fn preview(read: &impl Read, command: &Command) -> Result<Vec<RecordChange>,
         Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
             changes.extend(compare(Subject::Storefront, json!(update.settings))?);
         }
+        Command::PastOrder(past_order::Command::PutPastOrders(put)) => {
+            for (order, _) in &put.orders {
+                changes.extend(compare(Subject::PastOrder(order.id), json!(order))?);
+            }
+        }
+        Command::User(user::Command::CreateCustomer(create)) => {
+            changes.push(customer("customers".to_owned(), None, create.personal.reveal()));
+        }
+        Command::User(user::Command::UpdateCustomer(update)) => {
+            let before = user::customer(read, update.id, None)?.and_then(|customer| customer.personal);
+            changes.push(customer(
+                update.id.to_string(),
+                before.as_ref().map(Private::reveal),
+                update.personal.reveal(),
+            ));
+        }
         _ => {}
     }
     Ok(changes)
+}
+
+fn customer(object: String, before: Option<&Personal>, after: &Personal) -> RecordChange {
+    let document = |Personal { name, phone, addresses, details, internal, .. }: &Personal| {
+        let InternalDetails { tags, note, marketing, .. } = internal;
+        json!({"name": name, "phone": phone, "addresses": addresses, "company": details.company, "tags": tags, "note": note, "marketing": marketing})
+    };
+    RecordChange::new(
+        "customer",
+        object,
+        after.email.clone(),
+        &before.map_or(Value::Null, document),
+        &document(after),
+    )
 }

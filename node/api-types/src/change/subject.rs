@@ -4,8 +4,9 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use shop::audit::kept::key_of;
 use shop::catalog::{Categories, CategoryDetails, Content, Products, Sku, Slug};
-use shop::ids::{LocationId, ProductId};
+use shop::ids::{LocationId, PastOrderId, ProductId};
 use shop::inventory::{Stock, StockRow, queries};
+use shop::past_order::PastOrders;
 use shop::pricing::promotion::Promotions;
 use shop::pricing::shipping::Shipping;
 use shop::pricing::tax::Tax;
@@ -27,6 +28,7 @@ pub(super) enum Subject {
     Storefront,
     Shipping,
     Tax,
+    PastOrder(PastOrderId),
 }
 
 /// A record at one time. Its document is null if it does not exist.
@@ -49,6 +51,7 @@ impl Subject {
             tables::STOREFRONT => Self::Storefront,
             tables::SHIPPING => Self::Shipping,
             tables::TAX => Self::Tax,
+            tables::PAST_ORDERS => Self::PastOrder(key_of::<PastOrders>(key)?),
             _ => return Ok(None),
         }))
     }
@@ -58,6 +61,7 @@ impl Subject {
         match self {
             Self::Stock(..) => Scope::StockWrite,
             Self::Storefront | Self::Shipping | Self::Tax => Scope::SettingsWrite,
+            Self::PastOrder(_) => Scope::OrdersWrite,
             _ => Scope::CatalogWrite,
         }
     }
@@ -74,6 +78,7 @@ impl Subject {
             Self::Storefront => ("storefront", "storefront".to_owned()),
             Self::Shipping => ("shipping", "shipping".to_owned()),
             Self::Tax => ("tax", "tax".to_owned()),
+            Self::PastOrder(id) => ("past_order", id.to_string()),
         }
     }
 
@@ -84,6 +89,9 @@ impl Subject {
         }
         Ok(match self {
             Self::Redirect(path) => path.clone(),
+            Self::PastOrder(_) => {
+                after["number"].as_str().or(before["number"].as_str()).unwrap_or_default().to_owned()
+            }
             Self::Promotion(name) => name.to_string(),
             Self::Stock(sku, location) => {
                 let book = queries::locations(read)?;
@@ -107,6 +115,7 @@ impl Subject {
             Self::Storefront => stored::<StorefrontTable>(read, &()),
             Self::Shipping => stored::<Shipping>(read, &()),
             Self::Tax => stored::<Tax>(read, &()),
+            Self::PastOrder(id) => stored::<PastOrders>(read, id),
         };
         self.version(bytes?.as_deref())
     }
@@ -119,6 +128,7 @@ impl Subject {
             Self::Category(_) => decoded::<Categories>(bytes)?
                 .map(|category| (category_document(&category.title, &category.details), category.revision)),
             Self::Page(_) => decoded::<Pages>(bytes)?.map(|page| (json!(page.content), page.revision)),
+            Self::PastOrder(_) => decoded::<PastOrders>(bytes)?.map(|order| (json!(order), 0)),
             Self::Redirect(_) => decoded::<Redirects>(bytes)?.map(|target| (json!(target), 0)),
             Self::Promotion(_) => match decoded::<Promotions>(bytes)? {
                 Some(promotion) => Some((json!(promotion), promotion.revision()?)),

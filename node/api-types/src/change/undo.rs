@@ -13,6 +13,7 @@ use shop::import::Written;
 use shop::inventory::queries::{movements, stock_of};
 use shop::inventory::{AdjustStock, Movement, Reason, SetStock};
 use shop::pagination::MAX_LIMIT;
+use shop::past_order::{DeletePastOrder, PutPastOrders};
 use shop::pricing::{PutPromotion, PutPromotionIf, SetShipping, SetTax};
 use shop::storefront::{DeletePage, PageContent, PutPage, SetRedirects, UpdateStorefront, storefront};
 use shop::user::Scopes;
@@ -80,7 +81,7 @@ fn undo_change(read: &impl Read, change: &Change) -> Result<Vec<Command>, Halt> 
         Subject::Stock(..) => ["safety", "low_at"].iter().all(|name| before[name] == after[name]),
         // Opening the shop has checks of its own.
         Subject::Storefront => before["access"] == after["access"] && before != after,
-        Subject::Redirect(_) | Subject::Shipping => true,
+        Subject::Redirect(_) | Subject::Shipping | Subject::PastOrder(_) => true,
     };
     if !is_possible {
         return Err(not_possible());
@@ -196,6 +197,8 @@ fn write(
         }
         Subject::Page(slug) if target.is_null() => DeletePage { slug, if_revision }.into(),
         Subject::Page(slug) => PutPage { slug, if_revision, content: typed(&target)? }.into(),
+        Subject::PastOrder(id) if target.is_null() => DeletePastOrder { id }.into(),
+        Subject::PastOrder(_) => PutPastOrders { orders: vec![(typed(&target)?, None)] }.into(),
         Subject::Redirect(path) => SetRedirects { redirects: vec![(path, typed(&target)?)] }.into(),
         Subject::Stock(sku, location) => {
             let if_on_hand = Some(on_hand(&now.document));

@@ -38,4 +38,10 @@ columns! {
     "region" => text(address.and_then(|address| address.region.as_ref())),
     "country" => text(address.map(|address| &address.country)),
     "erased_at" => customer.erased_at.map(|at| Cell::time(at, &context.zone)).unwrap_or_default(),
+    "accepts_email_marketing" => consent(personal.and_then(|personal| personal.internal.marketing.email)),
+    "accepts_sms_marketing" => consent(personal.and_then(|personal| personal.internal.marketing.sms)),
+}
+
+fn consent(answer: Option<bool>) -> Cell {
+    text(answer.map(|is_given| if is_given { "yes" } else { "no" }))
 }

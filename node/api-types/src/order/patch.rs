@@ -33,6 +33,9 @@ impl OrderPatch {
         let mut checks = Checks::new();
         let details = Private(read_buyer_details(details.into_inner(), &mut checks));
         check_internal_details(internal.reveal(), &mut checks);
+        if !shop::extended::is_default(&internal.reveal().marketing) {
+            checks.fail("/internal/marketing", "consent belongs to a customer, not to an order");
+        }
         checks.finish()?;
         Ok(UpdateDetails { order, if_revision: current.revision, details, internal })
     }

@@ -34,6 +34,8 @@ pub struct ExportQuery {
     pub cursor: Option<Cursor>,
 }
 
+const MAX_PAST_ORDERS: usize = 1_000;
+
 /// All data that the shop stores about a customer.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct CustomerExport {
@@ -59,6 +61,9 @@ pub struct CustomerExport {
     /// The newest guest orders (at most 100) that were placed with the customer's email address. They are not assigned
     /// to any customer, so erasing the customer does not erase them.
     pub unclaimed_orders: Vec<UnclaimedOrderView>,
+    /// The newest orders (at most 1,000) that were imported from another system.
+    #[serde(default)]
+    pub past_orders: Vec<shop::past_order::PastOrder>,
 }
 
 impl CustomerExport {
@@ -85,6 +90,7 @@ impl CustomerExport {
             invoices: invoices_of(view, &orders.data)?,
             withdrawals: crate::withdrawals::of_buyer(view, orders.data.iter().map(|order| order.id), now)?,
             orders,
+            past_orders: shop::past_order::queries::list(view, Some(id), None, None, MAX_PAST_ORDERS)?.items,
             sessions: sessions.map(|(id, session)| SessionView::of(id, &session, nobody)).collect(),
             passkeys: passkeys.iter().map(|(id, passkey)| PasskeyView::of(*id, passkey)).collect(),
             outside_accounts: accounts

@@ -1,4 +1,4 @@
-//! Imports redirects, pages, collections and menus. Such a file is small, so the job keeps it in memory, and does not
+//! Imports everything but products. Such a file is small, so the job keeps it in memory, and does not
 //! continue after a restart.
 
 use std::fs::File;
@@ -28,6 +28,16 @@ const LATEST_WITHIN: Duration = Duration::from_secs(10);
 pub(super) fn check(call: &Call, kind: ContentKind) -> Result<(), Problem> {
     if kind == ContentKind::Menus && !call.principal.has(Scope::SettingsWrite) {
         return Err(Problem::new(Code::Forbidden, "importing menus requires the scope settings:write"));
+    }
+    if matches!(kind, ContentKind::Customers | ContentKind::Orders) {
+        // An order creates its customer.
+        call.require(Scope::CustomersWrite)?;
+        if !call.principal.is_staff() {
+            return Err(Problem::new(Code::Forbidden, "only staff can import customers and orders"));
+        }
+    }
+    if kind == ContentKind::Orders {
+        call.require(Scope::OrdersWrite)?;
     }
     if call.app.health.active_version() < STOREFRONT_SINCE {
         let detail = format!("this import needs active version {STOREFRONT_SINCE}: finish the upgrade first");

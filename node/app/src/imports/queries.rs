@@ -42,7 +42,7 @@ pub async fn find_import(call: &Call, id: JobId) -> Result<ReadResult<ImportView
     call.read(find).await
 }
 
-/// Lists what a dry run would change, or what an import has changed. Changes of stock need `stock:read`.
+/// Lists what a dry run would change, or what an import has changed. Stock, customers and past orders need their own scopes.
 ///
 /// # Errors
 /// As [`find_import`] and [`list_imports`].
@@ -51,14 +51,19 @@ pub async fn list_changes(
     id: JobId,
     query: JobsQuery,
 ) -> Result<ReadResult<Page<RecordChange>>, Problem> {
-    let sees_stock = call.principal.has(Scope::StockRead);
+    let guarded =
+        [("stock", Scope::StockRead), ("customer", Scope::CustomersRead), ("past_order", Scope::OrdersRead)];
+    let may_see = |kind, scope| call.principal.has(scope) && (kind == "stock" || call.principal.is_staff());
+    let hidden = Vec::from_iter(
+        guarded.into_iter().filter(|&(kind, scope)| !may_see(kind, scope)).map(|(kind, _)| kind),
+    );
     let change = move |view: &View<'_>, item: Item| {
         let change = match item {
             Item::Preview(json) => serde_json::from_str(&json).ok(),
             Item::Written(written) => RecordChange::of_written(view, &written)?,
             Item::Piece(_) | Item::Error(_) => None,
         };
-        Ok(change.filter(|change: &RecordChange| sees_stock || change.kind != "stock"))
+        Ok(change.filter(|change: &RecordChange| !hidden.contains(&change.kind.as_str())))
     };
     list_items(call, id, Part::Changes, query, change).await
 }

@@ -36,7 +36,8 @@ impl Recorder {
     /// As [`RunningJob::submit`], so that an undo can restore what the command changes.
     pub async fn write(&self, command: impl Into<Command>) -> Result<Result<Outcome, Rejection>, Problem> {
         let command = command.into();
-        match self.is_on {
+        // The previous values of customers would outlast their erasure.
+        match self.is_on && !matches!(command, Command::User(_)) {
             true => self.job.submit(Step { id: self.job.id, command: Box::new(command) }).await,
             false => self.job.submit(command).await,
         }

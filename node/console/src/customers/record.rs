@@ -8,11 +8,13 @@ use shop::user::{MAX_ADDRESSES, Scope};
 use shop::{Code, Private};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::{OrderView, OrdersQuery};
+use shopnode_api_types::past_order::PastOrdersQuery;
 use shopnode_api_types::user::{CustomersQuery, GuestView, GuestsQuery};
 use shopnode_app::customer::buyers::{
     add_customer, add_purchases, find_customer, list_guests, update_customer,
 };
 use shopnode_app::lists::{list_customers, list_orders};
+use shopnode_app::past_orders::list_past_orders;
 use shopnode_gateway::{PathId, Problem};
 
 use super::LIST;
@@ -35,11 +37,17 @@ pub async fn create(page: Page, form: Form) -> Response {
 
 pub async fn show(page: Page, PathId(id): PathId<CustomerId>) -> Result<Screen, Problem> {
     let mut customer = find_customer(&page.call, id).await?.value;
-    let (mut orders, mut guest) = (Value::Null, None);
+    let (mut orders, mut past, mut guest) = (Value::Null, None, None);
     if page.may(Scope::OrdersRead) {
         let query =
             OrdersQuery { customer_id: Some(id), limit: Limit::new(LATEST_ORDERS), ..OrdersQuery::default() };
         orders = json!(list_orders(&page.call, query).await?.value);
+        let query = PastOrdersQuery {
+            customer_id: Some(id),
+            limit: Limit::new(LATEST_ORDERS),
+            ..PastOrdersQuery::default()
+        };
+        past = Some(list_past_orders(&page.call, query).await?.value);
         // Without the read model, the page only lacks these sums.
         if add_purchases(&page.call, std::slice::from_mut(&mut customer)).await.is_ok()
             && let Some(email) = &customer.email
@@ -47,8 +55,7 @@ pub async fn show(page: Page, PathId(id): PathId<CustomerId>) -> Result<Screen, 
             guest = find_guest(&page, email.reveal()).await.ok().flatten();
         }
     }
-    let content =
-        json!({"customer": customer, "orders": orders, "guest": guest, "home": home_country(&page)?});
+    let content = json!({"customer": customer, "orders": orders, "past": past, "guest": guest, "home": home_country(&page)?});
     let history = crate::history::recent(&page, &id.to_string()).await?;
     Ok(page.show(TEMPLATE, content).and(json!({"history": history})))
 }

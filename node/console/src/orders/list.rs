@@ -62,7 +62,9 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         let orders = list_orders(&page.call, query).await?.value;
         Ok(json!({"orders": orders, "api_query": filters, "batch": MAX_BATCH}))
     };
-    Ok(page.list("orders/list.html", content.await)?.and(json!({"views": views})))
+    Ok(page
+        .list("orders/list.html", content.await)?
+        .and(json!({"views": views, "has_past": super::past::exist(&page)?})))
 }
 
 /// Saves the list's filters as a view, or deletes one.

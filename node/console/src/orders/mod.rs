@@ -4,6 +4,7 @@ mod batch;
 mod changes;
 mod detail;
 mod list;
+mod past;
 mod payments;
 
 use shop::user::Scope;
@@ -20,6 +21,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/orders", list::show, read)
         .post("/console/orders", list::change_view, write)
         .get("/console/orders/print", batch::print, read)
+        .get("/console/orders/past", past::list, read)
         .get("/console/orders/ship", batch::review, write)
         .post("/console/orders/ship", batch::ship, write)
         .get("/console/orders/{id}", detail::show, read)

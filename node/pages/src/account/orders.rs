@@ -8,11 +8,14 @@ use shop::Timestamp;
 use shop::ids::OrderId;
 use shop::money::Money;
 use shop::order::{Deliveries, MAX_CLAIMED, queries};
+use shop::past_order::PastOrder;
 use shop::private::Private;
 use shop::settings::settings;
-use shopnode_api_types::Cursor;
 use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, UnclaimedOrderView};
+use shopnode_api_types::past_order::MyPastOrdersQuery;
+use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
+use shopnode_app::past_orders::own_past_orders;
 use shopnode_gateway::language;
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
@@ -22,6 +25,7 @@ use crate::response::refused_page;
 use crate::storefront::order_link;
 
 const LIST: &str = "/account/orders";
+const MAX_PAST_ORDERS: u16 = 100;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.page(LIST, &["cursor"], get(show).post(add), Policy::customer().form())
@@ -35,6 +39,8 @@ struct List {
     instructions: Option<String>,
     /// The cursor of the next page.
     next: Option<Cursor>,
+    /// The newest orders from the shop's previous system. They follow the last page.
+    past: Vec<PastOrder>,
     /// What was ordered as a guest with the customer's email address.
     unclaimed: Vec<UnclaimedOrderView>,
     form: Form,
@@ -109,5 +115,8 @@ async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, P
         Ok((rows, settings(view)?.payment_instructions.filter(|_| is_due)))
     });
     let (orders, instructions) = seen.await?.value;
-    Ok(List { orders, instructions, next: found.next_cursor, unclaimed, form })
+    let query = MyPastOrdersQuery { limit: Limit::new(MAX_PAST_ORDERS), cursor: None };
+    let past =
+        if found.next_cursor.is_none() { own_past_orders(call, query).await?.value.data } else { Vec::new() };
+    Ok(List { orders, instructions, next: found.next_cursor, past, unclaimed, form })
 }

@@ -330,6 +330,9 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::WEBHOOK_PROGRESS,
         tables::WEBHOOK_DELIVERIES,
         tables::KAFKA_GROUPS,
+        tables::PAST_ORDERS,
+        tables::PAST_ORDERS_BY_NUMBER,
+        tables::PAST_ORDERS_BY_CUSTOMER,
     ];
     for table in tables::ALL {
         let places = [kept::TABLES, LEFT_OUT].concat().iter().filter(|listed| *listed == table).count();

@@ -38,6 +38,17 @@ pub struct InternalDetails {
     /// Text for colleagues, of at most 5,000 bytes.
     #[serde(with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
     pub note: Option<String>,
+    /// Only for customers.
+    #[serde(with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
+    pub marketing: MarketingConsent,
+}
+
+/// Whether a customer has agreed to marketing. Null means that they were not asked. The shop itself sends none.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct MarketingConsent {
+    pub email: Option<bool>,
+    pub sms: Option<bool>,
 }
 
 /// Customer terms that only staff can grant.

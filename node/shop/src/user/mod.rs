@@ -23,7 +23,7 @@ pub use address::Address;
 pub use client::{ApiKey, ApiKeys, Client, Clients, MAX_KEYS_PER_CLIENT, SigningKey, SigningKeys};
 pub use commands::*;
 pub use customer::{Customer, Customers, CustomersByEmail, CustomersByOwner, MAX_ADDRESSES, Personal};
-pub use details::{BuyerDetails, CustomerTerms, InternalDetails};
+pub use details::{BuyerDetails, CustomerTerms, InternalDetails, MarketingConsent};
 pub use email::{MAX_EMAIL_BYTES, ParseEmailError, normalize_email};
 pub use email_change::{EmailChange, EmailChanges, EmailChangesByCustomer, UNDO_MILLIS, changes_of};
 pub use event::Event;

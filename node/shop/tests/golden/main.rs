@@ -24,6 +24,7 @@ mod kafka;
 mod notification;
 mod order;
 mod passkey;
+mod past_order;
 mod payment;
 mod pricing;
 mod providers;

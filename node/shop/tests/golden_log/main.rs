@@ -33,6 +33,7 @@ mod manual_refunds;
 mod money;
 mod outside_accounts;
 mod passkeys;
+mod past_orders;
 mod payments;
 mod places;
 mod pricing;
@@ -73,7 +74,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 40] = [
+const LOGS: [(&str, Script); 42] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -114,6 +115,7 @@ const LOGS: [(&str, Script); 40] = [
     ("from7_hosted", hosted::play),
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_payments", payments::play),
+    ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),
 ];
 

@@ -16,7 +16,7 @@ use shopnode_api_types::books::{OneStopShopReport, OneStopShopRow, OneStopShopTo
 use shopnode_api_types::report::TaxFigures;
 
 use super::{OrderFacts, add, get, parse};
-use crate::reports::sums::{damaged, sum};
+use crate::reports::sums::{Sold, damaged, sum};
 use crate::tables::tax_group;
 use crate::{Error, packed};
 
@@ -80,7 +80,7 @@ pub fn one_stop_shop(
     }
 
     let mut derived = BTreeSet::new();
-    sum::<0>(db, &report.period, Some("taxes"), |entry, _| {
+    sum::<0>(db, &report.period, Sold::Here, Some("taxes"), |entry, _| {
         let mut items = entry.items;
         while !items.is_empty() {
             let (key, values) = packed::take(&mut items).ok_or_else(damaged)?;

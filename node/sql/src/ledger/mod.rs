@@ -5,6 +5,7 @@
 
 mod history;
 mod parts;
+mod past;
 #[cfg(test)]
 mod tests;
 
@@ -109,19 +110,11 @@ impl<'a> Book<'a, '_> {
             .chain([(None, other, other.net)])
             .filter(|(_, amounts, _)| *amounts != Amounts::default())
             .map(|(product, amounts, shipping)| (product, amounts.figures(kind, shipping)));
-        let tax_figures = |(net, tax): (i64, i64)| match kind {
-            Kind::Sale | Kind::Addition => {
-                TaxFigures { sales: net, sales_tax: tax, net, tax, ..TaxFigures::default() }
-            }
-            Kind::Refund => {
-                TaxFigures { refunds: net, refunds_tax: tax, net: -net, tax: -tax, ..TaxFigures::default() }
-            }
-        };
         Entry {
             at,
             figures: whole.figures(kind, other.net),
             products: products.collect(),
-            taxes: taxes.into_iter().map(tax_figures).collect(),
+            taxes: taxes.into_iter().map(|(net, tax)| tax_figures(kind, net, tax)).collect(),
             promotions,
         }
     }
@@ -162,6 +155,17 @@ impl<'a> Book<'a, '_> {
             .zip(of_promotions)
             .filter(|(result, _)| result.status == PromotionStatus::Applied);
         (of_parts, applied.map(|(result, amount)| (result.name.as_str(), amount)).collect())
+    }
+}
+
+fn tax_figures(kind: Kind, net: i64, tax: i64) -> TaxFigures {
+    match kind {
+        Kind::Sale | Kind::Addition => {
+            TaxFigures { sales: net, sales_tax: tax, net, tax, ..TaxFigures::default() }
+        }
+        Kind::Refund => {
+            TaxFigures { refunds: net, refunds_tax: tax, net: -net, tax: -tax, ..TaxFigures::default() }
+        }
     }
 }
 

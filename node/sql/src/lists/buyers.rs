@@ -42,7 +42,7 @@ impl Bought {
     }
 }
 
-/// Sums up a customer's latest orders.
+/// Sums up a customer's latest orders, and their past orders.
 pub fn purchases(db: &Connection, customer: CustomerId) -> Result<Purchases, Error> {
     let select = format!(
         "SELECT {COLUMNS} FROM orders INDEXED BY orders_2 WHERE customer_id = ? ORDER BY number DESC LIMIT {MAX_READ} + 1"
@@ -52,7 +52,18 @@ pub fn purchases(db: &Connection, customer: CustomerId) -> Result<Purchases, Err
         statement.query_and_then([customer.to_string()], Bought::of)?.collect::<Result<Vec<_>, _>>()?;
     let is_capped = found.len() > MAX_READ;
     found.truncate(MAX_READ);
-    Ok(sum(&found, is_capped))
+    let mut sum = sum(&found, is_capped);
+    let mut past = db.prepare_cached(
+        "SELECT count(*), CAST(total(total - refunded) AS INTEGER), currency, max(created_at) FROM past_orders
+         WHERE customer_id = ? AND is_sale GROUP BY currency",
+    )?;
+    let mut rows = past.query([customer.to_string()])?;
+    while let Some(row) = rows.next()? {
+        sum.orders += u64::from(row.get::<_, u32>(0)?);
+        add_spent(&mut sum, Money::new(row.get(1)?, parse(Some(&row.get(2)?))?));
+        sum.last_order_at = sum.last_order_at.max(Some(parse(Some(&row.get(3)?))?));
+    }
+    Ok(sum)
 }
 
 /// Returns the guests of the latest orders that match the words.
@@ -120,10 +131,14 @@ fn sum(orders: &[Bought], is_capped: bool) -> Purchases {
             sum.orders += 1;
             sum.last_order_at = sum.last_order_at.max(Some(order.at));
         }
-        match sum.spent.iter_mut().find(|spent| spent.currency == order.spent.currency) {
-            Some(spent) => spent.amount = spent.amount.saturating_add(order.spent.amount),
-            None => sum.spent.push(order.spent),
-        }
+        add_spent(&mut sum, order.spent);
     }
     sum
+}
+
+fn add_spent(sum: &mut Purchases, more: Money) {
+    match sum.spent.iter_mut().find(|spent| spent.currency == more.currency) {
+        Some(spent) => spent.amount = spent.amount.saturating_add(more.amount),
+        None => sum.spent.push(more),
+    }
 }

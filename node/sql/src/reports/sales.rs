@@ -7,12 +7,13 @@ use rusqlite::Connection;
 use shop::ids::ProductId;
 use shopnode_api_types::report::{Days, SalesFigures, SalesGrouping, SalesReport, SalesRow, SalesTotal};
 
-use super::sums::{add, damaged, sum};
+use super::sums::{Sold, add, damaged, sum};
 use crate::Error;
 
 /// The title of a product, or else the one that it had in an order.
 const TITLE: &str = "SELECT coalesce((SELECT title FROM products WHERE id = ?1),
-    (SELECT title FROM order_lines WHERE order_id = ?2 AND product_id = ?1))";
+    (SELECT title FROM order_lines WHERE order_id = ?2 AND product_id = ?1),
+    (SELECT title FROM past_order_lines WHERE order_id = ?2 AND product_id = ?1))";
 
 /// Returns the sales of a period, with at most `limit` rows for each currency.
 ///
@@ -26,7 +27,7 @@ pub fn sales(db: &Connection, days: Days, by: SalesGrouping, limit: usize) -> Re
     };
     let dates: Vec<String> = days.starts.iter().map(|(date, _)| date.to_string()).collect();
     let mut sold_in: HashMap<Vec<u8>, String> = HashMap::new();
-    let currencies = sum(db, &days.period, column, |entry, sums| {
+    let currencies = sum(db, &days.period, Sold::Anywhere, column, |entry, sums| {
         add(&mut sums.total, entry.figures.values())?;
         let key: &[u8] = match by {
             SalesGrouping::Day => {

@@ -74,16 +74,27 @@ pub(super) fn add<const N: usize>(sums: &mut [i64; N], values: [i64; N]) -> Resu
     Ok(())
 }
 
+/// The orders that a sum covers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sold {
+    Here,
+    /// Also those that were imported from another system.
+    Anywhere,
+}
+
 /// Calls `count` with each entry of a period and the sums of its currency. `column` names the items that it needs.
 pub(crate) fn sum<const N: usize>(
     db: &Connection,
     period: &Period,
+    sold: Sold,
     column: Option<&'static str>,
     mut count: impl FnMut(&Entry<'_>, &mut Sums<N>) -> Result<(), Error>,
 ) -> Result<BTreeMap<Currency, Sums<N>>, Error> {
     let mut currencies: BTreeMap<[u8; 3], Sums<N>> = BTreeMap::new();
     let [first, end] = [period.starts_at, period.ends_at].map(|at| OrderId::least_at(at).to_string());
-    for query in queries(column.unwrap_or("x''")) {
+    let column = column.unwrap_or("x''");
+    let past = format!("SELECT at, figures, {column}, order_id FROM past_ledger WHERE at >= ?3 AND at < ?4");
+    for query in queries(column).into_iter().chain((sold == Sold::Anywhere).then_some(past)) {
         let mut select = db.prepare(&query)?;
         let mut rows =
             select.query(params![first, end, period.starts_at.millis(), period.ends_at.millis()])?;

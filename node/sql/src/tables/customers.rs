@@ -54,5 +54,8 @@ table! {
         city TEXT [CustomersRead] = address.map(|address| &address.city),
         region TEXT [CustomersRead] = address.and_then(|address| address.region.as_ref()),
         country TEXT [CustomersRead] = address.map(|address| &address.country),
+        /// 1 if the customer has agreed, 0 if they have declined
+        accepts_email_marketing INTEGER [CustomersRead] = personal.and_then(|personal| personal.internal.marketing.email),
+        accepts_sms_marketing INTEGER [CustomersRead] = personal.and_then(|personal| personal.internal.marketing.sms),
     }
 }

@@ -8,6 +8,7 @@ mod invoices;
 mod listings;
 pub(crate) mod lists;
 mod orders;
+mod past_orders;
 mod payments;
 mod returns;
 mod sales;
@@ -19,6 +20,7 @@ use shop::catalog::{Categories, Products};
 use shop::inventory::{Locations, Stock};
 use shop::invoice::Invoices;
 use shop::order::Orders;
+use shop::past_order::PastOrders;
 use shop::payment::DisputeLosses;
 use shop::payment::gift_card::GiftCards;
 use shop::payment::gift_card_history::GiftCardHistory;
@@ -36,6 +38,7 @@ pub(crate) static SOURCES: &[Source] = &[
     Source::of::<DisputeLosses>(),
     Source::of::<Invoices>(),
     Source::of::<Withdrawals>(),
+    Source::of::<PastOrders>(),
     Source::of::<GiftCards>(),
     Source::of::<GiftCardHistory>(),
     Source::of::<Customers>(),

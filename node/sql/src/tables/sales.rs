@@ -1,5 +1,6 @@
 //! The ledger of each order, from which reports are summed, and its tax by rate.
 
+use rusqlite::types::Value;
 use shop::ids::OrderId;
 use shop::order::Order;
 use shop::user::Scope;
@@ -37,20 +38,30 @@ table! {
         at INTEGER = entry.at.millis(),
         /// Packed like the next columns: one item, under the currency and the country
         figures BLOB = pack([(market, entry.figures.values())]),
-        products BLOB = pack(entry.products.iter().map(|(product, figures)| {
-            (product.as_ref().map_or(&[][..], |product| &product.0[..]), figures.values())
-        })),
-        taxes BLOB = pack(
-            groups
-                .iter()
-                .zip(&entry.taxes)
-                .filter(|(_, figures)| **figures != TaxFigures::default())
-                .map(|(group, figures)| (tax_key(group), figures.values()))
-        ),
-        promotions BLOB = pack(
-            entry.promotions.iter().map(|&(name, discounts)| (name, SalesFigures { discounts, ..entry.figures }.values()))
-        ),
+        products BLOB = pack_products(entry),
+        taxes BLOB = pack_taxes(entry, groups),
+        promotions BLOB = pack_promotions(entry),
     }
+}
+
+pub(super) fn pack_products(entry: &Entry<'_>) -> Value {
+    pack(entry.products.iter().map(|(product, figures)| {
+        (product.as_ref().map_or(&[][..], |product| &product.0[..]), figures.values())
+    }))
+}
+
+pub(super) fn pack_taxes(entry: &Entry<'_>, groups: &[TaxGroup]) -> Value {
+    let used = groups.iter().zip(&entry.taxes).filter(|(_, figures)| **figures != TaxFigures::default());
+    pack(used.map(|(group, figures)| (tax_key(group), figures.values())))
+}
+
+pub(super) fn pack_promotions(entry: &Entry<'_>) -> Value {
+    pack(
+        entry
+            .promotions
+            .iter()
+            .map(|&(name, discounts)| (name, SalesFigures { discounts, ..entry.figures }.values())),
+    )
 }
 
 /// The name comes last, because it is the only field that may contain the separator.

@@ -1,11 +1,13 @@
-//! Reads files with redirects, pages, collections or menus: Shopify's redirect export, and the sheets of Matrixify
-//! (<https://matrixify.app/documentation/smart-collections/>).
+//! Reads files with anything but products: Shopify's exports of redirects, customers and orders, and the sheets of Matrixify
+//! with pages, collections or menus (<https://matrixify.app/documentation/smart-collections/>).
 //!
-//! An item is a redirect, or all rows with one handle. An item with an error is left out whole. Data without a column in
+//! An item is all rows with the same value in the first required column. An item with an error is left out whole. Data without a column in
 //! the file stays as it is.
 
 mod collections;
+mod customers;
 mod menus;
+mod orders;
 mod pages;
 mod redirects;
 mod table;
@@ -34,6 +36,9 @@ pub enum ContentKind {
     Pages,
     Collections,
     Menus,
+    Customers,
+    /// Past orders, which are only history.
+    Orders,
 }
 
 impl ContentKind {
@@ -44,6 +49,8 @@ impl ContentKind {
             Self::Pages => (&pages::COLUMNS, 2),
             Self::Collections => (&collections::COLUMNS, 1),
             Self::Menus => (&menus::COLUMNS, 2),
+            Self::Customers => (&customers::COLUMNS, 1),
+            Self::Orders => (&orders::COLUMNS, orders::REQUIRED),
         }
     }
 }
@@ -93,6 +100,7 @@ impl ContentFile {
         match self.kind {
             ContentKind::Redirects => shop::storefront::MAX_REDIRECTS_AT_ONCE,
             ContentKind::Pages | ContentKind::Collections => 20,
+            ContentKind::Customers | ContentKind::Orders => 100,
             // All menus are in one record.
             ContentKind::Menus => 1,
         }
@@ -109,6 +117,8 @@ impl ContentFile {
         for item in items {
             match self.kind {
                 ContentKind::Redirects => {}
+                ContentKind::Customers => customers::plan(self, view, item, &mut plan)?,
+                ContentKind::Orders => orders::plan(self, view, item, &mut plan)?,
                 ContentKind::Pages => pages::plan(self, view, item, &mut plan)?,
                 ContentKind::Collections => collections::plan(self, view, shop, item, &mut plan)?,
                 ContentKind::Menus => menus::plan(self, view, item, &mut plan)?,

@@ -12,7 +12,7 @@ use shop::rejection::Rejection;
 use super::{ContentKind, error};
 use crate::export::unprotect;
 use crate::import::handle::Handle;
-use crate::import::{Decimal, Hints, Notes};
+use crate::import::{Decimal, Hints, Notes, systems};
 use crate::spreadsheet::{Spreadsheet, Unreadable, unreadable};
 use crate::storefront::redirect_key;
 
@@ -88,9 +88,12 @@ impl ContentFile {
     fn read(&mut self, mut file: impl Read + Seek, hints: Hints) -> io::Result<()> {
         let (columns, required) = self.kind.columns();
         let sheet = Spreadsheet::open(&mut file, hints.encoding, hints.charset, |header| {
-            let header = names(header);
-            columns.iter().filter_map(|column| place(&header, column)).count()
+            let (is_foreign, header) = (systems::refusal(header, Some(self.kind)).is_some(), names(header));
+            (is_foreign, columns.iter().filter_map(|column| place(&header, column)).count())
         })?;
+        if let Some(refusal) = systems::refusal(&sheet.header, Some(self.kind)) {
+            return Err(unreadable(0, refusal));
+        }
         (self.header, self.read_as) = (names(&sheet.header), sheet.read_as.clone());
         if sheet.is_workbook() {
             self.decimal = Some(Decimal::Point);
@@ -151,6 +154,16 @@ impl ContentFile {
     /// Returns a cell. It is empty if the file has no such column.
     pub(super) fn text<'a>(&self, row: &'a Row, column: Column) -> &'a str {
         unprotect(place(&self.header, column).and_then(|at| row.record.get(at)).unwrap_or_default().trim())
+    }
+
+    /// Returns a cell as one line, unless it is empty. Shopify writes an apostrophe before digits that are no number.
+    pub(super) fn value(&self, row: &Row, column: Column) -> Option<String> {
+        let text = self.text(row, column);
+        let text = text
+            .strip_prefix('\'')
+            .filter(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
+            .unwrap_or(text);
+        Some(input::line(text)).filter(|text| !text.is_empty())
     }
 
     /// Sets a value from its cell, if the file has the column. An empty cell removes the value.

@@ -22,7 +22,11 @@ impl Execute for UndoChange {
 pub(crate) fn execute_inner(ctx: &mut Ctx<'_, '_>, command: &Command) -> Result<Outcome, Halt> {
     let is_allowed = matches!(
         command,
-        Command::Catalog(_) | Command::Inventory(_) | Command::Pricing(_) | Command::Storefront(_)
+        Command::Catalog(_)
+            | Command::Inventory(_)
+            | Command::Pricing(_)
+            | Command::Storefront(_)
+            | Command::PastOrder(_)
     );
     if !is_allowed {
         let detail = format!("{} cannot be a part of another command", command.name());

@@ -8,13 +8,14 @@ use crate::import::{Imports, Item, Items, Part, Written};
 use crate::{Command, Ctx, Halt, Outcome, tables};
 
 /// The tables whose records an undo restores. The others that an import writes follow from these.
-const RECORDED: [u8; 6] = [
+const RECORDED: [u8; 7] = [
     tables::PRODUCTS,
     tables::CATEGORIES,
     tables::STOCK,
     tables::PAGES,
     tables::REDIRECTS,
     tables::STOREFRONT,
+    tables::PAST_ORDERS,
 ];
 
 /// Executes a command of an import, and stores the records that it changes as they were before and after.

@@ -182,6 +182,10 @@ fn has_ordered(read: &impl Read, shopper: &Shopper<'_>) -> Result<bool, Fault> {
         customer = customer.or(read.get::<CustomersByEmail>(&(email.to_owned(), shopper.owner))?);
     }
     if customer.is_some() {
+        let past = crate::past_order::queries::list(read, customer, None, None, LATEST_ORDERS)?;
+        if past.items.iter().any(crate::past_order::PastOrder::is_sale) {
+            return Ok(true);
+        }
         orders.extend(
             order::queries::list_of_owner(read, shopper.owner, customer, true, None, LATEST_ORDERS)?.items,
         );

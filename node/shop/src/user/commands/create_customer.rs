@@ -55,7 +55,7 @@ impl Execute for CreateCustomer {
 }
 
 /// Adds a customer. The caller has checked that no other customer of this owner has the email address.
-pub(super) fn create(
+pub(crate) fn create(
     ctx: &mut Ctx<'_, '_>,
     owner: Option<ClientId>,
     personal: Private<Personal>,

@@ -23,6 +23,8 @@ mod undo_email_change;
 mod unlink_account;
 mod update_customer;
 
+pub(crate) use self::create_customer::create as add_customer;
+
 crate::commands! {
     "user":
     "create_customer" => create_customer::CreateCustomer { adds_data: true, audited: true },
