@@ -5,27 +5,13 @@ Usage: console_pages_check.py SHOP_URL CATCHER_URL DEV_JSON desk|phone
 
 import sys
 
-from browser import ARGUMENTS, SHOP, launch, violations
+from browser import ARGUMENTS, SHOP, launch
 from console_map import pages
-from merchant import Merchant
+from merchant import Merchant, faults
 from playwright.sync_api import sync_playwright
 
 MIN_ROWS = 16
 ROWS_IN_VIEW = "[...document.querySelectorAll('tbody tr')].filter(row => row.getBoundingClientRect().bottom <= innerHeight).length"
-
-
-def faults(merchant: Merchant) -> list[str]:
-    page = merchant.page
-    found = [violations(page)]
-    if (wide := page.evaluate("document.documentElement.scrollWidth - innerWidth")) > 0:
-        found.append(f"{wide} pixels too wide")
-    for dialog in page.locator("main dialog").all():
-        dialog.evaluate("dialog => dialog.showModal()")
-        found.append(violations(page, "dialog[open]"))
-        dialog.evaluate("dialog => dialog.close()")
-    found += merchant.errors
-    merchant.errors.clear()
-    return [f"{page.url} at {page.viewport_size}: {fault}" for fault in found if fault]
 
 
 def main() -> None:

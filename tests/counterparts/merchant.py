@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from browser import ARGUMENTS, SHOP, Visitor
+from browser import ARGUMENTS, SHOP, Visitor, violations
 from playwright.sync_api import Browser, Locator, expect
 
 DEV = json.loads(Path(ARGUMENTS[0]).read_text())
@@ -86,6 +86,21 @@ class Merchant(Visitor):
 
     def sees(self, text: str) -> None:
         expect(self.page.locator("main")).to_contain_text(text)
+
+
+def faults(merchant: Merchant) -> list[str]:
+    """Returns what is wrong with the open page and its dialogs."""
+    page = merchant.page
+    found = [violations(page)]
+    if (wide := page.evaluate("document.documentElement.scrollWidth - innerWidth")) > 0:
+        found.append(f"{wide} pixels too wide")
+    for dialog in page.locator("main dialog").all():
+        dialog.evaluate("dialog => dialog.showModal()")
+        found.append(violations(page, "dialog[open]"))
+        dialog.evaluate("dialog => dialog.close()")
+    found += merchant.errors
+    merchant.errors.clear()
+    return [f"{page.url} at {page.viewport_size}: {fault}" for fault in found if fault]
 
 
 class Task(NamedTuple):

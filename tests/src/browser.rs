@@ -26,6 +26,11 @@ pub async fn visit(script: &str, with_demo: bool, arguments: &[&str]) -> Result<
     if with_demo {
         dev.seeded().await?;
     }
+    visit_shop(&dev, script, arguments).await
+}
+
+/// As [`visit`], in a shop that the test has started.
+pub async fn visit_shop(dev: &Dev, script: &str, arguments: &[&str]) -> Result<()> {
     let mut command = Command::new(python()?);
     command.arg("-B").arg(counterpart(script)).args([&dev.node().http, &dev.file.mail]);
     command.arg(dev.home().join("dev.json")).args(arguments).kill_on_drop(true);

@@ -32,12 +32,17 @@ pub struct DevFile {
     /// The link that signs a browser in to the console.
     #[serde(default)]
     pub console_url: String,
+    /// The first node's address for Kafka consumers.
+    #[serde(default)]
+    pub kafka: String,
 }
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct NodeEntry {
     pub id: u64,
     pub http: String,
+    #[serde(default)]
+    pub kafka: String,
     pub pid: i32,
     pub data: PathBuf,
 }
@@ -128,6 +133,7 @@ impl Dev {
                 mail: String::new(),
                 sms: String::new(),
                 console_url: String::new(),
+                kafka: String::new(),
             },
             dir,
         };

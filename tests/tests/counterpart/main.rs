@@ -2,6 +2,7 @@
 
 mod console;
 mod http_cache;
+mod integrations;
 mod invoices;
 mod oathtool;
 mod oidc;
