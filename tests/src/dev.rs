@@ -98,7 +98,17 @@ impl Dev {
         Self::start(1, &["--no-demo"], environment).await
     }
 
+    /// As [`Dev::cluster`], with the ports for Kafka consumers open.
+    pub async fn with_kafka(nodes: u16, environment: &[(&str, &str)]) -> Result<Self> {
+        Self::launch(nodes, &["--no-demo"], environment).await
+    }
+
+    /// The port for Kafka stays closed, because another test could take it while a node is down.
     async fn start(nodes: u16, arguments: &[&str], environment: &[(&str, &str)]) -> Result<Self> {
+        Self::launch(nodes, arguments, &[&[("SHOPNODE_KAFKA__LISTEN", "")], environment].concat()).await
+    }
+
+    async fn launch(nodes: u16, arguments: &[&str], environment: &[(&str, &str)]) -> Result<Self> {
         turn::ordinary()?;
         let dir = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
         let log = std::fs::File::create(dir.path().join(LOG))?;

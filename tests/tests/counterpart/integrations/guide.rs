@@ -30,7 +30,7 @@ pub fn write_examples(home: &Path) -> Result<String> {
 async fn the_examples_of_the_guide_work() -> Result<()> {
     turn::busy()?;
     let (home, database) = (tempfile::tempdir()?, Postgres::start().await?);
-    let dev = Dev::empty_with(&[OUTBOUND, UNLIMITED, database.setting()]).await?;
+    let dev = Dev::with_kafka(1, &[OUTBOUND, UNLIMITED, database.setting()]).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 100).await?;
     buy(&dev.admin(), 3).await?;
     database.has("SELECT count(*) = 3 FROM shop.orders").await?;

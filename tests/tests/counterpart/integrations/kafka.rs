@@ -66,7 +66,7 @@ async fn all_read(admin: &Api, readers: &[(String, Vec<Program>)]) -> Result<()>
 #[tokio::test]
 async fn each_client_reads_all_orders_alone_and_in_a_group_while_the_leader_dies() -> Result<()> {
     turn::busy()?;
-    let mut dev = Dev::cluster(3, &[UNLIMITED]).await?;
+    let mut dev = Dev::with_kafka(3, &[UNLIMITED]).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 1_000).await?;
     let (key, address) = (
         key_with(&dev.admin(), "events:read").await?,
@@ -93,7 +93,7 @@ async fn ended(mut program: Program) -> Result<(String, String)> {
 
 #[tokio::test]
 async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> Result<()> {
-    let dev = Dev::empty_with(&[UNLIMITED]).await?;
+    let dev = Dev::with_kafka(1, &[UNLIMITED]).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 100).await?;
     buy(&dev.admin(), 2).await?;
     let run = async |key: &str, arguments| {
@@ -113,7 +113,7 @@ async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> R
 
 #[tokio::test]
 async fn a_consumer_verifies_the_certificate_of_the_shop() -> Result<()> {
-    let (mut dev, home) = (Dev::empty_with(&[UNLIMITED]).await?, tempfile::tempdir()?);
+    let (mut dev, home) = (Dev::with_kafka(1, &[UNLIMITED]).await?, tempfile::tempdir()?);
     orders::sell(&dev.admin(), "TEA-01-1", 100).await?;
     buy(&dev.admin(), 1).await?;
     let issued = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
