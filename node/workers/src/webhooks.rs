@@ -26,7 +26,7 @@ use super::context::{WorkerContext, WorkerError};
 use super::supervisor::{Fences, Pass, Reconciler};
 
 /// The most requests to one endpoint at a time.
-const AT_ONCE: usize = 16;
+const AT_ONCE: usize = 32;
 /// A round starts requests for this long. That bounds what is sent twice after a crash.
 const ROUND_TIME: Duration = Duration::from_secs(1);
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(1);
