@@ -59,8 +59,8 @@ impl Field {
 pub(in crate::import) struct Layout {
     header: Vec<String>,
     places: Vec<Option<usize>>,
-    /// The places of each attribute's name. Its values follow.
-    attributes: Vec<usize>,
+    /// The places of each attribute's name and values.
+    attributes: Vec<(usize, usize)>,
     grams_per_unit: f64,
 }
 
@@ -91,7 +91,10 @@ impl Layout {
             .flat_map(|(name, value)| [(name, "Attribute name"), (value, "Attribute value(s)")]);
         let is_read = |at: usize| {
             self.places.contains(&Some(at))
-                || self.attributes.iter().any(|name| (*name..name + 4).contains(&at))
+                || self
+                    .attributes
+                    .iter()
+                    .any(|(name, values)| at == *name || (*values..values + 3).contains(&at))
         };
         let unused = self.header.iter().enumerate().filter(|(at, name)| !name.is_empty() && !is_read(*at));
         Columns::converted(
@@ -109,16 +112,17 @@ impl Layout {
     }
 }
 
-type Places = (Vec<Option<usize>>, Vec<usize>);
+type Places = (Vec<Option<usize>>, Vec<(usize, usize)>);
 
 fn by_name(header: &[String]) -> Option<Places> {
     let find =
         |wanted: &str| header.iter().position(|name| name.split(" (").next() == Some(&wanted.to_lowercase()));
     let places: Vec<_> = FIELDS.iter().map(|(name, ..)| find(name)).collect();
-    let is_attribute = |at: &usize| header[*at].starts_with("attribute ") && header[*at].ends_with(" name");
+    let attribute =
+        |number| find(&format!("Attribute {number} name")).zip(find(&format!("Attribute {number} value(s)")));
     let is_export =
         [Field::Type, Field::Name, Field::Price].iter().all(|field| places[*field as usize].is_some());
-    is_export.then(|| (places, (0..header.len()).filter(is_attribute).collect()))
+    is_export.then(|| (places, (1..).map_while(attribute).collect()))
 }
 
 /// The weight and the three lengths have their unit in brackets in every language, and show which columns an older version lacks.
@@ -129,7 +133,7 @@ fn by_position(header: &[String]) -> Option<Places> {
             Vec::from_iter(header.iter().skip(weight - lacking).take(4).filter_map(|name| unit(name)));
         matches!(units[..], [mass, length, width, height] if mass != length && length == width && width == height)
     };
-    let lacking = &ADDED_LATER[..(0..=ADDED_LATER.len()).find(has_units)?];
+    let lacking = &ADDED_LATER[..(0..=ADDED_LATER.len()).find(has_units).filter(|_| header[0] == "id")?];
     let place = |position: usize| {
         let at = position - lacking.iter().filter(|lacking| **lacking < position).count();
         Some(at).filter(|at| *at < header.len() && !lacking.contains(&position))
@@ -139,7 +143,7 @@ fn by_position(header: &[String]) -> Option<Places> {
     let last = places[Field::Parent as usize]?;
     let attributes =
         (last + 3..header.len()).filter(|at| header[*at].contains("globa") && !header[*at].contains(':'));
-    Some((places, attributes.map(|at| at - 3).collect()))
+    Some((places, attributes.map(|at| (at - 3, at - 2)).collect()))
 }
 
 fn unit(name: &str) -> Option<&str> {
@@ -172,8 +176,8 @@ impl Line<'_> {
 
     /// Returns the name and the values of each attribute.
     pub fn attributes(&self) -> impl Iterator<Item = (String, Vec<String>)> {
-        let named = self.layout.attributes.iter().filter(|at| !self.cell(**at).is_empty());
-        named.map(|at| (unescape(self.cell(*at)), split(self.cell(at + 1))))
+        let named = self.layout.attributes.iter().filter(|(name, _)| !self.cell(*name).is_empty());
+        named.map(|(name, values)| (unescape(self.cell(*name)), split(self.cell(*values))))
     }
 
     /// Returns the weight in grams, or the cell as it is if it has no number.

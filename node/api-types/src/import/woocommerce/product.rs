@@ -18,6 +18,10 @@ impl Converted {
         if product.text(Field::Name).is_empty() {
             return self.notes.fail(product.number, Field::Name.name(), "this cell must not be empty");
         }
+        let published = product.text(Field::Published);
+        if truth(published).is_none() && !["", "-1", "2"].contains(&published) {
+            return self.notes.fail(product.number, Field::Published.name(), "expected 1, 0, -1 or 2");
+        }
         let (mut categories, mut cells) = (categories(product).into_iter(), product_cells(product));
         cells.extend(categories.next().map(|title| (Column::Type, title)));
         let variants = if product.is("variable") {
@@ -63,6 +67,17 @@ impl Converted {
                           with WordPress in English";
             self.notes.fail(product.number, Field::Type.name(), detail);
             return None;
+        }
+        for variation in variations {
+            let is_known = |name: &str| options.iter().any(|(known, _)| known.eq_ignore_ascii_case(name));
+            if variation.attributes().any(|(name, _)| !is_known(&name)) {
+                self.notes.fail(
+                    variation.number,
+                    "Attribute name",
+                    "the variation has an attribute that its product lacks",
+                );
+                return None;
+            }
         }
         // A variation without a value stands for all values that no other variation has.
         let mut variations = variations.to_vec();
@@ -167,6 +182,7 @@ fn product_cells(product: &Line<'_>) -> Cells {
     let status = match truth(product.text(Field::Published)) {
         Some(true) if product.text(Field::Visibility) == "hidden" => "unlisted",
         Some(true) => "active",
+        // Private, a draft, or pending review.
         _ => "draft",
     };
     let tags = product.list(Field::Tags).iter().map(|tag| tag.replace(',', "")).collect::<Vec<_>>();

@@ -24,9 +24,12 @@ fn products_keep_their_variations_prices_and_stock() {
 11,simple,CAP-2,Name,1,,,,1,,0,,,2,,,,,,,,,
 12,grouped,SET,Set,1,,,,1,,0,,,,,,,,,,,,
 13,variation,,Lost,1,,,,1,,0,,,1,,,GONE,Colour,Red,,1,,
+14,simple,ODD,Odd,1.0,,,,1,,0,,,2,,,,,,,,,
+15,variable,MUG,Mug,1,,,,1,,0,,,,,,,Colour,Red,1,1,Size,S
+16,variation,,Mug,1,,,,1,,0,,,3,,,MUG,Color,Red,,1,Size,S
 "#;
     let import = parse(file.as_bytes(), Currency::EUR);
-    assert_eq!(places(&import.errors), ["8 Type", "9 Parent"]);
+    assert_eq!(places(&import.errors), ["8 Type", "10 Published", "12 Attribute name", "9 Parent"]);
     assert_eq!(places(&import.warnings), ["5 Published", "2 Stock", "6 Sale price"]);
     let [hood, cap, other] = &import.products[..] else { panic!("{import:#?}") };
     assert_eq!(
