@@ -13,6 +13,8 @@ use crate::platform::{MACHINES, Noise, Platform};
 
 /// The reserve of a disk, below which the shop rejects orders, is larger than this.
 const LITTLE_ROOM: u64 = CAPACITY >> 10;
+/// The least time of an `fsync` while all disks stall.
+const STALL: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
@@ -144,6 +146,12 @@ impl<P: Platform> Scenario<P> {
                 let time =
                     if self.random.chance(500) { self.millis(20, 300) } else { self.millis(1_000, 6_000) };
                 self.platform.set_sync_time(machine, Some(time))?;
+                // Shared storage stalls for all. Commands then outlast their requests, and still commit.
+                if self.random.chance(500) {
+                    for member in self.members() {
+                        self.platform.set_sync_time(member, Some(time.max(STALL)))?;
+                    }
+                }
             }
             Fault::FullDisk => {
                 let bytes = if self.random.chance(300) { LITTLE_ROOM } else { self.random.below(20_000) };
