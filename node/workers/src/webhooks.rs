@@ -11,7 +11,7 @@ use shop::broker::queries::last_seq;
 use shop::ids::WebhookId;
 use shop::lease::Fence;
 use shop::webhook::{
-    self, Delivery, Due, Endpoint, Endpoints, Progress, QUEUE, ReportDeliveries, SECRET_PLACE,
+    self, Delivery, Due, Endpoint, Endpoints, Progress, QUEUE, ReportDeliveries, Round, SECRET_PLACE,
 };
 use shopnode_api_types::CloudEvent;
 use shopnode_api_types::webhook::Message;
@@ -29,6 +29,8 @@ use super::supervisor::{Fences, Pass, Reconciler};
 const AT_ONCE: usize = 32;
 /// A round starts requests for this long. That bounds what is sent twice after a crash.
 const ROUND_TIME: Duration = Duration::from_secs(1);
+/// From so many deliveries on, a round reads no more events.
+const MAX_REPORTED: usize = 2_000;
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(1);
 
 /// The reconciler of the queue `webhooks`.
@@ -109,26 +111,51 @@ impl Sender {
         fence: Fence,
         id: WebhookId,
         endpoint: Endpoint,
-        progress: Progress,
+        mut progress: Progress,
     ) -> Result<(), WorkerError> {
-        let (revision, now, wanted) = (progress.revision, context.now(), endpoint.clone());
-        let round = context.read(move |view| webhook::round(view, &wanted, &progress, now)).await?;
+        let (now, ends) = (context.now(), Instant::now() + ROUND_TIME);
         let previous =
             endpoint.previous_secret.iter().filter(|(_, until)| now < *until).map(|(sealed, _)| sealed);
         let sealed = [&endpoint.sealed_secret].into_iter().chain(previous);
         let keys = Vec::from_iter(sealed.filter_map(|sealed| self.seal.open(SECRET_PLACE, sealed).ok()));
 
-        let (after, deliveries) = (round.after, round.expired);
+        let (revision, after, deliveries) = (progress.revision, progress.after, Vec::new());
         let mut report = ReportDeliveries { fence, id, revision, after, deliveries, retry_after_millis: 0 };
-        let (mut waiting, mut running) = (round.events.into_iter(), FuturesUnordered::new());
-        let (began, mut has_failed) = (Instant::now(), false);
+        // A report takes a commit, so in a rush one covers several reads.
+        loop {
+            let (wanted, from) = (endpoint.clone(), progress.clone());
+            let round = context.read(move |view| webhook::round(view, &wanted, &from, now)).await?;
+            let is_accepted = self.send_all(context, &endpoint.url, &keys, round, ends, &mut report).await;
+            let has_more = report.after > progress.after && progress.failure.is_none();
+            if !is_accepted || !has_more || report.deliveries.len() >= MAX_REPORTED || Instant::now() >= ends
+            {
+                return context.submit_and_see(report, None).await.map(drop);
+            }
+            progress.after = report.after;
+            report.deliveries.iter().for_each(|delivery| _ = progress.retries.remove(&delivery.seq));
+        }
+    }
+
+    /// Sends events until one fails or the time is over, and adds them to the report. Returns whether none has failed.
+    async fn send_all(
+        &self,
+        context: &WorkerContext,
+        url: &str,
+        keys: &[impl AsRef<[u8]>],
+        round: Round,
+        ends: Instant,
+        report: &mut ReportDeliveries,
+    ) -> bool {
+        report.deliveries.extend(round.expired);
+        let (mut waiting, mut running, mut has_failed) =
+            (round.events.into_iter(), FuturesUnordered::new(), false);
         loop {
             while running.len() < AT_ONCE
                 && !has_failed
-                && began.elapsed() < ROUND_TIME
+                && (report.deliveries.is_empty() || Instant::now() < ends)
                 && let Some(due) = waiting.next()
             {
-                running.push(self.send(context, &endpoint.url, &keys, due));
+                running.push(self.send(context, url, keys, due));
             }
             let Some((due, Attempt { status, took, error, retry_after })) = running.next().await else {
                 break;
@@ -139,10 +166,9 @@ impl Sender {
             let (seq, attempt, millis) = (due.recorded.seq, due.attempt, took.as_millis() as u32);
             report.deliveries.push(Delivery { seq, attempt, status, millis, error });
         }
-        if let Some(unsent) = waiting.find(|due| !due.is_retry) {
-            report.after = unsent.recorded.seq - 1;
-        }
-        context.submit_and_see(report, None).await.map(drop)
+        report.after =
+            waiting.find(|due| !due.is_retry).map_or(round.after, |unsent| unsent.recorded.seq - 1);
+        !has_failed
     }
 
     async fn send(
