@@ -27,6 +27,7 @@ def run(bench: Bench) -> list[Figure]:
     Three-line orders arrive at fixed intervals, at half of the rate that the node reaches alone with 64 clients. All followers run on the same
     CPUs as the shop. *Behind* is the highest age of the newest order that a follower has, sampled twice a second. The benchmark fails if p99 is
     more than 1.5 times that of a node alone, or a follower is more than 2 s behind.
+    Two cores do not meet that: the followers raise their load from about 55 to about 85 percent, so requests queue for a CPU.
     """
     (kafka,) = machine.free_ports(1)
     with bench.open(Postgres, "postgres", 0, 1) as database, bench.open(Shop, "alone", 1, bench.skus) as alone:
