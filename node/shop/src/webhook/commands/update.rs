@@ -31,7 +31,7 @@ impl Execute for UpdateWebhook {
             ..before
         };
         ctx.tx.put::<Endpoints>(&self.id, &endpoint)?;
-        // A round that is under way has used the old settings.
+        // A round in flight has used the old settings.
         let (paused_until, revision) = (Timestamp::default(), progress.revision + 1);
         ctx.tx.put::<Progresses>(&self.id, &Progress { paused_until, revision, ..progress })?;
         Ok(Outcome::Done)
