@@ -173,3 +173,30 @@ pub(super) fn peer_certificate(connection: &Connection) -> Option<CertificateDer
 fn peer_chain(connection: &Connection) -> Option<Vec<CertificateDer<'static>>> {
     connection.peer_identity()?.downcast().ok().map(|chain| *chain)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::cmp::Reverse;
+
+    use super::{Connection, Connections};
+    use crate::quic::tests::{authority, dial, two, validity};
+    use crate::transport::Transport;
+
+    /// They are closed in this order, so a simulation repeats only if memory addresses do not decide it.
+    #[tokio::test]
+    async fn the_connections_of_a_peer_are_kept_oldest_first() {
+        let authority = authority();
+        let (two, address) = two(authority.issue(2, validity()).unwrap()).await;
+        let mut dialed = [dial(address, &authority, None).await, dial(address, &authority, None).await];
+        dialed.sort_by_key(|connection| Reverse(connection.stable_id()));
+        let connections = Connections::default();
+        connections.trust(std::slice::from_ref(authority.certificate()));
+        for connection in &dialed {
+            connections.add(2, connection, 1).unwrap();
+        }
+        let kept: Vec<_> =
+            connections.entries().open.values().map(|open| open.connection.stable_id()).collect();
+        assert_eq!(kept, dialed.each_ref().map(Connection::stable_id));
+        two.stop().await;
+    }
+}

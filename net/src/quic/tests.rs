@@ -23,11 +23,11 @@ use crate::{
 const CLUSTER: ClusterId = ClusterId([5; 16]);
 const LIMIT: Duration = Duration::from_secs(10);
 
-fn validity() -> Validity {
+pub(super) fn validity() -> Validity {
     Validity { from_ms: 1_600_000_000_000, until_ms: 4_000_000_000_000 }
 }
 
-fn authority() -> Authority {
+pub(super) fn authority() -> Authority {
     Authority::generate(CLUSTER, validity()).unwrap()
 }
 
@@ -48,7 +48,7 @@ impl Registrar for Silent {
 }
 
 /// Starts node 2 with this identity.
-async fn two(identity: Identity) -> (QuicTransport, SocketAddr) {
+pub(super) async fn two(identity: Identity) -> (QuicTransport, SocketAddr) {
     let two = QuicTransport::new(QuicConfig::new(identity, ([127, 0, 0, 1], 0).into()));
     two.set_registrar(Arc::new(Silent));
     two.start().await.unwrap();
@@ -57,7 +57,7 @@ async fn two(identity: Identity) -> (QuicTransport, SocketAddr) {
 }
 
 /// Connects to node 2, whose authority is `of_two`: as `peer`, or without a certificate.
-async fn dial(address: SocketAddr, of_two: &Authority, peer: Option<&Identity>) -> Connection {
+pub(super) async fn dial(address: SocketAddr, of_two: &Authority, peer: Option<&Identity>) -> Connection {
     let mut roots = RootCertStore::empty();
     roots.add(of_two.certificate().clone()).unwrap();
     let tls = rustls::ClientConfig::builder_with_provider(crypto_provider())
