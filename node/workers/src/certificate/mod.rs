@@ -9,6 +9,8 @@
 mod order;
 mod renewal;
 mod sealed;
+#[cfg(test)]
+mod tests;
 
 use std::time::{Duration, Instant};
 
@@ -184,27 +186,5 @@ impl Reconciler for Certificates {
             }
             Ok(Pass::Idle)
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use shop::Timestamp;
-    use shop::certificate::OrderTries;
-
-    use super::{EARLY_AFTER_MILLIS, may_order};
-
-    #[test]
-    fn a_failure_is_waited_out_and_a_restart_shortens_the_wait() {
-        let at = Timestamp::from_millis;
-        let tries = OrderTries { begun: 4, last_at: at(1_000), next_at: at(86_401_000) };
-        let check = |now, is_fresh, expect| {
-            assert_eq!(may_order(Some(&tries), at(now), is_fresh), expect, "{now} {is_fresh}");
-        };
-        check(86_400_999, false, false);
-        check(86_401_000, false, true);
-        check(1_000 + EARLY_AFTER_MILLIS - 1, true, false);
-        check(1_000 + EARLY_AFTER_MILLIS, true, true);
-        assert!(may_order(None, at(0), false));
     }
 }
