@@ -1,5 +1,6 @@
 //! Runs the examples of `docs/integrations.md`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
@@ -24,6 +25,14 @@ pub fn write_examples(home: &Path) -> Result<String> {
         }
     }
     Ok(script)
+}
+
+/// Counts the orders that the receiver has printed. kcat writes to the same file in blocks, so the receiver's line may
+/// begin in the middle of another. An event may come twice.
+fn placed(output: &str) -> usize {
+    let lines = output.lines().filter_map(|line| line.split_once("received evt_"));
+    BTreeSet::from_iter(lines.map(|(_, event)| event).filter(|event| event.ends_with("order.placed.v1")))
+        .len()
 }
 
 #[tokio::test]
@@ -62,16 +71,9 @@ async fn the_examples_of_the_guide_work() -> Result<()> {
         "{}",
         shell.output()
     );
-    let placed = || {
-        shell
-            .output()
-            .lines()
-            .filter(|line| line.starts_with("received") && line.ends_with("order.placed.v1"))
-            .count()
-    };
-    wait::until("the replayed orders", PATIENCE, || async { (placed() >= 5).then_some(()) })
+    wait::until("the replayed orders", PATIENCE, || async { (placed(&shell.output()) >= 5).then_some(()) })
         .await
-        .with_context(|| shell.errors())?;
+        .with_context(|| format!("{}\n{}", shell.errors(), shell.output()))?;
     ensure!(
         database.sql("SELECT count(*), count(email), count(name) FROM shop.orders")?.ends_with("|0|0"),
         "the copy has personal data"
