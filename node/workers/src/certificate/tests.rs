@@ -61,18 +61,13 @@ async fn the_wait_ends_although_the_log_is_ahead_of_the_clock() {
             ..Condition::starting()
         });
         let (right_clock, stop) = (SystemClock::start(), CancellationToken::new());
-        let supervisor = Supervisor {
-            context: WorkerContext::new(
-                replica.clone(),
-                right_clock,
-                Metrics::new().unwrap(),
-                Config::default().workers,
-            ),
-            node: 1,
-            applied: replica.host.applied(),
-            present: replica.peers.watch(),
-            stop: stop.clone(),
-        };
+        let context = WorkerContext::new(
+            replica.clone(),
+            right_clock,
+            Metrics::new().unwrap(),
+            Config::default().workers,
+        );
+        let supervisor = Supervisor::for_test(1, replica, context, &stop);
         let worker = tokio::spawn(supervisor.run(Box::new(Certificates::new(orders.clone()))));
         let tries = || queries::tries(&replica.store.view().in_scope(STORE)).unwrap();
         until("an order begins", || tries().is_some_and(|tries| tries.begun == hours)).await;

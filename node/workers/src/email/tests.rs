@@ -143,13 +143,7 @@ impl Harness {
             ..Condition::starting()
         });
         let stop = CancellationToken::new();
-        let supervisor = Supervisor {
-            context: self.context(),
-            node: 1,
-            applied: replica.host.applied(),
-            present: replica.peers.watch(),
-            stop: stop.clone(),
-        };
+        let supervisor = Supervisor::for_test(1, replica, self.context(), &stop);
         (stop, tokio::spawn(supervisor.run(Box::new(self.worker()))))
     }
 

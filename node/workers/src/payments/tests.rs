@@ -105,18 +105,9 @@ impl Harness {
         let mut settings = Config::default().workers;
         settings.interval_ms = 100;
         let stop = CancellationToken::new();
-        let supervisor = Supervisor {
-            context: WorkerContext::new(
-                replica.clone(),
-                self.cluster.clock(1),
-                Metrics::new().unwrap(),
-                settings,
-            ),
-            node: 1,
-            applied: replica.host.applied(),
-            present: replica.peers.watch(),
-            stop: stop.clone(),
-        };
+        let context =
+            WorkerContext::new(replica.clone(), self.cluster.clock(1), Metrics::new().unwrap(), settings);
+        let supervisor = Supervisor::for_test(1, replica, context, &stop);
         let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
         let providers = by_name(vec![Arc::new(Stripe::new(config).unwrap())]);
         let payments =

@@ -99,13 +99,8 @@ fn start(cluster: &Cluster, replica: &Replica) -> (CancellationToken, JoinHandle
     let metrics = Metrics::new().unwrap();
     replica.peers.set_condition(|| Condition { works: true, unready: Vec::new(), ..Condition::starting() });
     let stop = CancellationToken::new();
-    let supervisor = Supervisor {
-        context: WorkerContext::new(replica.clone(), cluster.clock(1), metrics, Config::default().workers),
-        node: 1,
-        applied: replica.host.applied(),
-        present: replica.peers.watch(),
-        stop: stop.clone(),
-    };
+    let context = WorkerContext::new(replica.clone(), cluster.clock(1), metrics, Config::default().workers);
+    let supervisor = Supervisor::for_test(1, replica, context, &stop);
     (stop, tokio::spawn(supervisor.run(Box::<Retention>::default())))
 }
 

@@ -111,13 +111,7 @@ impl Harness {
 
     fn work_at(&self, context: WorkerContext) -> Worker {
         let stop = CancellationToken::new();
-        let supervisor = Supervisor {
-            context,
-            node: 1,
-            applied: self.replica.host.applied(),
-            present: self.replica.peers.watch(),
-            stop: stop.clone(),
-        };
+        let supervisor = Supervisor::for_test(1, &self.replica, context, &stop);
         let task = tokio::spawn(supervisor.run(Box::new(Sms::new(Some(self.twilio())))));
         Worker { stop, task }
     }

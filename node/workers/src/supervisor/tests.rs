@@ -22,6 +22,18 @@ use crate::WorkerContext;
 use crate::assignment::preferred;
 use crate::context::WorkerError;
 
+impl Supervisor {
+    pub(crate) fn for_test(
+        node: u64,
+        replica: &Replica,
+        context: WorkerContext,
+        stop: &CancellationToken,
+    ) -> Self {
+        let (applied, present) = (replica.host.applied(), replica.peers.watch());
+        Self { context, node, applied, present, stop: stop.clone() }
+    }
+}
+
 /// The nodes that worked under each lease.
 type Worked = Arc<Mutex<BTreeMap<(String, u64), BTreeSet<u64>>>>;
 
@@ -108,13 +120,8 @@ async fn queues_are_shared_out_handed_over_and_taken_from_the_dead() {
         let mut settings = Config::default().workers;
         settings.interval_ms = 100;
         let (clock, metrics) = (SystemClock::start(), Metrics::new().unwrap());
-        let supervisor = Supervisor {
-            context: WorkerContext::new(replica.clone(), clock, metrics, settings),
-            node,
-            applied: replica.host.applied(),
-            present: replica.peers.watch(),
-            stop: stop.clone(),
-        };
+        let context = WorkerContext::new(replica.clone(), clock, metrics, settings);
+        let supervisor = Supervisor::for_test(node, &replica, context, &stop);
         let recorder = Recorder { node, worked: worked.clone() };
         supervisors.push(tokio::spawn(supervisor.run(Box::new(recorder))));
     }

@@ -126,18 +126,13 @@ impl Harness {
         let mut settings = Config::default().workers;
         settings.interval_ms = 100;
         let stop = CancellationToken::new();
-        let supervisor = Supervisor {
-            context: WorkerContext::new(
-                self.replica.clone(),
-                self.cluster.clock(1),
-                Metrics::new().unwrap(),
-                settings,
-            ),
-            node: 1,
-            applied: self.replica.host.applied(),
-            present: self.replica.peers.watch(),
-            stop: stop.clone(),
-        };
+        let context = WorkerContext::new(
+            self.replica.clone(),
+            self.cluster.clock(1),
+            Metrics::new().unwrap(),
+            settings,
+        );
+        let supervisor = Supervisor::for_test(1, &self.replica, context, &stop);
         let stripe = self.stripe.clone();
         let worker = TaxTransactions::new(Arc::new(move || Some(stripe.clone())));
         let task = tokio::spawn(supervisor.run(Box::new(worker)));
