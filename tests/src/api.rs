@@ -7,6 +7,8 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
 
+use crate::wait;
+
 /// An answer, with its whole body.
 #[derive(Debug, Clone)]
 pub struct Answer {
@@ -91,6 +93,19 @@ impl Api {
 
     pub async fn post_with_key(&self, path: &str, body: &Value, key: &str) -> Result<Answer> {
         answer(self.request(Method::POST, path).header("Idempotency-Key", key).json(body)).await
+    }
+
+    /// Sends a GET, or a POST of `body`. A node on a busy machine may be late and say so: then the request is repeated.
+    pub async fn served(&self, path: &str, body: Option<&Value>) -> Result<Answer> {
+        let key = fresh_key();
+        let answer = wait::until(path, Duration::from_secs(60), || async {
+            let answer = match body {
+                Some(body) => self.post_with_key(path, body, &key).await,
+                None => self.get(path).await,
+            };
+            (!answer.as_ref().is_ok_and(|answer| answer.header("Retry-After").is_some())).then_some(answer)
+        });
+        answer.await?
     }
 }
 

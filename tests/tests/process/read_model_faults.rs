@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use shopnode_tests::network::with_network;
-use shopnode_tests::{Answer, Api, Cluster, api, orders, wait};
+use shopnode_tests::{Api, Cluster, api, orders, wait};
 
 const WITHIN: Duration = Duration::from_secs(60);
 /// The disk of the testing machine may be nearly full.
@@ -38,7 +38,7 @@ async fn a_write_is_found_on_another_node(cluster: &Cluster) -> Result<()> {
     for round in 0..6 {
         let placed = place(&cluster.admin(round % 3), &order()).await?;
         let path = format!("/admin/v1/orders?q={}", placed["number"]);
-        let found = served(&cluster.admin((round + 1) % 3), &path, None).await?.expect(200)?;
+        let found = cluster.admin((round + 1) % 3).served(&path, None).await?.expect(200)?;
         let mut listed = found["data"].as_array().into_iter().flatten();
         ensure!(listed.any(|order| order["id"] == placed["id"]), "{path} is stale: {found}");
     }
@@ -51,7 +51,7 @@ async fn runaway_queries_end_while_orders_go_on(cluster: &Cluster) -> Result<()>
                 SELECT sum(a.i + b.i + c.i + d.i) FROM orders, n a, n b, n c, n d";
     let beside_orders = async |node: Api, query: &str| {
         let (asked, body) = (node.clone(), json!({"query": query}));
-        let running = tokio::spawn(async move { served(&asked, "/admin/v1/sql", Some(&body)).await });
+        let running = tokio::spawn(async move { asked.served("/admin/v1/sql", Some(&body)).await });
         loop {
             tokio::time::sleep(Duration::from_millis(500)).await;
             place(&node, &order()).await?;
@@ -73,14 +73,14 @@ async fn an_erased_customer_is_in_no_file(cluster: &Cluster) -> Result<()> {
     order["shipping_address"]["name"] = json!("Zebulon Quixotewald");
     order["shipping_address"]["line1"] = json!("Wombatgasse 17");
     let customer = json!({"email": order["email"], "name": "Zebulon Quixotewald", "addresses": [order["shipping_address"]]});
-    let customer = served(&admin, "/store/v1/customers", Some(&customer)).await?.expect(201)?;
+    let customer = admin.served("/store/v1/customers", Some(&customer)).await?.expect(201)?;
     order["customer_id"] = customer["id"].clone();
     for _ in 0..3 {
         place(&admin, &order).await?;
     }
     files_have(cluster, &PERSONAL).await?;
     let erase = format!("/admin/v1/customers/{}/erase", customer["id"].as_str().context("an id")?);
-    served(&admin, &erase, Some(&json!({}))).await?.expect(204)?;
+    admin.served(&erase, Some(&json!({}))).await?.expect(204)?;
     files_have(cluster, &[]).await
 }
 
@@ -139,10 +139,10 @@ async fn a_node_without_a_read_model_asks_a_peer(cluster: &mut Cluster) -> Resul
     ensure!(!cluster.members[2].data.join("sql").exists(), "the personal data is still there");
     let node = cluster.admin(2);
     let placed = place(&node, &order()).await?;
-    let found = served(&node, &format!("/admin/v1/orders?q=%23{}", placed["number"]), None).await?;
+    let found = node.served(&format!("/admin/v1/orders?q=%23{}", placed["number"]), None).await?;
     ensure!(found.header("Shopnode-Node").is_some(), "no peer has responded: {}", found.text);
     ensure!(found.expect(200)?["data"][0]["id"] == placed["id"], "the peer lacks the order");
-    let plain = served(&node, "/admin/v1/orders", None).await?;
+    let plain = node.served("/admin/v1/orders", None).await?;
     ensure!(plain.status == 200 && plain.header("Shopnode-Node").is_none(), "{}", plain.text);
     let query = json!({"query": "SELECT 1"});
     let refused = node.post_with_key("/admin/v1/sql", &query, &api::fresh_key()).await?;
@@ -155,18 +155,5 @@ fn order() -> Value {
 }
 
 async fn place(node: &Api, order: &Value) -> Result<Value> {
-    served(node, "/store/v1/orders", Some(order)).await?.expect(201)
-}
-
-/// Sends a GET, or a POST of `body`. A node on a busy machine may be late and say so: then the request is repeated.
-async fn served(node: &Api, path: &str, body: Option<&Value>) -> Result<Answer> {
-    let key = api::fresh_key();
-    let answer = wait::until(path, WITHIN, || async {
-        let answer = match body {
-            Some(body) => node.post_with_key(path, body, &key).await,
-            None => node.get(path).await,
-        };
-        (!answer.as_ref().is_ok_and(|answer| answer.header("Retry-After").is_some())).then_some(answer)
-    });
-    answer.await?
+    node.served("/store/v1/orders", Some(order)).await?.expect(201)
 }
