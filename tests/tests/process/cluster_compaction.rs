@@ -148,8 +148,9 @@ fn a_node_killed_in_the_middle_of_a_compaction_comes_back_whole() -> Result<()> 
         };
         wait::until("the records to be in segments", WITHIN, in_segments).await?;
         let (admin, person) = (cluster.admin(leader), json!({"email": "grace@example.com"}));
-        admin.post("/admin/v1/customers", &person).await?.expect(201)?;
-        admin.post("/admin/v1/privacy/erase", &person).await?.expect(200)?;
+        admin.served("/admin/v1/customers", Some(&person)).await?.expect(201)?;
+        // An erasure asks the read model, which falls behind while the buyers order.
+        admin.served("/admin/v1/privacy/erase", Some(&person)).await?.expect(200)?;
         let purged = || async { cluster.members[place].log().contains("removed deleted data").then_some(()) };
         wait::until("the erasure to rewrite the segments", WITHIN, purged).await?;
         let asked = cluster.shopctl(leader, &["node", "compact", &id])?.ended(0)?;
