@@ -26,6 +26,8 @@ pub struct Evidence {
     pub unmatched: Vec<Value>,
     /// The orders in each node's read model.
     pub read_models: Vec<Value>,
+    /// What the mail server has received for the order that was placed after the last fault.
+    pub last_emails: Vec<Value>,
     last_seq: Value,
 }
 

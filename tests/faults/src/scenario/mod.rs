@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use net::sim::Random;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use shopnode_tests::{Api, orders};
 use tokio::time::Instant;
 
@@ -182,7 +182,7 @@ impl<P: Platform> Scenario<P> {
             if let Ok(evidence) = &evidence {
                 one_charge::check(evidence)?;
             }
-            match (self.complete(evidence).await, &calm_order) {
+            match (self.complete(evidence, calm_order.as_ref()).await, &calm_order) {
                 (Ok(evidence), Some(_)) => break evidence,
                 (Ok(_), None) => calm_order = self.place_last_order().await?,
                 (Err(error), _) => {
@@ -198,10 +198,7 @@ impl<P: Platform> Scenario<P> {
             self.wait(Duration::from_millis(700)).await?;
         };
         invariants::check_at_rest(&evidence, &self.trade.history.borrow())?;
-        one_email::check(
-            &self.providers.mail.get("/mail").await?.json(),
-            &calm_order.unwrap_or_default()["email"],
-        )?;
+        one_email::check(&evidence.last_emails)?;
         let paid =
             evidence.orders.iter().filter(|order| evidence.moved(order, &["charge"]) > 0).count() as u64;
         // The last order does not count.
@@ -223,7 +220,7 @@ impl<P: Platform> Scenario<P> {
         .await
     }
 
-    async fn place_last_order(&self) -> Result<Option<serde_json::Value>> {
+    async fn place_last_order(&self) -> Result<Option<Value>> {
         let (lines, payment) = (
             json!([{"sku": STOCK[0].0, "quantity": 1}]),
             json!({"provider": "sandbox", "method": "card_ok"}),
@@ -234,12 +231,16 @@ impl<P: Platform> Scenario<P> {
     }
 
     /// Fails while the shop has unfinished work.
-    async fn complete(&self, begun: Result<Evidence>) -> Result<Evidence> {
+    async fn complete(&self, begun: Result<Evidence>, calm_order: Option<&Value>) -> Result<Evidence> {
         let mut evidence = begun?;
         outcomes_resolved::check(&evidence)?;
         self.cancel_old_unpaid_orders(&evidence).await?;
         let promotions = Vec::from_iter(self.trade.history.borrow().promotions.clone());
         evidence.complete(&self.nodes(), &promotions).await?;
+        if let Some(order) = calm_order {
+            let list = self.providers.mail.get("/mail").await?.json();
+            evidence.last_emails = one_email::received(&list, &order["email"])?;
+        }
         Ok(evidence)
     }
 
