@@ -91,7 +91,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: shopnode }
       initContainers:
         - name: enrol
-          image: registry.example/shopnode:0.3.0
+          image: registry.example/shopnode:0.4.0
           command:
             - /bin/sh
             - -euc
@@ -125,7 +125,7 @@ spec:
             - { name: tokens, mountPath: /tokens, readOnly: true }
       containers:
         - name: shopnode
-          image: registry.example/shopnode:0.3.0
+          image: registry.example/shopnode:0.4.0
           command: [shopnode, run, --data, /data/node]
           env: *environment
           # A stopping node closes its port immediately, so keep it serving until it is removed from the endpoints.

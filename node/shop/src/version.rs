@@ -15,7 +15,7 @@ pub const FIRST_VERSION: u32 = 1;
 pub const FOUNDED_AT: u32 = 7;
 
 /// The versions that this release supports.
-pub const VERSIONS: VersionRange = VersionRange { least: 7, most: 9 };
+pub const VERSIONS: VersionRange = VersionRange { least: 7, most: 10 };
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
