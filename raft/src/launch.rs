@@ -195,7 +195,6 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         exports: exports.clone(),
         off_thread: in_threads,
     };
-    let consensus = |error: Fatal<TypeConfig>| Fault::Consensus(error.to_string());
     let node = config.node;
     let (raft, wal) = match log {
         OpenLog::Disk(wal) => {
@@ -265,6 +264,10 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         tasks.push(tokio::spawn(propose_checkpoints(inner.clone(), idle)));
     }
     Ok(Launched { inner, applier, flusher, tasks, apply_thread })
+}
+
+fn consensus(error: impl std::error::Error) -> Fault {
+    Fault::Consensus(error.to_string())
 }
 
 impl Launched {

@@ -19,15 +19,15 @@ use openraft::{
     errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable},
     network::{Backoff, RPCOption, stream_append_sequential},
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
-        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+        TransferLeaderResponse, VoteRequest, VoteResponse,
     },
 };
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::{
     forwarders::Forwarders,
-    rpc::{self, Message},
+    rpc::{self, AppendResponse, Candidacy, Message},
     snapshot::{Exports, SnapshotHandle},
     snapshot_transfer::{self, TransferError},
     types::{NodeInfo, Snapshot, TypeConfig, Vote},
@@ -54,7 +54,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 type RpcResult<T> = Result<T, RPCError<TypeConfig>>;
 type Request = AppendEntriesRequest<TypeConfig>;
-type Answer = StreamAppendResult<TypeConfig>;
+type Answer = AppendResult<TypeConfig>;
 
 /// Creates a [`Peer`] for each task of openraft that calls one.
 #[derive(Clone)]
@@ -96,7 +96,7 @@ impl Peer {
             Ok(Some(id)) => {
                 self.acknowledged.fetch_max(id.index, Ordering::Relaxed);
             }
-            Err(StreamAppendError::Conflict(at)) => {
+            Err(AppendError::Conflict { log_id: at, .. }) => {
                 let before = self.acknowledged.swap(0, Ordering::Relaxed);
                 if before > 0 && at.index <= before {
                     tracing::error!(
@@ -108,7 +108,7 @@ impl Peer {
                     );
                 }
             }
-            Ok(None) | Err(StreamAppendError::HigherVote(_)) => {}
+            Ok(None) | Err(AppendError::HigherVote(_)) => {}
         }
     }
 
@@ -145,13 +145,12 @@ impl Peer {
 impl RaftNetworkV2<TypeConfig> for Peer {
     type SnapshotData = SnapshotHandle;
 
-    async fn append_entries(
-        &mut self,
-        rpc: Request,
-        option: RPCOption,
-    ) -> RpcResult<AppendEntriesResponse<TypeConfig>> {
+    async fn append_entries(&mut self, rpc: Request, option: RPCOption) -> RpcResult<Answer> {
         let limit = if self.heartbeat { option.soft_ttl() } else { append_limit(&option) };
-        self.call(rpc::APPEND, RPCTypes::AppendEntries, &rpc, limit).await
+        let response: AppendResponse = self.call(rpc::APPEND, RPCTypes::AppendEntries, &rpc, limit).await?;
+        let impossible =
+            || RPCError::Network(NetworkError::from_string("a conflict at the start of the log"));
+        response.into_result(&rpc).ok_or_else(impossible)
     }
 
     fn stream_append<'s, S>(
@@ -196,7 +195,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> RpcResult<VoteResponse<TypeConfig>> {
-        self.call(rpc::VOTE, RPCTypes::Vote, &rpc, option.soft_ttl()).await
+        self.call(rpc::VOTE, RPCTypes::Vote, &Candidacy::from(rpc), option.soft_ttl()).await
     }
 
     async fn pre_vote(
@@ -204,7 +203,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> RpcResult<VoteResponse<TypeConfig>> {
-        self.call(rpc::PRE_VOTE, RPCTypes::Vote, &rpc, option.soft_ttl()).await
+        self.call(rpc::PRE_VOTE, RPCTypes::Vote, &Candidacy::from(rpc), option.soft_ttl()).await
     }
 
     async fn full_snapshot(

@@ -20,8 +20,8 @@
 use bytes::{BufMut, Bytes, BytesMut};
 use net::{Kind, NodeId};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult, TransferLeaderError,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
 use crate::{
@@ -31,7 +31,7 @@ use crate::{
     },
     error::ReadError,
     read_index::Proof,
-    types::{RaftEntry, TypeConfig},
+    types::{LogId, RaftEntry, TypeConfig, Vote},
 };
 
 /// The version of every message.
@@ -106,18 +106,52 @@ impl Message for AppendEntriesRequest<TypeConfig> {
     }
 }
 
-impl Message for AppendEntriesResponse<TypeConfig> {
+/// The response to a single append. It repeats no log id of the request.
+#[derive(Debug)]
+pub(crate) enum AppendResponse {
+    Success,
+    PartialSuccess(Option<LogId>),
+    Conflict,
+    HigherVote(Vote),
+}
+
+impl From<AppendResult<TypeConfig>> for AppendResponse {
+    fn from(result: AppendResult<TypeConfig>) -> Self {
+        match result {
+            Ok(_) => Self::Success,
+            Err(AppendError::Conflict { .. }) => Self::Conflict,
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote),
+        }
+    }
+}
+
+impl AppendResponse {
+    /// Returns `None` for a conflict with a request that has no previous entry, which no correct peer reports.
+    pub(crate) fn into_result(
+        self,
+        request: &AppendEntriesRequest<TypeConfig>,
+    ) -> Option<AppendResult<TypeConfig>> {
+        Some(match self {
+            Self::Success => Ok(request.last_log_id()),
+            Self::PartialSuccess(matching) => Ok(matching),
+            Self::Conflict => Err(AppendError::Conflict { log_id: request.prev_log_id?, hint: None }),
+            Self::HigherVote(vote) => Err(AppendError::HigherVote(vote)),
+        })
+    }
+}
+
+impl Message for AppendResponse {
     const WHAT: &'static str = "append response";
 
     fn put(&self, out: &mut BytesMut) {
         match self {
-            AppendEntriesResponse::Success => out.put_u8(0),
-            AppendEntriesResponse::PartialSuccess(matching) => {
+            Self::Success => out.put_u8(0),
+            Self::PartialSuccess(matching) => {
                 out.put_u8(1);
                 put_optional_log_id(out, matching.as_ref());
             }
-            AppendEntriesResponse::Conflict => out.put_u8(2),
-            AppendEntriesResponse::HigherVote(vote) => {
+            Self::Conflict => out.put_u8(2),
+            Self::HigherVote(vote) => {
                 out.put_u8(3);
                 put_vote(out, vote);
             }
@@ -126,16 +160,16 @@ impl Message for AppendEntriesResponse<TypeConfig> {
 
     fn read(reader: &mut Reader) -> Result<Self, Malformed> {
         Ok(match reader.u8()? {
-            0 => AppendEntriesResponse::Success,
-            1 => AppendEntriesResponse::PartialSuccess(read_optional_log_id(reader)?),
-            2 => AppendEntriesResponse::Conflict,
-            3 => AppendEntriesResponse::HigherVote(read_vote(reader)?),
+            0 => Self::Success,
+            1 => Self::PartialSuccess(read_optional_log_id(reader)?),
+            2 => Self::Conflict,
+            3 => Self::HigherVote(read_vote(reader)?),
             _ => return Err(reader.bad("unknown outcome")),
         })
     }
 }
 
-impl Message for StreamAppendResult<TypeConfig> {
+impl Message for AppendResult<TypeConfig> {
     const WHAT: &'static str = "append stream response";
 
     fn put(&self, out: &mut BytesMut) {
@@ -144,11 +178,11 @@ impl Message for StreamAppendResult<TypeConfig> {
                 out.put_u8(0);
                 put_optional_log_id(out, matching.as_ref());
             }
-            Err(StreamAppendError::Conflict(log_id)) => {
+            Err(AppendError::Conflict { log_id, hint: _ }) => {
                 out.put_u8(1);
                 put_log_id(out, log_id);
             }
-            Err(StreamAppendError::HigherVote(vote)) => {
+            Err(AppendError::HigherVote(vote)) => {
                 out.put_u8(2);
                 put_vote(out, vote);
             }
@@ -158,26 +192,51 @@ impl Message for StreamAppendResult<TypeConfig> {
     fn read(reader: &mut Reader) -> Result<Self, Malformed> {
         Ok(match reader.u8()? {
             0 => Ok(read_optional_log_id(reader)?),
-            1 => Err(StreamAppendError::Conflict(read_log_id(reader)?)),
-            2 => Err(StreamAppendError::HigherVote(read_vote(reader)?)),
+            1 => Err(AppendError::Conflict { log_id: read_log_id(reader)?, hint: None }),
+            2 => Err(AppendError::HigherVote(read_vote(reader)?)),
             _ => return Err(reader.bad("unknown outcome")),
         })
     }
 }
 
-impl Message for VoteRequest<TypeConfig> {
+/// A candidate's request for a vote.
+#[derive(Debug)]
+pub(crate) struct Candidacy {
+    pub vote: Vote,
+    pub last_log_id: Option<LogId>,
+    /// Whether the leader of the term before asked the candidate to take over.
+    pub is_transfer: bool,
+}
+
+impl From<VoteRequest<TypeConfig>> for Candidacy {
+    fn from(VoteRequest { vote, last_log_id, leadership_transfer_from }: VoteRequest<TypeConfig>) -> Self {
+        Self { vote, last_log_id, is_transfer: leadership_transfer_from.is_some() }
+    }
+}
+
+impl Candidacy {
+    /// Returns the request as a voter sees it whose vote is `own`. A transfer ends the lease of the leader that began
+    /// it. The message does not name that leader, but its term is the one before the candidate's. So a transfer that
+    /// arrives late leaves the lease of a later term's leader alone.
+    pub(crate) fn into_request(self, own: Vote) -> VoteRequest<TypeConfig> {
+        let is_successor = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
+        let leadership_transfer_from = (self.is_transfer && is_successor).then_some(own);
+        VoteRequest { vote: self.vote, last_log_id: self.last_log_id, leadership_transfer_from }
+    }
+}
+
+impl Message for Candidacy {
     const WHAT: &'static str = "vote request";
 
     fn put(&self, out: &mut BytesMut) {
         put_vote(out, &self.vote);
         put_optional_log_id(out, self.last_log_id.as_ref());
-        out.put_u8(self.leadership_transfer.into());
+        out.put_u8(self.is_transfer.into());
     }
 
     fn read(reader: &mut Reader) -> Result<Self, Malformed> {
-        let mut request = VoteRequest::new(read_vote(reader)?, read_optional_log_id(reader)?);
-        request.leadership_transfer = reader.flag()?;
-        Ok(request)
+        let (vote, last_log_id) = (read_vote(reader)?, read_optional_log_id(reader)?);
+        Ok(Self { vote, last_log_id, is_transfer: reader.flag()? })
     }
 }
 
@@ -310,7 +369,7 @@ mod tests {
     use openraft::{EntryPayload, vote::RaftLeaderId};
 
     use super::*;
-    use crate::types::{LeaderId, LogId, Vote};
+    use crate::types::LeaderId;
 
     fn id(index: u64) -> LogId {
         LogId::new(LeaderId::new(1, 2), index)
@@ -351,22 +410,21 @@ mod tests {
             )
             .replace(' ', ""),
         );
-        check(AppendEntriesResponse::<TypeConfig>::Success, "0100");
-        check(AppendEntriesResponse::<TypeConfig>::PartialSuccess(None), "010100");
-        check(AppendEntriesResponse::<TypeConfig>::Conflict, "0102");
-        check(AppendEntriesResponse::<TypeConfig>::HigherVote(vote()), &format!("0103{VOTE_HEX}"));
-        let matching: StreamAppendResult<TypeConfig> = Ok(Some(id(3)));
+        check(AppendResponse::Success, "0100");
+        check(AppendResponse::PartialSuccess(None), "010100");
+        check(AppendResponse::Conflict, "0102");
+        check(AppendResponse::HigherVote(vote()), &format!("0103{VOTE_HEX}"));
+        let matching: AppendResult<TypeConfig> = Ok(Some(id(3)));
         check(matching, &format!("010001{ID_HEX}0000000000000003"));
-        let conflict: StreamAppendResult<TypeConfig> = Err(StreamAppendError::Conflict(id(3)));
+        let conflict: AppendResult<TypeConfig> = Err(AppendError::Conflict { log_id: id(3), hint: None });
         check(conflict, &format!("0101{ID_HEX}0000000000000003"));
-        let higher: StreamAppendResult<TypeConfig> = Err(StreamAppendError::HigherVote(vote()));
+        let higher: AppendResult<TypeConfig> = Err(AppendError::HigherVote(vote()));
         check(higher, &format!("0102{VOTE_HEX}"));
     }
 
     #[test]
     fn votes_and_transfers_are_pinned_and_fuzzed() {
-        let mut request = VoteRequest::<TypeConfig>::new(vote(), Some(id(7)));
-        request.leadership_transfer = true;
+        let request = Candidacy { vote: vote(), last_log_id: Some(id(7)), is_transfer: true };
         check(request, &format!("01{VOTE_HEX}01{ID_HEX}000000000000000701"));
         check(VoteResponse::<TypeConfig>::new(vote(), None, true), &format!("01{VOTE_HEX}0100"));
         let transfer = TransferLeaderRequest::<TypeConfig>::new(vote(), 6, None);
@@ -379,6 +437,16 @@ mod tests {
         let unflushed: TransferLeaderResponse<TypeConfig> =
             Err(TransferLeaderError::LogNotFlushed { expected: None, actual: None });
         check(unflushed, "01020000");
+    }
+
+    #[test]
+    fn a_transfer_ends_only_the_lease_of_the_term_before() {
+        let ends_lease = |term, is_transfer| {
+            let candidacy = Candidacy { vote: Vote::new(term, 6), last_log_id: None, is_transfer };
+            candidacy.into_request(vote()).leadership_transfer_from
+        };
+        assert_eq!(ends_lease(5, true), Some(vote()));
+        assert_eq!([ends_lease(5, false), ends_lease(4, true), ends_lease(6, true)], [None; 3]);
     }
 
     #[test]

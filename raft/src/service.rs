@@ -5,7 +5,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use net::{BoxFuture, Channel, Kind, NodeId, Service};
-use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
+use openraft::{
+    async_runtime::WatchReceiver,
+    raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest},
+};
 use tokio::time::Instant;
 
 use crate::{
@@ -14,7 +17,7 @@ use crate::{
     leadership::LeaderContact,
     read_index::{Proof, ReadIndex},
     refetch::CopyServer,
-    rpc::{self, Message},
+    rpc::{self, AppendResponse, Candidacy, Message},
     snapshot_transfer::Receiver,
     types::{Raft, TypeConfig},
 };
@@ -68,7 +71,7 @@ impl Group {
             rpc::APPEND => {
                 let request = decode::<AppendEntriesRequest<TypeConfig>>(body)?;
                 self.leader_contact.record(&request);
-                encode(self.raft.append_entries(request).await)
+                encode(self.raft.append_entries(request).await.map(AppendResponse::from))
             }
             rpc::VOTE => {
                 let request = self.decode_vote(body)?;
@@ -95,7 +98,7 @@ impl Group {
         if Instant::now() < self.abstains_until {
             return Err("this node has just started and does not vote yet".into());
         }
-        let request: VoteRequest<TypeConfig> = decode(body)?;
+        let request = decode::<Candidacy>(body)?.into_request(self.raft.metrics().borrow_watched().vote);
         // A leader needs every committed entry. This node's own log may not show them: after its disk was
         // restored from an older copy, it lacks entries that it had acknowledged.
         let (has, agreed) = (request.last_log_id.map_or(0, |id| id.index), self.leader_contact.committed());
