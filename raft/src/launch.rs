@@ -34,7 +34,6 @@ use crate::{
     network::Peers,
     progress::Progress,
     proposal_batcher::{ProposalSender, proposal_batcher},
-    read_index::{ReadIndex, read_index},
     refetch::{CopyServer, StateFetcher},
     service::{Group, GroupService},
     snapshot::Exports,
@@ -89,7 +88,6 @@ pub(crate) struct Inner {
     pub clock: Arc<dyn Clock>,
     pub fault_line: FaultReporter,
     pub proposals: ProposalSender,
-    pub read_index: ReadIndex,
     pub forwarders: Forwarders,
     pub leader_contact: Arc<LeaderContact>,
     /// Signals that [`Inner::leader`] has changed, and closes when the host ends. openraft's metrics change
@@ -208,7 +206,6 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
 
     running.store(true, Ordering::Release);
 
-    let (read_index, serve_reads) = read_index(raft.clone(), config.timings.election_max * 4);
     let (proposals, batcher) = proposal_batcher();
     let pending = Semaphore::new(config.max_pending_bytes.div_ceil(PERMIT_BYTES));
     let stall_limit = config.transfer_after_disk_stall;
@@ -219,7 +216,7 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         config.group,
         Arc::new(GroupService(Arc::new(Group {
             raft: raft.clone(),
-            read_index: read_index.clone(),
+            timings: config.timings,
             snapshots: Receiver::new(raft.clone(), store.clone(), config.observer.clone(), in_threads),
             copies: CopyServer { raft: raft.clone(), store: store.clone(), off_thread: in_threads },
             abstains_until,
@@ -237,7 +234,6 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         clock,
         fault_line: fault_reporter.clone(),
         proposals,
-        read_index,
         forwarders,
         leader_contact,
         leader_changes,
@@ -249,7 +245,6 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
     });
     let mut tasks = vec![
         tokio::spawn(batcher.run(inner.raft.clone())),
-        tokio::spawn(serve_reads),
         tokio::spawn(flusher.clone().run(period, fault_reporter)),
         tokio::spawn(expire_exports(exports)),
         tokio::spawn(watch_consensus(inner.clone(), applier.clone(), leader_changed)),

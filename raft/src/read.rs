@@ -13,7 +13,7 @@ use crate::{
     error::ReadError,
     host::Host,
     launch::Inner,
-    read_index::Proof,
+    read_index::{Proof, read_index},
     rpc::{self, Message, ReadIndexAnswer},
 };
 
@@ -64,7 +64,9 @@ impl Inner {
         let proven = async {
             loop {
                 let answer = match self.leader() {
-                    Some(leader) if leader == self.config.node => self.read_index.get(proof).await,
+                    Some(leader) if leader == self.config.node => {
+                        read_index(&self.raft, proof, &self.config.timings).await
+                    }
                     Some(leader) => tokio::select! {
                         biased;
                         answer = self.ask(leader, proof, deadline) => answer,

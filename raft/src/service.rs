@@ -13,9 +13,10 @@ use tokio::time::Instant;
 
 use crate::{
     codec::Malformed,
+    config::Timings,
     forwarders::Forwarders,
     leadership::LeaderContact,
-    read_index::{Proof, ReadIndex},
+    read_index::{Proof, read_index},
     refetch::CopyServer,
     rpc::{self, AppendResponse, Candidacy, Message},
     snapshot_transfer::Receiver,
@@ -25,7 +26,7 @@ use crate::{
 /// The parts that answer requests for a group.
 pub(crate) struct Group {
     pub raft: Raft,
-    pub read_index: ReadIndex,
+    pub timings: Timings,
     pub forwarders: Forwarders,
     pub snapshots: Receiver,
     pub copies: CopyServer,
@@ -88,7 +89,7 @@ impl Group {
             rpc::READ_INDEX => {
                 let proof = decode::<Proof>(body)?;
                 self.forwarders.record(from);
-                Ok(self.read_index.get(proof).await.encode())
+                Ok(read_index(&self.raft, proof, &self.timings).await.encode())
             }
             Kind(other) => Err(format!("this node does not support calls of kind {other}")),
         }
