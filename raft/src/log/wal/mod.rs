@@ -183,8 +183,13 @@ fn read_all(dir: &Path, state: &mut State) -> io::Result<(Vec<TrackedSegment>, u
 /// Reads a file without the zeros at its end. The entries share this memory, so it holds no more than they
 /// need.
 fn content(path: &Path) -> io::Result<Bytes> {
+    static PAGE: [u8; 4096] = [0; 4096];
     let whole = fs::read(path)?;
-    let end = whole.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+    // Most of a segment can be zeros, and comparing whole pages skips them quickly.
+    let pages =
+        whole.chunks(PAGE.len()).rposition(|page| page != &PAGE[..page.len()]).map_or(0, |last| last + 1);
+    let used = &whole[..whole.len().min(pages * PAGE.len())];
+    let end = used.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
     Ok(Bytes::copy_from_slice(&whole[..end]))
 }
 
