@@ -13,9 +13,6 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-        with:
-          # The upgrade is tested from an earlier commit.
-          fetch-depth: 0
       # Machines of the tests are network namespaces, and what they need is installed: both take root.
       - run: sudo -E env "PATH=$PATH" .ci/run
   deny:

@@ -34,6 +34,21 @@ jobs:
           path: notes.md
           if-no-files-found: error
 
+  # The tests that CI leaves out: the upgrade from the last release, and the packages on booted machines.
+  tests:
+    needs: notes
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          # The last release is built from its commit.
+          fetch-depth: 0
+      - run: sudo -E env "PATH=$PATH" tests/run release
+
   packages:
     name: packages (${{ matrix.architecture }})
     needs: notes
@@ -81,7 +96,7 @@ jobs:
 
   # The only job that can write to the repository. It runs none of the repository's code.
   publish:
-    needs: packages
+    needs: [packages, tests]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
