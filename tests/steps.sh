@@ -7,18 +7,16 @@ step() ( # NAME COMMAND...
   name=$1 began=$SECONDS result=ok
   shift
   set +e
-  (set -e; "$@") 2>&1 | sed -u "s/^/[$name] /" | tee "$STEP_RESULTS.$name"
+  (set -e; "$@") 2>&1 | sed -u "s/^/[$name] /" | tee "$STEP_RESULTS/$name.log"
   [ "${PIPESTATUS[0]}" = 0 ] || result=FAILED
-  if [ $result = ok ]; then rm "$STEP_RESULTS.$name"; fi
-  record "$name" $result $((SECONDS - began))
+  # The second line has the user and system time of all processes that were waited for, like `1m2.3s 0m4.5s`.
+  times >"$STEP_RESULTS/$name.times"
+  cpu=$(awk -F '[ms ]+' 'NR == 2 { printf "%d", 60 * ($1 + $3) + $2 + $4 }' "$STEP_RESULTS/$name.times")
+  printf '%-12s %-8s %5s s %5s s of CPU\n' "$name" $result $((SECONDS - began)) "$cpu" | tee -a "$STEP_RESULTS/steps"
 )
 
-record() { # NAME RESULT SECONDS
-  printf '%-12s %-8s %5s s\n' "$@" | tee -a "$STEP_RESULTS"
-}
-
 passed() { # NAME
-  grep -q "^$1  *ok " "$STEP_RESULTS"
+  grep -q "^$1  *ok " "$STEP_RESULTS/steps"
 }
 
 # As `COMMAND &`, but Ctrl-C reaches the command.
@@ -26,25 +24,32 @@ background() { # COMMAND...
   (trap - INT QUIT; "$@") &
 }
 
+# Prints the 20 tests that ran longest. The harness's time includes the wait for a turn, which tests/src/turn.rs records.
+slowest_tests() {
+  awk 'FILENAME == ENVIRON["SHOPNODE_TEST_WAITS"] { waited[$1] = $2; next }
+    $2 == "test" && $NF ~ /^<[0-9.]+s>$/ { printf "%5d s, waited %4d s  %s %s\n", substr($NF, 2) - waited[$3], waited[$3], $1, $3 }' \
+    "$SHOPNODE_TEST_WAITS" "$STEP_RESULTS"/*.log | sort -rn | sed -n '1s/^/\n== slowest tests\n/; 1,20p'
+}
+
 summary() {
-  local status=$?
+  local status=$? name output
   wait
   # Steps print at the same time, so a failure is hard to find above.
-  for output in "$STEP_RESULTS".*; do
-    [ -e "$output" ] || continue
-    printf '\n== what failed in %s\n' "${output##*.}"
+  while read -r name; do
+    status=1 output=$STEP_RESULTS/$name.log
+    printf '\n== what failed in %s\n' "$name"
     { grep -E -A 2 'FAILED|panicked|Error|error[:[]|File ".*tests/' "$output" || cat "$output"; } | tail -n 30 | cut -c 1-200
-    rm "$output"
-  done
+  done < <(awk '$2 == "FAILED" { print $1 }' "$STEP_RESULTS/steps")
+  slowest_tests || true
   printf '\n== summary after %s s\n' "$SECONDS"
-  cat "$STEP_RESULTS"
-  if grep -q FAILED "$STEP_RESULTS"; then status=1; fi
-  rm "$STEP_RESULTS"
+  cat "$STEP_RESULTS/steps"
+  rm -r "$STEP_RESULTS"
   exit "$status"
 }
 
 if [ -z "${STEP_RESULTS:-}" ]; then
-  STEP_RESULTS=$(mktemp)
-  export STEP_RESULTS
+  STEP_RESULTS=$(mktemp -d)
+  export STEP_RESULTS SHOPNODE_TEST_WAITS=$STEP_RESULTS/waits
+  touch "$STEP_RESULTS/steps" "$SHOPNODE_TEST_WAITS"
   trap summary EXIT
 fi

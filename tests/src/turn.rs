@@ -6,8 +6,9 @@
 
 use std::cell::OnceCell;
 use std::fs::{File, TryLockError};
+use std::io::Write;
 use std::num::NonZero;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
@@ -37,7 +38,9 @@ pub fn ordinary() -> Result<()> {
 fn take(lock: impl FnOnce() -> Result<Option<File>>) -> Result<()> {
     HELD.with(|held| {
         if held.get().is_none() {
+            let began = Instant::now();
             let _ = held.set(lock()?);
+            record_wait(began.elapsed())?;
         }
         Ok(())
     })
@@ -63,4 +66,11 @@ fn lock_one(kind: &str, count: usize) -> Result<File> {
         }
         std::thread::sleep(Duration::from_millis(100));
     }
+}
+
+/// Adds a line for the summary of `tests/run`, which names the file.
+fn record_wait(waited: Duration) -> Result<()> {
+    let Some(path) = std::env::var_os("SHOPNODE_TEST_WAITS") else { return Ok(()) };
+    let line = format!("{} {:.1}\n", std::thread::current().name().unwrap_or("?"), waited.as_secs_f64());
+    Ok(File::options().create(true).append(true).open(path)?.write_all(line.as_bytes())?)
 }
