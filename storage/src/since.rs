@@ -41,18 +41,12 @@ thread_local! {
 
 /// Declares a field that `VERSION` added, anywhere in a struct or an enum variant:
 ///
-/// ```
-/// # use storage::Since;
-/// #[derive(serde::Serialize, serde::Deserialize)]
+/// ```text
 /// struct Refund {
 ///     amount: i64,
 ///     #[serde(with = "Since::<9>")]
 ///     note: Option<String>,
 /// }
-///
-/// assert_eq!(storage::encode(&Refund { amount: 1, note: None })?, [2]);
-/// assert_eq!(storage::since::needed_version(&Refund { amount: 1, note: Some("late".into()) }), 9);
-/// # Ok::<(), storage::Fault>(())
 /// ```
 ///
 /// Once `VERSION` is released, its fields are a format: none is added, moved or removed. In JSON the field is an
@@ -145,6 +139,18 @@ mod tests {
 
     use super::{Since, needed_version};
     use crate::codec::{decode, encode, encode_with_tail};
+
+    #[test]
+    fn an_added_field_takes_bytes_and_needs_its_version_only_when_it_is_set() {
+        #[derive(Serialize)]
+        struct Refund {
+            amount: i64,
+            #[serde(with = "Since::<9>")]
+            note: Option<String>,
+        }
+        assert_eq!(encode(&Refund { amount: 1, note: None }).unwrap(), [2]);
+        assert_eq!(needed_version(&Refund { amount: 1, note: Some("late".into()) }), 9);
+    }
 
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     struct Released {
