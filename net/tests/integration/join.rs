@@ -1,6 +1,4 @@
 //! Tests of the join exchange on loopback, and of what a removed node still reaches.
-#![allow(clippy::unwrap_used, reason = "the helpers of a test fail it")]
-
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;

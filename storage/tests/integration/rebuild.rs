@@ -1,16 +1,13 @@
 //! Tests of rebuilding a store into smaller files while another thread commits.
 
-#![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
-
-mod common;
-
 use std::ops::ControlFlow::{Break, Continue};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use common::{Body, Count, Counters, Items, Marks, Open, frames, open_in_blocks, replicated};
 use storage::{MemoryDisk, Read, Store};
+
+use crate::common::{Body, Count, Counters, Items, Marks, Open, frames, open_in_blocks, replicated};
 
 /// Commits batch `number`: it overwrites, inserts and deletes keys, and records its number.
 fn commit(store: &Store, number: u64) {

@@ -1,13 +1,10 @@
 //! Tests of copying a state from one store to another: whole, in pieces, resumed and damaged.
 
-#![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
-
-mod common;
-
 use std::sync::Arc;
 
-use common::{Body, Count, Counters, Items, Marks, frames, replicated};
 use storage::{CopyCheck, ExportLimits, MemoryDisk, MemoryEngine, Read, Store, Table};
+
+use crate::common::{self, Body, Count, Counters, Items, Marks, frames, replicated};
 
 /// A store with some records, whose exports have several frames.
 fn source() -> Store {

@@ -1,7 +1,5 @@
 //! Tests of gossip over the simulated network, with several seeds each. A dead node is detected, and a live
 //! one returns.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "the helpers of a test fail it")]
-
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use net::{

@@ -1,17 +1,14 @@
 //! Tests a store whose threads move records into segments: when they may begin, and that readers, copies and
 //! rebuilds see the same records meanwhile.
 
-#![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
-
-mod common;
-
 use std::fs;
 use std::ops::ControlFlow::Continue;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use common::{Count, Counters, EAGER, frames, open_in_segments, open_with, replicated};
 use storage::{Read, SegmentPolicy, Span, Store};
+
+use crate::common::{Count, Counters, EAGER, frames, open_in_segments, open_with, replicated};
 
 fn put(store: &Store, key: u64) {
     let mut txn = store.begin();

@@ -1,14 +1,11 @@
 //! Tests of opening a store's directory with half-written, lost, foreign and locked files.
 
-#![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
-
-mod common;
-
 use std::fs;
 use std::path::Path;
 
-use common::{Count, Counters, Marks, Open, open_in_blocks};
 use storage::{Fault, Read, Store};
+
+use crate::common::{Count, Counters, Marks, Open, open_in_blocks};
 
 fn open(directory: &Path) -> Result<Store, Fault> {
     Store::open_dir(directory, 0)

@@ -1,6 +1,4 @@
 //! Tests of two real endpoints on loopback: calls, channels, reconnects, and peers that are refused.
-#![allow(clippy::unwrap_used, reason = "the helpers of a test fail it")]
-
 use std::{
     net::SocketAddr,
     ops::RangeInclusive,

@@ -1,6 +1,4 @@
 //! Tests of datagrams between real endpoints on loopback.
-#![allow(clippy::unwrap_used, reason = "the helpers of a test fail it")]
-
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;

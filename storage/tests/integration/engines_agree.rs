@@ -1,17 +1,14 @@
 //! Tests that the engines agree. Any sequence of transactions gives the same reads, scans, state and digests
 //! in memory, on sled, in blocks on sled and in segments, and matches a plain map.
 
-#![allow(clippy::unwrap_used, reason = "clippy takes helpers of tests for more than tests")]
-
-mod common;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use common::{Body, Items, Marks, open_in_blocks, open_in_segments, records, replicated};
 use proptest::prelude::{Just, ProptestConfig, Strategy, any, proptest};
 use proptest::{collection, prop_oneof};
 use storage::{MemoryEngine, Read, Scope, SledEngine, Span, Store, Txn};
+
+use crate::common::{self, Body, Items, Marks, open_in_blocks, open_in_segments, records, replicated};
 
 type ItemKey = (u16, String);
 type Model = BTreeMap<(u32, u16, String), Body>;

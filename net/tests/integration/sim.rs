@@ -1,6 +1,4 @@
 //! Tests of the simulated network: delays, losses, cuts, and repetition by seed.
-#![allow(clippy::unwrap_used, reason = "the helpers of a test fail it")]
-
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
