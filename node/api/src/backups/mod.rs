@@ -1,8 +1,5 @@
 //! Routes to create, list and verify this node's backups. A request specifies a backup by name, never by path.
 
-#[cfg(test)]
-mod tests;
-
 use axum::response::Response;
 use http::StatusCode;
 use shop::user::Scope;

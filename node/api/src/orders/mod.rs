@@ -8,8 +8,6 @@ mod notes;
 mod return_page;
 mod shipping;
 mod store;
-#[cfg(test)]
-mod tests;
 
 use shopnode_app::orders::new_order_view;
 use shopnode_gateway::{Call, CommandResult, Problem, Routes};

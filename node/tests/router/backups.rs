@@ -7,7 +7,7 @@ use serde_json::Value;
 use shop::catalog::CreateCategory;
 use shopnode_base::config::SecretFile;
 
-use crate::testing::Harness;
+use crate::Harness;
 
 fn harness() -> (tempfile::TempDir, Harness) {
     let home = tempfile::tempdir().unwrap();

@@ -18,7 +18,7 @@ use shopnode_workers::payments::{by_name, return_path, translate};
 use storage::Read;
 use tokio::net::TcpListener;
 
-use crate::testing::Harness;
+use crate::Harness;
 
 const KEY: &str = "sk_sandbox";
 
