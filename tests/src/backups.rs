@@ -125,6 +125,7 @@ impl Restored {
             .arg(like.node().data.join("config.toml"))
             .envs([
                 crate::NO_OUTBOUND,
+                crate::NO_KAFKA,
                 ("SHOPNODE_HTTP__LISTEN", &http),
                 ("SHOPNODE_CLUSTER__LISTEN", &cluster),
             ])

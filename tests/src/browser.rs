@@ -18,12 +18,25 @@ const SCRIPT_LIMIT: Duration = Duration::from_secs(600);
 /// A script opens more pages in a minute than a person.
 const UNLIMITED: (&str, &str) = ("SHOPNODE_RATE_LIMIT__ENABLED", "false");
 
+/// What a shop has when a script begins.
+#[derive(Clone, Copy)]
+pub enum Content {
+    Empty,
+    /// For scripts that need the demo's emails, or its payments at the card processor.
+    NewDemo,
+    /// See [`Dev::copy_of_demo`].
+    CopiedDemo,
+}
+
 /// Runs a script in a shop of one node, with the URLs of the shop and the mail catcher, the path of `dev.json`, and `arguments`.
-pub async fn visit(script: &str, with_demo: bool, arguments: &[&str]) -> Result<()> {
+pub async fn visit(script: &str, content: Content, arguments: &[&str]) -> Result<()> {
     turn::busy()?;
-    let dev =
-        if with_demo { Dev::demo_with(&[UNLIMITED]).await? } else { Dev::empty_with(&[UNLIMITED]).await? };
-    if with_demo {
+    let dev = match content {
+        Content::Empty => Dev::empty_with(&[UNLIMITED]).await?,
+        Content::NewDemo => Dev::demo_with(&[UNLIMITED]).await?,
+        Content::CopiedDemo => Dev::copy_of_demo(&[UNLIMITED]).await?,
+    };
+    if !matches!(content, Content::Empty) {
         dev.seeded().await?;
     }
     visit_shop(&dev, script, arguments).await

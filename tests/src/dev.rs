@@ -9,10 +9,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use serde::Deserialize;
+use tokio::sync::OnceCell;
 
 use crate::api::Api;
 use crate::ports::free_ports;
-use crate::{turn, wait};
+use crate::{NO_KAFKA, turn, wait};
 
 /// The file with the program's standard error and standard output.
 const LOG: &str = "test-stderr.log";
@@ -57,6 +58,7 @@ pub struct Dev {
     http: Api,
     pub file: DevFile,
     pub dir: tempfile::TempDir,
+    home: PathBuf,
 }
 
 /// Returns `target/PROFILE`.
@@ -72,6 +74,10 @@ pub fn binary(name: &str) -> Result<PathBuf> {
     Ok(path)
 }
 
+fn temporary() -> Result<tempfile::TempDir> {
+    Ok(tempfile::Builder::new().prefix("shopnode-test-").tempdir()?)
+}
+
 impl Dev {
     /// Starts a shop with the demo's catalogue and customers.
     pub async fn with_demo() -> Result<Self> {
@@ -81,6 +87,32 @@ impl Dev {
     /// Starts a shop with the demo, and with overridden configuration keys.
     pub async fn demo_with(environment: &[(&str, &str)]) -> Result<Self> {
         Self::start(1, &[], environment).await
+    }
+
+    /// Starts a shop with the whole demo, from a copy that is seeded once for all tests of this program. The card
+    /// processor does not know its payments, and the mail catcher has none of its emails.
+    pub async fn copy_of_demo(environment: &[(&str, &str)]) -> Result<Self> {
+        static SEEDED: OnceCell<PathBuf> = OnceCell::const_new();
+        let seeded = SEEDED.get_or_try_init(|| async {
+            // The configuration of each copy names the files of secrets in here, so the directory stays.
+            let home = build_directory()?.join("test-demo");
+            if home.exists() {
+                std::fs::remove_dir_all(&home)?;
+            }
+            let dev = Self::launch_in(temporary()?, home.clone(), 1, &[], &[NO_KAFKA]).await?;
+            dev.seeded().await?;
+            drop(dev);
+            // It is left only if `dev` was killed, and would make each copy look ready.
+            let _ = std::fs::remove_file(home.join("dev.json"));
+            anyhow::Ok(home)
+        });
+        let (seeded, dir) = (seeded.await?, temporary()?);
+        let home = dir.path().join("dev");
+        let copied = Command::new("cp").arg("--archive").args([seeded, &home]).status()?;
+        anyhow::ensure!(copied.success(), "cannot copy the demo");
+        let cluster = format!("127.0.0.1:{}", free_ports(1)?);
+        let own = [NO_KAFKA, ("SHOPNODE_CLUSTER__LISTEN", &cluster)];
+        Self::launch_in(dir, home, 1, &[], &[&own, environment].concat()).await
     }
 
     /// Starts an empty shop.
@@ -103,23 +135,32 @@ impl Dev {
         Self::launch(nodes, &["--no-demo"], environment).await
     }
 
-    /// The port for Kafka stays closed, because another test could take it while a node is down.
     async fn start(nodes: u16, arguments: &[&str], environment: &[(&str, &str)]) -> Result<Self> {
-        Self::launch(nodes, arguments, &[&[("SHOPNODE_KAFKA__LISTEN", "")], environment].concat()).await
+        Self::launch(nodes, arguments, &[&[NO_KAFKA], environment].concat()).await
     }
 
     async fn launch(nodes: u16, arguments: &[&str], environment: &[(&str, &str)]) -> Result<Self> {
+        let dir = temporary()?;
+        let home = dir.path().join("dev");
+        Self::launch_in(dir, home, nodes, arguments, environment).await
+    }
+
+    async fn launch_in(
+        dir: tempfile::TempDir,
+        home: PathBuf,
+        nodes: u16,
+        arguments: &[&str],
+        environment: &[(&str, &str)],
+    ) -> Result<Self> {
         turn::ordinary()?;
-        let dir = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
         let log = std::fs::File::create(dir.path().join(LOG))?;
         let told = std::fs::File::create(dir.path().join(TOLD))?;
-        let data = dir.path().join("dev");
         let parent = Command::new(binary("shopnode")?)
             .arg("dev")
             .args(["--http", &format!("127.0.0.1:{}", free_ports(nodes)?)])
             .args(["--nodes", &nodes.to_string()])
             .arg("--data")
-            .arg(&data)
+            .arg(&home)
             .args(arguments)
             .envs([crate::NO_OUTBOUND])
             .envs(environment.iter().copied())
@@ -146,8 +187,9 @@ impl Dev {
                 kafka: String::new(),
             },
             dir,
+            home,
         };
-        let path = data.join("dev.json");
+        let path = dev.home.join("dev.json");
         // The nodes start one after the other, and each logs that it serves.
         let log = dev.dir.path().join(LOG);
         let serving = || {
@@ -191,7 +233,7 @@ impl Dev {
 
     /// Returns the directory of the shop, with `dev.json`, `secrets/` and the nodes' directories.
     pub fn home(&self) -> PathBuf {
-        self.dir.path().join("dev")
+        self.home.clone()
     }
 
     /// Reads a secret that `dev` has made, such as `sandbox-key`.

@@ -35,3 +35,5 @@ pub use node::Node;
 
 /// Keeps a node from resolving or requesting the URLs of imported images.
 const NO_OUTBOUND: (&str, &str) = ("SHOPNODE_OUTBOUND__ENABLED", "false");
+/// The port for Kafka stays closed, because another test could take it while a node is down.
+const NO_KAFKA: (&str, &str) = ("SHOPNODE_KAFKA__LISTEN", "");

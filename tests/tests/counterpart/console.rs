@@ -1,7 +1,7 @@
 //! Staff use the console in a real browser, Chromium. axe checks each page for barriers.
 
 use anyhow::Result;
-use shopnode_tests::browser::{Site, visit};
+use shopnode_tests::browser::{Content, Site, visit};
 
 #[tokio::test]
 async fn staff_see_what_happens_in_a_browser() -> Result<()> {
@@ -15,25 +15,25 @@ async fn staff_see_what_happens_in_a_browser() -> Result<()> {
 
 #[tokio::test]
 async fn a_merchant_does_each_task_within_its_steps() -> Result<()> {
-    visit("console_tasks_check.py", true, &[]).await
+    visit("console_tasks_check.py", Content::NewDemo, &[]).await
 }
 
 #[tokio::test]
 async fn axe_finds_no_fault_in_any_page_at_a_desk() -> Result<()> {
-    visit("console_pages_check.py", true, &["desk"]).await
+    visit("console_pages_check.py", Content::CopiedDemo, &["desk"]).await
 }
 
 #[tokio::test]
 async fn axe_finds_no_fault_in_any_page_on_a_phone() -> Result<()> {
-    visit("console_pages_check.py", true, &["phone"]).await
+    visit("console_pages_check.py", Content::CopiedDemo, &["phone"]).await
 }
 
 #[tokio::test]
 async fn no_role_sees_or_changes_more_than_through_the_api() -> Result<()> {
-    visit("console_roles_check.py", true, &[]).await
+    visit("console_roles_check.py", Content::CopiedDemo, &[]).await
 }
 
 #[tokio::test]
 async fn an_empty_shop_gets_to_a_paid_order_in_the_browser_alone() -> Result<()> {
-    visit("console_first_sale_check.py", false, &[]).await
+    visit("console_first_sale_check.py", Content::Empty, &[]).await
 }

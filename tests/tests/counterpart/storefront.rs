@@ -1,7 +1,7 @@
 //! Shoppers buy in a real browser, Chromium, and outside checkers judge the pages.
 
 use anyhow::Result;
-use shopnode_tests::browser::{Site, visit};
+use shopnode_tests::browser::{Content, Site, visit};
 
 #[tokio::test]
 async fn shoppers_find_a_product_and_pay_for_it() -> Result<()> {
@@ -12,5 +12,5 @@ async fn shoppers_find_a_product_and_pay_for_it() -> Result<()> {
 
 #[tokio::test]
 async fn checkers_find_no_fault_in_the_demo() -> Result<()> {
-    visit("storefront_judges.py", true, &[]).await
+    visit("storefront_judges.py", Content::NewDemo, &[]).await
 }
