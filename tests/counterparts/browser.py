@@ -34,14 +34,17 @@ expect.set_options(timeout=TIMEOUT_MS)
 
 
 def launch(playwright: Playwright) -> Browser:
-    return playwright.chromium.launch(executable_path=shutil.which("chromium"), args=QUIET)
+    # The same engine without the browser's own windows, and no emulated GPU: a page takes about a third of the CPU time.
+    return playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"), args=[*QUIET, "--disable-gpu"])
 
 
 def violations(page: Page, part: str | None = None) -> str:
     """Returns axe's report on the page or a part of it; empty if it finds nothing."""
     # The package's own `run` loads axe again for each call, and also transfers all that has passed.
     if not page.evaluate("'axe' in window"):
-        page.evaluate(AXE_SCRIPT)
+        # Unlike `evaluate`, this lets Chromium reuse the code that it compiled for the previous page.
+        loaded = page.context.new_cdp_session(page).send("Runtime.evaluate", {"expression": AXE_SCRIPT})
+        assert "exceptionDetails" not in loaded, loaded
     found = page.evaluate("async part => (await axe.run(part ?? document, {resultTypes: ['violations']})).violations", part)
     return AxeResults({"violations": found}).generate_report() if found else ""
 

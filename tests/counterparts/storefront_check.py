@@ -166,7 +166,11 @@ class Shopper(Visitor):
         expect(page.locator(".total")).to_contain_text("€59.00")
 
     def leave_for_provider(self, outcome: str) -> None:
-        self.use(self.page.locator(f"button[value={outcome}]"))
+        button = self.page.locator(f"button[value={outcome}]")
+        expect(button).to_be_visible()
+        # A key press does not wait for the next page, which would interrupt a later navigation.
+        with self.page.expect_navigation():
+            self.use(button)
 
     def confirm(self) -> None:
         """Waits for the confirmation, and opens its link in a browser without cookies."""

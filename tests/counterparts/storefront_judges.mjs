@@ -41,7 +41,7 @@ const { links } = await new LinkChecker().check({ path: shop, recurse: true, cle
 findings.push(...links.filter((link) => link.state === 'BROKEN').map((link) => `${link.parent}: ${link.url} returns ${link.status}`))
 
 const quiet = ['--disable-background-networking', '--disable-component-update', '--disable-quic', '--no-first-run']
-const chrome = await launch({ chromePath, chromeFlags: ['--headless', '--no-sandbox', ...quiet] })
+const chrome = await launch({ chromePath, chromeFlags: ['--headless', '--no-sandbox', '--disable-gpu', ...quiet] })
 const scores = {}
 try {
   for (const path of measured) {
