@@ -23,7 +23,7 @@ async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
 
     let alive = dev.guest().get("/readyz").await?;
     assert_eq!(alive.status, 200, "{}", dev.output());
-    assert!(!dev.output().contains("panicked"), "{}", dev.output());
+    assert!(!dev.output().contains("panic: "), "{}", dev.output());
     Ok(())
 }
 

@@ -84,6 +84,17 @@ fn a_json_line_carries_request_and_trace() {
     assert!(line["timestamp"].as_str().unwrap().ends_with('Z'));
 }
 
+/// Packages are stripped, so this is all that an operator can report.
+#[test]
+fn a_panic_names_its_file_and_line() {
+    let usual = std::panic::take_hook();
+    std::panic::set_hook(Box::new(super::log_panic));
+    let (line, lines) = (line!(), json("info", || drop(std::panic::catch_unwind(|| panic!("broken")))));
+    std::panic::set_hook(usual);
+    assert_eq!(lines[0]["message"], "panic: broken");
+    assert!(lines[0]["place"].as_str().unwrap().starts_with(&format!("{}:{line}:", file!())), "{lines:?}");
+}
+
 #[test]
 fn a_stricter_filter_drops_lines_but_not_their_ids() {
     let lines = json("warn", || {
