@@ -2,11 +2,12 @@
 
 use std::io::Cursor;
 
-use fast_image_resize::{ResizeOptions, Resizer};
+use fast_image_resize::pixels::{U8x3, U8x4};
+use fast_image_resize::{IntoImageView, IntoImageViewMut, PixelTrait, ResizeError, Resizer};
 use image::codecs::jpeg::{JpegDecoder, JpegEncoder};
 use image::codecs::png::{CompressionType, FilterType, PngDecoder, PngEncoder};
 use image::metadata::Orientation;
-use image::{ColorType, DynamicImage, ImageDecoder, ImageEncoder, ImageError, Limits};
+use image::{DynamicImage, ImageDecoder, ImageEncoder, ImageError, Limits};
 use shop::catalog::ImageType;
 
 use super::uploaded::Header;
@@ -28,7 +29,7 @@ pub enum Unscaled {
     #[error("the image cannot be decoded: {0}")]
     Damaged(#[from] ImageError),
     #[error("the image cannot be resized: {0}")]
-    Resize(#[from] fast_image_resize::ResizeError),
+    Resize(#[from] ResizeError),
 }
 
 /// Returns a copy of the image that has at most `max_bytes`, in the largest of a few widths.
@@ -69,10 +70,7 @@ pub fn scale(file: &[u8], width: u32) -> Result<Vec<u8>, Unscaled> {
     }
     let (orientation, profile) = (decoder.orientation()?, decoder.icc_profile()?);
     let size = scaled_size(decoder.dimensions(), orientation, width).ok_or(Unscaled::Small)?;
-    let image = with_8_bits(DynamicImage::from_decoder(decoder)?);
-    let mut scaled = DynamicImage::new(size.0, size.1, image.color());
-    Resizer::new().resize(&image, &mut scaled, &ResizeOptions::new())?;
-    drop(image);
+    let mut scaled = resize(DynamicImage::from_decoder(decoder)?, size)?;
     scaled.apply_orientation(orientation);
     let mut bytes = Vec::new();
     if is_jpeg {
@@ -97,14 +95,31 @@ fn scaled_size(stored: (u32, u32), orientation: Orientation, width: u32) -> Opti
     Some(if is_on_its_side { (other, width) } else { (width, other) })
 }
 
-fn with_8_bits(image: DynamicImage) -> DynamicImage {
-    match image.color() {
-        ColorType::L16 => image.into_luma8().into(),
-        ColorType::La16 => image.into_luma_alpha8().into(),
-        ColorType::Rgb16 => image.into_rgb8().into(),
-        ColorType::Rgba16 => image.into_rgba8().into(),
-        _ => image,
-    }
+/// Returns the image in another size, with 8 bits for each channel. Grey is resized as colour, because the library's
+/// code for each type of pixel takes half a minute to compile.
+fn resize(image: DynamicImage, size: (u32, u32)) -> Result<DynamicImage, ResizeError> {
+    let color = image.color();
+    let scaled = match color.has_alpha() {
+        true => resize_pixels::<U8x4>(&image.into_rgba8().into(), size)?,
+        false => resize_pixels::<U8x3>(&image.into_rgb8().into(), size)?,
+    };
+    Ok(match (color.has_color(), color.has_alpha()) {
+        (true, _) => scaled,
+        (false, true) => scaled.into_luma_alpha8().into(),
+        (false, false) => scaled.into_luma8().into(),
+    })
+}
+
+fn resize_pixels<P: PixelTrait>(
+    image: &DynamicImage,
+    (width, height): (u32, u32),
+) -> Result<DynamicImage, ResizeError> {
+    let mut scaled = DynamicImage::new(width, height, image.color());
+    let views = image.image_view::<P>().zip(scaled.image_view_mut::<P>());
+    let (source, mut target) = views.ok_or(ResizeError::PixelTypesAreDifferent)?;
+    Resizer::new().resize_typed(&source, &mut target, None)?;
+    drop(target);
+    Ok(scaled)
 }
 
 /// Writes the image with the colour profile of the uploaded file, because its pixels still have those colours.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;
 use image::metadata::Orientation;
-use image::{DynamicImage, ImageBuffer, ImageEncoder, Rgb, RgbImage, Rgba, RgbaImage};
+use image::{ColorType, DynamicImage, ImageBuffer, ImageEncoder, Rgb, RgbImage, Rgba, RgbaImage};
 use shopnode_telemetry::Metrics;
 use storage::BlobHash;
 
@@ -126,6 +126,16 @@ fn colours_and_transparency_stay() {
     let deep = ImageBuffer::from_pixel(64, 64, Rgb([u16::MAX, 0, 0x8080]));
     let scaled = image::load_from_memory(&scale(&png(DynamicImage::ImageRgb16(deep), &[]), 16).unwrap());
     assert_eq!(scaled.unwrap().as_rgb8().unwrap().get_pixel(8, 8).0, [255, 0, 128]);
+}
+
+#[test]
+fn grey_images_stay_grey() {
+    let grey = DynamicImage::from(noise(64, 64));
+    for (file, color) in
+        [(png(grey.to_luma8(), &[]), ColorType::L8), (png(grey.to_luma_alpha8(), &[]), ColorType::La8)]
+    {
+        assert_eq!(image::load_from_memory(&scale(&file, 16).unwrap()).unwrap().color(), color);
+    }
 }
 
 /// Makes a JPEG file of 8 × 8 red pixels in the colours of a press (ITU-T T.81, annex B). Adobe's programs store the paper
