@@ -15,31 +15,7 @@ pub fn names(uri: &Uri) -> Vec<String> {
 
 /// Returns the decoded names and values of `application/x-www-form-urlencoded`, in order.
 pub fn form_pairs(text: &str) -> Vec<(String, String)> {
-    let pairs = text.split('&').filter(|pair| !pair.is_empty());
-    pairs
-        .map(|pair| pair.split_once('=').unwrap_or((pair, "")))
-        .map(|(name, value)| (decode(name), decode(value)))
-        .collect()
-}
-
-/// Decodes a text: `+` is a space, `%XX` a byte (WHATWG URL, application/x-www-form-urlencoded).
-fn decode(text: &str) -> String {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.as_bytes();
-    while let Some((first, tail)) = rest.split_first() {
-        let hex = tail.get(..2).and_then(|pair| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok());
-        match (first, hex) {
-            (b'%', Some(byte)) => {
-                bytes.push(byte);
-                rest = &tail[2..];
-                continue;
-            }
-            (b'+', _) => bytes.push(b' '),
-            (other, _) => bytes.push(*other),
-        }
-        rest = tail;
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
+    form_urlencoded::parse(text.as_bytes()).into_owned().collect()
 }
 
 /// The query parameters as a type. Unknown parameters were rejected before.
@@ -98,11 +74,19 @@ impl<S: Send + Sync, A: std::str::FromStr, B: std::str::FromStr> FromRequestPart
 
 #[cfg(test)]
 mod tests {
-    use super::names;
+    use super::{form_pairs, names};
 
     #[test]
     fn names_are_decoded_before_they_are_compared() {
         let uri = "/x?limit=1&created_at%5Bgte%5D=2&&a+b&%6cimit=3&%zz".parse().unwrap();
         assert_eq!(names(&uri), ["limit", "created_at[gte]", "a b", "limit", "%zz"]);
+    }
+
+    #[test]
+    fn a_percent_sign_without_two_digits_is_text() {
+        let value = |query| form_pairs(query).remove(0).1;
+        assert_eq!(value("q=50%+baumwolle"), "50% baumwolle");
+        assert_eq!(value("q=50%25+baumwolle"), "50% baumwolle");
+        assert_eq!(value("q=100%"), "100%");
     }
 }
