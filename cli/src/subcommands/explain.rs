@@ -41,7 +41,7 @@ impl Explain {
 
 /// The place where a code appears.
 #[derive(Debug, Clone, Copy)]
-enum Said {
+enum Source {
     /// In a response of the HTTP API, with this status.
     Http(u16),
     /// On the terminal of `shopnode join`.
@@ -52,11 +52,11 @@ enum Said {
     Found,
 }
 
-impl Said {
+impl Source {
     fn status(self) -> Option<u16> {
         match self {
-            Said::Http(status) => Some(status),
-            Said::Joining | Said::InLog | Said::Found => None,
+            Source::Http(status) => Some(status),
+            Source::Joining | Source::InLog | Source::Found => None,
         }
     }
 }
@@ -65,7 +65,7 @@ impl Said {
 #[derive(Debug, Clone, Copy)]
 struct Page {
     code: &'static str,
-    said: Said,
+    source: Source,
     title: &'static str,
     advice: &'static str,
 }
@@ -74,32 +74,33 @@ impl Page {
     fn all() -> impl Iterator<Item = Page> {
         let of_api = |code: &Code| Page {
             code: code.as_str(),
-            said: Said::Http(code.status()),
+            source: Source::Http(code.status()),
             title: code.title(),
             advice: code.advice(),
         };
-        let local = |said: Said| {
-            move |LocalCode { code, title, advice }: &LocalCode| Page { code, said, title, advice }
+        let local = |source: Source| {
+            move |LocalCode { code, title, advice }: &LocalCode| Page { code, source, title, advice }
         };
         let of_nodes = [START_CODES, FAULT_CODES, BACKUP_CODES].into_iter().flatten();
-        let of_nodes = JOIN_CODES.iter().map(local(Said::Joining)).chain(of_nodes.map(local(Said::InLog)));
-        let found = FINDING_CODES.iter().map(local(Said::Found));
+        let of_nodes =
+            JOIN_CODES.iter().map(local(Source::Joining)).chain(of_nodes.map(local(Source::InLog)));
+        let found = FINDING_CODES.iter().map(local(Source::Found));
         Code::ALL.iter().map(of_api).chain(of_nodes).chain(found)
     }
 
     fn text(self) -> String {
         let Page { code, title, advice, .. } = self;
-        let said_by = match self.said {
-            Said::Http(status) => format!("HTTP {status}"),
-            Said::Joining => "`shopnode join`".to_owned(),
-            Said::InLog => "a node's log".to_owned(),
-            Said::Found => "`shopctl doctor`".to_owned(),
+        let said_by = match self.source {
+            Source::Http(status) => format!("HTTP {status}"),
+            Source::Joining => "`shopnode join`".to_owned(),
+            Source::InLog => "a node's log".to_owned(),
+            Source::Found => "`shopctl doctor`".to_owned(),
         };
         format!("{code} ({said_by})\n\n{title}.\n\nWhat to do: {advice}")
     }
 
     fn object(self) -> serde_json::Value {
-        json!({"code": self.code, "status": self.said.status(), "title": self.title, "advice": self.advice})
+        json!({"code": self.code, "status": self.source.status(), "title": self.title, "advice": self.advice})
     }
 }
 
@@ -110,7 +111,7 @@ fn list(output: &Output) -> Result<(), Failure> {
     }
     let mut table = Table::new(&["CODE", "HTTP", "WHAT HAPPENED"]);
     for page in Page::all() {
-        let status = Cell::maybe(page.said.status().map(|status| status.to_string()));
+        let status = Cell::maybe(page.source.status().map(|status| status.to_string()));
         table.row(vec![Cell::text(page.code), status, Cell::text(page.title)]);
     }
     output.tables(&[table])

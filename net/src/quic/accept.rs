@@ -59,8 +59,8 @@ pub(super) struct ServerContext {
 pub(super) async fn accept(endpoint: Endpoint, context: ServerContext) {
     let handshakes = Arc::new(Semaphore::new(MAX_HANDSHAKES));
     while let Some(incoming) = endpoint.accept().await {
-        let under_way = MAX_HANDSHAKES - handshakes.available_permits();
-        if under_way >= BUSY_HANDSHAKES && !incoming.remote_address_validated() && incoming.may_retry() {
+        let in_flight = MAX_HANDSHAKES - handshakes.available_permits();
+        if in_flight >= BUSY_HANDSHAKES && !incoming.remote_address_validated() && incoming.may_retry() {
             // An error means that the client has proved its address already. It will connect again.
             let _ = incoming.retry();
             continue;

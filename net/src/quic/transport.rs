@@ -337,10 +337,10 @@ impl Transport for QuicTransport {
         Box::pin(async move {
             let started = Instant::now();
             let counters = self.counters(route.peer);
-            let under_way = counters.begin();
+            let in_flight = counters.begin();
             let called = timeout_at(deadline, self.call_peer(route, body, deadline)).await;
             let called = called.unwrap_or_else(|_| Err(late(route.peer, started)));
-            drop(under_way);
+            drop(in_flight);
             counters.record(&called);
             called
         })

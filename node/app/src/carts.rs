@@ -94,8 +94,8 @@ pub async fn replace_items(
     let caller = caller(call, id).await?;
     let expected = optional_revision(&call.headers)?;
     let command = input.command(id, caller, None)?;
-    let done =
-        call.carry_out_if(expected, command, fingerprint, |command, revision| command.revision = revision);
+    let done = call
+        .execute_if_match(expected, command, fingerprint, |command, revision| command.revision = revision);
     changed_cart(call, done.await?).await
 }
 
@@ -112,8 +112,8 @@ pub async fn add_to_cart(
     let caller = caller(call, id).await?;
     let expected = optional_revision(&call.headers)?;
     let command = add_item(input, id, caller, None)?;
-    let done =
-        call.carry_out_if(expected, command, fingerprint, |command, revision| command.revision = revision);
+    let done = call
+        .execute_if_match(expected, command, fingerprint, |command, revision| command.revision = revision);
     changed_cart(call, done.await?).await
 }
 
@@ -131,8 +131,8 @@ pub async fn update_item(
     let caller = caller(call, id).await?;
     let expected = optional_revision(&call.headers)?;
     let command = input.command(id, item, caller, None);
-    let done =
-        call.carry_out_if(expected, command, fingerprint, |command, revision| command.revision = revision);
+    let done = call
+        .execute_if_match(expected, command, fingerprint, |command, revision| command.revision = revision);
     changed_cart(call, done.await?).await
 }
 
@@ -144,8 +144,8 @@ pub async fn remove_item(call: &Call, cart: CartId, item: CartItemId) -> Result<
     let caller = caller(call, cart).await?;
     let expected = optional_revision(&call.headers)?;
     let command = RemoveItem { cart, caller, revision: None, item };
-    let done =
-        call.carry_out_if(expected, command, call.no_body(), |command, revision| command.revision = revision);
+    let done = call
+        .execute_if_match(expected, command, call.no_body(), |command, revision| command.revision = revision);
     changed_cart(call, done.await?).await
 }
 
@@ -171,7 +171,7 @@ pub async fn place_cart(
     let expected = optional_revision(&call.headers)?;
     let mut command = input.command(id, None, placing(call))?;
     apply_tax_services(call, &mut command).await?;
-    let done = call.carry_out_if(expected, command, fingerprint, |command, expected| {
+    let done = call.execute_if_match(expected, command, fingerprint, |command, expected| {
         if let Wanted::Cart { revision, .. } = &mut command.wanted {
             *revision = expected;
         }

@@ -103,7 +103,9 @@ pub async fn save_draft(
     let command = SaveDraft { id, if_revision: None, content };
     let with = |command: &mut SaveDraft, revision| command.if_revision = revision;
     let done = match id {
-        Some(_) => call.carry_out_if(expected_revision(&call.headers)?, command, fingerprint, with).await?,
+        Some(_) => {
+            call.execute_if_match(expected_revision(&call.headers)?, command, fingerprint, with).await?
+        }
         None => call.execute(command, fingerprint).await?,
     };
     let Outcome::Order(order::Outcome::Draft { id, revision }) = done.outcome else {
@@ -120,7 +122,7 @@ pub async fn delete_draft(call: &Call, id: DraftId) -> Result<CommandResult, Pro
     authorize(call)?;
     let command = DeleteDraft { id, if_revision: None };
     let with = |command: &mut DeleteDraft, revision| command.if_revision = revision;
-    call.carry_out_if(expected_revision(&call.headers)?, command, call.no_body(), with).await
+    call.execute_if_match(expected_revision(&call.headers)?, command, call.no_body(), with).await
 }
 
 /// Turns a draft into an order. `If-Match` is optional.

@@ -183,7 +183,13 @@ pub async fn create_location(
     if address.is_some() {
         let (id, name) = (location.id, location.name.clone());
         match call
-            .carry_on(UpdateLocation { id, if_revision: 0, name, address: address.clone(), is_closed: false })
+            .execute_further(UpdateLocation {
+                id,
+                if_revision: 0,
+                name,
+                address: address.clone(),
+                is_closed: false,
+            })
             .await
         {
             // The first of these requests has stored the address.

@@ -77,8 +77,10 @@ pub async fn find_page(call: &Call, slug: Slug) -> Result<ReadResult<ContentPage
 pub async fn delete_page(call: &Call, slug: Slug) -> Result<CommandResult, Problem> {
     let expected = expected_revision(&call.headers)?;
     let command = DeletePage { slug, if_revision: None };
-    call.carry_out_if(expected, command, call.no_body(), |command, revision| command.if_revision = revision)
-        .await
+    call.execute_if_match(expected, command, call.no_body(), |command, revision| {
+        command.if_revision = revision
+    })
+    .await
 }
 
 /// A page after it was saved.

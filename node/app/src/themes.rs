@@ -82,7 +82,7 @@ pub async fn push(
     for bytes in own.into_values() {
         let hash = hash(&bytes);
         if stored.insert(hash) {
-            call.carry_on(AddThemeFile { hash, bytes }).await?;
+            call.execute_further(AddThemeFile { hash, bytes }).await?;
         }
     }
     let paths = hashes.keys().cloned().collect();

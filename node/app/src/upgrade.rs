@@ -194,7 +194,7 @@ pub async fn finalize_upgrade(call: &Call) -> Result<UpgradeView, Problem> {
     let mut index = None;
     for to in active + 1..=target {
         let program = env!("CARGO_PKG_VERSION").to_owned();
-        let done = call.carry_on(RaiseActiveVersion { to, program }).await?;
+        let done = call.execute_further(RaiseActiveVersion { to, program }).await?;
         tracing::info!(active_version = to, "the cluster's active version was raised");
         index = Some(done.index);
     }

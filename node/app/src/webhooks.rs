@@ -99,7 +99,7 @@ pub async fn update_webhook(
     let WebhookPatch { url, events, description, enabled } = checked(call, patch).await?;
     let command = UpdateWebhook { id, if_revision: None, url, events, description, is_enabled: enabled };
     let done = call
-        .carry_out_if(expected, command, fingerprint, |command, revision| command.if_revision = revision)
+        .execute_if_match(expected, command, fingerprint, |command, revision| command.if_revision = revision)
         .await?;
     let view = call.read_after(done.index, move |view| shown(view, id)).await?.value;
     Ok((done, view))

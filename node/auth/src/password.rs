@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 /// The most hashes at once. Each takes a core and 19 MiB: the minimum of OWASP's Password Storage Cheat Sheet,
 /// and the default of the crate `argon2`.
-const AT_ONCE: usize = 2;
+const MAX_CONCURRENT_HASHES: usize = 2;
 /// The peak number of requests that wait for their turn; one more is refused.
 const WAITING: usize = 64;
 /// Each hash for a stranger is followed by a pause, so long for each request that had a place then.
@@ -42,7 +42,7 @@ pub struct Passwords {
 
 impl Default for Passwords {
     fn default() -> Self {
-        Self::new(AT_ONCE, WAITING, Duration::ZERO)
+        Self::new(MAX_CONCURRENT_HASHES, WAITING, Duration::ZERO)
     }
 }
 

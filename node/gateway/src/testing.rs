@@ -359,7 +359,7 @@ impl<S: Site> Harness<S> {
         let core = Arc::new(Direct {
             store: Arc::new(Store::open(Arc::new(MemoryEngine::new())).unwrap()),
             blobs: Arc::new(BlobStore::open(&blobs).unwrap()),
-            shop: Mutex::new((Shop::telling(), 0)),
+            shop: Mutex::new((Shop::collecting_events(), 0)),
             known: CredentialCache::default(),
             changes: Changes::default(),
             applied: AtomicU64::new(0),

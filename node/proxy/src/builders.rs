@@ -21,12 +21,12 @@ pub struct Building<'a> {
 impl Builders {
     /// Returns the right to build the response. If another request builds it, the error ends with that request.
     pub fn begin(&self, key: &str) -> Result<Building<'_>, watch::Receiver<()>> {
-        let mut under_way = self.lock();
-        if let Some(ended) = under_way.get(key) {
+        let mut in_flight = self.lock();
+        if let Some(ended) = in_flight.get(key) {
             return Err(ended.clone());
         }
         let (_ends, ended) = watch::channel(());
-        under_way.insert(key.into(), ended);
+        in_flight.insert(key.into(), ended);
         Ok(Building { builders: self, key: key.into(), _ends })
     }
 

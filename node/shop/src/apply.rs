@@ -79,7 +79,7 @@ impl Reply {
 #[derive(Debug, Default)]
 pub struct Shop {
     counters: Option<Counters>,
-    /// The events since the last [`Shop::take_emitted`]. Only a shop made by [`Shop::telling`] collects them.
+    /// The events since the last [`Shop::take_emitted`]. Only a shop made by [`Shop::collecting_events`] collects them.
     emitted: Option<Vec<Batch>>,
     /// The active version that the last command raised, until [`Shop::take_raised`] returns it.
     raised: Option<u32>,
@@ -96,7 +96,7 @@ impl Shop {
 
     /// Makes a shop that collects emitted events until [`Shop::take_emitted`]. Tasks that wait for events
     /// then need not search the state.
-    pub fn telling() -> Self {
+    pub fn collecting_events() -> Self {
         Self { emitted: Some(Vec::new()), ..Self::default() }
     }
 
@@ -245,7 +245,7 @@ impl Shop {
                 format!("the command changes {} keys, but the maximum is {most}", ctx.tx.changed_keys());
             return Ok(done(Err(Rejection::new(Code::CommandTooLarge, detail))));
         }
-        if active_version >= audit::AUDITED_SINCE && audit::tells_of(envelope.actor, &envelope.command) {
+        if active_version >= audit::AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
             audit::record(ctx.tx, entry.index, now, envelope)?;
         }
         self.raised = ctx.raised;

@@ -26,7 +26,7 @@ use super::context::{WorkerContext, WorkerError};
 use super::supervisor::{Fences, Pass, Reconciler};
 
 /// The most requests to one endpoint at a time.
-const AT_ONCE: usize = 32;
+const MAX_REQUESTS_IN_FLIGHT: usize = 32;
 /// A round starts requests for this long. That bounds what is sent twice after a crash.
 const ROUND_TIME: Duration = Duration::from_secs(1);
 /// From so many deliveries on, a round reads no more events.
@@ -150,7 +150,7 @@ impl Sender {
         let (mut waiting, mut running, mut has_failed) =
             (round.events.into_iter(), FuturesUnordered::new(), false);
         loop {
-            while running.len() < AT_ONCE
+            while running.len() < MAX_REQUESTS_IN_FLIGHT
                 && !has_failed
                 && (report.deliveries.is_empty() || Instant::now() < ends)
                 && let Some(due) = waiting.next()

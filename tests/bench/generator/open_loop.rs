@@ -32,22 +32,22 @@ pub async fn measure<W: Work>(work: &W, rate: f64, connections: usize, length: D
     let mut terminated = signal(SignalKind::terminate())?;
     let mut idle: Vec<Idle<W::Client>> = (0..work.servers()).map(|_| Idle::new()).collect();
     let (mut times, mut late, mut arrival) = (Times::default(), 0_u64, 0_u64);
-    let mut under_way = FuturesUnordered::new();
+    let mut in_flight = FuturesUnordered::new();
     let began = Instant::now();
     let (mut due, mut end) = (began, began + length);
-    while due < end || !under_way.is_empty() {
+    while due < end || !in_flight.is_empty() {
         tokio::select! {
             biased;
             _ = terminated.recv() => end = end.min(Instant::now()),
-            Some(done) = under_way.next() => {
+            Some(done) = in_flight.next() => {
                 let (client, server, took): (W::Client, usize, Duration) = done?;
                 times.add(took);
                 idle[server].push((client, Instant::now()));
             }
-            () = sleep_until(due), if due < end && under_way.len() < connections => {
+            () = sleep_until(due), if due < end && in_flight.len() < connections => {
                 late += u64::from(due.elapsed() > LATE);
                 let server = arrival as usize % work.servers();
-                under_way.push(operate(work, take(&mut idle[server]), server, arrival, due));
+                in_flight.push(operate(work, take(&mut idle[server]), server, arrival, due));
                 arrival += 1;
                 // Counted from the beginning, and not from the previous request, so that rounding errors do
                 // not add up.

@@ -14,7 +14,7 @@ use shopnode_tests::{Api, Dev, api, orders, wait};
 const BUYERS: usize = 100;
 const WITHIN: Duration = Duration::from_secs(30);
 /// The number of orders under way when the working node is killed.
-const UNDER_WAY: usize = 20;
+const IN_FLIGHT: usize = 20;
 /// A new node takes its leases over after two seconds. After this time no lease moves any more.
 const LEASES_REST_FOR: Duration = Duration::from_secs(3);
 
@@ -181,7 +181,7 @@ async fn the_node_that_sends_the_mails_dies_and_its_work_is_finished() -> Result
     let mut dev = Dev::cluster(3, &two).await?;
     orders::sell(&dev.admin(), "TEA-1", 100).await?;
     // Only workers resolve payments, and each call takes a while.
-    let slow = json!({"fault": "slow", "on": "create", "times": 1 + UNDER_WAY, "delay_ms": 500});
+    let slow = json!({"fault": "slow", "on": "create", "times": 1 + IN_FLIGHT, "delay_ms": 500});
     let control = json!({"webhooks": {"mode": "off"}, "faults": [slow]});
     dev.sandbox().post("/sandbox/control", &control).await?.expect(200)?;
     leases_rest(&dev).await?;
@@ -192,7 +192,7 @@ async fn the_node_that_sends_the_mails_dies_and_its_work_is_finished() -> Result
 
     // The processor has the second half, and mails about the first half are being sent.
     for _ in 0..2 {
-        for number in 0..UNDER_WAY / 2 {
+        for number in 0..IN_FLIGHT / 2 {
             ids.push(place(&nodes[number % nodes.len()]).await?);
         }
         let seen = mails(&dev).await?.len();
@@ -231,7 +231,7 @@ async fn the_node_that_sends_the_texts_dies_and_no_buyer_is_told_twice() -> Resu
     orders::sell(&dev.admin(), "TEA-1", 100).await?;
     leases_rest(&dev).await?;
     let mut parcels = Vec::new();
-    for _ in 0..UNDER_WAY {
+    for _ in 0..IN_FLIGHT {
         parcels.push(place_with_a_phone(&dev.admin()).await?);
     }
     for parcel in &parcels {

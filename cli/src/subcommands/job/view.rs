@@ -16,7 +16,7 @@ pub fn list(jobs: &[JobView]) -> Table {
             Cell::word(&job.status),
             Cell::number(job.progress.done),
             Cell::number(job.progress.total),
-            errors_told(job.progress.failed),
+            error_count(job.progress.failed),
             Cell::time(job.created_at),
         ]);
     }
@@ -36,17 +36,17 @@ pub fn one(job: &JobView) -> Vec<Table> {
             (if job.dry_run { "to create" } else { "created" }, Cell::number(progress.created)),
             (if job.dry_run { "to update" } else { "updated" }, Cell::number(progress.updated)),
             ("unchanged", Cell::number(progress.unchanged)),
-            ("errors", errors_told(progress.failed)),
+            ("errors", error_count(progress.failed)),
         ]),
         JobKind::ImageCopy => lines.extend([
             ("done", counted("products, collections and pages")),
             ("copied", Cell::number(progress.created)),
-            ("errors", errors_told(progress.failed)),
+            ("errors", error_count(progress.failed)),
         ]),
         JobKind::ImportUndo => lines.extend([
             ("done", counted("records")),
             ("restored", Cell::number(progress.updated)),
-            ("skipped", errors_told(progress.failed)),
+            ("skipped", error_count(progress.failed)),
         ]),
         JobKind::Backup | JobKind::BackupVerification => lines.push(("done", counted("records"))),
     }
@@ -85,7 +85,7 @@ fn details_only(what: &'static str, errors: &[JobError]) -> Table {
     table
 }
 
-fn errors_told(count: u32) -> Cell {
+fn error_count(count: u32) -> Cell {
     let cell = Cell::number(count);
     if count == 0 { cell } else { cell.tone(Tone::Bad) }
 }

@@ -19,7 +19,7 @@ use crate::table::{Cell, Table};
 
 const PRICES: [&str; 3] = ["admin", "v1", "prices"];
 /// So many variants fit into one command, also with all the rules that they may have.
-const VARIANTS_AT_ONCE: usize = 25;
+const VARIANTS_PER_COMMAND: usize = 25;
 
 /// Manage sales, quantity prices and price lists, and quote orders
 #[derive(Debug, clap::Subcommand)]
@@ -112,9 +112,9 @@ async fn replace(
     variants: BTreeMap<Sku, Vec<PriceRule>>,
 ) -> Result<(), Failure> {
     let variants: Vec<_> = variants.into_iter().map(|(sku, rules)| VariantPrices { sku, rules }).collect();
-    for (step, part) in variants.chunks(VARIANTS_AT_ONCE).enumerate() {
+    for (step, part) in variants.chunks(VARIANTS_PER_COMMAND).enumerate() {
         let body = Payload::json(&PricesInput { list: Some(list.clone()), variants: part.to_vec() })?;
-        let done = step * VARIANTS_AT_ONCE;
+        let done = step * VARIANTS_PER_COMMAND;
         let put = context.client.put(&PRICES, body).await;
         put.inspect_err(|_| {
             context

@@ -1,6 +1,6 @@
 //! Staff members as tables.
 
-use shop::staff::Ways;
+use shop::staff::SignInMethods;
 use shopnode_api_types::staff::{StaffInvited, StaffView};
 
 use crate::table::{Cell, Table, format_time};
@@ -22,14 +22,14 @@ pub fn list(members: &[StaffView]) -> Table {
 }
 
 /// Says how a member can sign in.
-fn ways(ways: &Ways) -> String {
-    let password = ways.has_password.then(|| "password".to_owned());
-    let passkeys = match ways.passkeys {
+fn methods(methods: &SignInMethods) -> String {
+    let password = methods.has_password.then(|| "password".to_owned());
+    let passkeys = match methods.passkeys {
         0 => None,
         1 => Some("1 passkey".to_owned()),
         several => Some(format!("{several} passkeys")),
     };
-    let found: Vec<String> = password.into_iter().chain(passkeys).chain(ways.accounts.clone()).collect();
+    let found: Vec<String> = password.into_iter().chain(passkeys).chain(methods.accounts.clone()).collect();
     if found.is_empty() { "nothing yet".to_owned() } else { found.join(", ") }
 }
 
@@ -44,7 +44,7 @@ pub fn one(member: &StaffView) -> Vec<Table> {
         ("invited", Cell::time(member.invited_at)),
         ("joined", Cell::maybe(member.joined_at.map(format_time))),
         ("disabled", Cell::maybe(member.disabled_at.map(format_time))),
-        ("signs in with", Cell::maybe(member.signs_in_with.as_ref().map(ways))),
+        ("signs in with", Cell::maybe(member.signs_in_with.as_ref().map(methods))),
         ("recovery codes", Cell::number(member.recovery_codes)),
     ])]
 }
@@ -60,15 +60,15 @@ pub fn invited(made: &StaffInvited) -> Vec<Table> {
 
 #[cfg(test)]
 mod tests {
-    use shop::staff::Ways;
+    use shop::staff::SignInMethods;
 
-    use super::ways;
+    use super::methods;
 
     #[test]
     fn the_ways_to_sign_in_are_listed() {
         let check = |has_password, passkeys, accounts: &[&str], expect: &str| {
             let accounts = accounts.iter().map(|account| (*account).to_owned()).collect();
-            assert_eq!(ways(&Ways { has_password, passkeys, accounts }), expect);
+            assert_eq!(methods(&SignInMethods { has_password, passkeys, accounts }), expect);
         };
         check(false, 0, &[], "nothing yet");
         check(true, 0, &[], "password");

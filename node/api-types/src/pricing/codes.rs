@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use shop::catalog::Slug;
 use shop::pricing::AddCodes;
-use shop::pricing::promotion::codes::MAX_AT_ONCE;
+use shop::pricing::promotion::codes::MAX_CODES_PER_COMMAND;
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
 
@@ -36,8 +36,8 @@ impl CodesInput {
     /// Returns what each code begins with.
     pub fn start(&self) -> Result<String, Rejection> {
         let mut checks = Checks::new();
-        if !(1..=MAX_AT_ONCE).contains(&(self.count as usize)) {
-            checks.fail("/count", format!("generate 1 to {MAX_AT_ONCE} codes at a time"));
+        if !(1..=MAX_CODES_PER_COMMAND).contains(&(self.count as usize)) {
+            checks.fail("/count", format!("generate 1 to {MAX_CODES_PER_COMMAND} codes at a time"));
         }
         let prefix = self.prefix.as_deref().unwrap_or_default().trim().trim_end_matches('-');
         if prefix.len() > MAX_PREFIX_CHARS || !prefix.bytes().all(|byte| byte.is_ascii_alphanumeric()) {

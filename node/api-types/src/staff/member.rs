@@ -5,7 +5,7 @@ use shop::input::line;
 use shop::money::MAX_AMOUNT_MINOR;
 use shop::private::Private;
 use shop::rejection::Rejection;
-use shop::staff::{Member, Personal, SetRefundLimit, Settings, State, Ways};
+use shop::staff::{Member, Personal, SetRefundLimit, Settings, SignInMethods, State};
 use shop::time::Timestamp;
 use shop::user::normalize_email;
 use utoipa::{IntoParams, ToSchema};
@@ -102,7 +102,7 @@ pub struct StaffView {
     pub recovery_codes: usize,
     /// The staff member's sign-in methods. Omitted in lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub signs_in_with: Option<Ways>,
+    pub signs_in_with: Option<SignInMethods>,
 }
 
 impl StaffView {
@@ -126,8 +126,8 @@ impl StaffView {
     }
 
     /// Returns the view of one staff member, with the sign-in methods.
-    pub fn whole(id: StaffId, member: &Member, ways: Ways) -> Self {
-        Self { signs_in_with: Some(ways), ..Self::of(id, member) }
+    pub fn whole(id: StaffId, member: &Member, methods: SignInMethods) -> Self {
+        Self { signs_in_with: Some(methods), ..Self::of(id, member) }
     }
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use shop::Code;
 use shop::input::refused;
 use shop::rejection::{Halt, Rejection};
-use shop::storefront::{MAX_REDIRECTS_AT_ONCE, Redirects, SetRedirects, Target, redirect};
+use shop::storefront::{MAX_REDIRECTS_PER_COMMAND, Redirects, SetRedirects, Target, redirect};
 use storage::{Fault, Read, Span};
 use utoipa::{IntoParams, ToSchema};
 
@@ -85,8 +85,8 @@ impl RedirectsPatch {
     /// Returns the command, unless a redirect is invalid or would make a loop. `base` is the shop's own URL. The command
     /// deletes only redirects that exist.
     pub fn command(&self, state: &impl Read, base: &str) -> Result<Result<SetRedirects, Rejection>, Fault> {
-        if self.0.len() > MAX_REDIRECTS_AT_ONCE {
-            let detail = format!("send at most {MAX_REDIRECTS_AT_ONCE} redirects in one request");
+        if self.0.len() > MAX_REDIRECTS_PER_COMMAND {
+            let detail = format!("send at most {MAX_REDIRECTS_PER_COMMAND} redirects in one request");
             return Ok(Err(Rejection::new(Code::InvalidValue, detail)));
         }
         let (mut checks, mut changes, mut places) = (Checks::new(), BTreeMap::new(), Vec::new());

@@ -87,8 +87,9 @@ async fn patch(call: Call, PathId(slug): PathId<Slug>, body: Json<Value>) -> Res
 async fn delete(call: Call, PathId(slug): PathId<Slug>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;
     let command = DeleteCategory { slug, if_revision: None };
-    let done = call
-        .carry_out_if(expected, command, call.no_body(), |command, revision| command.if_revision = revision);
+    let done = call.execute_if_match(expected, command, call.no_body(), |command, revision| {
+        command.if_revision = revision
+    });
     Ok(done.await?.no_content())
 }
 

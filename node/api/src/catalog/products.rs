@@ -110,8 +110,9 @@ async fn patch_variant(
 async fn delete(call: Call, Named(id): Named<ProductId>) -> Result<Response, Problem> {
     let expected = expected_revision(&call.headers)?;
     let command = DeleteProduct { id, if_revision: None };
-    let done = call
-        .carry_out_if(expected, command, call.no_body(), |command, revision| command.if_revision = revision);
+    let done = call.execute_if_match(expected, command, call.no_body(), |command, revision| {
+        command.if_revision = revision
+    });
     Ok(done.await?.no_content())
 }
 

@@ -30,9 +30,9 @@ pub fn routes(routes: Routes) -> Routes {
 /// Records a completed operation in the audit trail. A failure does not undo the operation, so it is only logged.
 async fn tell(call: &Call, operation: Operation, node: Option<u64>) {
     let told = TellOperation { operation, node };
-    let is_told = call.app.health.active_version() >= AUDITED_SINCE
-        && audit::tells_of(call.principal.actor(), &told.into());
-    if is_told && let Err(problem) = call.carry_on(told).await {
+    let is_audited = call.app.health.active_version() >= AUDITED_SINCE
+        && audit::is_recorded(call.principal.actor(), &told.into());
+    if is_audited && let Err(problem) = call.execute_further(told).await {
         let (operation, code) = (operation.name(), problem.code());
         tracing::warn!(operation, node, %code, actor = %call.principal.actor(), "failed to record an operation in the audit trail");
     }

@@ -4,7 +4,7 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::ids::StaffSessionId;
 use shop::private::Private;
-use shop::staff::{WhichSessions, member, ways};
+use shop::staff::{WhichSessions, member, sign_in_methods};
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{
     CodeInput, PasswordInput, RecoveryCodesView, StaffSessionView, StaffView, TotpView,
@@ -37,7 +37,7 @@ async fn get(call: Call) -> Result<Response, Problem> {
     let (id, _) = current_member(&call)?;
     let seen = call.read(move |view| {
         let member = member(view, id)?.ok_or_else(member_not_found)?;
-        Ok(StaffView::whole(id, &member, ways(view, id, &member)?))
+        Ok(StaffView::whole(id, &member, sign_in_methods(view, id, &member)?))
     });
     seen.await?.answer()
 }

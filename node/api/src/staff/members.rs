@@ -3,7 +3,7 @@
 use axum::response::Response;
 use http::StatusCode;
 use shop::ids::StaffId;
-use shop::staff::{AssignRole, RemoveMember, SetStanding, by_email, member, members, ways};
+use shop::staff::{AssignRole, RemoveMember, SetStanding, by_email, member, members, sign_in_methods};
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleInput, StaffInput, StaffInvited, StaffQuery, StaffView};
@@ -66,7 +66,7 @@ async fn invite(call: Call, body: Json<StaffInput>) -> Result<Response, Problem>
 async fn get(call: Call, Named(id): Named<StaffId>) -> Result<Response, Problem> {
     let seen = call.read(move |view| {
         let member = member(view, id)?.ok_or_else(member_not_found)?;
-        Ok(StaffView::whole(id, &member, ways(view, id, &member)?))
+        Ok(StaffView::whole(id, &member, sign_in_methods(view, id, &member)?))
     });
     seen.await?.answer()
 }

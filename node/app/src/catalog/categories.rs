@@ -51,7 +51,7 @@ pub async fn update_category(
     if !is_only_title {
         expected = IfMatch::OneOf(vec![expected.revision(current.revision)]);
     }
-    call.carry_out_if(expected, command, fingerprint, |command, revision| command.if_revision = revision)
+    call.execute_if_match(expected, command, fingerprint, |command, revision| command.if_revision = revision)
         .await
 }
 

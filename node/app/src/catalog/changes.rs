@@ -64,7 +64,8 @@ async fn change_one(
     if current.has(&content) {
         return Ok(None);
     }
-    let index = call.carry_on(UpdateProduct { id, if_revision: current.revision, content }).await?.index;
+    let index =
+        call.execute_further(UpdateProduct { id, if_revision: current.revision, content }).await?.index;
     // The next read on this node must see the change.
     call.read_after(index, |_| Ok(())).await?;
     Ok(Some(index))

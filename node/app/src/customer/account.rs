@@ -18,7 +18,7 @@ const ORDERS_CHECKED: usize = 100;
 /// Changes the customer's own data by a merge patch.
 ///
 /// # Errors
-/// `invalid_value` with the invalid fields, and as [`Call::carry_out_if`].
+/// `invalid_value` with the invalid fields, and as [`Call::execute_if_match`].
 pub async fn update_details(
     call: &Call,
     patch: Value,
@@ -66,5 +66,5 @@ pub(crate) async fn update_if_match(
     let with = |command: &mut UpdateCustomer, revision: Option<u64>| {
         command.if_revision = revision.unwrap_or(command.if_revision);
     };
-    call.carry_out_if(expected, command, fingerprint, with).await
+    call.execute_if_match(expected, command, fingerprint, with).await
 }

@@ -13,7 +13,7 @@ use super::{current_customer, customer_not_found, load_customer};
 /// Adds an address at the end of the customer's list.
 ///
 /// # Errors
-/// `invalid_value` with the invalid fields, `limit_reached`, and as [`Call::carry_out_if`].
+/// `invalid_value` with the invalid fields, `limit_reached`, and as [`Call::execute_if_match`].
 pub async fn add(call: &Call, input: &Address, fingerprint: [u8; 32]) -> Result<ChangedAddresses, Problem> {
     let address = checked(input)?;
     change_addresses(call, fingerprint, None, |addresses| {
@@ -31,7 +31,7 @@ pub async fn add(call: &Call, input: &Address, fingerprint: [u8; 32]) -> Result<
 /// request has no `If-Match`.
 ///
 /// # Errors
-/// `invalid_value` with the invalid fields, `not_found`, `precondition_failed`, and as [`Call::carry_out_if`].
+/// `invalid_value` with the invalid fields, `not_found`, `precondition_failed`, and as [`Call::execute_if_match`].
 pub async fn replace(
     call: &Call,
     position: u8,
@@ -50,7 +50,7 @@ pub async fn replace(
 /// Removes the address at a position of the customer's list. `revision` is as in [`replace`].
 ///
 /// # Errors
-/// `not_found`, `precondition_failed`, and as [`Call::carry_out_if`].
+/// `not_found`, `precondition_failed`, and as [`Call::execute_if_match`].
 pub async fn remove(
     call: &Call,
     position: u8,

@@ -68,7 +68,7 @@ pub async fn handle_callback(
         verify_callback::<String>(call, address, provider(call)?, cookies::PROVIDER, callback).await?;
     let (ExternalIdentity { account, email }, next) = arrived;
     let command = SignInWithAccount { account, user_agent: Private(user_agent(&call.headers)) };
-    let done = match call.carry_on(command).await {
+    let done = match call.execute_further(command).await {
         Err(problem) if problem.code() == Code::NotFound => {
             let cookie = sealed_cookie(call, cookies::LINK, &account)?;
             return Ok(CallbackResult::Unknown { cookie, next, email });
@@ -95,7 +95,7 @@ pub async fn link(call: &Call, customer: CustomerId) -> Result<Option<HeaderValu
     let (Some(account), Some(provider)) = (waiting, &call.app.outside_provider) else {
         return Ok(None);
     };
-    call.carry_on(LinkAccount { customer, account, issuer: provider.issuer().to_owned() }).await?;
+    call.execute_further(LinkAccount { customer, account, issuer: provider.issuer().to_owned() }).await?;
     set_cookie(cookies::LINK, "", 0).map(Some)
 }
 

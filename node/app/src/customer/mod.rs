@@ -43,7 +43,7 @@ pub async fn erase_customer(
     for _ in 0..ERASE_STEPS {
         match outcome {
             shop::Outcome::User(Outcome::Erased { next: Some(next) }) => {
-                outcome = call.carry_on(command(Some(next))).await?.outcome;
+                outcome = call.execute_further(command(Some(next))).await?.outcome;
             }
             _ => return Ok(Erased { done: first, invoices_kept_until }),
         }

@@ -27,7 +27,7 @@ use crate::withdrawals;
 
 /// The most orders of one guest or customer that a request handles.
 const MAX_ORDERS: usize = 5_000;
-const AT_ONCE: u16 = 100;
+const BATCH_SIZE: u16 = 100;
 
 /// All data that the shop stores under an email address.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -73,7 +73,7 @@ impl Records {
         let email = email.map_err(|error| Problem::at(Code::InvalidValue, "/email", error.to_string()))?;
         let filter = Filter { email: Some(email.clone()), ..Filter::default() };
         let customers =
-            call.read(move |view| Ok(user::customers(view, &filter, None, AT_ONCE.into())?)).await?;
+            call.read(move |view| Ok(user::customers(view, &filter, None, BATCH_SIZE.into())?)).await?;
         let customers = customers.value.items.into_iter().map(|(id, _)| id).collect();
         // The state's index lacks the orders that API clients have placed for guests.
         let guest = email.clone();
@@ -143,7 +143,7 @@ pub async fn export_person(
 }
 
 async fn whole_customer(call: &Call, id: CustomerId) -> Result<CustomerExport, Problem> {
-    let page = |cursor| export_customer(call, id, ExportQuery { limit: Limit::new(AT_ONCE), cursor });
+    let page = |cursor| export_customer(call, id, ExportQuery { limit: Limit::new(BATCH_SIZE), cursor });
     let mut whole = page(None).await?.value;
     while let Some(cursor) = whole.orders.next_cursor.take() {
         if whole.orders.data.len() >= MAX_ORDERS {
@@ -184,16 +184,16 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
     let kept_until = invoices_kept_until(call, customers.clone(), guest_orders.clone()).await?;
     let address = email.clone();
     let unmatched = call.read(move |view| Ok(unmatched_of(view, &address)?)).await?.value;
-    for some in unmatched.chunks(AT_ONCE.into()) {
-        call.carry_on(EraseWithdrawals { ids: some.iter().map(|(id, _)| *id).collect() }).await?;
+    for some in unmatched.chunks(BATCH_SIZE.into()) {
+        call.execute_further(EraseWithdrawals { ids: some.iter().map(|(id, _)| *id).collect() }).await?;
     }
     let ids = customers.clone();
     let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&email))?)).await?.value;
     for (id, _) in &drafts {
-        call.carry_on(DeleteDraft { id: *id, if_revision: None }).await?;
+        call.execute_further(DeleteDraft { id: *id, if_revision: None }).await?;
     }
-    for orders in guest_orders.chunks(AT_ONCE.into()) {
-        call.carry_on(EraseOrders { orders: orders.to_vec() }).await?;
+    for orders in guest_orders.chunks(BATCH_SIZE.into()) {
+        call.execute_further(EraseOrders { orders: orders.to_vec() }).await?;
     }
     for id in &customers {
         erase_customer(&call.follow_up()?, *id, None).await?;

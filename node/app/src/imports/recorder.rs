@@ -15,7 +15,7 @@ use crate::jobs::RunningJob;
 
 /// The size of a file's pieces, and of the items in one command: half of what a log entry may have.
 const PIECE_BYTES: usize = 128 << 10;
-const ITEMS_AT_ONCE: usize = 500;
+const ITEMS_PER_BATCH: usize = 500;
 
 pub(super) struct Recorder {
     job: RunningJob,
@@ -91,7 +91,7 @@ impl Recorder {
         let (id, mut batch, mut bytes) = (self.job.id, Vec::new(), 0);
         for item in items.into_iter().take(MAX_KEPT_ITEMS.saturating_sub(next) as usize) {
             let size = storage::encode(&item)?.len();
-            if !batch.is_empty() && (bytes + size > PIECE_BYTES || batch.len() == ITEMS_AT_ONCE) {
+            if !batch.is_empty() && (bytes + size > PIECE_BYTES || batch.len() == ITEMS_PER_BATCH) {
                 self.job.submit(AddItems { id, items: std::mem::take(&mut batch) }).await??;
                 bytes = 0;
             }

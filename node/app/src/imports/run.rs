@@ -31,7 +31,7 @@ use crate::catalog::images::image_not_found;
 use crate::jobs::{JobResult, RunningJob};
 
 /// The number of commands in flight that set stock: one fsync serves many.
-const AT_ONCE: usize = 32;
+const MAX_STOCK_COMMANDS_IN_FLIGHT: usize = 32;
 /// How long the import waits for the latest state of the shop.
 const LATEST_WITHIN: Duration = Duration::from_secs(10);
 /// How often the import asks the nodes for the images of a batch, and the pause between two tries.
@@ -441,7 +441,7 @@ impl Run {
         let this = &*self;
         let results: Vec<_> = futures::stream::iter(commands)
             .map(|command| async move { (command.sku.clone(), this.recorder.write(command).await) })
-            .buffered(AT_ONCE)
+            .buffered(MAX_STOCK_COMMANDS_IN_FLIGHT)
             .collect()
             .await;
         for (place, (sku, result)) in places.into_iter().zip(results) {

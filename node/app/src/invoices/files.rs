@@ -20,7 +20,7 @@ use super::{get, invoice_not_found, own_invoices};
 pub const ZIP: &str = "application/zip";
 /// An archive keeps the name of each file in memory until its end.
 const MAX_ARCHIVED: usize = 50_000;
-const READ_AT_ONCE: usize = 500;
+const DOCUMENTS_PER_READ: usize = 500;
 
 /// Runs work on a blocking thread, once this node has a place for it.
 pub(super) async fn render<T: Send + 'static>(
@@ -105,7 +105,8 @@ pub async fn export_invoices(call: &Call, query: &InvoicesQuery) -> Result<Archi
     let (mut ids, mut after) = (Vec::new(), None);
     let index = loop {
         let selection = selection.clone();
-        let page = call.read(move |view| Ok(selection.page(view, Sort::OldestFirst, after, READ_AT_ONCE)?));
+        let page =
+            call.read(move |view| Ok(selection.page(view, Sort::OldestFirst, after, DOCUMENTS_PER_READ)?));
         let ReadResult { value: found, index } = page.await?;
         ids.extend(found.items.iter().map(|(id, _)| *id));
         if ids.len() > MAX_ARCHIVED {

@@ -51,7 +51,7 @@ pub async fn update_invoice_settings(
 /// Makes the dates of future invoices follow the shop's time zone. Call it after each change of the shop's settings.
 ///
 /// # Errors
-/// As [`Call::carry_on`].
+/// As [`Call::execute_further`].
 pub async fn follow_time_zone(call: &Call) -> Result<(), Problem> {
     store_offsets(call, false).await
 }
@@ -62,7 +62,7 @@ async fn store_offsets(call: &Call, even_the_first: bool) -> Result<(), Problem>
     let (zone, stored) = found.await?.value;
     let offsets = utc_offsets(&time_zone(zone.as_deref()), call.app.clock.now());
     if offsets != stored && (even_the_first || !stored.0.is_empty()) {
-        call.carry_on(SetUtcOffsets { offsets }).await?;
+        call.execute_further(SetUtcOffsets { offsets }).await?;
     }
     Ok(())
 }

@@ -92,8 +92,8 @@ pub async fn rotate_key(
 
 async fn retire_key(call: &Call, algorithm: SigningAlgorithm, key_id: String) -> Result<u64, Problem> {
     let done = match algorithm {
-        SigningAlgorithm::EdDsa => call.carry_on(RetireSigningKey { key_id }).await?,
-        SigningAlgorithm::Rs256 => call.carry_on(RetireIdTokenKey { key_id }).await?,
+        SigningAlgorithm::EdDsa => call.execute_further(RetireSigningKey { key_id }).await?,
+        SigningAlgorithm::Rs256 => call.execute_further(RetireIdTokenKey { key_id }).await?,
     };
     Ok(done.index)
 }

@@ -8,7 +8,7 @@ use shopnode_gateway::{Call, Problem};
 use crate::names::{Place, resolve};
 
 /// Commands that are proposed together share a write to the log.
-const AT_ONCE: usize = 50;
+const BATCH_SIZE: usize = 50;
 
 /// Ships all that is left of each order, and returns their results in the same order. One failure does not stop the others.
 ///
@@ -28,7 +28,7 @@ pub async fn ship_orders(
     }
     checks.finish()?;
     let mut results = Vec::new();
-    for some in shipments.chunks(AT_ONCE) {
+    for some in shipments.chunks(BATCH_SIZE) {
         let sent = Vec::from_iter(some.iter().map(|shipment| ship(call, shipment, fingerprint)));
         for (shipment, result) in some.iter().zip(join_all(sent).await) {
             let error = result.err().map(|problem| ShipmentError {

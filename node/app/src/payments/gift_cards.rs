@@ -135,8 +135,8 @@ pub async fn set_card_details(
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, GiftCardView), Problem> {
     let command = SetGiftCardDetails { id, if_revision: None, details: input.read()? };
-    let done =
-        call.carry_out_if(expected, command, fingerprint, |command, revision| command.if_revision = revision);
+    let done = call
+        .execute_if_match(expected, command, fingerprint, |command, revision| command.if_revision = revision);
     with_card(call, done.await?, None).await
 }
 

@@ -43,7 +43,7 @@ pub async fn process_event(
         let command = Observe { fence: None, provider, source, report };
         // The state machine merges reports monotonically, so an event that arrives twice or was half processed does no
         // harm.
-        call.carry_on_as(Actor::Provider, command).await?;
+        call.execute_further_as(Actor::Provider, command).await?;
     }
     Ok(())
 }
@@ -67,7 +67,7 @@ async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispu
             look_up(call, provider, provider_id, |adapter, request| adapter.retrieve(request)).await?;
         command.payment = payment.and_then(|payment| payment.attempt_id?.parse().ok());
     }
-    call.carry_on_as(Actor::Provider, command).await.map(drop)
+    call.execute_further_as(Actor::Provider, command).await.map(drop)
 }
 
 /// Records the current state of a Checkout Session. After an error, the provider sends the event again.
@@ -82,7 +82,7 @@ async fn record_session(
     // Unlike the worker's look-ups, this one may overlap with a call.
     observed.payment.source = Source::Webhook { event_id };
     let command = session(&observed, provider, None, call.app.health.active_version());
-    call.carry_on_as(Actor::Provider, command).await.map(drop)
+    call.execute_further_as(Actor::Provider, command).await.map(drop)
 }
 
 /// Retrieves an object that an event names; `None` if the provider does not have it.

@@ -2,7 +2,7 @@
 
 use shop::Code;
 use shop::catalog::Slug;
-use shop::pricing::promotion::codes::{self, MAX_AT_ONCE, MAX_PER_PROMOTION};
+use shop::pricing::promotion::codes::{self, MAX_CODES_PER_COMMAND, MAX_PER_PROMOTION};
 use shop::pricing::promotion::uses::{self, Uses};
 use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::{DeleteCodes, DeletePromotion, PutPromotionIf};
@@ -42,7 +42,7 @@ pub async fn save_promotion(
         return call.execute(put, fingerprint).await;
     }
     let with = |command: &mut PutPromotionIf, revision: Option<u64>| command.revision = revision.unwrap_or(0);
-    call.carry_out_if(expected, PutPromotionIf { revision: 0, put }, fingerprint, with).await
+    call.execute_if_match(expected, PutPromotionIf { revision: 0, put }, fingerprint, with).await
 }
 
 /// Deletes a promotion with its single-use codes.
@@ -51,7 +51,7 @@ pub async fn save_promotion(
 /// `not_found`, and as [`Call::execute`].
 pub async fn delete_promotion(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
     for _ in 0..commands_to_delete(call, &name).await? {
-        call.carry_on(DeleteCodes { name: name.clone() }).await?;
+        call.execute_further(DeleteCodes { name: name.clone() }).await?;
     }
     call.execute(DeletePromotion { name }, call.no_body()).await
 }
@@ -63,13 +63,17 @@ pub async fn delete_promotion(call: &Call, name: Slug) -> Result<CommandResult, 
 pub async fn delete_codes(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
     find_promotion(call, &name).await?;
     for _ in 1..commands_to_delete(call, &name).await? {
-        call.carry_on(DeleteCodes { name: name.clone() }).await?;
+        call.execute_further(DeleteCodes { name: name.clone() }).await?;
     }
     call.execute(DeleteCodes { name }, call.no_body()).await
 }
 
 async fn commands_to_delete(call: &Call, name: &Slug) -> Result<u64, Problem> {
-    Ok(call.read_records(|view| Ok(codes::count(view, name)?)).await?.value.div_ceil(MAX_AT_ONCE as u64))
+    Ok(call
+        .read_records(|view| Ok(codes::count(view, name)?))
+        .await?
+        .value
+        .div_ceil(MAX_CODES_PER_COMMAND as u64))
 }
 
 /// Generates single-use codes. A repeated request gets the same ones.

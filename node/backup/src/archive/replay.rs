@@ -21,8 +21,8 @@ use crate::passphrase::Passphrase;
 use crate::store::Source;
 
 /// The number of segments, and of images, that are in memory at once.
-const SEGMENTS_AT_ONCE: usize = 16;
-const IMAGES_AT_ONCE: usize = 4;
+const MAX_SEGMENTS_IN_MEMORY: usize = 16;
+const MAX_IMAGES_IN_MEMORY: usize = 4;
 
 /// The progress of a restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -115,7 +115,8 @@ impl Plan {
         let mut replayer = Replayer::open(self, seal, copy, witness)?;
         let obstacle = replayer.run(Until::End, progress)?;
         let mut seen = replayer.at.index;
-        for names in self.timeline.segments(seen + 1, self.end.index.max(seen + 1))?.chunks(SEGMENTS_AT_ONCE)
+        for names in
+            self.timeline.segments(seen + 1, self.end.index.max(seen + 1))?.chunks(MAX_SEGMENTS_IN_MEMORY)
         {
             let segments = self.timeline.read_segments(&replayer.key, names)?.into_iter().flatten();
             for entry in segments.flat_map(|segment| segment.entries) {
@@ -190,7 +191,7 @@ impl Plan {
         expected.retain(|hash| !into.is_some_and(|images| images.contains(*hash)));
         let paths: Vec<String> = expected.iter().map(|hash| self.timeline.image_path(*hash)).collect();
         let (mut warnings, mut done) = (Vec::new(), 0);
-        for some in paths.chunks(IMAGES_AT_ONCE) {
+        for some in paths.chunks(MAX_IMAGES_IN_MEMORY) {
             for image in self.timeline.read_pieces(key, some)? {
                 match (image, into) {
                     (Ok(bytes), Some(images)) => drop(images.put(&bytes)?),
@@ -233,7 +234,7 @@ impl Replayer<'_> {
         witness: impl Witness,
     ) -> Result<Replayer<'a>, BackupError> {
         let at = Point::from(Position::of(&store.view())?);
-        let machine = ReplayMachine { shop: Shop::telling(), witness };
+        let machine = ReplayMachine { shop: Shop::collecting_events(), witness };
         let replay = Replay::open(store.clone(), machine, VERSIONS.least..=VERSIONS.most, FOUNDED_AT)?;
         Ok(Replayer {
             plan,
@@ -252,7 +253,7 @@ impl Replayer<'_> {
         // A damaged segment matters only if no other one has its entries.
         let mut damage = None;
         for names in
-            timeline.segments(self.at.index + 1, end.max(self.at.index + 1))?.chunks(SEGMENTS_AT_ONCE)
+            timeline.segments(self.at.index + 1, end.max(self.at.index + 1))?.chunks(MAX_SEGMENTS_IN_MEMORY)
         {
             for (name, segment) in names.iter().zip(timeline.read_segments(&self.key, names)?) {
                 if until == Until::Index(self.at.index) {

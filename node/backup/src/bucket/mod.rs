@@ -43,7 +43,7 @@ use upload::Upload;
 /// The most objects in one folder. The largest has the images of an archive.
 const MAX_OBJECTS: usize = 2_000_000;
 /// The number of small objects that are read or removed at once.
-const CALLS_AT_ONCE: usize = 16;
+const MAX_CONCURRENT_CALLS: usize = 16;
 
 /// A bucket, and the prefix of the backups in it.
 #[derive(Clone)]
@@ -168,7 +168,7 @@ impl Bucket {
             }
             Ok(Some(bytes))
         };
-        let all = futures::stream::iter(files).map(read).buffered(CALLS_AT_ONCE).try_collect();
+        let all = futures::stream::iter(files).map(read).buffered(MAX_CONCURRENT_CALLS).try_collect();
         Ok(self.wait("read", &self.url, all)?)
     }
 
@@ -204,13 +204,14 @@ impl Bucket {
             let head = self.store.get_range(&object.path, 0..MAX_HEAD_BYTES as u64).await.ok()?;
             manifest_in(&head[..], &object.to_string()).ok()
         };
-        let read =
-            async { Ok(futures::stream::iter(&objects).map(of).buffered(CALLS_AT_ONCE).collect().await) };
+        let read = async {
+            Ok(futures::stream::iter(&objects).map(of).buffered(MAX_CONCURRENT_CALLS).collect().await)
+        };
         Ok(self.wait("read", &self.url, read)?)
     }
 
     pub(crate) fn remove(&self, files: &[String]) -> Result<(), BackupError> {
-        for files in files.chunks(CALLS_AT_ONCE) {
+        for files in files.chunks(MAX_CONCURRENT_CALLS) {
             let objects: Vec<Object> = files.iter().map(|file| self.object_of(file)).collect();
             let removed = objects.iter().map(|object| self.store.delete(&object.path));
             self.wait("remove", &objects[0].url, futures::future::try_join_all(removed))?;

@@ -13,7 +13,7 @@ const PART_BYTES: usize = 16 * 1024 * 1024;
 /// The most parts that S3 accepts. It limits a backup to 156 GiB.
 const MAX_PARTS: usize = 10_000;
 /// The most parts in flight. With the part being filled, this limits memory to 48 MiB.
-const AT_ONCE: usize = 2;
+const MAX_PARTS_IN_FLIGHT: usize = 2;
 
 /// An upload. Write to it, then complete or abort it. Writing blocks while too many parts are in flight.
 pub(super) struct Upload {
@@ -22,15 +22,15 @@ pub(super) struct Upload {
     part: Vec<u8>,
     sent_bytes: u64,
     sent_parts: usize,
-    under_way: JoinSet<object_store::Result<()>>,
+    in_flight: JoinSet<object_store::Result<()>>,
 }
 
 impl Upload {
     pub(super) fn begin(object: Object) -> Result<Upload, BucketError> {
         let bucket = &object.bucket;
         let upload = bucket.wait("write", &object.url, bucket.store.put_multipart(&object.path))?;
-        let (part, under_way) = (Vec::with_capacity(PART_BYTES), JoinSet::new());
-        Ok(Upload { object, upload, part, sent_bytes: 0, sent_parts: 0, under_way })
+        let (part, in_flight) = (Vec::with_capacity(PART_BYTES), JoinSet::new());
+        Ok(Upload { object, upload, part, sent_bytes: 0, sent_parts: 0, in_flight })
     }
 
     /// Sends the last part and makes the object appear.
@@ -51,11 +51,11 @@ impl Upload {
 
     /// Removes the parts already sent. The bucket's lifecycle rule removes those that this call cannot reach.
     pub(super) fn abort(&mut self) {
-        self.under_way.abort_all();
+        self.in_flight.abort_all();
         let (bucket, url) = (self.object.bucket.clone(), self.object.url.clone());
         let ended = bucket.wait("abort the upload of", &url, async {
             // A part that arrives after the abort would stay.
-            while self.under_way.join_next().await.is_some() {}
+            while self.in_flight.join_next().await.is_some() {}
             self.upload.abort().await
         });
         if let Err(error) = ended {
@@ -71,21 +71,21 @@ impl Upload {
                 Reason::TooLarge(PART_BYTES * MAX_PARTS),
             ));
         }
-        self.wait_for_fewer_than(AT_ONCE)?;
+        self.wait_for_fewer_than(MAX_PARTS_IN_FLIGHT)?;
         let part = std::mem::replace(&mut self.part, Vec::with_capacity(PART_BYTES));
         self.sent_bytes += part.len() as u64;
         self.sent_parts += 1;
         let sending = self.upload.put_part(part.into());
-        self.under_way.spawn_on(sending, &self.object.bucket.runtime);
+        self.in_flight.spawn_on(sending, &self.object.bucket.runtime);
         Ok(())
     }
 
     fn wait_for_fewer_than(&mut self, count: usize) -> Result<(), BucketError> {
-        while self.under_way.len() >= count {
+        while self.in_flight.len() >= count {
             let bucket = &self.object.bucket;
-            let under_way = &mut self.under_way;
+            let in_flight = &mut self.in_flight;
             bucket.wait("write", &self.object.url, async {
-                match under_way.join_next().await {
+                match in_flight.join_next().await {
                     None => Ok(()),
                     Some(Ok(sent)) => sent,
                     Some(Err(error)) => Err(object_store::Error::JoinError { source: error }),

@@ -40,7 +40,7 @@ const SYNC_LIMIT: Duration = Duration::from_secs(5);
 /// The limit of a whole transfer.
 const TRANSFER_LIMIT: Duration = Duration::from_secs(25);
 /// The number of blobs that this node receives from peers at once.
-const RECEIVED_AT_ONCE: usize = 4;
+const MAX_INCOMING_BLOBS: usize = 4;
 
 /// This node's own blobs, as it serves them to peers.
 pub(super) struct BlobServer {
@@ -52,8 +52,10 @@ impl Peers {
     /// Sets the store from which peers fetch blobs, and to which they give blobs. Only the first call has an effect.
     pub fn share_blobs(&self, store: Arc<BlobStore>) {
         // An error means that the store is already set.
-        let _ =
-            self.0.blob_server.set(Arc::new(BlobServer { store, places: Semaphore::new(RECEIVED_AT_ONCE) }));
+        let _ = self
+            .0
+            .blob_server
+            .set(Arc::new(BlobServer { store, places: Semaphore::new(MAX_INCOMING_BLOBS) }));
     }
 
     /// Returns which of these blobs `node` has, or `None` if it does not answer.

@@ -27,7 +27,7 @@ use super::{Shared, authority, clock, compact, forward_batcher, heartbeat, kind,
 const STARTING: &str = "this node is starting";
 
 /// The number of forwarded commands in flight. The node refuses further ones, and their senders tell their clients.
-const FORWARDED_AT_ONCE: usize = 2048;
+const MAX_FORWARDED_IN_FLIGHT: usize = 2048;
 
 /// The service of [`net::GroupId::NODE`].
 pub(super) struct NodeService {
@@ -38,7 +38,7 @@ pub(super) struct NodeService {
 
 impl NodeService {
     pub(super) fn new(shared: Weak<Shared>) -> NodeService {
-        NodeService { shared, slots: Arc::new(Semaphore::new(FORWARDED_AT_ONCE)) }
+        NodeService { shared, slots: Arc::new(Semaphore::new(MAX_FORWARDED_IN_FLIGHT)) }
     }
 
     /// Proposes the command on this node only: a command makes one hop.
@@ -89,7 +89,7 @@ impl NodeService {
         if sender.send(forward_batcher::greeting()).await.is_err() {
             return;
         }
-        let (answered, answers) = mpsc::channel(FORWARDED_AT_ONCE);
+        let (answered, answers) = mpsc::channel(MAX_FORWARDED_IN_FLIGHT);
         // Two tasks, so that an executed command frees its slot even if the peer does not read its answers.
         tokio::select! {
             () = self.execute(from, receiver, answered) => {}
@@ -103,18 +103,18 @@ impl NodeService {
         mut receiver: Box<dyn FrameReceiver>,
         answered: mpsc::Sender<(u32, Bytes)>,
     ) {
-        let mut under_way = FuturesUnordered::new();
+        let mut in_flight = FuturesUnordered::new();
         loop {
             tokio::select! {
                 frame = receiver.receive() => {
                     let Some(forwards) = frame.ok().flatten().and_then(forward_batcher::forwards) else { return };
                     let came = Instant::now();
-                    under_way.extend(forwards.into_iter().map(|(number, request)| async move {
+                    in_flight.extend(forwards.into_iter().map(|(number, request)| async move {
                         (number, self.submit_one(from, request, came).await)
                     }));
                 }
                 // A peer that leaves so many answers unread has gone.
-                Some(done) = under_way.next() => if answered.try_send(done).is_err() { return },
+                Some(done) = in_flight.next() => if answered.try_send(done).is_err() { return },
             }
         }
     }
@@ -162,7 +162,7 @@ impl NodeService {
 /// Answers that are ready at the same moment share one frame.
 async fn send_answers(mut sender: Box<dyn FrameSender>, mut answers: mpsc::Receiver<(u32, Bytes)>) {
     let (mut taken, mut ready) = (Vec::new(), VecDeque::new());
-    while answers.recv_many(&mut taken, FORWARDED_AT_ONCE).await > 0 {
+    while answers.recv_many(&mut taken, MAX_FORWARDED_IN_FLIGHT).await > 0 {
         ready.extend(taken.drain(..));
         while !ready.is_empty() {
             if sender.send(forward_batcher::take_answers(&mut ready)).await.is_err() {

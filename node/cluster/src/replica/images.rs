@@ -29,7 +29,7 @@ const ASK_LIMIT: Duration = Duration::from_millis(500);
 /// How long a page of a listing may take. No request waits for it.
 const LIST_LIMIT: Duration = Duration::from_secs(5);
 /// The most requests that wait for blobs of other nodes at once. Each holds one blob in memory.
-const FETCHED_AT_ONCE: usize = 8;
+const MAX_CONCURRENT_FETCHES: usize = 8;
 /// How long a request waits for a free slot.
 const SLOT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often this node fetches missing blobs from another one, and the pause after that has failed.
@@ -89,7 +89,7 @@ impl Blobs {
     /// Serves the blobs of `store` to the other nodes from now on.
     pub fn new(store: Arc<BlobStore>, host: Host, peers: Peers) -> Blobs {
         peers.share_blobs(store.clone());
-        Blobs { store, host, peers, slots: Arc::new(Semaphore::new(FETCHED_AT_ONCE)) }
+        Blobs { store, host, peers, slots: Arc::new(Semaphore::new(MAX_CONCURRENT_FETCHES)) }
     }
 
     /// Stores a blob on this node and on a majority of the voters.

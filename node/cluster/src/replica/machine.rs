@@ -34,7 +34,7 @@ impl ShopMachine {
         metrics: Metrics,
     ) -> ShopMachine {
         ShopMachine {
-            shop: Shop::telling(),
+            shop: Shop::collecting_events(),
             cluster_changed,
             credentials,
             changes,

@@ -14,7 +14,7 @@ use shopnode_app::stock::{item_of, repoint};
 use shopnode_gateway::{PathId, Problem, unexpected};
 
 use super::images::Uploads;
-use super::{SHOWN_AT_ONCE, arranged, choices, conditions, put, strings, window, wrong};
+use super::{MAX_SHOWN, arranged, choices, conditions, put, strings, window, wrong};
 use crate::history;
 use crate::kit::{Form, Page, Screen, done};
 
@@ -84,13 +84,13 @@ async fn screen(
         content = json!({
             "collection": {"slug": slug, "title": collection.title, "revision": collection.revision},
             "record": record(page, &collection), "members": members,
-            "window": {"from": shown.start, "to": shown.end, "count": picked.len(), "size": SHOWN_AT_ONCE},
+            "window": {"from": shown.start, "to": shown.end, "count": picked.len(), "size": MAX_SHOWN},
             "picked": named(page, picked.get(shown).unwrap_or_default().to_vec()).await?,
             "history": history::recent(page, &format!("categories/{slug}")).await?,
         });
     }
     let ticked = form.into_iter().flat_map(|form| form.all("_add")).filter_map(|id| id.parse().ok());
-    let mut offered: Vec<ProductId> = ticked.take(SHOWN_AT_ONCE).collect();
+    let mut offered: Vec<ProductId> = ticked.take(MAX_SHOWN).collect();
     let words =
         form.map(|form| form.text("_find")).or(page.parameter("find")).filter(|words| !words.is_empty());
     let query = ProductsQuery {

@@ -18,7 +18,7 @@ use shopnode_gateway::{PathId, PathIds, Problem, unexpected};
 use storage::Read;
 
 use super::images::Uploads;
-use super::{SHOWN_AT_ONCE, choices, document, put, window};
+use super::{MAX_SHOWN, choices, document, put, window};
 use crate::history;
 use crate::kit::{Form, Page, Screen, done};
 use crate::stock::open_locations;
@@ -42,7 +42,7 @@ async fn screen(page: &Page, id: Option<ProductId>, uploaded: Vec<String>) -> Re
     product.variants = product.variants.drain(shown.clone()).collect();
     let content = json!({
         "product": product, "record": document::record(&product), "uploaded": uploaded, "texts": texts,
-        "window": {"from": shown.start, "to": shown.end, "count": count, "size": SHOWN_AT_ONCE},
+        "window": {"from": shown.start, "to": shown.end, "count": count, "size": MAX_SHOWN},
         "history": history::recent(page, &id.to_string()).await?,
     });
     around(page, "products/product.html", &product.variants, content).await
@@ -102,7 +102,7 @@ fn texts(product: &ProductView) -> Vec<String> {
     let texts = values
         .chain(product.details.image_texts.values())
         .filter(|text| !text.is_empty() && known.insert(*text));
-    texts.take(SHOWN_AT_ONCE).cloned().collect()
+    texts.take(MAX_SHOWN).cloned().collect()
 }
 
 pub async fn create(page: Page, form: Form) -> Response {

@@ -14,7 +14,7 @@ use shopnode_app::views::{delete_view, list_views, save_view};
 use shopnode_gateway::Problem;
 use storage::View;
 
-use super::{SHOWN_AT_ONCE, choices};
+use super::{MAX_SHOWN, choices};
 use crate::kit::{Form, Page, Screen, done};
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
@@ -62,7 +62,7 @@ fn row(
     let amounts = prices.filter(|price| price.currency == currency).map(|price| price.amount);
     let tracked = Vec::from_iter(product.variants.iter().filter(|variant| variant.details.tracks_stock));
     let mut stock = None;
-    if sees_stock && tracked.len() <= SHOWN_AT_ONCE {
+    if sees_stock && tracked.len() <= MAX_SHOWN {
         let (mut units, mut is_low) = (0, false);
         for variant in &tracked {
             for level in stock_of(view, &variant.sku)? {

@@ -27,7 +27,7 @@ const FORM_WITH_IMAGES_BYTES: usize = 32 << 20;
 /// The most collections that a field offers.
 const MAX_CHOICES: usize = 500;
 /// The most variants or picked products that a form shows at once.
-const SHOWN_AT_ONCE: usize = 100;
+const MAX_SHOWN: usize = 100;
 
 pub fn routes(routes: Routes) -> Routes {
     let (read, write) = (Policy::only(Scope::CatalogRead), Policy::only(Scope::CatalogWrite));
@@ -85,7 +85,7 @@ async fn choices(page: &Page) -> Result<Value, Problem> {
 fn window(page: &Page, count: usize) -> std::ops::Range<usize> {
     let from =
         page.parameter("from").and_then(|from| from.parse().ok()).filter(|from| *from < count).unwrap_or(0);
-    from..count.min(from + SHOWN_AT_ONCE)
+    from..count.min(from + MAX_SHOWN)
 }
 
 /// Sorts items by their fields `_place/ITEM`, which count from 1. An item takes its new place from the one that was there.

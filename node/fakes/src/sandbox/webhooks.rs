@@ -164,13 +164,13 @@ impl Queue {
 
 /// Delivers webhooks until `stop` is cancelled.
 pub(super) async fn deliver(app: App, stop: CancellationToken) {
-    let mut under_way = JoinSet::new();
+    let mut in_flight = JoinSet::new();
     loop {
-        let room = under_way.len() < app.store().settings.webhooks.concurrency;
+        let room = in_flight.len() < app.store().settings.webhooks.concurrency;
         let next = if room { app.outbox.queue().due(Instant::now()) } else { Err(None) };
         let wake = match next {
             Ok(delivery) => {
-                under_way.spawn(attempt(app.clone(), delivery));
+                in_flight.spawn(attempt(app.clone(), delivery));
                 continue;
             }
             Err(wake) => wake,
@@ -178,7 +178,7 @@ pub(super) async fn deliver(app: App, stop: CancellationToken) {
         tokio::select! {
             () = stop.cancelled() => return,
             () = app.outbox.changed.notified() => {}
-            Some(_) = under_way.join_next() => {}
+            Some(_) = in_flight.join_next() => {}
             () = tokio::time::sleep_until(wake.unwrap_or_else(Instant::now)), if wake.is_some() => {}
         }
     }

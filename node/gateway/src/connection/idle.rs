@@ -117,7 +117,7 @@ impl HttpBody for Streaming {
 #[derive(Debug)]
 struct Time {
     limits: IdleLimits,
-    under_way: usize,
+    in_flight: usize,
     /// When the timer expires if no request is being served.
     until: Instant,
     /// When the timer expires although a request is being served. Each request is answered before that; the timer
@@ -128,16 +128,16 @@ struct Time {
 impl Time {
     fn start(limits: IdleLimits, now: Instant) -> Self {
         let until = now + limits.first;
-        Self { limits, under_way: 0, until, at_last: until }
+        Self { limits, in_flight: 0, until, at_last: until }
     }
 
     fn begin(&mut self, now: Instant) {
-        self.under_way += 1;
+        self.in_flight += 1;
         self.at_last = now + self.limits.answer + self.limits.idle;
     }
 
     fn end(&mut self, now: Instant) {
-        self.under_way -= 1;
+        self.in_flight -= 1;
         self.allow(now, self.limits.idle);
     }
 
@@ -153,7 +153,7 @@ impl Time {
 
     /// Returns when to check the timer again, or `None` if it has expired.
     fn next_check(&self, now: Instant) -> Option<Instant> {
-        let end = if self.under_way > 0 { self.until.max(self.at_last) } else { self.until };
+        let end = if self.in_flight > 0 { self.until.max(self.at_last) } else { self.until };
         // A request may end meanwhile and leave only the idle time. So the next check comes no later than that.
         (end > now).then(|| end.min(now + self.limits.idle))
     }

@@ -290,7 +290,7 @@ impl Call {
     ///
     /// # Errors
     /// As [`Call::submit`]. `precondition_failed` when none of the revisions is the current one.
-    pub async fn carry_out_if<C: Into<Command> + Clone>(
+    pub async fn execute_if_match<C: Into<Command> + Clone>(
         &self,
         expected: IfMatch,
         command: C,
@@ -317,15 +317,15 @@ impl Call {
     ///
     /// # Errors
     /// As [`Call::submit`].
-    pub async fn carry_on(&self, command: impl Into<Command>) -> Result<CommandResult, Problem> {
-        self.carry_on_as(self.principal.actor(), command).await
+    pub async fn execute_further(&self, command: impl Into<Command>) -> Result<CommandResult, Problem> {
+        self.execute_further_as(self.principal.actor(), command).await
     }
 
-    /// As [`Call::carry_on`], for an actor that was authenticated in another way.
+    /// As [`Call::execute_further`], for an actor that was authenticated in another way.
     ///
     /// # Errors
     /// As [`Call::submit`].
-    pub async fn carry_on_as(
+    pub async fn execute_further_as(
         &self,
         actor: Actor,
         command: impl Into<Command>,
@@ -338,7 +338,7 @@ impl Call {
         let actor = self.principal.actor();
         // Older programs cannot read an envelope with an address. Below this version, one of them may still run.
         let has_address =
-            audit::tells_of(actor, &command) && self.app.health.active_version() >= AUDITED_SINCE;
+            audit::is_recorded(actor, &command) && self.app.health.active_version() >= AUDITED_SINCE;
         let trace = current_trace();
         Envelope {
             store: STORE.0,

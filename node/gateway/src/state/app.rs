@@ -50,9 +50,9 @@ const MAX_CONCURRENT_UPLOADS: usize = 8;
 /// The most CSV exports at once. Each has a thread, and the keys of its records in memory.
 const MAX_CONCURRENT_EXPORTS: usize = 4;
 /// The peak number of requests that ask a payment provider at once.
-const PROVIDERS_ASKED_AT_ONCE: usize = 8;
+const MAX_CONCURRENT_PROVIDER_CALLS: usize = 8;
 /// The most requests with unknown credentials that wait at once until this node has caught up with the cluster.
-const UNKNOWN_CALLERS_AT_ONCE: usize = 64;
+const MAX_WAITING_UNKNOWN_CALLERS: usize = 64;
 /// The `Retry-After` that a client gets while the disks are full. An operator has to free space first.
 const DISK_FULL_RETRY_S: u64 = 10;
 
@@ -191,8 +191,8 @@ impl App {
             sqlite_exports: Arc::new(Semaphore::new(1)),
             renders: Arc::new(Semaphore::new(2)),
             archives: Arc::new(Semaphore::new(1)),
-            unknown_callers: Semaphore::new(UNKNOWN_CALLERS_AT_ONCE),
-            providers_asked: Semaphore::new(PROVIDERS_ASKED_AT_ONCE),
+            unknown_callers: Semaphore::new(MAX_WAITING_UNKNOWN_CALLERS),
+            providers_asked: Semaphore::new(MAX_CONCURRENT_PROVIDER_CALLS),
             counted: tokio::sync::Mutex::default(),
             admission,
             load,

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::Problem;
 
 /// The most jobs of each kind at once. Each may keep a file on the disk.
-const AT_ONCE: usize = 2;
+const MAX_CONCURRENT_JOBS: usize = 2;
 /// How long a request waits for a free slot. A small job ends within this time.
 const TURN_LIMIT: Duration = Duration::from_secs(2);
 
@@ -29,8 +29,8 @@ pub struct Jobs {
 impl Default for Jobs {
     fn default() -> Self {
         Self {
-            imports: Arc::new(Semaphore::new(AT_ONCE)),
-            backups: Arc::new(Semaphore::new(AT_ONCE)),
+            imports: Arc::new(Semaphore::new(MAX_CONCURRENT_JOBS)),
+            backups: Arc::new(Semaphore::new(MAX_CONCURRENT_JOBS)),
             lost_are_ended: AtomicBool::new(false),
         }
     }
@@ -61,7 +61,8 @@ impl Jobs {
             Ok(Ok(place)) => Ok(place),
             // The semaphore is never closed, so this is always the timeout.
             Ok(Err(_)) | Err(_) => {
-                let detail = format!("{AT_ONCE} jobs of this kind are already running on this node");
+                let detail =
+                    format!("{MAX_CONCURRENT_JOBS} jobs of this kind are already running on this node");
                 Err(Problem::new(Code::Overloaded, detail).retry_after(5))
             }
         }
@@ -76,7 +77,7 @@ impl Jobs {
     pub fn is_idle(&self, kind: JobKind) -> bool {
         let is_backup = matches!(kind, JobKind::Backup | JobKind::BackupVerification);
         let slots = if is_backup { &self.backups } else { &self.imports };
-        slots.available_permits() == AT_ONCE
+        slots.available_permits() == MAX_CONCURRENT_JOBS
     }
 
     /// Allows new jobs from now on.

@@ -88,7 +88,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
             // Another node's response says how loaded that node is.
             if is_measured && response.status().is_success() && !response.headers().contains_key(NODE) {
                 let now = std::time::Instant::now();
-                app.load.note(now.saturating_duration_since(start), under_way(app), now);
+                app.load.note(now.saturating_duration_since(start), in_flight(app), now);
             }
             response
         }
@@ -105,7 +105,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
 /// `overloaded` when there is none for requests of this importance.
 fn enter(app: &App, importance: Importance) -> Result<OwnedSemaphorePermit, Problem> {
     let slot = app.admission.clone().try_acquire_owned().ok();
-    let admits = || app.load.admits(importance, under_way(app), std::time::Instant::now());
+    let admits = || app.load.admits(importance, in_flight(app), std::time::Instant::now());
     slot.filter(|_| admits()).ok_or_else(|| {
         app.metrics.http.shed(importance.as_str());
         let detail = "this node is overloaded: too many requests are in flight";
@@ -115,7 +115,7 @@ fn enter(app: &App, importance: Importance) -> Result<OwnedSemaphorePermit, Prob
 }
 
 /// Returns how many requests this node works on. Those that wait for another node are no load here.
-fn under_way(app: &App) -> usize {
+fn in_flight(app: &App) -> usize {
     let waiting = usize::try_from(app.metrics.balance.waiting.get()).unwrap_or(0);
     (MAX_CONCURRENT_REQUESTS - app.admission.available_permits()).saturating_sub(waiting)
 }

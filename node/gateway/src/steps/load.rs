@@ -189,21 +189,21 @@ impl Load {
     }
 
     /// Returns how many of the requests in flight are no orders. Many orders alone must not close carts and the console.
-    fn besides_orders(&self, under_way: usize) -> usize {
-        under_way.saturating_sub(MAX_CONCURRENT_REQUESTS - self.paying.available_permits())
+    fn besides_orders(&self, in_flight: usize) -> usize {
+        in_flight.saturating_sub(MAX_CONCURRENT_REQUESTS - self.paying.available_permits())
     }
 
-    /// Returns whether a request may be served. `under_way` counts it, too.
-    pub fn admits(&self, importance: Importance, under_way: usize, now: Instant) -> bool {
-        if under_way > importance.share_of(MAX_CONCURRENT_REQUESTS) {
+    /// Returns whether a request may be served. `in_flight` counts it, too.
+    pub fn admits(&self, importance: Importance, in_flight: usize, now: Instant) -> bool {
+        if in_flight > importance.share_of(MAX_CONCURRENT_REQUESTS) {
             return false;
         }
-        let under_way = self.besides_orders(under_way);
-        if under_way <= self.room(importance) {
+        let in_flight = self.besides_orders(in_flight);
+        if in_flight <= self.room(importance) {
             return true;
         }
         self.give_up_old_limit(now);
-        under_way <= self.room(importance)
+        in_flight <= self.room(importance)
     }
 
     fn give_up_old_limit(&self, now: Instant) {
@@ -226,10 +226,10 @@ impl Load {
     }
 
     /// Notes that a [measured](is_measured) read has succeeded, with so many requests in flight.
-    pub fn note(&self, took: Duration, under_way: usize, now: Instant) {
+    pub fn note(&self, took: Duration, in_flight: usize, now: Instant) {
         // A read that meets another one here is left out. The others say enough.
         let Ok(mut measured) = self.measured.try_lock() else { return };
-        measured.peak = measured.peak.max(self.besides_orders(under_way));
+        measured.peak = measured.peak.max(self.besides_orders(in_flight));
         if measured.reads_us.len() < MAX_READS {
             measured.reads_us.push(took.as_micros().try_into().unwrap_or(u32::MAX));
         }
@@ -294,14 +294,14 @@ mod tests {
         /// Lets so many clients read without a pause.
         fn serve(&mut self, clients: usize, windows: usize) {
             for _ in 0..windows {
-                let under_way = clients.min(self.limit());
-                self.pass(under_way, Duration::from_micros(under_way as u64 * 500));
+                let in_flight = clients.min(self.limit());
+                self.pass(in_flight, Duration::from_micros(in_flight as u64 * 500));
             }
         }
 
-        fn pass(&mut self, under_way: usize, took: Duration) {
+        fn pass(&mut self, in_flight: usize, took: Duration) {
             self.now += WINDOW;
-            (0..50).for_each(|_| self.load.note(took, under_way, self.now));
+            (0..50).for_each(|_| self.load.note(took, in_flight, self.now));
         }
 
         fn limit(&self) -> usize {
@@ -402,8 +402,8 @@ mod tests {
         let mut node = Node::new();
         node.serve(4, 100);
         for _ in 0..400 {
-            let under_way = node.limit().min(200);
-            node.pass(under_way, Duration::from_millis(300));
+            let in_flight = node.limit().min(200);
+            node.pass(in_flight, Duration::from_millis(300));
         }
         assert_eq!(node.limit(), highest);
     }

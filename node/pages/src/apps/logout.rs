@@ -91,12 +91,12 @@ async fn sign_out(call: &Call, parameters: &Parameters, is_confirmed: bool) -> R
     let mut expired = Vec::new();
     if let Some((id, session)) = member {
         let command = staff::EndSessions { member: id, which: staff::WhichSessions::One(session) };
-        call.carry_on_as(Actor::Staff(id), command).await?;
+        call.execute_further_as(Actor::Staff(id), command).await?;
         expired.push(set_cookie(cookies::STAFF, "", 0)?);
     }
     if let Some((id, session)) = customer {
         let command = EndSessions { customer: id, which: WhichSessions::One(session) };
-        call.carry_on_as(Actor::Customer(id), command).await?;
+        call.execute_further_as(Actor::Customer(id), command).await?;
         expired.push(set_cookie(cookies::SESSION, "", 0)?);
     }
     let mut response = match &target {

@@ -27,4 +27,4 @@ pub use model::{
     Subject, Trail, TrailBySubject,
 };
 pub(crate) use record::record;
-pub use record::{AUDITED_SINCE, tells_of};
+pub use record::{AUDITED_SINCE, is_recorded};

@@ -20,7 +20,7 @@ const COMPARED: usize = 10;
 const WRITTEN_ALWAYS: [u8; 3] = [tables::EVENTS, tables::REPLIES, tables::REPLIES_BY_EPOCH];
 
 /// Returns whether the trail tells of a command by this actor.
-pub fn tells_of(actor: Actor, command: &Command) -> bool {
+pub fn is_recorded(actor: Actor, command: &Command) -> bool {
     match actor {
         Actor::Client(_) | Actor::ApiKey(_) | Actor::Staff(_) => command.properties().audited,
         Actor::System | Actor::Guest | Actor::Worker | Actor::Provider | Actor::Customer(_) => false,

@@ -11,7 +11,7 @@ use crate::rejection::Halt;
 /// How long a finished job is kept, in log time: 30 days.
 const FINISHED_KEPT_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
 /// How many old jobs a new one deletes: more than one, so that only young jobs remain in the end.
-const REMOVED_AT_ONCE: usize = 10;
+const REMOVED_PER_COMMAND: usize = 10;
 
 /// Creates a job, and deletes a few that ended long ago.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,7 +33,7 @@ impl Execute for CreateJob {
 impl CreateJob {
     pub(crate) fn create(&self, ctx: &mut Ctx<'_, '_>) -> Result<JobId, Halt> {
         let oldest: Vec<(JobId, Job)> =
-            ctx.tx.scan::<Jobs>(Span::all()).take(REMOVED_AT_ONCE).collect::<Result<_, _>>()?;
+            ctx.tx.scan::<Jobs>(Span::all()).take(REMOVED_PER_COMMAND).collect::<Result<_, _>>()?;
         for (id, job) in oldest {
             if job.finished_at.is_some_and(|finished_at| ctx.now.since(finished_at) >= FINISHED_KEPT_MILLIS) {
                 ctx.tx.delete::<Jobs>(&id)?;

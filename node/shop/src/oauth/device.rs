@@ -13,7 +13,7 @@ use crate::user::Scopes;
 /// How long a device can wait: 10 minutes.
 pub const DEVICE_MILLIS: u64 = 10 * 60 * 1_000;
 /// The maximum number of old requests that a command removes when it adds one.
-const SWEPT_AT_ONCE: usize = 4;
+const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Requests that wait for an answer, or for their device. A grant gets the id of its request.
@@ -73,7 +73,7 @@ pub(super) fn remove(tx: &mut Txn<'_>, id: GrantId, request: &DeviceRequest) -> 
 /// Removes some of the requests that are too old.
 pub(super) fn sweep(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
     let oldest: Vec<_> =
-        tx.scan::<DeviceRequests>(Span::all()).take(SWEPT_AT_ONCE).collect::<Result<_, _>>()?;
+        tx.scan::<DeviceRequests>(Span::all()).take(SWEPT_PER_COMMAND).collect::<Result<_, _>>()?;
     for (id, request) in oldest.into_iter().filter(|(id, _)| is_over(*id, now)) {
         remove(tx, id, &request)?;
     }

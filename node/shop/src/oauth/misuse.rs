@@ -16,7 +16,7 @@ use crate::time::Timestamp;
 const USEFUL_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 /// The maximum number of old notices that a command removes when it adds one. A shop without a mail server
 /// sends none.
-const SWEPT_AT_ONCE: usize = 4;
+const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Notices that are still to be sent.
@@ -42,7 +42,7 @@ pub fn misuse_notices(read: &impl Read, limit: usize) -> Result<Vec<(AccountMail
 
 /// Adds a notice, and removes some that are too old.
 pub(super) fn tell_owner(ctx: &mut Ctx<'_, '_>, person: Person, client: ClientId) -> Result<(), Halt> {
-    for (id, old) in misuse_notices(&*ctx.tx, SWEPT_AT_ONCE)? {
+    for (id, old) in misuse_notices(&*ctx.tx, SWEPT_PER_COMMAND)? {
         if ctx.now >= old.expires_at {
             ctx.tx.delete::<MisuseNotices>(&id)?;
         }

@@ -31,7 +31,7 @@ pub const MAX_GRANTS: usize = 50;
 /// or not.
 const MAX_LOOKED_AT: usize = 2 * MAX_GRANTS;
 /// The maximum number of old grants of others that a command removes when it adds one.
-const SWEPT_AT_ONCE: usize = 4;
+const SWEPT_PER_COMMAND: usize = 4;
 /// How long a grant that has ended stays, so that its code cannot open another.
 const REMEMBERED_MILLIS: u64 = 15 * 60 * 1_000;
 
@@ -189,7 +189,7 @@ pub fn end_all_grants(tx: &mut Txn<'_>, person: Person, now: Timestamp) -> Resul
 pub(super) fn add(tx: &mut Txn<'_>, id: GrantId, grant: &Grant, now: Timestamp) -> Result<(), Halt> {
     let is_over =
         |id: GrantId, grant: &Grant| !grant.is_open(now) && now.since(id.created_at()) >= REMEMBERED_MILLIS;
-    let oldest: Vec<_> = tx.scan::<Grants>(Span::all()).take(SWEPT_AT_ONCE).collect::<Result<_, _>>()?;
+    let oldest: Vec<_> = tx.scan::<Grants>(Span::all()).take(SWEPT_PER_COMMAND).collect::<Result<_, _>>()?;
     let (over, mut open): (Vec<_>, Vec<_>) =
         listed(tx, grant.person)?.into_iter().partition(|(id, grant)| is_over(*id, grant));
     for (id, old) in oldest.into_iter().filter(|(id, old)| is_over(*id, old)).chain(over) {

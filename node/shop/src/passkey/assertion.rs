@@ -18,7 +18,7 @@ pub const CHALLENGE_MILLIS: u64 = 10 * 60 * 1_000;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 /// The maximum number of marks of expired assertions that a command removes when it adds one. It is more than
 /// one, so that their number shrinks.
-const SWEPT_AT_ONCE: usize = 4;
+const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Assertions that have opened a session, by the time and the SHA-256 of their challenge. They are kept while the challenge is
@@ -107,7 +107,7 @@ pub fn mark_used(ctx: &mut Ctx<'_, '_>, assertion: &Assertion, session: [u8; 16]
 /// Removes some of the marks whose challenge has expired.
 fn sweep(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
     let oldest: Vec<_> =
-        tx.scan::<UsedAssertions>(Span::all()).take(SWEPT_AT_ONCE).collect::<Result<_, _>>()?;
+        tx.scan::<UsedAssertions>(Span::all()).take(SWEPT_PER_COMMAND).collect::<Result<_, _>>()?;
     for (key, _) in oldest {
         if now.since(Timestamp::from_millis(key.0)) >= CHALLENGE_MILLIS {
             tx.delete::<UsedAssertions>(&key)?;

@@ -22,7 +22,7 @@ mod queries;
 mod role;
 mod session;
 mod settings;
-mod ways;
+mod sign_in_methods;
 
 pub use commands::*;
 pub use event::Event;
@@ -36,5 +36,5 @@ pub use queries::{by_email, by_invitation, member, members, rights};
 pub use role::{BUILT_IN, MAX_ROLES, OWNER, Role, Roles, roles, scopes_of};
 pub use session::{MAX_SESSIONS, SESSION_MILLIS, Session, Sessions, SessionsByMember, session, sessions_of};
 pub use settings::{Settings, SettingsTable, settings};
-pub(crate) use ways::keep_a_way;
-pub use ways::{Ways, ways};
+pub(crate) use sign_in_methods::keep_one_method;
+pub use sign_in_methods::{SignInMethods, sign_in_methods};

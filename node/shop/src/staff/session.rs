@@ -19,7 +19,7 @@ pub const SESSION_MILLIS: u64 = 12 * 60 * 60 * 1_000;
 pub const MAX_SESSIONS: usize = 20;
 /// The maximum number of expired sessions that a sign-in removes. It is more than one, so that their number
 /// shrinks.
-const SWEPT_AT_ONCE: usize = 4;
+const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Sessions that have not ended.
@@ -87,7 +87,8 @@ pub(crate) fn open_session(
 
 /// Removes some of the sessions that have expired. All last equally long, so the oldest expire first.
 fn sweep(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
-    let oldest: Vec<_> = tx.scan::<Sessions>(Span::all()).take(SWEPT_AT_ONCE).collect::<Result<_, _>>()?;
+    let oldest: Vec<_> =
+        tx.scan::<Sessions>(Span::all()).take(SWEPT_PER_COMMAND).collect::<Result<_, _>>()?;
     for (id, session) in oldest.into_iter().filter(|(_, session)| now >= session.expires_at) {
         end_session(tx, session.member, id)?;
     }

@@ -69,7 +69,7 @@ fn redirects_are_set_and_deleted_in_bounded_batches() {
     let to = |from: &str, url: Option<&str>| (from.to_owned(), url.map(|url| Target { url: url.into() }));
     harness.ok(SetRedirects { redirects: vec![to("/a", Some("/x")), to("/b", Some("/x"))] });
     harness.ok(SetRedirects { redirects: vec![to("/a", None), to("/b", Some("/y")), to("/c", None)] });
-    let too_many = SetRedirects { redirects: vec![to("/b", None); MAX_REDIRECTS_AT_ONCE + 1] };
+    let too_many = SetRedirects { redirects: vec![to("/b", None); MAX_REDIRECTS_PER_COMMAND + 1] };
     assert_eq!(code(&mut harness, too_many), "limit_reached");
     let found = redirects(&harness.view(), None, 10).unwrap().items;
     assert_eq!(found, [("/b".to_owned(), Target { url: "/y".into() })]);

@@ -9,8 +9,8 @@ use crate::pagination::Found;
 use crate::time::Timestamp;
 
 /// The most retries, and the most new events, of one round.
-const RETRIES_AT_ONCE: usize = 100;
-const EVENTS_AT_ONCE: usize = 500;
+const RETRIES_PER_ROUND: usize = 100;
+const EVENTS_PER_ROUND: usize = 500;
 
 pub fn endpoint(read: &impl Read, id: WebhookId) -> Result<Option<(Endpoint, Progress)>, Fault> {
     Ok(read.get::<Endpoints>(&id)?.zip(read.get::<Progresses>(&id)?))
@@ -97,14 +97,14 @@ pub fn round(
     }
     let is_failing = progress.failure.is_some();
     let room =
-        MAX_RETRIES.saturating_sub(progress.retries.len()).min(if is_failing { 1 } else { EVENTS_AT_ONCE });
+        MAX_RETRIES.saturating_sub(progress.retries.len()).min(if is_failing { 1 } else { EVENTS_PER_ROUND });
     let news = news(read, endpoint, progress, &mut round.after, room)?;
 
     let mut retries =
         Vec::from_iter(progress.retries.iter().filter(|(_, retry)| is_failing || retry.due_at <= now));
     retries.sort_by_key(|(_, retry)| retry.due_at);
     // A new event tests a failing endpoint better than one that it has already rejected.
-    retries.truncate(if is_failing { 1 - news.len() } else { RETRIES_AT_ONCE });
+    retries.truncate(if is_failing { 1 - news.len() } else { RETRIES_PER_ROUND });
     for (&seq, retry) in retries {
         match event_at(read, seq)? {
             Some(recorded) => {

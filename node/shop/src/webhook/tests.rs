@@ -149,9 +149,9 @@ fn a_replay_goes_back_only_and_outranks_a_round_under_way() {
     hook.shop.ok(ReplayWebhook { id: hook.id, since });
     assert_eq!(hook.send(|_| 200), [2, 3, 4, 5]);
     hook.publish(1);
-    let under_way = hook.report(|_| 200).unwrap();
+    let in_flight = hook.report(|_| 200).unwrap();
     hook.shop.ok(ReplayWebhook { id: hook.id, since });
-    hook.shop.ok(under_way);
+    hook.shop.ok(in_flight);
     assert_eq!(hook.send(|_| 200), [4, 5, 6]);
     assert_eq!(first_since(&hook.shop.view(), since.plus_millis(HOUR)).unwrap(), None);
 

@@ -151,9 +151,9 @@ pub(super) fn take(
     units: Units,
 ) -> Result<(), Halt> {
     let mut draft = Draft::load(ctx, order)?;
-    let under_way =
+    let in_transit =
         draft.order.returns_with_ids(order).filter(|(_, one)| units.is_whole && is_adoptable(one));
-    let mut own = Vec::from_iter(under_way.map(|(id, _)| id));
+    let mut own = Vec::from_iter(in_transit.map(|(id, _)| id));
     if !units.shipped.is_empty() {
         let wanted = |&(line, quantity): &(u8, u32)| WantedLine { line, quantity, reason: None, note: None };
         let lines = Vec::from_iter(units.shipped.iter().map(wanted));

@@ -134,7 +134,7 @@ struct Replay {
 impl Replay {
     fn new() -> Self {
         let store = Store::open(Arc::new(MemoryEngine::new())).expect("an empty store");
-        Self { store, shop: Shop::telling(), answers: Sha256::new(), active_version: FIRST_VERSION }
+        Self { store, shop: Shop::collecting_events(), answers: Sha256::new(), active_version: FIRST_VERSION }
     }
 
     fn run(&mut self, entries: &[Entry]) -> Vec<Reply> {

@@ -25,7 +25,7 @@ use super::Founding;
 use crate::subcommands::dev::demo;
 
 /// The number of the demo's commands in flight: one fsync serves many.
-const AT_ONCE: usize = 64;
+const MAX_IN_FLIGHT: usize = 64;
 
 /// The name of the first location until staff rename it.
 const FIRST_LOCATION: &str = "Main";
@@ -127,7 +127,7 @@ fn set_stock((sku, on_hand): (Sku, i64)) -> SetStock {
 async fn run_all(proposer: &Proposer, commands: Vec<impl Into<Command>>) -> Result<()> {
     stream::iter(commands)
         .map(|command| run(proposer, command))
-        .buffer_unordered(AT_ONCE)
+        .buffer_unordered(MAX_IN_FLIGHT)
         .try_for_each(|_| async { Ok(()) })
         .await
 }

@@ -171,7 +171,7 @@ pub fn draft(
         Kind::PartlyCanceled => Some(facts.partly_canceled()?),
         Kind::Edited(ordinal) => facts.edited(ordinal)?,
         Kind::PaymentReminder if order.awaits_prepayment() => Some(facts.reminder()?),
-        Kind::PaymentUnderWay if !has_ended => Some(facts.under_way()?),
+        Kind::PaymentUnderWay if !has_ended => Some(facts.payment_pending()?),
         Kind::PaymentReminder | Kind::PaymentUnderWay => None,
         Kind::PaymentLink => facts.payment_link()?,
         Kind::Return(ordinal, status) => facts.returned(ordinal, status)?,

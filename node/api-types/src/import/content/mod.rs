@@ -98,7 +98,7 @@ impl ContentFile {
     /// Returns the number of items in a batch.
     pub fn batch_size(&self) -> usize {
         match self.kind {
-            ContentKind::Redirects => shop::storefront::MAX_REDIRECTS_AT_ONCE,
+            ContentKind::Redirects => shop::storefront::MAX_REDIRECTS_PER_COMMAND,
             ContentKind::Pages | ContentKind::Collections => 20,
             ContentKind::Customers | ContentKind::Orders => 100,
             // All menus are in one record.

@@ -12,7 +12,7 @@ use shopnode_gateway::{App, Problem};
 use storage::{Fault, Read, Span, Table, View};
 
 /// The records that one read lists.
-const KEYS_AT_ONCE: usize = 1_000;
+const KEYS_PER_READ: usize = 1_000;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Key {
@@ -46,7 +46,7 @@ async fn list<T: Table<Key = Slug> + 'static>(
         let read = app.read_local(move |view| {
             let (mut found, mut last) = (Vec::new(), None);
             for record in
-                view.scan::<T>(after.map_or_else(Span::all, |after| Span::after(&after))).take(KEYS_AT_ONCE)
+                view.scan::<T>(after.map_or_else(Span::all, |after| Span::after(&after))).take(KEYS_PER_READ)
             {
                 let (slug, value) = record?;
                 last = Some(slug.clone());

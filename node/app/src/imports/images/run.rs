@@ -18,8 +18,8 @@ use super::download::Downloads;
 use super::record::{Key, keys};
 use crate::jobs::RunningJob;
 
-const RECORDS_AT_ONCE: usize = 20;
-const DOWNLOADS_AT_ONCE: usize = 4;
+const RECORDS_PER_BATCH: usize = 20;
+const MAX_CONCURRENT_DOWNLOADS: usize = 4;
 /// Progress is reported after this many records at the latest, even if none of them needed work.
 const REPORT_EVERY: u32 = 1_000;
 /// The results that are remembered, because many products share an image such as a size chart.
@@ -91,7 +91,7 @@ impl Run {
         let keys = keys(&self.job.app).await?;
         let (mut done, mut reported) = (0, self.progress.done);
         self.progress.total = keys.len() as u32;
-        for batch in keys.chunks(RECORDS_AT_ONCE) {
+        for batch in keys.chunks(RECORDS_PER_BATCH) {
             let before = self.progress;
             self.batch(batch, &fence).await?;
             done += batch.len() as u32;
@@ -133,7 +133,7 @@ impl Run {
             .map(|url: String| async move {
                 this.downloads.copy(&this.job, &url).await.map(|result| (url, result))
             })
-            .buffer_unordered(DOWNLOADS_AT_ONCE)
+            .buffer_unordered(MAX_CONCURRENT_DOWNLOADS)
             .try_collect()
             .await?;
         for (url, result) in results {

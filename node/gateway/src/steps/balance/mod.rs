@@ -100,9 +100,9 @@ impl Balance {
     /// Returns the load of this node in thousandths of the requests that it takes at once at the moment. A request that
     /// waits for another node counts there and not here.
     pub fn load_per_mille(metrics: &Metrics) -> u32 {
-        let under_way = metrics.http.in_flight.get() - metrics.balance.waiting.get();
+        let in_flight = metrics.http.in_flight.get() - metrics.balance.waiting.get();
         let most = u64::try_from(metrics.http.limit.get()).unwrap_or(0).max(1);
-        (u64::try_from(under_way).unwrap_or(0) * 1_000 / most).min(1_000) as u32
+        (u64::try_from(in_flight).unwrap_or(0) * 1_000 / most).min(1_000) as u32
     }
 
     /// Watches the load of this node and of the others until dropped. It ends at once if the configuration forbids

@@ -65,9 +65,9 @@ impl Balance {
     /// Sends the read, and returns the other node's response.
     pub async fn ask(&self, PassedRead { node, question, deadline }: PassedRead) -> Option<Response> {
         let others = self.others.get()?;
-        let under_way = InFlightRequest::begin(self, node);
+        let in_flight = InFlightRequest::begin(self, node);
         let answer = others.read(node, &question, deadline).await;
-        drop(under_way);
+        drop(in_flight);
         let outcome = match &answer {
             Ok(answer) if answer.status == 0 => Spilled::TooLong,
             // The error may be the other node's alone. If it is not, this node reports it itself.

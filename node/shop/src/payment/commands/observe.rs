@@ -79,7 +79,7 @@ impl Observer {
             }
             return quarantine(ctx, Mismatch::NoSuchPayment, &stranger);
         };
-        let under_way = draft.order.open_attempt().map(|(open, _)| open);
+        let open_attempt = draft.order.open_attempt().map(|(open, _)| open);
         let currency = draft.order.currency;
         let attempt = &mut draft.order.attempts[position];
         if !hosted::counts(attempt, session, report) {
@@ -102,7 +102,7 @@ impl Observer {
             merge(attempt.state, report.status, doubted(attempt.sent.as_ref(), self.source, ctx.now))
         };
         let revives = attempt.state.is_final() && next.is_some_and(|next| !next.is_final());
-        if revives && under_way.is_some() {
+        if revives && open_attempt.is_some() {
             return quarantine(ctx, Mismatch::Contradiction, &stranger);
         }
         let gained = match report.status {

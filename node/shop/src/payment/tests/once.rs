@@ -96,7 +96,7 @@ struct Provider {
 }
 
 /// The provider's response to a call.
-enum Said {
+enum Response {
     Done,
     /// An error, and whether it was stored by an earlier call.
     Error(bool),
@@ -105,33 +105,33 @@ enum Said {
 }
 
 impl Provider {
-    fn call(&mut self, step: &Step, call: Call, now: Timestamp) -> Said {
+    fn call(&mut self, step: &Step, call: Call, now: Timestamp) -> Response {
         self.catch_up(now);
         let key = call.to_string();
         match self.kept.get(&key) {
-            Some(true) => return Said::Error(true),
-            Some(false) => return Said::Done,
+            Some(true) => return Response::Error(true),
+            Some(false) => return Response::Done,
             None => {}
         }
         let fault = self.faults.pop_front().unwrap_or(Fault::Nothing);
-        let (done, said) = match fault {
-            Fault::Lost => return Said::Nothing,
-            Fault::ErrorBefore => (true, Said::Error(false)),
+        let (done, response) = match fault {
+            Fault::Lost => return Response::Nothing,
+            Fault::ErrorBefore => (true, Response::Error(false)),
             Fault::ErrorMeanwhile(millis) => {
                 let factor = if self.make(step) { 100 } else { 1 };
                 self.late.push((now.plus_millis(millis * factor), step.clone()));
-                (true, Said::Error(false))
+                (true, Response::Error(false))
             }
-            Fault::ErrorAfter => (self.carry_out(step, false), Said::Error(false)),
-            Fault::AnswerLost => (self.carry_out(step, false), Said::Nothing),
-            Fault::Nothing => (self.carry_out(step, false), Said::Done),
-            Fault::Declined => (self.carry_out(step, true), Said::Done),
+            Fault::ErrorAfter => (self.carry_out(step, false), Response::Error(false)),
+            Fault::AnswerLost => (self.carry_out(step, false), Response::Nothing),
+            Fault::Nothing => (self.carry_out(step, false), Response::Done),
+            Fault::Declined => (self.carry_out(step, true), Response::Done),
         };
         if !done {
-            return Said::Refused;
+            return Response::Refused;
         }
-        self.kept.insert(key, matches!(said, Said::Error(_)));
-        said
+        self.kept.insert(key, matches!(response, Response::Error(_)));
+        response
     }
 
     fn catch_up(&mut self, now: Timestamp) {
@@ -220,18 +220,18 @@ impl Shop {
     fn send(&mut self, step: &Step, call: Call) {
         self.desk.harness.ok(MarkSending { fence: fence(), call });
         match self.provider.call(step, call, self.desk.harness.now()) {
-            Said::Done => match step {
+            Response::Done => match step {
                 Step::Refund { refund, .. } => self.see_refund(*refund),
                 _ => self.see(call.payment, Source::Answer),
             },
             // The first error may have been temporary.
-            Said::Error(true) => {
+            Response::Error(true) => {
                 self.desk.harness.ok(ReportKeptError { fence: fence(), call });
             }
-            Said::Error(false) | Said::Nothing => {
+            Response::Error(false) | Response::Nothing => {
                 self.desk.harness.ok(ReportNoAnswer { fence: fence(), call });
             }
-            Said::Refused => {
+            Response::Refused => {
                 self.desk.harness.ok(ReportRefused { fence: fence(), call, code: "state".into() });
             }
         }

@@ -5,10 +5,10 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
 use crate::pricing::promotion::PromotionsByCode;
-use crate::pricing::promotion::codes::{self, CodeCount, CodeCounts, MAX_AT_ONCE, SingleUseCodes};
+use crate::pricing::promotion::codes::{self, CodeCount, CodeCounts, MAX_CODES_PER_COMMAND, SingleUseCodes};
 use crate::rejection::Halt;
 
-/// Deletes up to [`MAX_AT_ONCE`] single-use codes of a promotion. Orders keep their discounts.
+/// Deletes up to [`MAX_CODES_PER_COMMAND`] single-use codes of a promotion. Orders keep their discounts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteCodes {
     pub name: Slug,
@@ -17,7 +17,7 @@ pub struct DeleteCodes {
 impl Execute for DeleteCodes {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let name = &self.name;
-        let deleted = codes::list(&*ctx.tx, name, None, MAX_AT_ONCE)?;
+        let deleted = codes::list(&*ctx.tx, name, None, MAX_CODES_PER_COMMAND)?;
         let left = codes::count(&*ctx.tx, name)?.saturating_sub(deleted.len() as u64);
         for code in deleted {
             ctx.tx.delete::<PromotionsByCode>(&code)?;

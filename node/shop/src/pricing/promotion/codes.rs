@@ -9,7 +9,7 @@ use crate::table;
 use crate::tables::Present;
 
 /// The most codes that one command adds or deletes. Each has two keys, and a command can change 5,000.
-pub const MAX_AT_ONCE: usize = 2_000;
+pub const MAX_CODES_PER_COMMAND: usize = 2_000;
 pub const MAX_PER_PROMOTION: u64 = 100_000;
 
 table!(

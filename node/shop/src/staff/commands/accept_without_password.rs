@@ -69,7 +69,8 @@ mod tests {
     use crate::private::Private;
     use crate::staff::commands::fixtures::{accept, account, harness, invited, joined, session_of};
     use crate::staff::{
-        ChangeCredentials, NewCredential, ResetMember, SetStanding, UnlinkAccount, member, session, ways,
+        ChangeCredentials, NewCredential, ResetMember, SetStanding, UnlinkAccount, member, session,
+        sign_in_methods,
     };
     use crate::testing::Harness;
     use crate::user::Scopes;
@@ -100,8 +101,8 @@ mod tests {
     /// Returns whether the member has a password, and the numbers of passkeys and accounts.
     fn found(harness: &Harness, id: StaffId) -> (bool, usize, usize) {
         let member = member(&harness.view(), id).unwrap().unwrap();
-        let ways = ways(&harness.view(), id, &member).unwrap();
-        (ways.has_password, ways.passkeys, ways.accounts.len())
+        let sign_in_methods = sign_in_methods(&harness.view(), id, &member).unwrap();
+        (sign_in_methods.has_password, sign_in_methods.passkeys, sign_in_methods.accounts.len())
     }
 
     #[test]

@@ -7,7 +7,7 @@ use crate::ids::StaffId;
 use crate::rejection::Halt;
 use crate::staff::StaffAccountsByMember;
 use crate::staff::outside_account::unlink;
-use crate::staff::ways::keep_a_way;
+use crate::staff::sign_in_methods::keep_one_method;
 
 /// Removes an account at the company's provider from a member. Removing it again changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ pub struct UnlinkAccount {
 impl Execute for UnlinkAccount {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         if ctx.tx.contains::<StaffAccountsByMember>(&(self.member, self.account))? {
-            keep_a_way(&*ctx.tx, self.member)?;
+            keep_one_method(&*ctx.tx, self.member)?;
             unlink(ctx.tx, self.member, self.account)?;
         }
         Ok(crate::Outcome::Done)

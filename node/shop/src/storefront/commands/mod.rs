@@ -9,7 +9,7 @@ mod roll_back_theme;
 mod set_redirects;
 mod update_storefront;
 
-pub use set_redirects::MAX_REDIRECTS_AT_ONCE;
+pub use set_redirects::MAX_REDIRECTS_PER_COMMAND;
 
 crate::commands! {
     "storefront":

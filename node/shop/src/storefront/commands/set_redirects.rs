@@ -4,7 +4,7 @@ use crate::command::Execute;
 use crate::storefront::{Redirects, Target};
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
-pub const MAX_REDIRECTS_AT_ONCE: usize = 100;
+pub const MAX_REDIRECTS_PER_COMMAND: usize = 100;
 
 /// Creates, replaces and deletes redirects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,8 +15,8 @@ pub struct SetRedirects {
 
 impl Execute for SetRedirects {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        if self.redirects.len() > MAX_REDIRECTS_AT_ONCE {
-            let detail = format!("at most {MAX_REDIRECTS_AT_ONCE} redirects can be changed at once");
+        if self.redirects.len() > MAX_REDIRECTS_PER_COMMAND {
+            let detail = format!("at most {MAX_REDIRECTS_PER_COMMAND} redirects can be changed at once");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         for (path, target) in &self.redirects {

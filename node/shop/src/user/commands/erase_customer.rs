@@ -15,7 +15,7 @@ use crate::user::sign_in::end_all_sessions;
 use crate::user::{Customers, CustomersByEmail, Event, Outcome, UnprovenCustomers};
 
 /// How many orders one command erases: each writes a few keys.
-const ORDERS_AT_ONCE: usize = 100;
+const ORDERS_PER_COMMAND: usize = 100;
 
 /// Erases a customer's personal data, also in their orders: gone from the state at once. Record and orders stay without
 /// it. Erasing again is no change.
@@ -55,8 +55,8 @@ impl Execute for EraseCustomer {
             orders.extend(self.orders_of(ctx, None)?);
         }
         orders.sort_unstable();
-        let more = orders.len() > ORDERS_AT_ONCE;
-        orders.truncate(ORDERS_AT_ONCE);
+        let more = orders.len() > ORDERS_PER_COMMAND;
+        orders.truncate(ORDERS_PER_COMMAND);
         for id in &orders {
             order::erase(ctx, *id)?;
         }
@@ -77,7 +77,7 @@ impl EraseCustomer {
         if let Some(after) = self.orders_after {
             span = span.resume_after(&(placed_by, customer, after));
         }
-        let rows = ctx.tx.scan::<OrdersByCustomer>(span).take(ORDERS_AT_ONCE + 1);
+        let rows = ctx.tx.scan::<OrdersByCustomer>(span).take(ORDERS_PER_COMMAND + 1);
         Ok(rows.map(|row| row.map(|((_, _, order), _)| order)).collect::<Result<_, _>>()?)
     }
 }
@@ -159,12 +159,12 @@ mod tests {
         use crate::user::Outcome;
         let mut desk = Desk::new();
         let id = create_customer(&mut desk.harness, None, "ada@example.com");
-        let orders: Vec<_> = (0..super::ORDERS_AT_ONCE + 3)
+        let orders: Vec<_> = (0..super::ORDERS_PER_COMMAND + 3)
             .map(|_| desk.place(crate::order::PlaceOrder { customer: Some(id), ..lines(&[("CUP-1", 1)]) }))
             .collect();
         let other = desk.place(lines(&[("CUP-1", 1)]));
         let outcome = desk.harness.ok(EraseCustomer { id, client: None, orders_after: None });
-        let next = orders[super::ORDERS_AT_ONCE - 1];
+        let next = orders[super::ORDERS_PER_COMMAND - 1];
         assert_eq!(outcome, Outcome::Erased { next: Some(next) }.into());
         assert!(desk.order(*orders.last().unwrap()).personal.is_some());
         let outcome = desk.harness.ok(EraseCustomer { id, client: None, orders_after: Some(next) });

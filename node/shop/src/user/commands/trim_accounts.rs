@@ -10,7 +10,7 @@ use crate::user::email_change::{old_changes, remove_change};
 use crate::user::sign_in::{end_session, expired_sessions, old_codes, remove_code};
 
 /// The maximum number of records of each kind that one command removes.
-const TRIMMED_AT_ONCE: usize = 100;
+const TRIMMED_PER_COMMAND: usize = 100;
 
 /// Removes sign-in codes, sessions and changes of email addresses whose time is over.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,13 +21,13 @@ pub struct TrimAccounts {
 impl Execute for TrimAccounts {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         self.fence.check(&*ctx.tx)?;
-        for (id, code) in old_codes(&*ctx.tx, ctx.now, TRIMMED_AT_ONCE)? {
+        for (id, code) in old_codes(&*ctx.tx, ctx.now, TRIMMED_PER_COMMAND)? {
             remove_code(ctx.tx, id, &code)?;
         }
-        for (id, session) in expired_sessions(&*ctx.tx, ctx.now, TRIMMED_AT_ONCE)? {
+        for (id, session) in expired_sessions(&*ctx.tx, ctx.now, TRIMMED_PER_COMMAND)? {
             end_session(ctx.tx, session.customer, id)?;
         }
-        for (id, change) in old_changes(&*ctx.tx, ctx.now, TRIMMED_AT_ONCE)? {
+        for (id, change) in old_changes(&*ctx.tx, ctx.now, TRIMMED_PER_COMMAND)? {
             remove_change(ctx.tx, id, &change)?;
         }
         Ok(crate::Outcome::Done)

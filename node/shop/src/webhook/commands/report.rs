@@ -72,13 +72,13 @@ impl ReportDeliveries {
     fn note_health(&self, progress: &mut Progress, now: Timestamp) {
         let mut pause = self.retry_after_millis;
         // A failed retry alone says more about its event than about the endpoint.
-        let telling = self.failed().find(|delivery| delivery.attempt == 1 || progress.failure.is_some());
+        let reported = self.failed().find(|delivery| delivery.attempt == 1 || progress.failure.is_some());
         if self.deliveries.iter().any(|delivery| delivery.error.is_none()) {
             progress.last_success_at = Some(now);
             if progress.failure.take().is_some() {
                 progress.retries.values_mut().for_each(|retry| retry.due_at = now);
             }
-        } else if let Some(delivery) = telling {
+        } else if let Some(delivery) = reported {
             let since = note_failure(progress, delivery, now);
             pause = pause.max((now.since(since) / 4).clamp(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
         }

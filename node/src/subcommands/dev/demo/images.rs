@@ -12,7 +12,7 @@ use super::goods::{FAVOURITES, Goods, Item, goods, item};
 use crate::subcommands::dev::api::{Api, text};
 
 /// The photos that are in progress at a time. One is drawn while the other is uploaded.
-const AT_ONCE: usize = 2;
+const MAX_CONCURRENT_PHOTOS: usize = 2;
 
 /// The products in the home page's large image, and its wall.
 const HERO: [(&str, usize, usize); 7] = [
@@ -49,7 +49,8 @@ pub async fn add_images(api: &Api) -> Result<()> {
         let icon = draw(api, move || Photo::icon(mug, ICON_BACKDROP), vec![look]).await?;
         set_home_image(api, "hero", &hero[0], Some(&icon[0])).await
     };
-    let groups = stream::iter(goods()?).map(|goods| add_groups(api, goods)).buffer_unordered(AT_ONCE);
+    let groups =
+        stream::iter(goods()?).map(|goods| add_groups(api, goods)).buffer_unordered(MAX_CONCURRENT_PHOTOS);
     let ((), groups) = tokio::try_join!(hero, groups.try_collect::<BTreeMap<_, _>>())?;
     set_home_image(api, "text", &groups[STORY][1], None).await?;
     // The gift card shows some of what it buys.
@@ -65,7 +66,7 @@ pub async fn add_images(api: &Api) -> Result<()> {
     });
     let products = stream::iter(things)
         .map(|(goods, thing)| add_products(api, goods, thing, &groups[goods.slug.as_str()]));
-    products.buffer_unordered(AT_ONCE).try_collect().await
+    products.buffer_unordered(MAX_CONCURRENT_PHOTOS).try_collect().await
 }
 
 /// Sets the image of the first section of a kind, and the shop's icon.

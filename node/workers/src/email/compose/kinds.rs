@@ -31,7 +31,7 @@ impl Facts<'_> {
         self.with_order(page)
     }
 
-    pub(super) fn under_way(&self) -> Result<Page, Fault> {
+    pub(super) fn payment_pending(&self) -> Result<Page, Fault> {
         self.with_order(self.begin("under_way", self.order.totals.total, self.say("under_way", &[])))
     }
 

@@ -12,7 +12,7 @@ use crate::staff::{Credentials, Member, accounts_of, member};
 /// A staff member's sign-in methods.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = StaffWays)]
-pub struct Ways {
+pub struct SignInMethods {
     /// Whether the staff member has a password, which is always paired with an authenticator app.
     pub has_password: bool,
     /// The number of passkeys that the staff member has.
@@ -21,15 +21,15 @@ pub struct Ways {
     pub accounts: Vec<String>,
 }
 
-impl Ways {
+impl SignInMethods {
     fn count(&self) -> usize {
         usize::from(self.has_password) + self.passkeys + self.accounts.len()
     }
 }
 
 /// Returns how a member can sign in.
-pub fn ways(read: &impl Read, id: StaffId, member: &Member) -> Result<Ways, Fault> {
-    Ok(Ways {
+pub fn sign_in_methods(read: &impl Read, id: StaffId, member: &Member) -> Result<SignInMethods, Fault> {
+    Ok(SignInMethods {
         has_password: member.credentials.as_ref().is_some_and(Credentials::has_password),
         passkeys: passkeys_of(read, Owner::Staff(id))?.len(),
         accounts: accounts_of(read, id)?.into_iter().map(|(_, account)| account.issuer).collect(),
@@ -37,9 +37,9 @@ pub fn ways(read: &impl Read, id: StaffId, member: &Member) -> Result<Ways, Faul
 }
 
 /// Refuses to remove a way to sign in if the member has no other one.
-pub(crate) fn keep_a_way(read: &impl Read, id: StaffId) -> Result<(), Halt> {
+pub(crate) fn keep_one_method(read: &impl Read, id: StaffId) -> Result<(), Halt> {
     let Some(member) = member(read, id)? else { return Ok(()) };
-    if ways(read, id, &member)?.count() > 1 {
+    if sign_in_methods(read, id, &member)?.count() > 1 {
         return Ok(());
     }
     Err(Rejection::new(Code::LastWayIn, "the staff member would have no sign-in method left").into())
