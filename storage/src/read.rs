@@ -42,7 +42,8 @@ impl<T: Table> Stored<T> {
     }
 }
 
-/// Typed reads in the scope of the reader. Every [`ReadBytes`] implements it: take `&impl Read`. A key above
+/// Typed reads in the scope of the reader. Every [`ReadBytes`] implements it. Take `&dyn ReadBytes`: a generic
+/// function is compiled again in each crate that calls it. A key above
 /// 4,096 bytes is simply not found, so callers can look up names from clients without checking their length.
 pub trait Read: ReadBytes {
     /// Returns a record.

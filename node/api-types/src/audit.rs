@@ -15,7 +15,7 @@ use shop::{
     broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, storefront,
     tables, user,
 };
-use storage::{Fault, Read, Table, Value as _};
+use storage::{Fault, ReadBytes, Table, Value as _};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Cursor, Limit, item, member};
@@ -101,7 +101,7 @@ pub struct AuditEntryView {
 
 impl AuditEntryView {
     /// Makes the view of an entry. It reads the name of the actor.
-    pub fn of(read: &impl Read, index: u64, entry: &Entry) -> Result<Self, Fault> {
+    pub fn of(read: &dyn ReadBytes, index: u64, entry: &Entry) -> Result<Self, Fault> {
         let hexadecimal = |id: [u8; 16]| id.iter().map(|byte| format!("{byte:02x}")).collect();
         Ok(Self {
             index,
@@ -120,7 +120,7 @@ impl AuditEntryView {
     }
 }
 
-pub(crate) fn name_of(read: &impl Read, actor: Actor) -> Result<Option<String>, Fault> {
+pub(crate) fn name_of(read: &dyn ReadBytes, actor: Actor) -> Result<Option<String>, Fault> {
     Ok(match actor {
         Actor::Client(id) => user::client(read, id)?.map(|client| client.name),
         Actor::ApiKey(id) => user::api_key(read, id)?.map(|key| key.name),

@@ -2,7 +2,7 @@
 //! and its response. It does all of this or nothing.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Scope, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Scope, Span, Txn};
 
 use crate::broker::Events;
 use crate::catalog::{
@@ -264,7 +264,7 @@ impl Shop {
 ///
 /// # Errors
 /// A fault of the store.
-pub fn is_answered(read: &impl Read, envelope: &Envelope, now: Timestamp) -> Result<bool, Fault> {
+pub fn is_answered(read: &dyn ReadBytes, envelope: &Envelope, now: Timestamp) -> Result<bool, Fault> {
     let Some(mut slot) = ReplySlot::of(envelope, read_counters(read)?) else {
         return Ok(false);
     };
@@ -348,7 +348,7 @@ fn too_large(entry: &EntryInfo, fault: Fault) -> Result<Reply, Fault> {
     Ok(Reply { result: Err(rejection), index: entry.index, at, replayed: false })
 }
 
-pub fn read_counters(tx: &impl Read) -> Result<Counters, Fault> {
+pub fn read_counters(tx: &dyn ReadBytes) -> Result<Counters, Fault> {
     let last = tx.scan::<Events>(Span::all().reversed()).next().transpose()?;
     Ok(last.map_or_else(Counters::default, |(_, batch)| batch.counters))
 }

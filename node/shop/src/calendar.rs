@@ -3,7 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::table;
 use crate::time::{Timestamp, civil_from_days, days_from_civil};
@@ -49,7 +49,7 @@ pub struct UtcOffsets(pub Vec<(Timestamp, i32)>);
 storage::versioned!(UtcOffsets, 1);
 
 impl UtcOffsets {
-    pub fn read(read: &impl Read) -> Result<Self, Fault> {
+    pub fn read(read: &dyn ReadBytes) -> Result<Self, Fault> {
         Ok(read.get::<UtcOffsetsTable>(&())?.unwrap_or_default())
     }
 

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::pagination::Found;
 use crate::table;
@@ -64,7 +64,7 @@ pub(crate) fn relist(
 
 /// Returns the ids of the records with this value, oldest first. A query has no types: `42` finds number and text.
 pub fn find(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     holder: Holder,
     (key, value): (&str, &str),
     after: Option<[u8; 16]>,

@@ -5,7 +5,7 @@
 //! stored types, the commands and the transitions between states.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Table, Value};
+use storage::{Fault, Read, ReadBytes, Span, Table, Value};
 
 use crate::pagination::Found;
 use crate::tables::Present;
@@ -127,12 +127,12 @@ fn dequeue<R: Record>(ctx: &mut Ctx<'_, '_>, seq: u64, record: &R) -> Result<(),
 }
 
 /// Returns the last event from which messages were derived; `None` before the first.
-pub fn cursor<C: Table<Key = (), Value = Position>>(read: &impl Read) -> Result<Option<u64>, Fault> {
+pub fn cursor<C: Table<Key = (), Value = Position>>(read: &dyn ReadBytes) -> Result<Option<u64>, Fault> {
     Ok(read.get::<C>(&())?.map(|position| position.0))
 }
 
 /// Returns messages that are due, longest waiting first.
-pub fn due<R: Record>(read: &impl Read, now: Timestamp, limit: usize) -> Result<Vec<(u64, R)>, Fault> {
+pub fn due<R: Record>(read: &dyn ReadBytes, now: Timestamp, limit: usize) -> Result<Vec<(u64, R)>, Fault> {
     let mut found = Vec::new();
     for entry in read.scan::<R::Due>(Span::all()).take(limit) {
         let ((at, seq), _) = entry?;
@@ -146,7 +146,7 @@ pub fn due<R: Record>(read: &impl Read, now: Timestamp, limit: usize) -> Result<
 
 /// Returns messages, newest first. `before` is the sequence number of the last one on the previous page.
 pub(crate) fn list<R: Record>(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     status_key: Option<u8>,
     before: Option<u64>,
     limit: usize,
@@ -176,7 +176,7 @@ fn newest_first<T: Table>(span: Span<T>, before: Option<T::Key>) -> Span<T> {
 /// Returns messages that ended before a time, oldest first, after `after`. It reads at most `limit` records.
 /// The second value is where to continue; `None` at the end.
 pub fn ended_before<R: Record>(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     time: Timestamp,
     after: u64,
     limit: usize,

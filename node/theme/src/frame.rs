@@ -12,7 +12,7 @@ use shop::storefront::{
 };
 use shopnode_api_types::catalog::image_srcset;
 use shopnode_base::language::Language;
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::format::encoded;
 use crate::{Accent, address};
@@ -93,7 +93,7 @@ pub struct Image {
 impl Image {
     /// # Errors
     /// When the state cannot be read.
-    pub fn read(read: &impl Read, url: &str, alt: &str) -> Result<Image, Fault> {
+    pub fn read(read: &dyn ReadBytes, url: &str, alt: &str) -> Result<Image, Fault> {
         let size = image_size(read, url)?;
         let (width, height) = (size.map(|size| size.width), size.map(|size| size.height));
         Ok(Image { url: url.to_owned(), srcset: image_srcset(url), alt: alt.to_owned(), width, height })
@@ -106,7 +106,7 @@ impl Frame {
     /// # Errors
     /// When the state cannot be read.
     pub fn read(
-        read: &impl Read,
+        read: &dyn ReadBytes,
         settings: &Settings,
         storefront: &StorefrontSettings,
         locale: Locale,
@@ -244,7 +244,7 @@ impl Frame {
     }
 
     /// Reads one page of categories, because this runs for every page. A shop with more needs a menu of its own.
-    fn collections_menu(&self, read: &impl Read) -> Result<Vec<MenuLink>, Fault> {
+    fn collections_menu(&self, read: &dyn ReadBytes) -> Result<Vec<MenuLink>, Fault> {
         let mut all = categories(read, None, shop::pagination::MAX_LIMIT)?.items;
         all.sort_by_key(|(_, category)| category.details.position);
         let below =
@@ -259,7 +259,7 @@ impl Frame {
     }
 }
 
-fn policies(read: &impl Read) -> Result<Vec<&'static str>, Fault> {
+fn policies(read: &dyn ReadBytes) -> Result<Vec<&'static str>, Fault> {
     let mut found = Vec::new();
     for name in POLICIES {
         if let Ok(slug) = name.parse()

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use shop::storefront::{self, ThemeFiles, live_theme};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::Theme;
 
@@ -20,7 +20,7 @@ impl Themes {
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn live(&self, read: &impl Read) -> Result<Arc<Theme>, Fault> {
+    pub fn live(&self, read: &dyn ReadBytes) -> Result<Arc<Theme>, Fault> {
         let theme = self.get(read, live_theme(read)?.number.unwrap_or(0))?;
         Ok(theme.unwrap_or_else(Theme::built_in))
     }
@@ -29,7 +29,7 @@ impl Themes {
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn get(&self, read: &impl Read, number: u32) -> Result<Option<Arc<Theme>>, Fault> {
+    pub fn get(&self, read: &dyn ReadBytes, number: u32) -> Result<Option<Arc<Theme>>, Fault> {
         if number == 0 {
             return Ok(Some(Theme::built_in()));
         }
@@ -56,7 +56,7 @@ impl Themes {
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn files(read: &impl Read, number: u32) -> Result<Option<BTreeMap<String, Vec<u8>>>, Fault> {
+    pub fn files(read: &dyn ReadBytes, number: u32) -> Result<Option<BTreeMap<String, Vec<u8>>>, Fault> {
         let Some(theme) = storefront::theme(read, number)? else { return Ok(None) };
         let file = |(path, hash): (String, _)| match read.get::<ThemeFiles>(&hash)? {
             Some(file) => Ok((path, file.bytes)),

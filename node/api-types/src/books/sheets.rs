@@ -11,7 +11,7 @@ use shop::order::{Order, Orders};
 use shop::payment::{DisputeLosses, Refund, queries};
 use shop::pricing::tax::TaxReason;
 use shop::{Currency, Money};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use super::{
     BooksReport, GiftCardBalance, GiftCardFigures, Movement, MovementKind, OneStopShopReport, Separator,
@@ -111,7 +111,7 @@ impl Sheets {
     }
 
     /// Returns `None` if the state lacks the payment or the refund.
-    pub fn payment_row(&self, read: &impl Read, movement: &Movement) -> Result<Option<Vec<Cell>>, Fault> {
+    pub fn payment_row(&self, read: &dyn ReadBytes, movement: &Movement) -> Result<Option<Vec<Cell>>, Fault> {
         let order_id = movement.kind.order();
         let Some(order) = read.get::<Orders>(&order_id)? else { return Ok(None) };
         let Some((payment, refund)) = movement.kind.source(&order) else { return Ok(None) };

@@ -8,7 +8,7 @@ use shop::ids::{ProductId, VariantId};
 use shop::money::Money;
 use shop::pricing::history::{self, CurrentPrice};
 use shop::time::Timestamp;
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use super::image::image_srcset;
@@ -70,7 +70,7 @@ pub struct VariantView {
 impl ProductView {
     /// Makes the view for shoppers, and returns the next time at which it changes by itself.
     pub fn public(
-        read: &impl Read,
+        read: &dyn ReadBytes,
         id: ProductId,
         product: &Product,
         now: Timestamp,

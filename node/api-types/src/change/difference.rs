@@ -8,7 +8,7 @@ use shop::audit::{Change, Kept, kept};
 use shop::import::Written;
 use shop::staff::Members;
 use shop::{Actor, tables};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use super::subject::Subject;
@@ -73,7 +73,7 @@ impl RecordChange {
     }
 
     pub(super) fn of(
-        read: &impl Read,
+        read: &dyn ReadBytes,
         subject: &Subject,
         before: &Value,
         after: &Value,
@@ -83,7 +83,7 @@ impl RecordChange {
     }
 
     /// Describes a record that an import has written.
-    pub fn of_written(read: &impl Read, written: &Written) -> Result<Option<Self>, Fault> {
+    pub fn of_written(read: &dyn ReadBytes, written: &Written) -> Result<Option<Self>, Fault> {
         let Some(subject) = Subject::of(written.table, &written.key)? else { return Ok(None) };
         let (before, after) =
             (subject.version(written.before.as_deref())?, subject.version(written.after.as_deref())?);
@@ -91,7 +91,7 @@ impl RecordChange {
     }
 
     /// Describes a record of an audit entry. One that was too large for the trail has no fields.
-    pub fn of_audit(read: &impl Read, change: &Change) -> Result<Self, Fault> {
+    pub fn of_audit(read: &dyn ReadBytes, change: &Change) -> Result<Self, Fault> {
         let subject = Subject::of(change.table, &change.key)?;
         let is_omitted = [&change.before, &change.after].contains(&&Kept::Omitted);
         let document = |kept: &Kept| match (&subject, kept) {

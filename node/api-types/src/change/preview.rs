@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 use shop::user::{InternalDetails, Personal};
 use shop::{Command, Private, catalog, inventory, past_order, storefront, user};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::difference::RecordChange;
 use super::subject::{Subject, category_document, product_document};
 
 /// Returns the changes that a command would make now, if the shop accepts it.
-pub fn preview(read: &impl Read, command: &Command) -> Result<Vec<RecordChange>, Fault> {
+pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChange>, Fault> {
     let mut changes = Vec::new();
     // `after` has the members that the command replaces.
     let compare = |subject: Subject, after: Value| {

@@ -13,7 +13,7 @@ use shop::pricing::tax::Tax;
 use shop::storefront::{Pages, Redirects, StorefrontTable};
 use shop::tables;
 use shop::user::Scope;
-use storage::{Fault, Raw, Read, Table, Value as _};
+use storage::{Fault, Raw, Read, ReadBytes, Table, Value as _};
 
 use super::product::ProductDocument;
 
@@ -83,7 +83,7 @@ impl Subject {
     }
 
     /// Returns what people call the record.
-    pub fn name(&self, read: &impl Read, before: &Value, after: &Value) -> Result<String, Fault> {
+    pub fn name(&self, read: &dyn ReadBytes, before: &Value, after: &Value) -> Result<String, Fault> {
         if let Some(title) = after["title"].as_str().or(before["title"].as_str()) {
             return Ok(title.to_owned());
         }
@@ -104,7 +104,7 @@ impl Subject {
         })
     }
 
-    pub fn current(&self, read: &impl Read) -> Result<Version, Fault> {
+    pub fn current(&self, read: &dyn ReadBytes) -> Result<Version, Fault> {
         let bytes = match self {
             Self::Product(id) => stored::<Products>(read, id),
             Self::Category(slug) => stored::<Categories>(read, slug),
@@ -164,7 +164,7 @@ fn without_revision(table: &impl Serialize) -> (Value, u64) {
     (document, revision.and_then(|revision| revision.as_u64()).unwrap_or(0))
 }
 
-fn stored<T: Table>(read: &impl Read, key: &T::Key) -> Result<Option<Raw>, Fault> {
+fn stored<T: Table>(read: &dyn ReadBytes, key: &T::Key) -> Result<Option<Raw>, Fault> {
     Ok(read.stored::<T>(key)?.map(|stored| stored.bytes().clone()))
 }
 

@@ -18,7 +18,7 @@ use shop::pricing::{PutPromotion, PutPromotionIf, SetShipping, SetTax};
 use shop::storefront::{DeletePage, PageContent, PutPage, SetRedirects, UpdateStorefront, storefront};
 use shop::user::Scopes;
 use shop::{Code, Command, Halt, Rejection};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::difference::{has_fields, names};
 use super::product::ProductDocument;
@@ -40,7 +40,7 @@ pub struct Undo {
 }
 
 /// Restores the fields that an entry has changed, and keeps later changes of other fields.
-pub fn undo_entry(read: &impl Read, entry: &Entry, changes: &[Change]) -> Result<Undo, Fault> {
+pub fn undo_entry(read: &dyn ReadBytes, entry: &Entry, changes: &[Change]) -> Result<Undo, Fault> {
     let mut scopes = Scopes::default();
     for change in changes {
         if let Some(subject) = Subject::of(change.table, &change.key)? {
@@ -67,7 +67,7 @@ pub fn undo_entry(read: &impl Read, entry: &Entry, changes: &[Change]) -> Result
     Ok(Undo { scopes, commands })
 }
 
-fn undo_change(read: &impl Read, change: &Change) -> Result<Vec<Command>, Halt> {
+fn undo_change(read: &dyn ReadBytes, change: &Change) -> Result<Vec<Command>, Halt> {
     let subject = Subject::of(change.table, &change.key)?.ok_or_else(not_possible)?;
     let document = |kept: &Kept| match kept {
         Kept::Absent => Ok(subject.version(None)?.document),
@@ -118,7 +118,7 @@ fn revert(before: &Value, after: &Value, now: &Value, by_field: bool) -> Option<
 
 /// Restores a record that an import has written, unless it has changed since. Stock gets a counter-movement, so sales
 /// since then stay deducted.
-pub fn undo_written(read: &impl Read, written: &Written) -> Result<Vec<Command>, Halt> {
+pub fn undo_written(read: &dyn ReadBytes, written: &Written) -> Result<Vec<Command>, Halt> {
     let subject = Subject::of(written.table, &written.key)?.ok_or_else(not_possible)?;
     let (before, after) =
         (subject.version(written.before.as_deref())?, subject.version(written.after.as_deref())?);
@@ -170,7 +170,7 @@ fn differs_by_copies(subject: &Subject, after: &Version, now: &Version) -> Resul
 
 /// Returns the commands that give a record the document `target`.
 fn write(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     subject: &Subject,
     now: &Version,
     mut target: Value,
@@ -224,7 +224,7 @@ fn write(
 }
 
 /// Archives a product, and deletes it unless somebody has ordered it.
-fn withdraw(read: &impl Read, id: ProductId, now: &Version) -> Result<Vec<Command>, Halt> {
+fn withdraw(read: &dyn ReadBytes, id: ProductId, now: &Version) -> Result<Vec<Command>, Halt> {
     let content = Content { status: Status::Archived, ..content(&now.document)? };
     let mut is_ordered = false;
     for variant in &content.variants {
@@ -242,7 +242,7 @@ fn withdraw(read: &impl Read, id: ProductId, now: &Version) -> Result<Vec<Comman
 
 /// Returns whether a row whose last movement is `last` has such a movement after `since`, or too many to tell.
 fn has_moved(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     mut last: u64,
     since: u64,
     is_sought: impl Fn(&Movement) -> bool,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use shop::catalog::{self, Content, MAX_SLUG_CHARS, Sku, Slug};
 use shop::input;
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::rows::hashed;
 use super::sku::short_hash;
@@ -75,7 +75,7 @@ impl Handle {
     /// or without SKUs by its title. `claimed` has those that other handles of the file have taken.
     pub(super) fn product(
         &self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         title: &str,
         skus: &BTreeSet<&Sku>,
         claimed: &mut BTreeSet<Slug>,

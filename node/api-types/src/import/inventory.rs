@@ -7,7 +7,7 @@ use std::sync::Arc;
 use shop::catalog::{Content, Sku, Slug, VariantContent};
 use shop::input;
 use shop::inventory::{MAX_UNITS, queries};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::amount::{Decimal, units};
 use super::columns::{Column, Columns, OPTIONS, Row};
@@ -97,7 +97,7 @@ impl Inventory {
     /// to the default one, and its name to `unknown`.
     pub fn count(
         &self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         claimed: &mut BTreeSet<Slug>,
         unknown: &mut BTreeSet<String>,
         notes: &mut Notes,

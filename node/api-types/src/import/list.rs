@@ -9,7 +9,7 @@ use shop::catalog::{self, Content, Sku, Slug, VariantContent};
 use shop::input::{self, code};
 use shop::inventory::{LocationBook, queries};
 use shop::money::{Currency, Money};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::amount::{ROUNDED, minor_units};
 use super::columns::{Column, Columns, Row};
@@ -130,7 +130,7 @@ impl Listed {
 
 impl Survey {
     /// Compares rows of a list with the shop.
-    pub fn edits(&self, read: &impl Read, rows: &[Listed]) -> Result<Edits, Fault> {
+    pub fn edits(&self, read: &dyn ReadBytes, rows: &[Listed]) -> Result<Edits, Fault> {
         let (columns, book) = (&self.columns, queries::locations(read)?);
         let (mut edits, mut products) = (Edits::default(), BTreeMap::new());
         for row in rows {

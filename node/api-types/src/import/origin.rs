@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use shop::catalog::{self, Content, CreateCategory, Sku, Slug, VariantContent};
 use shop::money::Currency;
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::columns::Column;
 use super::handle::Handle;
@@ -37,7 +37,7 @@ pub(super) struct RowSku {
 
 impl Found {
     /// Returns the commands for the further categories that the shop lacks. Saving a product creates only its main one.
-    pub fn missing_categories(&self, read: &impl Read) -> Result<Vec<CreateCategory>, Fault> {
+    pub fn missing_categories(&self, read: &dyn ReadBytes) -> Result<Vec<CreateCategory>, Fault> {
         let mut missing = Vec::new();
         for slug in
             self.content.details.categories.iter().filter(|slug| self.content.category.as_ref() != Some(slug))
@@ -55,7 +55,7 @@ impl Found {
     /// to the next.
     pub fn identify(
         &mut self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         claimed: &mut BTreeSet<Slug>,
         notes: &mut Notes,
     ) -> Result<Option<Content>, Fault> {
@@ -97,7 +97,7 @@ impl Found {
     /// A variant of the shop keeps its SKU, and so its stock, in whatever order the rows that share a SKU come.
     fn settle_skus(
         &mut self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         known: Option<&Content>,
         notes: &mut Notes,
     ) -> Result<(), Fault> {

@@ -5,7 +5,7 @@ use shop::catalog::Sku;
 use shop::ids::LocationId;
 use shop::input::code;
 use shop::inventory::{SetStock, queries};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::amount::{Decimal, units};
 
@@ -35,7 +35,7 @@ pub enum StockChange {
 
 impl Counted {
     /// Compares the count with the shop's stock. With `keep`, stock that was ever counted stays.
-    pub fn change(&self, read: &impl Read, keep: bool) -> Result<StockChange, Fault> {
+    pub fn change(&self, read: &dyn ReadBytes, keep: bool) -> Result<StockChange, Fault> {
         let place = self.location.or(queries::locations(read)?.default_location());
         let here =
             queries::stock_of(read, &self.sku)?.into_iter().find(|level| Some(level.location) == place);

@@ -5,7 +5,7 @@ use shop::Timestamp;
 use shop::ids::JobId;
 use shop::import::{Import, Part, queries};
 use shop::job::{Job, JobKind, JobStatus, Jobs, job};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 use utoipa::ToSchema;
 
 use super::{ContentKind, Hints};
@@ -62,7 +62,12 @@ pub struct ImportView {
 
 impl ImportView {
     /// Returns `None` for an import that has expired, and for an undo.
-    pub fn of(read: &impl Read, id: JobId, import: Import, now: Timestamp) -> Result<Option<Self>, Fault> {
+    pub fn of(
+        read: &dyn ReadBytes,
+        id: JobId,
+        import: Import,
+        now: Timestamp,
+    ) -> Result<Option<Self>, Fault> {
         let own = job(read, id)?.filter(|job| job.kind == JobKind::ProductImport && now < import.expires_at);
         let Some(own) = own else { return Ok(None) };
         let next = match import.next {
@@ -90,7 +95,7 @@ impl ImportView {
     }
 }
 
-fn image_copy(read: &impl Read, id: JobId, import: &Job) -> Result<Option<JobView>, Fault> {
+fn image_copy(read: &dyn ReadBytes, id: JobId, import: &Job) -> Result<Option<JobView>, Fault> {
     let mut latest = None;
     for row in read.scan(Span::<Jobs>::after(&id)).take(LATER_JOBS) {
         let (id, job) = row?;

@@ -7,7 +7,7 @@ use shop::calendar::UtcOffsets;
 use shop::input::refused;
 use shop::invoice::{InvoiceSettings, Invoicing, IssueOn, Kind, Series, UpdateInvoiceSettings, next_number};
 use shop::{Rejection, Timestamp};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use super::InvoiceSellerView;
@@ -67,7 +67,7 @@ pub struct NextInvoiceNumbers {
 }
 
 impl InvoiceSettingsView {
-    pub fn read(read: &impl Read, now: Timestamp) -> Result<Self, Fault> {
+    pub fn read(read: &dyn ReadBytes, now: Timestamp) -> Result<Self, Fault> {
         let Invoicing { settings, revision, .. } = shop::invoice::invoicing(read)?;
         let today = UtcOffsets::read(read)?.date(now);
         let [invoices, credit_notes] =

@@ -13,7 +13,7 @@ use shop::payment::gift_card_details::{self, Details, GiftCardsByCustomer, Store
 use shop::private::Private;
 use shop::rejection::{Halt, Rejection};
 use shop::time::Timestamp;
-use storage::{Fault, Read, Span, Table};
+use storage::{Fault, Read, ReadBytes, Span, Table};
 use utoipa::{IntoParams, ToSchema};
 
 use super::Providers;
@@ -179,7 +179,7 @@ pub struct GiftCardsQuery {
 
 impl GiftCardsQuery {
     /// With `ending`, a page may be empty and still have a next one.
-    pub fn cards(&self, read: &impl Read) -> Result<Page<GiftCardView>, Halt> {
+    pub fn cards(&self, read: &dyn ReadBytes) -> Result<Page<GiftCardView>, Halt> {
         let (after, is_reversed) =
             (self.cursor.as_ref().map(Cursor::key).transpose()?, self.sort == Some(Sort::NewestFirst));
         let Some(customer) = self.customer_id else {
@@ -195,7 +195,7 @@ impl GiftCardsQuery {
 
     fn page(
         &self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         cards: impl Iterator<Item = Result<(GiftCardId, GiftCard), Fault>>,
     ) -> Result<Page<GiftCardView>, Halt> {
         let (mut data, mut last) = (Vec::new(), None);
@@ -329,7 +329,7 @@ impl GiftCardView {
         }
     }
 
-    pub fn with_details(self, read: &impl Read) -> Result<Self, Fault> {
+    pub fn with_details(self, read: &dyn ReadBytes) -> Result<Self, Fault> {
         let StoredDetails { details, revision } = gift_card_details::get(read, self.id)?;
         Ok(Self { customer_id: details.customer, note: details.note, details_revision: revision, ..self })
     }

@@ -5,7 +5,7 @@ use shop::catalog::Skus;
 use shop::pricing::promotion::{Promotions, by_code};
 use shop::rejection::Halt;
 use shop::time::Timestamp;
-use storage::{Read, Span};
+use storage::{Read, ReadBytes, Span};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{PromotionState, PromotionView, VariantPrices};
@@ -24,7 +24,7 @@ pub struct RulesQuery {
 
 impl RulesQuery {
     /// Returns variants with price rules. A page may be empty and still have a next one.
-    pub fn prices(&self, read: &impl Read) -> Result<Page<VariantPrices>, Halt> {
+    pub fn prices(&self, read: &dyn ReadBytes) -> Result<Page<VariantPrices>, Halt> {
         let mut data = Vec::new();
         for (scanned, entry) in (1..).zip(read.scan(self.span::<Skus>()?)) {
             let (sku, record) = entry?;
@@ -64,7 +64,7 @@ pub struct PromotionsQuery {
 
 impl PromotionsQuery {
     /// Returns promotions by name. With a filter, a page may be empty and still have a next one.
-    pub fn promotions(&self, read: &impl Read, now: Timestamp) -> Result<Page<PromotionView>, Halt> {
+    pub fn promotions(&self, read: &dyn ReadBytes, now: Timestamp) -> Result<Page<PromotionView>, Halt> {
         let words = self.q.as_deref().unwrap_or_default().trim().to_uppercase();
         let owner = by_code(read, &words)?.map(|promotion| promotion.name);
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;

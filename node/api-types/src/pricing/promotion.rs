@@ -5,7 +5,7 @@ use shop::pricing::promotion::uses::{self, Uses};
 use shop::pricing::promotion::{Promotion, PromotionKind as Kind, codes};
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use super::prices::{MAX_AREAS, check_amounts, check_period};
@@ -39,7 +39,7 @@ pub enum PromotionState {
 }
 
 impl PromotionView {
-    pub fn of(read: &impl Read, promotion: Promotion, now: Timestamp) -> Result<Self, Fault> {
+    pub fn of(read: &dyn ReadBytes, promotion: Promotion, now: Timestamp) -> Result<Self, Fault> {
         let uses = uses::of(read, &promotion.name)?;
         let is_used_up = promotion.max_uses.is_some_and(|most| uses.used >= u64::from(most));
         let state = match () {

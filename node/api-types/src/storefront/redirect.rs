@@ -6,7 +6,7 @@ use shop::Code;
 use shop::input::refused;
 use shop::rejection::{Halt, Rejection};
 use shop::storefront::{MAX_REDIRECTS_PER_COMMAND, Redirects, SetRedirects, Target, redirect};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 use utoipa::{IntoParams, ToSchema};
 
 use super::link::{after, read_url};
@@ -84,7 +84,11 @@ pub struct RedirectsPatch(pub BTreeMap<String, Option<String>>);
 impl RedirectsPatch {
     /// Returns the command, unless a redirect is invalid or would make a loop. `base` is the shop's own URL. The command
     /// deletes only redirects that exist.
-    pub fn command(&self, state: &impl Read, base: &str) -> Result<Result<SetRedirects, Rejection>, Fault> {
+    pub fn command(
+        &self,
+        state: &dyn ReadBytes,
+        base: &str,
+    ) -> Result<Result<SetRedirects, Rejection>, Fault> {
         if self.0.len() > MAX_REDIRECTS_PER_COMMAND {
             let detail = format!("send at most {MAX_REDIRECTS_PER_COMMAND} redirects in one request");
             return Ok(Err(Rejection::new(Code::InvalidValue, detail)));
@@ -122,7 +126,7 @@ impl RedirectsPatch {
 
 /// Follows the redirects from `key`, as they will be after `changes`. Returns why a browser would not arrive.
 fn follow(
-    state: &impl Read,
+    state: &dyn ReadBytes,
     changes: &BTreeMap<String, Option<Target>>,
     base: &str,
     mut key: String,
@@ -170,7 +174,7 @@ pub struct RedirectsQuery {
 
 impl RedirectsQuery {
     /// Returns redirects by their old path. With `q`, a page may be empty and still have a next one.
-    pub fn redirects(&self, read: &impl Read) -> Result<Page<RedirectView>, Halt> {
+    pub fn redirects(&self, read: &dyn ReadBytes) -> Result<Page<RedirectView>, Halt> {
         let words = self.q.as_deref().unwrap_or_default().trim().to_lowercase();
         let path = redirect_key(path_of(&words));
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;

@@ -8,7 +8,7 @@ use shop::broker::queries::{event_at, last_seq};
 use shop::ids::{EventId, WebhookId};
 use shop::webhook::{Delivery, Endpoint, Progress};
 use shop::{Private, Timestamp};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 use utoipa::{IntoParams, ToSchema};
 
 pub use self::message::{Message, secret_text};
@@ -86,7 +86,7 @@ pub struct WebhookView {
 
 impl WebhookView {
     pub fn of(
-        read: &impl Read,
+        read: &dyn ReadBytes,
         id: WebhookId,
         endpoint: Endpoint,
         progress: Progress,
@@ -135,7 +135,7 @@ pub struct WebhookDelivery {
 }
 
 impl WebhookDelivery {
-    pub fn of(read: &impl Read, created_at: Timestamp, delivery: Delivery) -> Result<Self, Fault> {
+    pub fn of(read: &dyn ReadBytes, created_at: Timestamp, delivery: Delivery) -> Result<Self, Fault> {
         let Delivery { seq, attempt, status, millis, error } = delivery;
         let recorded = event_at(read, seq)?;
         let event = recorded.as_ref().map(|recorded| recorded.event.describe());

@@ -5,7 +5,7 @@ use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::TaxCalls;
 use shopnode_cluster::view::FindingView;
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::rules::{finding, in_log};
 
@@ -13,7 +13,7 @@ use super::rules::{finding, in_log};
 const DUE_MS: u64 = 10 * 60_000;
 const MAX_COUNTED: usize = 500;
 
-pub fn find(read: &impl Read, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
+pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     Ok(problems::recent(read, now)?.iter().map(problem).chain(waiting(read, now)?).collect())
 }
 
@@ -61,7 +61,7 @@ fn problem(problem: &TaxProblem) -> FindingView {
     FindingView { since: Some(problem.since), ..finding(code, None, cause, command) }
 }
 
-fn waiting(read: &impl Read, now: Timestamp) -> Result<Option<FindingView>, Fault> {
+fn waiting(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<FindingView>, Fault> {
     let mut calls = read.scan::<TaxCalls>(Span::all()).take(MAX_COUNTED).collect::<Result<Vec<_>, _>>()?;
     calls.retain(|(_, call)| now.since(call.created_at) > DUE_MS);
     let Some((id, oldest)) = calls.iter().min_by_key(|(_, call)| call.created_at) else { return Ok(None) };

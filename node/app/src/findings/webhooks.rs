@@ -4,7 +4,7 @@ use shop::Timestamp;
 use shop::settings::settings;
 use shop::webhook::{endpoints, oldest_undelivered};
 use shopnode_cluster::view::FindingView;
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::rules::finding;
 
@@ -15,7 +15,7 @@ const MAX_ATTEMPTS: u32 = 3;
 /// The warning comes this long before events expire, or after half of a shorter retention.
 const WARNING_MS: u64 = 7 * DAY_MS;
 
-pub fn find(read: &impl Read, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
+pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     let (mut findings, kept_ms) = (Vec::new(), u64::from(settings(read)?.event_days) * DAY_MS);
     for (id, endpoint, progress) in endpoints(read)? {
         let mut add = |code, since, what: String| {

@@ -8,7 +8,7 @@ use net::{Authority, ClusterId, Identity, Validity, cluster_of_authority};
 use shop::cluster::{self, AddAuthority};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::secrets::SealKey;
-use storage::Read;
+use storage::ReadBytes;
 
 /// The lifetime of an authority. It outlives the machines, and can be replaced at any time.
 const AUTHORITY_LIFETIME: Duration = Duration::from_secs(10 * 365 * 24 * 3_600);
@@ -37,7 +37,7 @@ pub fn new_authority(
 ///
 /// # Errors
 /// When its key was encrypted with another seal key, or is damaged.
-pub fn signing_authority(read: &impl Read, seal: &SealKey) -> Result<Option<(ClusterId, Authority)>> {
+pub fn signing_authority(read: &dyn ReadBytes, seal: &SealKey) -> Result<Option<(ClusterId, Authority)>> {
     let Some((fingerprint, record)) = cluster::trusted_authorities(read)?.pop() else { return Ok(None) };
     let cluster = cluster_of_authority(&record.certificate_der)
         .context("a CA certificate does not specify a cluster")?;

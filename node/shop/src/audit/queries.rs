@@ -1,6 +1,6 @@
 //! Reads the trail.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::audit::{
     ADDRESS_MILLIS, Change, Changes, Entry, Retention, RetentionTable, Subject, Trail, TrailBySubject,
@@ -34,7 +34,7 @@ impl Filter {
 
 /// Returns entries, newest first. `before` is the index of the last one on the previous page.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     filter: Filter,
     before: Option<u64>,
     limit: usize,
@@ -79,7 +79,7 @@ pub fn list(
 
 /// Returns the index of the first entry at or after a time, or an index after all entries. Entries are in the order of
 /// time, so it halves the trail until one is left.
-fn first_at(read: &impl Read, time: Timestamp) -> Result<u64, Fault> {
+fn first_at(read: &dyn ReadBytes, time: Timestamp) -> Result<u64, Fault> {
     let newest = read.scan::<Trail>(Span::all().reversed()).next().transpose()?;
     let (mut low, mut high) = (0, newest.map_or(0, |(index, _)| index + 1));
     while low < high {
@@ -93,7 +93,7 @@ fn first_at(read: &impl Read, time: Timestamp) -> Result<u64, Fault> {
 }
 
 /// Returns an entry with the records that it keeps.
-pub fn entry(read: &impl Read, index: u64) -> Result<Option<(Entry, Vec<Change>)>, Fault> {
+pub fn entry(read: &dyn ReadBytes, index: u64) -> Result<Option<(Entry, Vec<Change>)>, Fault> {
     let Some(entry) = read.get::<Trail>(&index)? else { return Ok(None) };
     let rows = read.scan(Span::<Changes>::prefix(&index)).take(entry.kept().into());
     let changes = rows.map(|row| row.map(|(_, change)| change)).collect::<Result<_, _>>()?;
@@ -101,7 +101,7 @@ pub fn entry(read: &impl Read, index: u64) -> Result<Option<(Entry, Vec<Change>)
 }
 
 /// Returns how long the trail is kept.
-pub fn retention(read: &impl Read) -> Result<Retention, Fault> {
+pub fn retention(read: &dyn ReadBytes) -> Result<Retention, Fault> {
     Ok(read.get::<RetentionTable>(&())?.unwrap_or_default())
 }
 
@@ -111,7 +111,7 @@ pub fn kept_since(retention: Retention, now: Timestamp) -> Timestamp {
 }
 
 /// Returns whether [`TrimTrail`](crate::audit::TrimTrail) has something to do.
-pub fn is_due(read: &impl Read, now: Timestamp) -> Result<bool, Fault> {
+pub fn is_due(read: &dyn ReadBytes, now: Timestamp) -> Result<bool, Fault> {
     let retention = retention(read)?;
     let is_before = |span, time| {
         let first = read.scan::<Trail>(span).next().transpose()?;

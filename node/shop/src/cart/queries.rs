@@ -1,6 +1,6 @@
 //! Reads carts.
 
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::cart::{Cart, CartCustomers, CartPrices, Carts, Item, Recipients};
 use crate::catalog::{SkuRecord, Skus};
@@ -10,12 +10,12 @@ use crate::order::Recipient;
 use crate::private::Private;
 
 /// Returns one cart.
-pub fn get(read: &impl Read, id: CartId) -> Result<Option<Cart>, Fault> {
+pub fn get(read: &dyn ReadBytes, id: CartId) -> Result<Option<Cart>, Fault> {
     read.get::<Carts>(&id)
 }
 
 /// Returns the customer who created a cart while signed in.
-pub fn customer(read: &impl Read, id: CartId) -> Result<Option<CustomerId>, Fault> {
+pub fn customer(read: &dyn ReadBytes, id: CartId) -> Result<Option<CustomerId>, Fault> {
     read.get::<CartCustomers>(&id)
 }
 
@@ -31,7 +31,7 @@ pub struct Offer {
 }
 
 /// Returns the current offers for a cart's items, in the order of the items.
-pub fn offers(read: &impl Read, id: CartId, cart: &Cart) -> Result<Vec<Offer>, Fault> {
+pub fn offers(read: &dyn ReadBytes, id: CartId, cart: &Cart) -> Result<Vec<Offer>, Fault> {
     let then = read.get::<CartPrices>(&id)?.unwrap_or_default();
     let recipients = Recipients::of(read, id)?;
     let offer = |item: &Item| {

@@ -1,7 +1,7 @@
 //! Who gets the gift cards in a cart. It is personal data, so it is not in the cart's record, which stored responses repeat.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::ctx::Ctx;
 use crate::ids::{CartId, CartItemId};
@@ -20,7 +20,7 @@ pub struct Recipients(pub Vec<(CartItemId, Private<Recipient>)>);
 storage::versioned!(Recipients, 1);
 
 impl Recipients {
-    pub fn of(read: &impl Read, cart: CartId) -> Result<Self, Fault> {
+    pub fn of(read: &dyn ReadBytes, cart: CartId) -> Result<Self, Fault> {
         Ok(read.get::<CartRecipients>(&cart)?.unwrap_or_default())
     }
 

@@ -2,7 +2,7 @@
 //! their bytes: a record has the hash.
 
 use serde::{Deserialize, Serialize};
-use storage::{BlobHash, Fault, Read};
+use storage::{BlobHash, Fault, Read, ReadBytes};
 
 use crate::table;
 
@@ -21,7 +21,7 @@ pub struct ImageSize {
 storage::versioned!(ImageSize, 1);
 
 /// Returns the size of the image at a URL, if the shop stores the image and knows its size.
-pub fn image_size(read: &impl Read, url: &str) -> Result<Option<ImageSize>, Fault> {
+pub fn image_size(read: &dyn ReadBytes, url: &str) -> Result<Option<ImageSize>, Fault> {
     image_in(url).and_then(Result::ok).map_or(Ok(None), |hash| read.get::<ImageSizes>(&hash.0))
 }
 

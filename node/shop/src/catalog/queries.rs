@@ -1,6 +1,6 @@
 //! Reads the catalogue. Every list reads an index, or at most three ranges of one.
 
-use storage::{Fault, Read, Span, Table};
+use storage::{Fault, Read, ReadBytes, Span, Table};
 
 use crate::catalog::{
     Categories, Category, Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Sku,
@@ -44,17 +44,17 @@ impl Filter {
 }
 
 /// Returns a product by id.
-pub fn product(read: &impl Read, id: ProductId) -> Result<Option<Product>, Fault> {
+pub fn product(read: &dyn ReadBytes, id: ProductId) -> Result<Option<Product>, Fault> {
     read.get::<Products>(&id)
 }
 
 /// Returns the id of the product with this slug.
-pub fn product_id(read: &impl Read, slug: &Slug) -> Result<Option<ProductId>, Fault> {
+pub fn product_id(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<ProductId>, Fault> {
     read.get::<ProductsBySlug>(slug)
 }
 
 /// Returns a product by slug.
-pub fn product_by_slug(read: &impl Read, slug: &Slug) -> Result<Option<(ProductId, Product)>, Fault> {
+pub fn product_by_slug(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<(ProductId, Product)>, Fault> {
     match product_id(read, slug)? {
         Some(id) => Ok(product(read, id)?.map(|product| (id, product))),
         None => Ok(None),
@@ -62,13 +62,13 @@ pub fn product_by_slug(read: &impl Read, slug: &Slug) -> Result<Option<(ProductI
 }
 
 /// Returns a SKU's record.
-pub fn sku(read: &impl Read, sku: &Sku) -> Result<Option<SkuRecord>, Fault> {
+pub fn sku(read: &dyn ReadBytes, sku: &Sku) -> Result<Option<SkuRecord>, Fault> {
     read.get::<Skus>(sku)
 }
 
 /// Returns products in the order of their creation. `after` is the `next` of the previous page.
 pub fn products(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     filter: &Filter,
     after: Option<ProductId>,
     limit: usize,
@@ -92,7 +92,7 @@ pub fn products(
 
 /// Lists a category. Its index is ordered by status, so the starts of up to three ranges are merged.
 fn in_category(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     filter: &Filter,
     category: &Slug,
     statuses: &[Status],
@@ -114,13 +114,13 @@ fn in_category(
 }
 
 /// Returns a category.
-pub fn category(read: &impl Read, slug: &Slug) -> Result<Option<Category>, Fault> {
+pub fn category(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<Category>, Fault> {
     read.get::<Categories>(slug)
 }
 
 /// Returns categories in the order of their slugs.
 pub fn categories(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<Slug>,
     limit: usize,
 ) -> Result<Found<(Slug, Category), Slug>, Fault> {

@@ -1,6 +1,6 @@
 //! Reads the cluster's records.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::cluster::{
     Authorities, Authority, Autopilot, ClusterSettingsTable, JoinToken, JoinTokens, NodeRecord, Nodes, Raise,
@@ -10,23 +10,23 @@ use crate::ids::JoinTokenId;
 use crate::pagination::Found;
 
 /// Returns one node, which may be removed.
-pub fn node(read: &impl Read, id: u64) -> Result<Option<NodeRecord>, Fault> {
+pub fn node(read: &dyn ReadBytes, id: u64) -> Result<Option<NodeRecord>, Fault> {
     read.get::<Nodes>(&id)
 }
 
 /// Returns all nodes in the order of their ids, removed ones included.
-pub fn nodes(read: &impl Read) -> Result<Vec<(u64, NodeRecord)>, Fault> {
+pub fn nodes(read: &dyn ReadBytes) -> Result<Vec<(u64, NodeRecord)>, Fault> {
     read.scan::<Nodes>(Span::all()).collect()
 }
 
 /// Returns a join token.
-pub fn join_token(read: &impl Read, id: JoinTokenId) -> Result<Option<JoinToken>, Fault> {
+pub fn join_token(read: &dyn ReadBytes, id: JoinTokenId) -> Result<Option<JoinToken>, Fault> {
     read.get::<JoinTokens>(&id)
 }
 
 /// Returns join tokens, oldest first, including those that can no longer be used.
 pub fn join_tokens(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<JoinTokenId>,
     limit: usize,
 ) -> Result<Found<(JoinTokenId, JoinToken), JoinTokenId>, Fault> {
@@ -35,25 +35,25 @@ pub fn join_tokens(
 }
 
 /// Returns all authorities with their fingerprints, oldest first, retired ones included.
-pub fn authorities(read: &impl Read) -> Result<Vec<([u8; 32], Authority)>, Fault> {
+pub fn authorities(read: &dyn ReadBytes) -> Result<Vec<([u8; 32], Authority)>, Fault> {
     let mut all: Vec<_> = read.scan::<Authorities>(Span::all()).collect::<Result<_, _>>()?;
     all.sort_by_key(|(fingerprint, authority)| (authority.added_at, *fingerprint));
     Ok(all)
 }
 
 /// Returns the one or two authorities whose certificates are trusted, oldest first. The last one signs.
-pub fn trusted_authorities(read: &impl Read) -> Result<Vec<([u8; 32], Authority)>, Fault> {
+pub fn trusted_authorities(read: &dyn ReadBytes) -> Result<Vec<([u8; 32], Authority)>, Fault> {
     let mut all = authorities(read)?;
     all.retain(|(_, authority)| authority.retired_at.is_none());
     Ok(all)
 }
 
 /// Returns the autopilot's settings.
-pub fn autopilot(read: &impl Read) -> Result<Autopilot, Fault> {
+pub fn autopilot(read: &dyn ReadBytes) -> Result<Autopilot, Fault> {
     Ok(read.get::<ClusterSettingsTable>(&())?.unwrap_or_default().autopilot)
 }
 
 /// Returns the raise to `version`; `None` for the first version, which needed no raise.
-pub fn raise(read: &impl Read, version: u32) -> Result<Option<Raise>, Fault> {
+pub fn raise(read: &dyn ReadBytes, version: u32) -> Result<Option<Raise>, Fault> {
     read.get::<Raises>(&version)
 }

@@ -1,6 +1,6 @@
 //! Reads notifications. The worker's queries are in [`outbox`].
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::{Notification, PaymentReminders, Status};
 use crate::ids::OrderId;
@@ -12,14 +12,14 @@ use crate::time::Timestamp;
 const MAX_REMINDERS: usize = 100;
 
 /// Returns the payment reminders that are due, longest waiting first.
-pub fn due_reminders(read: &impl Read, now: Timestamp) -> Result<Vec<(Timestamp, OrderId)>, Fault> {
+pub fn due_reminders(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<(Timestamp, OrderId)>, Fault> {
     let due = Span::all().until(&(now.plus_millis(1), OrderId([0; 16])));
     read.scan::<PaymentReminders>(due).take(MAX_REMINDERS).map(|entry| Ok(entry?.0)).collect()
 }
 
 /// Returns notifications, newest first. `before` is the sequence number of the last one on the previous page.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     status: Option<Status>,
     before: Option<u64>,
     limit: usize,

@@ -1,7 +1,7 @@
 //! The emails that were sent after the point to which the shop was restored. The restored shop does not send them again.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Txn};
+use storage::{Fault, Read, ReadBytes, Txn};
 
 use super::{Kind, Notification};
 use crate::ids::OrderId;
@@ -25,7 +25,7 @@ pub struct SentEmails {
 storage::versioned!(SentEmails, 1);
 
 /// Returns whether the recipient has this email already.
-pub fn was_sent_before_restore(read: &impl Read, email: &Notification) -> Result<bool, Fault> {
+pub fn was_sent_before_restore(read: &dyn ReadBytes, email: &Notification) -> Result<bool, Fault> {
     let is_same = |sent: SentEmails| {
         sent.kinds.contains(&email.kind) && email.created_at.since(sent.restored_at) < SAME_FACT_MILLIS
     };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::table;
@@ -59,6 +59,6 @@ pub struct EmailText {
     pub message: Option<String>,
 }
 
-pub fn email_settings(read: &impl Read) -> Result<EmailSettingsRecord, Fault> {
+pub fn email_settings(read: &dyn ReadBytes) -> Result<EmailSettingsRecord, Fault> {
     Ok(read.get::<EmailSettingsTable>(&())?.unwrap_or_default())
 }

@@ -5,7 +5,7 @@ mod set_guard_rules;
 mod set_waiting_room;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::table;
 use crate::time::Timestamp;
@@ -131,7 +131,7 @@ impl GuardRule {
 }
 
 /// Returns the current rules.
-pub fn guard(read: &impl Read) -> Result<Guard, Fault> {
+pub fn guard(read: &dyn ReadBytes) -> Result<Guard, Fault> {
     Ok(read.get::<GuardTable>(&())?.unwrap_or_default())
 }
 

@@ -1,6 +1,6 @@
 //! Finds the stored responses that have expired.
 
-use storage::{Fault, Read, Span, Table};
+use storage::{Fault, Read, ReadBytes, Span, Table};
 
 use super::{MAX_TRIMMED_REPLIES, Replies, RepliesByEpoch, StoredReply};
 use crate::time::Timestamp;
@@ -17,7 +17,7 @@ pub type ExpiredReplies<K> = (Vec<K>, Option<K>);
 /// Returns the keys of replies that have expired at `now`, out of the next [`MAX_REPLIES_EXAMINED`] after
 /// `after`. The second value is the key from which to continue; `None` at the end.
 pub fn expired_replies(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     now: Timestamp,
     after: Option<[u8; 32]>,
 ) -> Result<ExpiredReplies<[u8; 32]>, Fault> {
@@ -27,7 +27,7 @@ pub fn expired_replies(
 /// As [`expired_replies`], for those by epoch. It stops after the first epoch that has a reply which is still
 /// valid: all later replies are younger.
 pub fn expired_replies_by_epoch(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     now: Timestamp,
     after: Option<(u64, [u8; 32])>,
 ) -> Result<ExpiredReplies<(u64, [u8; 32])>, Fault> {
@@ -37,7 +37,7 @@ pub fn expired_replies_by_epoch(
 /// Searches a table for expired replies. `is_end(young, next)` says whether the search can stop at `next`,
 /// after `young`, which is still valid.
 fn expired<T: Table<Key: Copy, Value = StoredReply>>(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     now: Timestamp,
     after: Option<T::Key>,
     is_end: impl Fn(&T::Key, &T::Key) -> bool,

@@ -3,7 +3,7 @@
 //! A response to a request with an idempotency key is stored under the epoch of the feed at that time, then
 //! under the hash. Hashes have no order; the epoch keeps responses of one time in neighbouring pages.
 
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::apply::{KEY_KEPT_MILLIS, REQUEST_KEPT_MILLIS};
 use crate::broker::Events;
@@ -60,7 +60,7 @@ impl ReplySlot {
 
     /// Returns the newest stored reply, expired or not. Any older one under the same hash has expired,
     /// because a newer one is stored only then.
-    pub fn find(&mut self, tx: &impl Read) -> Result<Option<StoredReply>, Fault> {
+    pub fn find(&mut self, tx: &dyn ReadBytes) -> Result<Option<StoredReply>, Fault> {
         let Place::ByEpoch { current, is_taken } = &mut self.place else {
             return tx.get::<Replies>(&self.hash);
         };
@@ -86,7 +86,7 @@ impl ReplySlot {
 }
 
 /// Returns the newest reply under a hash, and its epoch.
-fn newest(tx: &impl Read, current: u64, hash: [u8; 32]) -> Result<Option<(u64, StoredReply)>, Fault> {
+fn newest(tx: &dyn ReadBytes, current: u64, hash: [u8; 32]) -> Result<Option<(u64, StoredReply)>, Fault> {
     if !tx.may_contain_suffix::<RepliesByEpoch>(&hash)? {
         return Ok(None);
     }

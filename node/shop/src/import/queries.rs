@@ -1,19 +1,19 @@
 //! Reads imports and their items.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::JobId;
 use crate::import::{Import, Imports, ImportsByExpiry, Item, Items, Part};
 use crate::pagination::Found;
 use crate::time::Timestamp;
 
-pub fn import(read: &impl Read, id: JobId) -> Result<Option<Import>, Fault> {
+pub fn import(read: &dyn ReadBytes, id: JobId) -> Result<Option<Import>, Fault> {
     read.get::<Imports>(&id)
 }
 
 /// Returns dry runs, imports and undos, newest first.
 pub fn imports(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<JobId>,
     limit: usize,
 ) -> Result<Found<(JobId, Import), JobId>, Fault> {
@@ -25,13 +25,13 @@ pub fn imports(
     Found::of(read.scan(span), limit)
 }
 
-pub fn item(read: &impl Read, id: JobId, part: Part, number: u32) -> Result<Option<Item>, Fault> {
+pub fn item(read: &dyn ReadBytes, id: JobId, part: Part, number: u32) -> Result<Option<Item>, Fault> {
     read.get::<Items>(&(id, part as u8, number))
 }
 
 /// Returns the items of a part with their numbers, in order.
 pub fn items(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     id: JobId,
     part: Part,
     after: Option<u32>,
@@ -46,7 +46,7 @@ pub fn items(
 }
 
 /// Returns the key of the import that expired first, if any has.
-pub fn first_expired(read: &impl Read, now: Timestamp) -> Result<Option<(u64, JobId)>, Fault> {
+pub fn first_expired(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<(u64, JobId)>, Fault> {
     let first = read.scan::<ImportsByExpiry>(Span::all()).next().transpose()?;
     Ok(first.map(|(key, _)| key).filter(|(expires_at, _)| *expires_at <= now.millis()))
 }

@@ -1,6 +1,6 @@
 //! Finds SKUs that were typed in a different case from the stored SKU.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::catalog::{Sku, Skus};
 use crate::order::Wanted;
@@ -11,7 +11,7 @@ const MAX_BEGINNINGS: usize = 16;
 
 /// Returns the shop's SKU for a typed one: the same one, or else the only one that differs by letter case and
 /// width alone.
-pub fn sku(read: &impl Read, typed: &Sku) -> Result<Option<Sku>, Fault> {
+pub fn sku(read: &dyn ReadBytes, typed: &Sku) -> Result<Option<Sku>, Fault> {
     if read.contains::<Skus>(typed)? {
         return Ok(Some(typed.clone()));
     }
@@ -45,7 +45,7 @@ pub fn sku(read: &impl Read, typed: &Sku) -> Result<Option<Sku>, Fault> {
 }
 
 /// Returns whether the shop has a SKU with this beginning.
-fn begins(read: &impl Read, beginning: &str) -> Result<bool, Fault> {
+fn begins(read: &dyn ReadBytes, beginning: &str) -> Result<bool, Fault> {
     let next = read.scan(Span::<Skus>::from(&Sku::least_with(beginning))).next().transpose()?;
     Ok(next.is_some_and(|(sku, _)| sku.as_str().starts_with(beginning)))
 }
@@ -65,7 +65,7 @@ pub fn names_skus(command: &Command) -> bool {
 
 /// Corrects the SKUs of a command that was rejected because of an unknown one. Returns whether the command
 /// has changed.
-pub fn correct_skus(read: &impl Read, command: &mut Command) -> Result<bool, Fault> {
+pub fn correct_skus(read: &dyn ReadBytes, command: &mut Command) -> Result<bool, Fault> {
     let mut is_other = false;
     for typed in named(command) {
         if let Some(meant) = sku(read, typed)?.filter(|meant| meant != typed) {

@@ -1,6 +1,6 @@
 //! Reads stock: rows, available units, and the movements of a row.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::broker::queries::{Recorded, event_at};
 use crate::catalog::{Backorder, Sku, Skus};
@@ -10,12 +10,12 @@ use crate::inventory::{self, Location, LocationBook, Locations, Movement, Stock,
 use crate::pagination::{Found, MAX_LIMIT};
 
 /// Returns all locations; the first is the default.
-pub fn locations(read: &impl Read) -> Result<LocationBook, Fault> {
+pub fn locations(read: &dyn ReadBytes) -> Result<LocationBook, Fault> {
     Ok(read.get::<Locations>(&())?.unwrap_or_default())
 }
 
 /// Returns the rows of one SKU: at most one for each location.
-pub fn stock_of(read: &impl Read, sku: &Sku) -> Result<Vec<StockLevel>, Fault> {
+pub fn stock_of(read: &dyn ReadBytes, sku: &Sku) -> Result<Vec<StockLevel>, Fault> {
     // Most shops have one location, and a single record is cached, unlike a scan.
     if let [Location { id: location, .. }] = locations(read)?.locations[..] {
         let row = read.get::<Stock>(&(sku.clone(), location))?;
@@ -35,7 +35,7 @@ pub struct Availability {
 }
 
 /// Returns what customers can order of a SKU, over all locations; `None` if it is not for sale.
-pub fn availability(read: &impl Read, sku: &Sku) -> Result<Option<Availability>, Fault> {
+pub fn availability(read: &dyn ReadBytes, sku: &Sku) -> Result<Option<Availability>, Fault> {
     let Some(record) = read.get::<Skus>(sku)?.filter(|record| record.sellable) else {
         return Ok(None);
     };
@@ -47,7 +47,7 @@ pub fn availability(read: &impl Read, sku: &Sku) -> Result<Option<Availability>,
 
 /// Returns all rows, by SKU and location.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<(Sku, LocationId)>,
     limit: usize,
 ) -> Result<Found<StockLevel, (Sku, LocationId)>, Fault> {
@@ -62,7 +62,7 @@ pub fn list(
 /// Returns the movements of a row, newest first. `from` is the row's `last_movement` for the first page, then
 /// the `next` of the previous page. The list ends where the feed was trimmed.
 pub fn movements(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     from: u64,
     limit: usize,
 ) -> Result<Found<(Recorded, Movement), u64>, Fault> {

@@ -1,6 +1,6 @@
 //! Copies what a document says from its order.
 
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use crate::invoice::ledger::{Entry, Subject};
 use crate::invoice::{Buyer, Line, LineKind, Seller, Tax, TaxGroup};
@@ -118,7 +118,10 @@ fn by_provider(amounts: impl Iterator<Item = (Provider, i64)>) -> Vec<(Provider,
 }
 
 /// Returns the deadline and the instructions of the order's open manual payment.
-pub(super) fn terms(read: &impl Read, order: &Order) -> Result<(Option<Timestamp>, Option<String>), Fault> {
+pub(super) fn terms(
+    read: &dyn ReadBytes,
+    order: &Order,
+) -> Result<(Option<Timestamp>, Option<String>), Fault> {
     let Some((_, attempt)) = order.open_attempt().filter(|(_, attempt)| attempt.provider == Provider::Manual)
     else {
         return Ok((None, None));

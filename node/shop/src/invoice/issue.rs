@@ -1,6 +1,6 @@
 //! Issues the documents that bring an order's ledger to what is billable.
 
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::calendar::{Date, UtcOffsets};
 use crate::ctx::Ctx;
@@ -179,7 +179,7 @@ impl Issuer<'_> {
 }
 
 /// Returns the order's invoices that were not replaced, oldest first.
-fn invoices(read: &impl Read, ledger: &Ledger) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
+fn invoices(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
     let mut invoices = Vec::new();
     for id in ledger.documents.iter().skip(ledger.replaced.into()) {
         let invoice = read.get::<Invoices>(id)?.filter(|invoice| invoice.kind == Kind::Invoice);

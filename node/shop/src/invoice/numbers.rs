@@ -1,7 +1,7 @@
 //! Series of numbers without gaps. Each prefix, with its year filled in, counts by itself.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::calendar::Date;
 use crate::ctx::Ctx;
@@ -38,7 +38,7 @@ impl Series {
         Self(format!("{test}{}", prefix.replace("{year}", &date.year.to_string())))
     }
 
-    pub fn counter(&self, read: &impl Read) -> Result<Counter, Fault> {
+    pub fn counter(&self, read: &dyn ReadBytes) -> Result<Counter, Fault> {
         Ok(read.get::<Counters>(&self.0)?.unwrap_or(Counter { next: 1, is_used: false }))
     }
 
@@ -54,7 +54,7 @@ impl Series {
     }
 
     /// Two series can spell the same number if a prefix ends with a digit. Then the later one skips it.
-    fn first_free(&self, read: &impl Read) -> Result<u64, Fault> {
+    fn first_free(&self, read: &dyn ReadBytes) -> Result<u64, Fault> {
         let mut count = self.counter(read)?.next;
         while read.contains::<InvoicesByNumber>(&self.number(count))? {
             count += 1;
@@ -64,6 +64,6 @@ impl Series {
 }
 
 /// Returns the number that the next document of a series gets.
-pub fn next_number(read: &impl Read, series: &Series) -> Result<String, Fault> {
+pub fn next_number(read: &dyn ReadBytes, series: &Series) -> Result<String, Fault> {
     Ok(series.number(series.first_free(read)?))
 }

@@ -1,7 +1,7 @@
 //! When invoices are issued, and what they say about the seller.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::codes::Code;
@@ -81,13 +81,13 @@ impl Default for InvoiceSettings {
     }
 }
 
-pub fn invoicing(read: &impl Read) -> Result<Invoicing, Fault> {
+pub fn invoicing(read: &dyn ReadBytes) -> Result<Invoicing, Fault> {
     Ok(read.get::<InvoicingTable>(&())?.unwrap_or_default())
 }
 
 /// Returns the seller and the shop's language, or what is missing.
 pub fn seller(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     settings: &InvoiceSettings,
 ) -> Result<Result<(Seller, String), Rejection>, Fault> {
     let storefront = read.get::<StorefrontTable>(&())?.unwrap_or_default().settings;
@@ -111,7 +111,7 @@ pub fn seller(
 }
 
 /// Rejects a state in which invoices are on and the seller is incomplete. Every command that changes the seller calls it last.
-pub(crate) fn check_seller(read: &impl Read) -> Result<(), Halt> {
+pub(crate) fn check_seller(read: &dyn ReadBytes) -> Result<(), Halt> {
     let settings = invoicing(read)?.settings;
     if settings.issue_on != IssueOn::Never {
         seller(read, &settings)??;

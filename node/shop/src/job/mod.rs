@@ -5,7 +5,7 @@ mod finish_job;
 mod report_job;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::JobId;
 use crate::pagination::Found;
@@ -114,13 +114,13 @@ impl JobError {
 }
 
 /// Returns a job.
-pub fn job(read: &impl Read, id: JobId) -> Result<Option<Job>, Fault> {
+pub fn job(read: &dyn ReadBytes, id: JobId) -> Result<Option<Job>, Fault> {
     read.get::<Jobs>(&id)
 }
 
 /// Returns jobs, newest first.
 pub fn jobs(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<JobId>,
     limit: usize,
 ) -> Result<Found<(JobId, Job), JobId>, Fault> {
@@ -133,7 +133,7 @@ pub fn jobs(
 }
 
 /// Returns the running jobs that were created at `since` or later, oldest first, and the `since` for the next search.
-pub fn running(read: &impl Read, since: Timestamp) -> Result<(Vec<(JobId, Job)>, Timestamp), Fault> {
+pub fn running(read: &dyn ReadBytes, since: Timestamp) -> Result<(Vec<(JobId, Job)>, Timestamp), Fault> {
     let (mut running, mut newest) = (Vec::new(), since);
     for record in read.scan::<Jobs>(Span::all().reversed()) {
         let (id, job) = record?;

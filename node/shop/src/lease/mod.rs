@@ -7,7 +7,7 @@ mod acquire_lease;
 mod take_lease;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::codes::Code;
 use crate::rejection::{Halt, Rejection};
@@ -43,7 +43,7 @@ pub struct Fence {
 
 impl Fence {
     /// Rejects with `stale_epoch` unless this is the queue's current lease.
-    pub fn check(&self, read: &impl Read) -> Result<(), Halt> {
+    pub fn check(&self, read: &dyn ReadBytes) -> Result<(), Halt> {
         let current = read.get::<Leases>(&self.queue)?.map_or(0, |lease| lease.epoch);
         if current == self.epoch && current > 0 || storage::planted!("worker-ignores-fence") {
             return Ok(());
@@ -57,6 +57,6 @@ impl Fence {
 }
 
 /// Returns the current lease of a queue.
-pub fn lease(read: &impl Read, queue: &str) -> Result<Option<Lease>, Fault> {
+pub fn lease(read: &dyn ReadBytes, queue: &str) -> Result<Option<Lease>, Fault> {
     read.get::<Leases>(&queue.to_owned())
 }

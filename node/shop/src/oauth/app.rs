@@ -1,7 +1,7 @@
 //! Apps: API clients for which people sign in.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::ClientId;
 use crate::table;
@@ -93,12 +93,12 @@ pub struct RegisteredApp {
 }
 
 /// Returns the record of an app.
-pub fn app(read: &impl Read, id: ClientId) -> Result<Option<App>, Fault> {
+pub fn app(read: &dyn ReadBytes, id: ClientId) -> Result<Option<App>, Fault> {
     read.get::<Apps>(&id)
 }
 
 /// Returns an app whose client is not revoked.
-pub fn registered(read: &impl Read, id: ClientId) -> Result<Option<RegisteredApp>, Fault> {
+pub fn registered(read: &dyn ReadBytes, id: ClientId) -> Result<Option<RegisteredApp>, Fault> {
     if id == SHOPCTL {
         return Ok(Some(shopctl()));
     }
@@ -109,7 +109,7 @@ pub fn registered(read: &impl Read, id: ClientId) -> Result<Option<RegisteredApp
 }
 
 /// Returns the redirect addresses of apps whose clients are not revoked. It reads this many apps at most.
-pub fn redirect_uris(read: &impl Read, apps: usize) -> Result<Vec<String>, Fault> {
+pub fn redirect_uris(read: &dyn ReadBytes, apps: usize) -> Result<Vec<String>, Fault> {
     let mut uris = Vec::new();
     for entry in read.scan::<Apps>(Span::all()).take(apps) {
         let (id, app) = entry?;

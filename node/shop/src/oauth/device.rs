@@ -2,7 +2,7 @@
 //! the shop, signed in on another device.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use super::Person;
 use crate::ids::{ClientId, GrantId};
@@ -45,13 +45,13 @@ pub enum DeviceAnswer {
 }
 
 /// Returns a request that is not too old.
-pub fn device(read: &impl Read, id: GrantId, now: Timestamp) -> Result<Option<DeviceRequest>, Fault> {
+pub fn device(read: &dyn ReadBytes, id: GrantId, now: Timestamp) -> Result<Option<DeviceRequest>, Fault> {
     Ok(read.get::<DeviceRequests>(&id)?.filter(|_| !is_over(id, now)))
 }
 
 /// Returns the request with this code, if it waits for an answer.
 pub fn device_by_code(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     code: [u8; 32],
     now: Timestamp,
 ) -> Result<Option<(GrantId, DeviceRequest)>, Fault> {

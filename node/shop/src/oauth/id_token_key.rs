@@ -2,7 +2,7 @@
 //! Discovery, section 3).
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::table;
 use crate::time::Timestamp;
@@ -31,6 +31,6 @@ pub struct IdTokenKey {
 storage::versioned!(IdTokenKey, 1);
 
 /// Returns all keys, retired ones included.
-pub fn id_token_keys(read: &impl Read) -> Result<Vec<(String, IdTokenKey)>, Fault> {
+pub fn id_token_keys(read: &dyn ReadBytes) -> Result<Vec<(String, IdTokenKey)>, Fault> {
     read.scan::<IdTokenKeys>(Span::all()).take(MAX_KEYS).collect()
 }

@@ -3,7 +3,7 @@
 //! [`ReportAccountMails`](crate::user::ReportAccountMails) then removes the notice.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::Person;
 use crate::ctx::Ctx;
@@ -36,7 +36,10 @@ pub struct MisuseNotice {
 storage::versioned!(MisuseNotice, 1);
 
 /// Returns the notices that are still to be sent, oldest first.
-pub fn misuse_notices(read: &impl Read, limit: usize) -> Result<Vec<(AccountMailId, MisuseNotice)>, Fault> {
+pub fn misuse_notices(
+    read: &dyn ReadBytes,
+    limit: usize,
+) -> Result<Vec<(AccountMailId, MisuseNotice)>, Fault> {
     read.scan::<MisuseNotices>(Span::all()).take(limit).collect()
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Key, Read, Span, Txn};
+use storage::{Fault, Key, Read, ReadBytes, Span, Txn};
 
 use crate::codes::Code;
 use crate::ids::{ClientId, CustomerId, GrantId, StaffId};
@@ -117,12 +117,16 @@ pub struct Consent {
 storage::versioned!(Consent, 1);
 
 /// Returns a grant if it is open.
-pub fn grant(read: &impl Read, id: GrantId, now: Timestamp) -> Result<Option<Grant>, Fault> {
+pub fn grant(read: &dyn ReadBytes, id: GrantId, now: Timestamp) -> Result<Option<Grant>, Fault> {
     Ok(read.get::<Grants>(&id)?.filter(|grant| grant.is_open(now)))
 }
 
 /// Returns the grants of a person that are open, oldest first.
-pub fn grants_of(read: &impl Read, person: Person, now: Timestamp) -> Result<Vec<(GrantId, Grant)>, Fault> {
+pub fn grants_of(
+    read: &dyn ReadBytes,
+    person: Person,
+    now: Timestamp,
+) -> Result<Vec<(GrantId, Grant)>, Fault> {
     let mut grants = listed(read, person)?;
     grants.retain(|(_, grant)| grant.is_open(now));
     Ok(grants)
@@ -131,7 +135,7 @@ pub fn grants_of(read: &impl Read, person: Person, now: Timestamp) -> Result<Vec
 /// Returns the apps that may act for a person, or that need not ask again, with all that they may do and when that was last
 /// granted.
 pub fn apps_of(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     person: Person,
     now: Timestamp,
 ) -> Result<BTreeMap<ClientId, Consent>, Fault> {
@@ -150,11 +154,11 @@ pub fn apps_of(
 }
 
 /// Returns what a person has agreed to for an app.
-pub fn consent(read: &impl Read, person: Person, client: ClientId) -> Result<Scopes, Fault> {
+pub fn consent(read: &dyn ReadBytes, person: Person, client: ClientId) -> Result<Scopes, Fault> {
     Ok(read.get::<Consents>(&(person, client))?.map_or_else(Scopes::default, |consent| consent.scopes))
 }
 
-fn listed(read: &impl Read, person: Person) -> Result<Vec<(GrantId, Grant)>, Fault> {
+fn listed(read: &dyn ReadBytes, person: Person) -> Result<Vec<(GrantId, Grant)>, Fault> {
     let mut grants = Vec::new();
     for entry in read.scan(Span::<GrantsByPerson>::prefix(&person)).take(MAX_LOOKED_AT) {
         let ((_, id), _) = entry?;

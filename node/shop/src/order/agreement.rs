@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 use storage::since::is_omitted;
-use storage::{Fault, Read, Since};
+use storage::{Fault, Read, ReadBytes, Since};
 use utoipa::ToSchema;
 
 use crate::catalog::{Backorder, Sku, SkuRecord, Skus, Slug, VariantDetails};
@@ -71,7 +71,7 @@ impl Agreement {
     }
 
     /// Returns the record by which each line is priced; `None` for an unknown SKU.
-    pub(super) fn records(&self, read: &impl Read) -> Result<Vec<Option<SkuRecord>>, Fault> {
+    pub(super) fn records(&self, read: &dyn ReadBytes) -> Result<Vec<Option<SkuRecord>>, Fault> {
         let record = |line: &DraftLine| {
             let mut record = match &line.sku {
                 Some(sku) => read.get::<Skus>(sku)?,

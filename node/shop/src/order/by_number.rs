@@ -1,7 +1,7 @@
 //! Finds an order by the number that its customer knows. No index is needed: numbers grow with time, and ids begin with
 //! the millisecond.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::{Order, Orders};
 use crate::ids::OrderId;
@@ -12,7 +12,7 @@ const TIME_BYTES: usize = 6;
 /// More orders than this never share a millisecond while the leader's clock runs.
 const MAX_CONCURRENT: usize = 5_000;
 
-pub fn by_number(read: &impl Read, number: u64) -> Result<Option<(OrderId, Order)>, Fault> {
+pub fn by_number(read: &dyn ReadBytes, number: u64) -> Result<Option<(OrderId, Order)>, Fault> {
     let least = |millis| OrderId::least_at(Timestamp::from_millis(millis));
     let (mut low, mut high) = (0, (1 << (8 * TIME_BYTES)) - 1);
     while low < high {

@@ -1,6 +1,6 @@
 //! How an order reaches its customer. Emails, SMS messages and pages choose their words by it.
 
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::catalog::Skus;
 use crate::order::{Fulfilment, Line, Order};
@@ -21,7 +21,7 @@ pub struct Deliveries(pub Vec<Delivery>);
 
 impl Deliveries {
     /// An order does not store which lines need shipping, so the catalog says it. A deleted variant counts as goods.
-    pub fn of(read: &impl Read, order: &Order) -> Result<Self, Fault> {
+    pub fn of(read: &dyn ReadBytes, order: &Order) -> Result<Self, Fault> {
         let has_address =
             order.personal.as_ref().is_none_or(|personal| personal.reveal().shipping_address.is_some());
         let of_line = |(position, line): (u8, &Line)| {

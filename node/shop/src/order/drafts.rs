@@ -1,7 +1,7 @@
 //! Draft orders, which staff prepare for a buyer. A draft reserves nothing, and is priced anew until it is placed.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::codes::Code;
 use crate::ids::{CustomerId, DraftId, OrderId};
@@ -62,7 +62,7 @@ impl DraftContent {
 }
 
 /// Returns a draft, if it has this revision. Rejects with `not_found`, `precondition_failed`, or `conflict` once it is placed.
-pub fn open(read: &impl Read, id: DraftId, if_revision: Option<u64>) -> Result<DraftOrder, Halt> {
+pub fn open(read: &dyn ReadBytes, id: DraftId, if_revision: Option<u64>) -> Result<DraftOrder, Halt> {
     let rejection = match read.get::<Drafts>(&id)? {
         Some(draft) if if_revision.is_none_or(|revision| revision == draft.revision) => return Ok(draft),
         Some(draft) => {
@@ -80,13 +80,13 @@ pub fn open(read: &impl Read, id: DraftId, if_revision: Option<u64>) -> Result<D
 }
 
 /// Returns the order that a draft has become.
-pub fn order_of(read: &impl Read, id: DraftId) -> Result<Option<OrderId>, Fault> {
+pub fn order_of(read: &dyn ReadBytes, id: DraftId) -> Result<Option<OrderId>, Fault> {
     read.get::<PlacedDrafts>(&id)
 }
 
 /// Returns drafts, newest first.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<DraftId>,
     limit: usize,
 ) -> Result<Found<(DraftId, DraftOrder), DraftId>, Fault> {
@@ -100,7 +100,7 @@ pub fn list(
 
 /// Returns the drafts for one of these customers, or with this email address.
 pub fn of_person(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     customers: &[CustomerId],
     email: Option<&str>,
 ) -> Result<Vec<(DraftId, DraftOrder)>, Fault> {

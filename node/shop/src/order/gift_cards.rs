@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -100,7 +100,7 @@ impl Order {
 }
 
 /// Returns the oldest orders whose gift cards are to be issued.
-pub fn to_issue(read: &impl Read, limit: usize) -> Result<Vec<OrderId>, Fault> {
+pub fn to_issue(read: &dyn ReadBytes, limit: usize) -> Result<Vec<OrderId>, Fault> {
     read.scan::<GiftCardsToIssue>(Span::all()).take(limit).map(|entry| entry.map(|(id, _)| id)).collect()
 }
 

@@ -5,7 +5,7 @@
 //! [`IndexGuestOrders`](super::IndexGuestOrders) adds orders from before that level, step by step.
 
 use sha2::{Digest, Sha256};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
@@ -31,14 +31,14 @@ table!(
 );
 
 /// Returns whether the index is complete.
-pub fn guest_orders_are_indexed(read: &impl Read) -> Result<bool, Fault> {
+pub fn guest_orders_are_indexed(read: &dyn ReadBytes) -> Result<bool, Fault> {
     Ok(read.get::<GuestOrdersIndexed>(&())? == Some(IndexProgress::Complete))
 }
 
 /// Returns the orders that were placed with an email address and belong to nobody, newest first. The address
 /// is normalised.
 pub fn unclaimed(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     email: &str,
     after: Option<OrderId>,
     limit: usize,

@@ -2,7 +2,7 @@
 //! contain them or change with them.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::actor::Actor;
 use crate::ids::{OrderId, PaymentId};
@@ -46,7 +46,7 @@ pub struct Receipt {
     pub received_on: Option<String>,
 }
 
-pub fn notes(read: &impl Read, order: OrderId) -> Result<Notes, Fault> {
+pub fn notes(read: &dyn ReadBytes, order: OrderId) -> Result<Notes, Fault> {
     Ok(read.get::<OrderNotes>(&order)?.unwrap_or_default())
 }
 

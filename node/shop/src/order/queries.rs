@@ -1,6 +1,6 @@
 //! Reads orders: bounded lists, and the history of one order.
 
-use storage::{Fault, Read, Span, Table};
+use storage::{Fault, Read, ReadBytes, Span, Table};
 
 use crate::actor::Actor;
 use crate::broker::Events;
@@ -32,7 +32,7 @@ pub struct Filter {
 }
 
 /// Returns one order.
-pub fn get(read: &impl Read, id: OrderId) -> Result<Option<Order>, Fault> {
+pub fn get(read: &dyn ReadBytes, id: OrderId) -> Result<Option<Order>, Fault> {
     read.get::<Orders>(&id)
 }
 
@@ -56,7 +56,7 @@ impl Filter {
 /// Returns orders with a status, or all. It reads an index or the table itself, whose keys are in the order
 /// of placing. `after` is the last order of the previous page.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     filter: Filter,
     after: Option<OrderId>,
     limit: usize,
@@ -80,7 +80,7 @@ pub fn list(
 /// Returns orders with failed refunds, from their index. Until the index is complete, each page reads a
 /// bounded number of all orders. So it may be short or empty and still have a next page.
 fn with_failed_refunds(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     filter: Filter,
     after: Option<OrderId>,
     limit: usize,
@@ -100,7 +100,7 @@ pub type OwnedKey = (Option<ClientId>, Option<CustomerId>, OrderId);
 /// Returns the orders that a client has placed, oldest first for each customer. With `customer`, only the
 /// orders for that one.
 pub fn list_of_owner(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     owner: Option<ClientId>,
     customer: Option<CustomerId>,
     newest_first: bool,
@@ -123,7 +123,7 @@ pub fn list_of_owner(
 
 /// Returns a page of the orders that are pending payment, oldest first.
 pub fn pending_payment(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<OrderId>,
     limit: usize,
 ) -> Result<Found<(OrderId, Order), OrderId>, Fault> {
@@ -147,7 +147,7 @@ pub struct Step {
 }
 
 /// Returns the order's history, oldest first. Steps that the feed has trimmed are missing.
-pub fn timeline(read: &impl Read, id: OrderId, order: &Order) -> Result<Vec<Step>, Fault> {
+pub fn timeline(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<Step>, Fault> {
     let mut steps = Vec::with_capacity(order.history.len());
     for first in &order.history {
         if let Some(batch) = read.get::<Events>(first)? {
@@ -177,7 +177,7 @@ fn is_about(event: &Event, id: OrderId) -> bool {
 }
 
 /// Returns the order of an index entry.
-pub(crate) fn load(read: &impl Read, id: OrderId) -> Result<(OrderId, Order), Fault> {
+pub(crate) fn load(read: &dyn ReadBytes, id: OrderId) -> Result<(OrderId, Order), Fault> {
     let order = read.get::<Orders>(&id)?;
     order.map(|order| (id, order)).ok_or_else(|| {
         Fault::corrupt("an order's index", format!("{id} is in the index, but its record is missing"))

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use super::Owner;
 use crate::ids::PasskeyId;
@@ -51,13 +51,13 @@ pub struct Passkey {
 storage::versioned!(Passkey, 1);
 
 /// Returns the passkeys of a person, oldest first: at most [`MAX_PASSKEYS`].
-pub fn passkeys_of(read: &impl Read, owner: Owner) -> Result<Vec<(PasskeyId, Passkey)>, Fault> {
+pub fn passkeys_of(read: &dyn ReadBytes, owner: Owner) -> Result<Vec<(PasskeyId, Passkey)>, Fault> {
     let found = read.scan(Span::<Passkeys>::prefix(&owner)).take(MAX_PASSKEYS);
     found.map(|record| record.map(|((_, id), passkey)| (id, passkey))).collect()
 }
 
 /// Returns the domains of some passkeys.
-pub fn parties(read: &impl Read, limit: usize) -> Result<BTreeSet<String>, Fault> {
+pub fn parties(read: &dyn ReadBytes, limit: usize) -> Result<BTreeSet<String>, Fault> {
     let found = read.scan::<Passkeys>(Span::all()).take(limit);
     found.map(|record| record.map(|(_, passkey)| passkey.party)).collect()
 }

@@ -1,6 +1,6 @@
 //! Reads past orders.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::model::number_key;
 use super::{PastOrder, PastOrders, PastOrdersByCustomer, PastOrdersByNumber};
@@ -9,7 +9,7 @@ use crate::pagination::Found;
 
 /// Returns past orders, newest first. Two stores of the other system may have used the same number.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     customer: Option<CustomerId>,
     number: Option<&str>,
     before: Option<PastOrderId>,

@@ -2,7 +2,7 @@
 //! has, under any load. Each refund of such a payment goes back to its card.
 
 use serde::{Deserialize, Serialize};
-use storage::{Read, Since};
+use storage::{Read, ReadBytes, Since};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -133,7 +133,7 @@ impl GiftCard {
 }
 
 /// Returns the card whose code has this hash, or rejects the member at `pointer`.
-pub fn by_code(read: &impl Read, hash: &str, pointer: &str) -> Result<(GiftCardId, GiftCard), Halt> {
+pub fn by_code(read: &dyn ReadBytes, hash: &str, pointer: &str) -> Result<(GiftCardId, GiftCard), Halt> {
     if let Some(id) = read.get::<GiftCardsByCode>(&hash.to_owned())?
         && let Some(card) = read.get::<GiftCards>(&id)?.filter(|card| card.code.hash == hash)
     {
@@ -175,7 +175,7 @@ pub(crate) fn queue_mail(ctx: &mut Ctx<'_, '_>, sealed: Vec<u8>) -> Result<(), H
 }
 
 /// Returns a card, or rejects with `not_found`.
-pub fn get(read: &impl Read, id: GiftCardId) -> Result<GiftCard, Halt> {
+pub fn get(read: &dyn ReadBytes, id: GiftCardId) -> Result<GiftCard, Halt> {
     let missing = || Rejection::new(Code::NotFound, format!("there is no gift card {id}")).into();
     read.get::<GiftCards>(&id)?.ok_or_else(missing)
 }

@@ -1,7 +1,7 @@
 //! What staff note on a gift card. It has no bearing on who can pay with the card, and is erased with its customer.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::codes::Code;
 use crate::ids::{CustomerId, GiftCardId};
@@ -39,12 +39,12 @@ pub struct StoredDetails {
 
 storage::versioned!(StoredDetails, 1);
 
-pub fn get(read: &impl Read, id: GiftCardId) -> Result<StoredDetails, Fault> {
+pub fn get(read: &dyn ReadBytes, id: GiftCardId) -> Result<StoredDetails, Fault> {
     Ok(read.get::<GiftCardDetails>(&id)?.unwrap_or_default())
 }
 
 /// Returns a customer's cards, oldest first.
-pub fn cards_of(read: &impl Read, customer: CustomerId) -> Result<Vec<GiftCardId>, Fault> {
+pub fn cards_of(read: &dyn ReadBytes, customer: CustomerId) -> Result<Vec<GiftCardId>, Fault> {
     let cards = read.scan::<GiftCardsByCustomer>(Span::prefix(&customer)).take(MAX_CARDS_OF_A_CUSTOMER);
     cards.map(|entry| entry.map(|((_, card), _)| card)).collect()
 }

@@ -2,7 +2,7 @@
 //! card.
 
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Read, ReadBytes};
 
 use crate::actor::Actor;
 use crate::codes::Code;
@@ -36,7 +36,7 @@ storage::versioned!(Issued, 1);
 /// Rejects a card that would take its sender above the limit. Returns the member's new sum; `None` if the sender has no
 /// limit: API keys, clients, and members who can change the limit.
 pub fn check(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     actor: Actor,
     card: Money,
     now: Timestamp,

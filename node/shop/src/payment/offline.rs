@@ -1,7 +1,7 @@
 //! Named ways to pay outside the shop, on top of the provider `manual`. Types are stored by position: append only.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::actor::Actor;
@@ -111,7 +111,7 @@ impl Order {
 
 /// Returns the methods with which `actor` can pay an order, in the merchant's order.
 pub fn offered(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     settings: &Settings,
     actor: Actor,
     country: Option<&str>,

@@ -1,7 +1,7 @@
 //! Paying later, with the provider `manual`: who may, and until when.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::actor::Actor;
 use crate::codes::Code;
@@ -74,7 +74,7 @@ pub(crate) fn check<'a>(
 
 /// Returns why `actor` may not pay later with a method of this kind, or without a method.
 pub(super) fn refusal(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     settings: &Settings,
     actor: Actor,
     kind: Option<OfflineKind>,

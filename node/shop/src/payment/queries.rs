@@ -1,6 +1,6 @@
 //! Reads payments: the workers' queue, attempts and refunds by id, and unmatched objects.
 
-use storage::{Fault, Read, Span, Table};
+use storage::{Fault, Read, ReadBytes, Span, Table};
 
 use crate::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::queries::load;
@@ -12,7 +12,7 @@ use crate::payment::{
 };
 
 /// Returns the order of a payment, if it has such an attempt.
-pub fn get(read: &impl Read, id: PaymentId) -> Result<Option<Order>, Fault> {
+pub fn get(read: &dyn ReadBytes, id: PaymentId) -> Result<Option<Order>, Fault> {
     Ok(read.get::<Orders>(&id.order())?.filter(|order| attempt(order, id).is_some()))
 }
 
@@ -34,7 +34,7 @@ pub const MAX_LOOKED_AT: usize = 1_000;
 /// at most [`MAX_LOOKED_AT`] orders. So for these two states it may be short or empty and still have a next
 /// page.
 pub fn orders_with(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     state: State,
     after: Option<OrderId>,
     limit: usize,
@@ -57,7 +57,7 @@ fn has(order: &Order, state: State) -> bool {
 type Ids<'a> = Box<dyn Iterator<Item = Result<OrderId, Fault>> + 'a>;
 
 /// Returns whether the index of failed refunds is complete.
-pub fn failed_refunds_are_indexed(read: &impl Read) -> Result<bool, Fault> {
+pub fn failed_refunds_are_indexed(read: &dyn ReadBytes) -> Result<bool, Fault> {
     Ok(read.get::<FailedRefundsIndexed>(&())? == Some(IndexProgress::Complete))
 }
 
@@ -105,7 +105,7 @@ pub(crate) fn pick(
 /// Returns a page of the orders with outstanding calls to a provider. Orders that are pending payment are in
 /// another queue: [`crate::order::queries::pending_payment`].
 pub fn work(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<OrderId>,
     limit: usize,
 ) -> Result<Found<OrderId, OrderId>, Fault> {
@@ -118,7 +118,7 @@ pub fn work(
 
 /// Returns provider objects that belong to no order.
 pub fn unmatched(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<UnmatchedId>,
     limit: usize,
 ) -> Result<Found<(UnmatchedId, Unmatched), UnmatchedId>, Fault> {

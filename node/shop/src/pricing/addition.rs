@@ -1,6 +1,6 @@
 //! Prices the lines that staff add to an order: at today's prices and tax rates, for the order's buyer and addresses.
 
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, PromotionKind, PromotionStatus, Promotions};
 use super::quote::Labels;
@@ -12,7 +12,7 @@ use crate::rejection::{Halt, Rejection};
 
 /// Adds the lines to the order's totals and breakdown, and returns their amounts. The caller appends the lines themselves.
 pub(crate) fn add_lines(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     rules: &Rules,
     occasion: Occasion,
     order: &mut Order,
@@ -96,7 +96,7 @@ fn plain(lines: &[Line]) -> Breakdown {
 
 /// Returns the order's promotions that reduce each unit alike, without the conditions that the order has met already.
 /// An amount off the order, a set or a tier would be given twice.
-fn lasting_promotions(read: &impl Read, stored: &Breakdown) -> Result<Vec<Promotion>, Fault> {
+fn lasting_promotions(read: &dyn ReadBytes, stored: &Breakdown) -> Result<Vec<Promotion>, Fault> {
     let mut lasting = Vec::new();
     for result in stored.promotions.iter().filter(|result| result.status == PromotionStatus::Applied) {
         let Some(promotion) = read.get::<Promotions>(&result.name)? else { continue };

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use super::public_price;
 use crate::catalog::{Sku, SkuRecord, Skus};
@@ -47,7 +47,7 @@ pub struct CurrentPrice {
 
 /// Returns the current prices of a variant, one for each currency. `created_at` is its product's.
 pub fn current(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     sku: &Sku,
     record: &SkuRecord,
     created_at: Timestamp,
@@ -114,7 +114,7 @@ pub(crate) fn close(ctx: &mut Ctx<'_, '_>, sku: &Sku) -> Result<(), Fault> {
 impl PriceHistory {
     /// Returns the stored history with the scheduled changes that have happened since.
     fn until(
-        read: &impl Read,
+        read: &dyn ReadBytes,
         sku: &Sku,
         record: &SkuRecord,
         created_at: Timestamp,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, PromotionStatus, by_code, uses};
 use super::{Area, Basket, Checkout, Item, Priced, Rules, price};
@@ -78,7 +78,11 @@ impl Shopper<'_> {
     }
 
     /// Returns a shopper with the terms of this customer. Another client's customer is `not_found`.
-    pub fn of(read: &impl Read, owner: Option<ClientId>, customer: Option<CustomerId>) -> Result<Self, Halt> {
+    pub fn of(
+        read: &dyn ReadBytes,
+        owner: Option<ClientId>,
+        customer: Option<CustomerId>,
+    ) -> Result<Self, Halt> {
         let shopper = Self { owner, customer, ..Self::default() };
         let Some(id) = customer else { return Ok(shopper) };
         match read.get::<Customers>(&id)? {
@@ -98,7 +102,7 @@ impl Shopper<'_> {
 
 /// Prices lines as an order would be priced now. It leaves out lines without a price in the currency.
 pub fn quote(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     rules: &Rules,
     Occasion { now, active_version, .. }: Occasion,
     currency: Currency,
@@ -167,7 +171,7 @@ pub(super) struct Labels(BTreeMap<ProductId, (Vec<Slug>, Vec<String>)>);
 impl Labels {
     /// Reads the products only if a promotion asks for their labels, because their records are large.
     pub(super) fn read<'a>(
-        read: &impl Read,
+        read: &dyn ReadBytes,
         mut promotions: impl Iterator<Item = &'a Promotion>,
         products: impl Iterator<Item = ProductId>,
     ) -> Result<Self, Fault> {

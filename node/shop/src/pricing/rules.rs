@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::promotion::{AutomaticPromotions, Promotion, Promotions};
 use super::shipping::{Shipping, ShippingTable};
@@ -48,7 +48,7 @@ impl Rules {
 pub struct RulesCache(Mutex<(Option<RulesStamp>, Arc<Rules>)>);
 
 impl RulesCache {
-    pub fn get(&self, read: &impl Read) -> Result<Arc<Rules>, Fault> {
+    pub fn get(&self, read: &dyn ReadBytes) -> Result<Arc<Rules>, Fault> {
         let stamp = read.get::<RulesChanged>(&())?;
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if kept.0 != stamp {
@@ -59,7 +59,7 @@ impl RulesCache {
 }
 
 impl Rules {
-    fn read(read: &impl Read) -> Result<Self, Fault> {
+    fn read(read: &dyn ReadBytes) -> Result<Self, Fault> {
         let mut automatic = Vec::new();
         for entry in read.scan::<AutomaticPromotions>(Span::all()) {
             automatic.extend(read.get::<Promotions>(&entry?.0)?);

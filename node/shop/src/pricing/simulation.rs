@@ -4,7 +4,7 @@
 //! replace an external provider.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, by_code};
 use super::quote::Labels;
@@ -45,7 +45,7 @@ impl Simulated {
     /// Adds one order.
     pub fn compare(
         &mut self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         order: &Order,
         [today, draft]: [&Rules; 2],
         now: Timestamp,
@@ -108,7 +108,7 @@ fn is_undeliverable(priced: &Priced) -> bool {
 }
 
 fn reprice(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     order: &Order,
     rules: &Rules,
     now: Timestamp,

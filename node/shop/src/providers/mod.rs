@@ -7,7 +7,7 @@ mod set_stripe;
 mod tests;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::table;
@@ -102,10 +102,10 @@ pub enum MailSecurity {
     None,
 }
 
-pub fn stripe(read: &impl Read) -> Result<StripeRecord, Fault> {
+pub fn stripe(read: &dyn ReadBytes) -> Result<StripeRecord, Fault> {
     Ok(read.get::<StripeTable>(&())?.unwrap_or_default())
 }
 
-pub fn mail_server(read: &impl Read) -> Result<MailServerRecord, Fault> {
+pub fn mail_server(read: &dyn ReadBytes) -> Result<MailServerRecord, Fault> {
     Ok(read.get::<MailServerTable>(&())?.unwrap_or_default())
 }

@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use storage::{Read, Span};
+use storage::{Read, ReadBytes, Span};
 
 use super::{StripeConnection, StripeRecord, StripeTable, stripe};
 use crate::command::Execute;
@@ -39,7 +39,7 @@ impl Execute for SetStripe {
     }
 }
 
-fn require_no_payment(read: &impl Read, has_key: bool) -> Result<(), Halt> {
+fn require_no_payment(read: &dyn ReadBytes, has_key: bool) -> Result<(), Halt> {
     let pending = read.scan::<OrdersByStatus>(Span::prefix(&Status::PendingPayment.key()));
     let in_work = read.scan::<PaymentWork>(Span::all()).map(|entry| entry.map(|(id, _)| id));
     // `created` lists every unpaid invoice. A card payment in that state is pending or in work.

@@ -1,6 +1,6 @@
 //! Reads returns: one, or a bounded list.
 
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::ids::ReturnId;
 use crate::order::{Order, Orders, queries as orders};
@@ -42,13 +42,13 @@ impl List {
 }
 
 /// Returns the order of a return, if the return exists.
-pub fn get(read: &impl Read, id: ReturnId) -> Result<Option<Order>, Fault> {
+pub fn get(read: &dyn ReadBytes, id: ReturnId) -> Result<Option<Order>, Fault> {
     Ok(read.get::<Orders>(&id.order())?.filter(|order| order.find_return(id).is_ok()))
 }
 
 /// Returns a page of returns, each with its order, newest first.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     list: List,
     after: Option<Place>,
     limit: usize,
@@ -63,7 +63,7 @@ pub fn list(
 }
 
 /// Counts the returns of a list, up to `most`.
-pub fn count(read: &impl Read, list: List, most: usize) -> Result<usize, Fault> {
+pub fn count(read: &dyn ReadBytes, list: List, most: usize) -> Result<usize, Fault> {
     let mut entries = read.scan(Span::<ReturnLists>::prefix(&list.key())).take(most);
     entries.try_fold(0, |count, entry| entry.map(|_| count + 1))
 }

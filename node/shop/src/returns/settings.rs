@@ -1,7 +1,7 @@
 //! The shop's return policy.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::table;
 
@@ -40,6 +40,6 @@ pub struct StoredSettings {
 
 storage::versioned!(StoredSettings, 1);
 
-pub fn settings(read: &impl Read) -> Result<StoredSettings, Fault> {
+pub fn settings(read: &dyn ReadBytes) -> Result<StoredSettings, Fault> {
     Ok(read.get::<ReturnSettingsTable>(&())?.unwrap_or_default())
 }

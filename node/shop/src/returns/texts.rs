@@ -1,7 +1,7 @@
 //! What the customer and staff wrote about a return. It is personal data, and is erased with the order.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Txn};
+use storage::{Fault, Read, ReadBytes, Txn};
 
 use crate::ids::{OrderId, ReturnId};
 use crate::order::Order;
@@ -42,7 +42,7 @@ impl Texts {
     }
 }
 
-pub fn get(read: &impl Read, id: ReturnId) -> Result<Texts, Fault> {
+pub fn get(read: &dyn ReadBytes, id: ReturnId) -> Result<Texts, Fault> {
     Ok(read.get::<ReturnTexts>(&id)?.unwrap_or_default())
 }
 

@@ -3,7 +3,7 @@
 mod update_settings;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Since};
+use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::catalog::Slug;
 use crate::money::Currency;
@@ -91,6 +91,6 @@ impl Default for Settings {
 }
 
 /// Returns the current settings.
-pub fn settings(read: &impl Read) -> Result<Settings, Fault> {
+pub fn settings(read: &dyn ReadBytes) -> Result<Settings, Fault> {
     Ok(read.get::<SettingsTable>(&())?.unwrap_or_default())
 }

@@ -1,6 +1,6 @@
 //! Reads SMS messages. The worker's queries are in [`outbox`].
 
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use super::{Message, Status};
 use crate::outbox;
@@ -8,7 +8,7 @@ use crate::pagination::Found;
 
 /// Returns SMS messages, newest first. `before` is the sequence number of the last one on the previous page.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     status: Option<Status>,
     before: Option<u64>,
     limit: usize,

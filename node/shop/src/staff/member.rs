@@ -1,7 +1,7 @@
 //! Staff members: their data, their role, and the credentials with which they sign in.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::codes::Code;
 use crate::ids::StaffId;
@@ -125,7 +125,7 @@ impl Member {
 }
 
 /// Returns the member, if a caller with these scopes may change it: nobody changes a member who may do more.
-pub(super) fn changeable(read: &impl Read, id: StaffId, by: Scopes) -> Result<Member, Halt> {
+pub(super) fn changeable(read: &dyn ReadBytes, id: StaffId, by: Scopes) -> Result<Member, Halt> {
     let missing = || Rejection::new(Code::NotFound, format!("there is no staff member {id}"));
     let member = read.get::<Members>(&id)?.ok_or_else(missing)?;
     if by.covers(scopes_of(read, &member.role)?.unwrap_or_default()) {
@@ -135,7 +135,7 @@ pub(super) fn changeable(read: &impl Read, id: StaffId, by: Scopes) -> Result<Me
 }
 
 /// Refuses to take the rights of the last owner who can sign in.
-pub(super) fn keep_an_owner(read: &impl Read, id: StaffId, member: &Member) -> Result<(), Halt> {
+pub(super) fn keep_an_owner(read: &dyn ReadBytes, id: StaffId, member: &Member) -> Result<(), Halt> {
     if is_last_owner(read, id, member)? {
         return Err(Rejection::new(Code::LastOwner, "there is no other owner who can sign in").into());
     }
@@ -143,7 +143,7 @@ pub(super) fn keep_an_owner(read: &impl Read, id: StaffId, member: &Member) -> R
 }
 
 /// Returns whether the member is the only owner who can sign in.
-pub(super) fn is_last_owner(read: &impl Read, id: StaffId, member: &Member) -> Result<bool, Fault> {
+pub(super) fn is_last_owner(read: &dyn ReadBytes, id: StaffId, member: &Member) -> Result<bool, Fault> {
     if !member.is_acting_owner() {
         return Ok(false);
     }

@@ -4,7 +4,7 @@
 //! 5.7). A member gets an account by accepting an invitation with it, or by adding it while signed in. An
 //! email address never connects the two.
 
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -24,7 +24,7 @@ table!(
 );
 
 /// Returns the accounts of a member: at most [`MAX_OUTSIDE_ACCOUNTS`].
-pub fn accounts_of(read: &impl Read, member: StaffId) -> Result<Vec<([u8; 32], OutsideAccount)>, Fault> {
+pub fn accounts_of(read: &dyn ReadBytes, member: StaffId) -> Result<Vec<([u8; 32], OutsideAccount)>, Fault> {
     let found = read.scan(Span::<StaffAccountsByMember>::prefix(&member)).take(MAX_OUTSIDE_ACCOUNTS);
     found.map(|record| record.map(|((_, hash), account)| (hash, account))).collect()
 }

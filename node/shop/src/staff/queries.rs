@@ -1,6 +1,6 @@
 //! Reading members.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::StaffId;
 use crate::pagination::Found;
@@ -9,12 +9,12 @@ use crate::time::Timestamp;
 use crate::user::Scopes;
 
 /// A staff member.
-pub fn member(read: &impl Read, id: StaffId) -> Result<Option<Member>, Fault> {
+pub fn member(read: &dyn ReadBytes, id: StaffId) -> Result<Option<Member>, Fault> {
     read.get::<Members>(&id)
 }
 
 /// Returns what a member may do now, or `None` for one who cannot sign in.
-pub fn rights(read: &impl Read, id: StaffId) -> Result<Option<Scopes>, Fault> {
+pub fn rights(read: &dyn ReadBytes, id: StaffId) -> Result<Option<Scopes>, Fault> {
     match member(read, id)?.filter(|member| member.state() == State::Active) {
         Some(member) => scopes_of(read, &member.role),
         None => Ok(None),
@@ -22,14 +22,14 @@ pub fn rights(read: &impl Read, id: StaffId) -> Result<Option<Scopes>, Fault> {
 }
 
 /// The member with this normalised email address.
-pub fn by_email(read: &impl Read, email: &str) -> Result<Option<(StaffId, Member)>, Fault> {
+pub fn by_email(read: &dyn ReadBytes, email: &str) -> Result<Option<(StaffId, Member)>, Fault> {
     let Some(id) = read.get::<MembersByEmail>(&email.to_owned())? else { return Ok(None) };
     Ok(member(read, id)?.map(|member| (id, member)))
 }
 
 /// The member whom an invitation is for, while it is good. `secret_sha256` is the hash of its secret.
 pub fn by_invitation(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     secret_sha256: [u8; 32],
     now: Timestamp,
 ) -> Result<Option<(StaffId, Member)>, Fault> {
@@ -42,7 +42,7 @@ pub fn by_invitation(
 
 /// Members in the order in which they were added.
 pub fn members(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<StaffId>,
     limit: usize,
 ) -> Result<Found<(StaffId, Member), StaffId>, Fault> {

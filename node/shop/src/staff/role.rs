@@ -1,7 +1,7 @@
 //! Roles: names for scopes. Some are built in; the shop can add its own.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::table;
 use crate::time::Timestamp;
@@ -71,7 +71,7 @@ pub const BUILT_IN: [(&str, &[Scope]); 5] = [
 ];
 
 /// Returns what a role may do, or `None` if there is no such role.
-pub fn scopes_of(read: &impl Read, role: &str) -> Result<Option<Scopes>, Fault> {
+pub fn scopes_of(read: &dyn ReadBytes, role: &str) -> Result<Option<Scopes>, Fault> {
     match built_in(role) {
         Some(scopes) => Ok(Some(scopes)),
         None => Ok(read.get::<Roles>(&role.to_owned())?.map(|role| role.scopes)),
@@ -85,7 +85,7 @@ pub(super) fn built_in(role: &str) -> Option<Scopes> {
 }
 
 /// Returns the shop's own roles, in the order of their names.
-pub fn roles(read: &impl Read) -> Result<Vec<(String, Role)>, Fault> {
+pub fn roles(read: &dyn ReadBytes) -> Result<Vec<(String, Role)>, Fault> {
     read.scan::<Roles>(Span::all()).take(MAX_ROLES).collect()
 }
 

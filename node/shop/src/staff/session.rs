@@ -1,7 +1,7 @@
 //! Sessions of members. A session's id has the time of the sign-in.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::ctx::Ctx;
 use crate::ids::{StaffId, StaffSessionId};
@@ -45,7 +45,7 @@ storage::versioned!(Session, 1);
 /// Returns the member of a session, and what the member may do now. `None` if the session has ended, or the member cannot sign
 /// in any more.
 pub fn session(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     id: StaffSessionId,
     now: Timestamp,
 ) -> Result<Option<(StaffId, Scopes)>, Fault> {
@@ -56,7 +56,7 @@ pub fn session(
 }
 
 /// Returns the sessions of a member, oldest first: at most [`MAX_SESSIONS`].
-pub fn sessions_of(read: &impl Read, member: StaffId) -> Result<Vec<(StaffSessionId, Session)>, Fault> {
+pub fn sessions_of(read: &dyn ReadBytes, member: StaffId) -> Result<Vec<(StaffSessionId, Session)>, Fault> {
     let listed = read.scan(Span::<SessionsByMember>::prefix(&member)).take(MAX_SESSIONS + 1);
     let mut sessions = Vec::new();
     for entry in listed {

@@ -1,7 +1,7 @@
 //! What the shop demands of its staff.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use crate::table;
 
@@ -28,6 +28,6 @@ impl Default for Settings {
 }
 
 /// Returns the current settings.
-pub fn settings(read: &impl Read) -> Result<Settings, Fault> {
+pub fn settings(read: &dyn ReadBytes) -> Result<Settings, Fault> {
     Ok(read.get::<SettingsTable>(&())?.unwrap_or_default())
 }

@@ -1,7 +1,7 @@
 //! The ways in which a member can sign in. The last one cannot be removed.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use crate::codes::Code;
 use crate::ids::StaffId;
@@ -28,7 +28,7 @@ impl SignInMethods {
 }
 
 /// Returns how a member can sign in.
-pub fn sign_in_methods(read: &impl Read, id: StaffId, member: &Member) -> Result<SignInMethods, Fault> {
+pub fn sign_in_methods(read: &dyn ReadBytes, id: StaffId, member: &Member) -> Result<SignInMethods, Fault> {
     Ok(SignInMethods {
         has_password: member.credentials.as_ref().is_some_and(Credentials::has_password),
         passkeys: passkeys_of(read, Owner::Staff(id))?.len(),
@@ -37,7 +37,7 @@ pub fn sign_in_methods(read: &impl Read, id: StaffId, member: &Member) -> Result
 }
 
 /// Refuses to remove a way to sign in if the member has no other one.
-pub(crate) fn keep_one_method(read: &impl Read, id: StaffId) -> Result<(), Halt> {
+pub(crate) fn keep_one_method(read: &dyn ReadBytes, id: StaffId) -> Result<(), Halt> {
     let Some(member) = member(read, id)? else { return Ok(()) };
     if sign_in_methods(read, id, &member)?.count() > 1 {
         return Ok(());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::catalog::{Slug, Translation};
 use crate::pagination::Found;
@@ -51,13 +51,13 @@ pub struct PageContent {
     pub translations: BTreeMap<String, Translation>,
 }
 
-pub fn page(read: &impl Read, slug: &Slug) -> Result<Option<Page>, Fault> {
+pub fn page(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<Page>, Fault> {
     read.get::<Pages>(slug)
 }
 
 /// Returns pages in the order of their slugs.
 pub fn pages(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<Slug>,
     limit: usize,
 ) -> Result<Found<(Slug, Page), Slug>, Fault> {

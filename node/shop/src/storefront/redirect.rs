@@ -1,7 +1,7 @@
 //! The merchant's redirects. They apply to paths at which the storefront has no page.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::pagination::Found;
 use crate::table;
@@ -19,13 +19,13 @@ pub struct Target {
 
 storage::versioned!(Target, 1);
 
-pub fn redirect(read: &impl Read, path: &str) -> Result<Option<Target>, Fault> {
+pub fn redirect(read: &dyn ReadBytes, path: &str) -> Result<Option<Target>, Fault> {
     read.get::<Redirects>(&path.to_owned())
 }
 
 /// Returns redirects in the order of their old paths.
 pub fn redirects(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<String>,
     limit: usize,
 ) -> Result<Found<(String, Target), String>, Fault> {

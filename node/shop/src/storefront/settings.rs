@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::catalog::Slug;
@@ -202,6 +202,6 @@ pub struct MenuItem {
     pub links: Vec<Link>,
 }
 
-pub fn storefront(read: &impl Read) -> Result<Storefront, Fault> {
+pub fn storefront(read: &dyn ReadBytes) -> Result<Storefront, Fault> {
     Ok(read.get::<StorefrontTable>(&())?.unwrap_or_default())
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::table;
 use crate::time::Timestamp;
@@ -54,15 +54,15 @@ pub struct LiveTheme {
 
 storage::versioned!(LiveTheme, 1);
 
-pub fn live_theme(read: &impl Read) -> Result<LiveTheme, Fault> {
+pub fn live_theme(read: &dyn ReadBytes) -> Result<LiveTheme, Fault> {
     Ok(read.get::<LiveThemeTable>(&())?.unwrap_or_default())
 }
 
-pub fn theme(read: &impl Read, number: u32) -> Result<Option<Theme>, Fault> {
+pub fn theme(read: &dyn ReadBytes, number: u32) -> Result<Option<Theme>, Fault> {
     read.get::<Themes>(&number)
 }
 
 /// Returns all themes, oldest first. [`AddTheme`](super::AddTheme) limits their number.
-pub fn themes(read: &impl Read) -> Result<Vec<(u32, Theme)>, Fault> {
+pub fn themes(read: &dyn ReadBytes) -> Result<Vec<(u32, Theme)>, Fault> {
     read.scan::<Themes>(Span::all()).collect()
 }

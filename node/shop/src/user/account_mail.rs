@@ -3,7 +3,7 @@
 //! sends it. [`ReportAccountMails`](crate::user::ReportAccountMails) then removes it.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::AccountMailId;
 use crate::table;
@@ -25,6 +25,6 @@ pub struct AccountMail {
 storage::versioned!(AccountMail, 1);
 
 /// Returns the emails that are still to be sent, oldest first.
-pub fn account_mails(read: &impl Read, limit: usize) -> Result<Vec<(AccountMailId, AccountMail)>, Fault> {
+pub fn account_mails(read: &dyn ReadBytes, limit: usize) -> Result<Vec<(AccountMailId, AccountMail)>, Fault> {
     read.scan::<AccountMails>(Span::all()).take(limit).collect()
 }

@@ -7,7 +7,7 @@
 //!    good with a stolen session. The old address stays reserved for that time.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::ids::{AccountMailId, CustomerId};
 use crate::private::Private;
@@ -43,7 +43,7 @@ storage::versioned!(EmailChange, 1);
 
 /// Returns the changes of a customer's email address that can still be undone, oldest first.
 pub fn changes_of(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     customer: CustomerId,
 ) -> Result<Vec<(AccountMailId, EmailChange)>, Fault> {
     let mut changes = Vec::new();
@@ -56,7 +56,7 @@ pub fn changes_of(
 
 /// Returns the changes that can no longer be undone, oldest first.
 pub(super) fn old_changes(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     now: Timestamp,
     limit: usize,
 ) -> Result<Vec<(AccountMailId, EmailChange)>, Fault> {

@@ -5,7 +5,7 @@
 //! in with an emailed code once, in the browser that comes from the provider.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::ids::CustomerId;
 use crate::table;
@@ -35,7 +35,7 @@ storage::versioned!(OutsideAccount, 1);
 
 /// Returns the accounts of a customer: at most [`MAX_OUTSIDE_ACCOUNTS`].
 pub fn outside_accounts(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     customer: CustomerId,
 ) -> Result<Vec<([u8; 32], OutsideAccount)>, Fault> {
     let found = read.scan(Span::<OutsideAccountsByCustomer>::prefix(&customer)).take(MAX_OUTSIDE_ACCOUNTS);

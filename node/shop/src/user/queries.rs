@@ -1,6 +1,6 @@
 //! Reading users. What the authenticator asks is one get.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::{ApiKeyId, ClientId, CustomerId};
 use crate::pagination::Found;
@@ -10,18 +10,18 @@ use crate::user::{
 };
 
 /// An API key.
-pub fn api_key(read: &impl Read, id: ApiKeyId) -> Result<Option<ApiKey>, Fault> {
+pub fn api_key(read: &dyn ReadBytes, id: ApiKeyId) -> Result<Option<ApiKey>, Fault> {
     read.get::<ApiKeys>(&id)
 }
 
 /// An API client.
-pub fn client(read: &impl Read, id: ClientId) -> Result<Option<Client>, Fault> {
+pub fn client(read: &dyn ReadBytes, id: ClientId) -> Result<Option<Client>, Fault> {
     read.get::<Clients>(&id)
 }
 
 /// API clients, oldest first, revoked ones included.
 pub fn clients(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<ClientId>,
     limit: usize,
 ) -> Result<Found<(ClientId, Client), ClientId>, Fault> {
@@ -30,13 +30,13 @@ pub fn clients(
 }
 
 /// All signing keys, retired ones included: at most 100.
-pub fn signing_keys(read: &impl Read) -> Result<Vec<(String, SigningKey)>, Fault> {
+pub fn signing_keys(read: &dyn ReadBytes) -> Result<Vec<(String, SigningKey)>, Fault> {
     read.scan::<SigningKeys>(Span::all()).take(100).collect()
 }
 
 /// A customer, if this client may see it; `None` for the client: staff, who see all.
 pub fn customer(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     id: CustomerId,
     client: Option<ClientId>,
 ) -> Result<Option<Customer>, Fault> {
@@ -56,7 +56,7 @@ pub struct Filter {
 
 /// Customers in the order of their creation; those of one address (one for each owner) in the order of their owners.
 pub fn customers(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     filter: &Filter,
     after: Option<CustomerId>,
     limit: usize,
@@ -94,7 +94,7 @@ pub fn customers(
 
 /// The ids of those with this address: of one owner, or of all, owner by owner.
 fn of_address(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     email: &str,
     owner: Option<ClientId>,
     after: Option<CustomerId>,

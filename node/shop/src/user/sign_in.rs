@@ -16,7 +16,7 @@
 //! each network share one, so strangers cannot use up the customer's.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span, Txn};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -106,12 +106,12 @@ pub struct Session {
 storage::versioned!(Session, 1);
 
 /// Returns a session if it has not ended or expired by `now`.
-pub fn session(read: &impl Read, id: SessionId, now: Timestamp) -> Result<Option<Session>, Fault> {
+pub fn session(read: &dyn ReadBytes, id: SessionId, now: Timestamp) -> Result<Option<Session>, Fault> {
     Ok(read.get::<Sessions>(&id)?.filter(|session| now < session.expires_at))
 }
 
 /// Returns the sessions of a customer, oldest first: at most [`MAX_SESSIONS`].
-pub fn sessions_of(read: &impl Read, customer: CustomerId) -> Result<Vec<(SessionId, Session)>, Fault> {
+pub fn sessions_of(read: &dyn ReadBytes, customer: CustomerId) -> Result<Vec<(SessionId, Session)>, Fault> {
     let listed = read.scan(Span::<SessionsByCustomer>::prefix(&customer)).take(MAX_SESSIONS + 1);
     let mut sessions = Vec::new();
     for entry in listed {
@@ -123,7 +123,7 @@ pub fn sessions_of(read: &impl Read, customer: CustomerId) -> Result<Vec<(Sessio
 
 /// Returns the codes for this address from the last hour, oldest first.
 pub(super) fn recent_codes(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     address: [u8; 32],
     now: Timestamp,
 ) -> Result<Vec<(SignInCodeId, SignInCode)>, Fault> {
@@ -174,7 +174,7 @@ pub(super) fn use_code(
 
 /// Returns the codes that are no longer counted, oldest first.
 pub(super) fn old_codes(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     now: Timestamp,
     limit: usize,
 ) -> Result<Vec<(SignInCodeId, SignInCode)>, Fault> {
@@ -211,7 +211,7 @@ pub(crate) fn open_session(
 
 /// Returns the sessions that have expired, oldest first. All sessions last equally long, so the oldest expire first.
 pub(super) fn expired_sessions(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     now: Timestamp,
     limit: usize,
 ) -> Result<Vec<(SessionId, Session)>, Fault> {

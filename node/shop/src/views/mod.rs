@@ -4,7 +4,7 @@ mod delete;
 mod save;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::table;
 
@@ -29,7 +29,7 @@ pub struct ViewQuery(pub String);
 storage::versioned!(ViewQuery, 1);
 
 /// Returns the name and the query of each view of a list, by name.
-pub fn views(read: &impl Read, list: &str) -> Result<Vec<(String, String)>, Fault> {
+pub fn views(read: &dyn ReadBytes, list: &str) -> Result<Vec<(String, String)>, Fault> {
     let views = read.scan(Span::<Views>::prefix(&list.to_owned())).take(MAX_VIEWS);
     views.map(|entry| entry.map(|((_, name), query)| (name, query.0))).collect()
 }

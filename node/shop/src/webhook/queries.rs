@@ -1,6 +1,6 @@
 //! Reads endpoints, and works out what they get next.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::{Deliveries, Delivery, Endpoint, Endpoints, MAX_ENDPOINTS, MAX_RETRIES, Progress, Progresses};
 use crate::broker::queries::{MAX_EXAMINED, Recorded, batches_after, event_at, first_seq};
@@ -12,12 +12,12 @@ use crate::time::Timestamp;
 const RETRIES_PER_ROUND: usize = 100;
 const EVENTS_PER_ROUND: usize = 500;
 
-pub fn endpoint(read: &impl Read, id: WebhookId) -> Result<Option<(Endpoint, Progress)>, Fault> {
+pub fn endpoint(read: &dyn ReadBytes, id: WebhookId) -> Result<Option<(Endpoint, Progress)>, Fault> {
     Ok(read.get::<Endpoints>(&id)?.zip(read.get::<Progresses>(&id)?))
 }
 
 /// Returns all endpoints, oldest first.
-pub fn endpoints(read: &impl Read) -> Result<Vec<(WebhookId, Endpoint, Progress)>, Fault> {
+pub fn endpoints(read: &dyn ReadBytes) -> Result<Vec<(WebhookId, Endpoint, Progress)>, Fault> {
     let with_progress = |row: Result<(WebhookId, Endpoint), Fault>| {
         let (id, endpoint) = row?;
         Ok((id, endpoint, read.get::<Progresses>(&id)?.unwrap_or_default()))
@@ -31,7 +31,7 @@ type Logged = (LogKey, (Timestamp, Delivery));
 
 /// Returns a page of the delivery log, newest first.
 pub fn deliveries(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     id: WebhookId,
     only_failed: bool,
     before: Option<LogKey>,
@@ -56,7 +56,7 @@ pub fn deliveries(
 }
 
 /// Returns the time of the oldest retained event that an endpoint may still lack.
-pub fn oldest_undelivered(read: &impl Read, progress: &Progress) -> Result<Option<Timestamp>, Fault> {
+pub fn oldest_undelivered(read: &dyn ReadBytes, progress: &Progress) -> Result<Option<Timestamp>, Fault> {
     let next = progress.retries.keys().next().map_or(u64::MAX, |seq| *seq).min(progress.after + 1);
     Ok(event_at(read, next.max(first_seq(read)?))?.map(|recorded| recorded.at))
 }
@@ -80,7 +80,7 @@ pub struct Due {
 }
 
 pub fn round(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     endpoint: &Endpoint,
     progress: &Progress,
     now: Timestamp,
@@ -119,7 +119,7 @@ pub fn round(
 
 /// Returns at most `limit` wanted events that follow `after`, and moves that past them.
 fn news(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     endpoint: &Endpoint,
     progress: &Progress,
     after: &mut u64,

@@ -1,6 +1,6 @@
 //! What a withdrawal means for the units of its order: shipped ones come back, and the others must not leave.
 
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes};
 
 use super::model::DAY_MILLIS;
 use crate::ids::{OrderId, WithdrawalId};
@@ -53,7 +53,7 @@ pub fn unshipped(withdrawal: &Withdrawal, order: &Order) -> Vec<(u8, u32)> {
 
 /// Returns the units of each line that are left to ship and not withdrawn. While a withdrawal by the buyer awaits
 /// review, there are none.
-pub fn may_ship(read: &impl Read, id: OrderId, order: &Order) -> Result<Vec<u32>, Fault> {
+pub fn may_ship(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<u32>, Fault> {
     let mut free = Vec::from_iter(order.lines.iter().map(Line::outstanding));
     for (_, withdrawal) in queries::of_order(read, id)? {
         if withdrawal.is_open() && !withdrawal.is_accepted && withdrawal.matched().is_some() {
@@ -107,7 +107,7 @@ pub(super) fn check_lines(lines: &[(u8, u32)], most: &[u32]) -> Result<(), Rejec
 
 /// Divides the units into shipped and unshipped ones, the latter first. Without `lines`, it takes all.
 pub(super) fn choose(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     id: OrderId,
     order: &Order,
     lines: &[(u8, u32)],

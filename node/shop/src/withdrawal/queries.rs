@@ -1,6 +1,6 @@
 //! Reads withdrawals.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::model::{DAY_MILLIS, OPEN, TO_DELETE};
 use crate::ids::{OrderId, WithdrawalId};
@@ -15,24 +15,24 @@ const MAX_SEARCHED: usize = 50_000;
 
 pub type Entry = (WithdrawalId, Withdrawal);
 
-pub fn get(read: &impl Read, id: WithdrawalId) -> Result<Option<Withdrawal>, Fault> {
+pub fn get(read: &dyn ReadBytes, id: WithdrawalId) -> Result<Option<Withdrawal>, Fault> {
     read.get::<Withdrawals>(&id)
 }
 
-fn load(read: &impl Read, id: WithdrawalId) -> Result<Entry, Fault> {
+fn load(read: &dyn ReadBytes, id: WithdrawalId) -> Result<Entry, Fault> {
     let missing = || Fault::corrupt("an index of withdrawals", format!("{id} has no record"));
     Ok((id, get(read, id)?.ok_or_else(missing)?))
 }
 
 /// Returns the withdrawals that name an order, whether or not they are matched to it.
-pub fn of_order(read: &impl Read, order: OrderId) -> Result<Vec<Entry>, Fault> {
+pub fn of_order(read: &dyn ReadBytes, order: OrderId) -> Result<Vec<Entry>, Fault> {
     let ids = read.get::<OrderWithdrawals>(&order)?.unwrap_or_default().0;
     ids.into_iter().map(|id| load(read, id)).collect()
 }
 
 /// Returns a page of all withdrawals, newest first.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<WithdrawalId>,
     limit: usize,
 ) -> Result<Found<Entry, WithdrawalId>, Fault> {
@@ -45,7 +45,7 @@ pub fn list(
 
 /// Returns a page of the open withdrawals, oldest first.
 pub fn open(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<WithdrawalId>,
     limit: usize,
 ) -> Result<Found<Entry, WithdrawalId>, Fault> {
@@ -58,19 +58,19 @@ pub fn open(
 }
 
 /// Returns the ids of the oldest open withdrawals.
-pub fn open_ids(read: &impl Read, limit: usize) -> Result<Vec<WithdrawalId>, Fault> {
+pub fn open_ids(read: &dyn ReadBytes, limit: usize) -> Result<Vec<WithdrawalId>, Fault> {
     queued(read, OPEN, limit)
 }
 
 /// Returns some of the withdrawals that are due to be deleted.
-pub fn expired(read: &impl Read, now: Timestamp) -> Result<Vec<WithdrawalId>, Fault> {
+pub fn expired(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<WithdrawalId>, Fault> {
     let mut ids = queued(read, TO_DELETE, 200)?;
     ids.retain(|id| now.since(id.created_at()) >= KEPT_MILLIS);
     Ok(ids)
 }
 
 /// Returns the withdrawals with this email address that belong to no order.
-pub fn unmatched_of(read: &impl Read, email: &str) -> Result<Vec<Entry>, Fault> {
+pub fn unmatched_of(read: &dyn ReadBytes, email: &str) -> Result<Vec<Entry>, Fault> {
     let mut found = Vec::new();
     for id in [queued(read, OPEN, MAX_SEARCHED)?, queued(read, TO_DELETE, MAX_SEARCHED)?].concat() {
         let (id, withdrawal) = load(read, id)?;
@@ -83,7 +83,7 @@ pub fn unmatched_of(read: &impl Read, email: &str) -> Result<Vec<Entry>, Fault> 
     Ok(found)
 }
 
-fn queued(read: &impl Read, queue: u8, limit: usize) -> Result<Vec<WithdrawalId>, Fault> {
+fn queued(read: &dyn ReadBytes, queue: u8, limit: usize) -> Result<Vec<WithdrawalId>, Fault> {
     let entries = read.scan(Span::<WithdrawalQueues>::prefix(&queue)).take(limit);
     entries.map(|entry| entry.map(|((_, id), _)| id)).collect()
 }

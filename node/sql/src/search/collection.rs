@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use shop::Currency;
 use shop::catalog::{Categories, CategoryDetails, CategorySort, Condition, Slug, category};
 use shopnode_api_types::catalog::SearchSort;
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::ByNumber;
 use super::card::{CATEGORY, Card, Choice, tag_key, vendor_key};
@@ -48,7 +48,7 @@ impl Collection {
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn read(read: &impl Read, slug: &Slug) -> Result<Option<Collection>, Fault> {
+    pub fn read(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<Collection>, Fault> {
         let Some(top) = category(read, slug)? else { return Ok(None) };
         let mut children = BTreeMap::<Slug, Vec<_>>::new();
         for found in read.scan::<Categories>(Span::all()).take(MAX_CATEGORIES) {

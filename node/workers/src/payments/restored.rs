@@ -4,18 +4,18 @@
 
 use shop::order::Order;
 use shop::{Timestamp, cluster};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 /// The first node of a cluster.
 const FIRST: u64 = 1;
 
 /// Returns when this cluster was created. A restored shop has none of the old cluster's nodes, and the record
 /// of the first node is never deleted.
-pub fn cluster_created_at(view: &impl Read) -> Result<Option<Timestamp>, Fault> {
+pub fn cluster_created_at(view: &dyn ReadBytes) -> Result<Option<Timestamp>, Fault> {
     Ok(cluster::node(view, FIRST)?.map(|first| first.joined_at))
 }
 
 /// Returns when this cluster was created if the order is older than that, and so came with a backup.
-pub fn restore_time(view: &impl Read, order: &Order) -> Result<Option<Timestamp>, Fault> {
+pub fn restore_time(view: &dyn ReadBytes, order: &Order) -> Result<Option<Timestamp>, Fault> {
     Ok(cluster_created_at(view)?.filter(|made| order.created_at <= *made))
 }

@@ -1,6 +1,6 @@
 //! Reads the feed in pages: without gaps, in commit order, each page with a bounded amount of work.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::{batches_after, last_seq};
 use crate::actor::Actor;
@@ -68,7 +68,7 @@ pub struct FeedPage {
 
 /// Returns the events after `after` that match the filter: at most `limit` (and [`MAX_LIMIT`]), out of at
 /// most [`MAX_EXAMINED`].
-pub fn feed(read: &impl Read, filter: &FeedFilter, after: u64, limit: usize) -> Result<FeedPage, Fault> {
+pub fn feed(read: &dyn ReadBytes, filter: &FeedFilter, after: u64, limit: usize) -> Result<FeedPage, Fault> {
     let limit = limit.clamp(1, MAX_LIMIT);
     let mut page = FeedPage { events: Vec::new(), after, more: false, last_seq: last_seq(read)? };
     let mut examined = 0;
@@ -94,7 +94,7 @@ pub fn feed(read: &impl Read, filter: &FeedFilter, after: u64, limit: usize) -> 
 }
 
 /// Returns one event; `None` if it does not exist yet, or was trimmed.
-pub fn event_at(read: &impl Read, seq: u64) -> Result<Option<Recorded>, Fault> {
+pub fn event_at(read: &dyn ReadBytes, seq: u64) -> Result<Option<Recorded>, Fault> {
     let span = Span::all().until(&seq.saturating_add(1)).reversed();
     let Some((first, mut batch)) = read.scan::<Events>(span).next().transpose()? else { return Ok(None) };
     let place = usize::try_from(seq - first).ok().filter(|place| *place < batch.events.len());
@@ -105,7 +105,7 @@ pub fn event_at(read: &impl Read, seq: u64) -> Result<Option<Recorded>, Fault> {
 }
 
 /// Returns the sequence number and the time of the first retained event that is not older than `time`.
-pub fn first_since(read: &impl Read, time: Timestamp) -> Result<Option<(u64, Timestamp)>, Fault> {
+pub fn first_since(read: &dyn ReadBytes, time: Timestamp) -> Result<Option<(u64, Timestamp)>, Fault> {
     let (mut low, mut high, mut found) = (0, last_seq(read)? + 1, None);
     while low < high {
         let middle = low + (high - low) / 2;
@@ -119,7 +119,7 @@ pub fn first_since(read: &impl Read, time: Timestamp) -> Result<Option<(u64, Tim
 
 /// Returns the sequence number of the oldest event that is kept. In an empty feed it is that of the next
 /// event.
-pub fn first_seq(read: &impl Read) -> Result<u64, Fault> {
+pub fn first_seq(read: &dyn ReadBytes) -> Result<u64, Fault> {
     let first = read.scan::<Events>(Span::all()).next().transpose()?;
     Ok(first.map_or(1, |(first, _)| first))
 }

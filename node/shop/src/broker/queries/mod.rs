@@ -6,7 +6,7 @@ mod records;
 pub use feed::{FeedFilter, FeedPage, MAX_EXAMINED, Recorded, event_at, feed, first_seq, first_since};
 pub use records::{assignment, group, groups, members, offsets, topic, topics};
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::event::Batch;
 use crate::ids::RequestId;
@@ -14,7 +14,7 @@ use crate::ids::RequestId;
 use super::Events;
 
 /// Returns the sequence number of the last event; 0 before the first.
-pub fn last_seq(read: &impl Read) -> Result<u64, Fault> {
+pub fn last_seq(read: &dyn ReadBytes) -> Result<u64, Fault> {
     let last = read.scan::<Events>(Span::all().reversed()).next().transpose()?;
     Ok(last.map_or(0, |(_, batch)| batch.counters.next_seq.saturating_sub(1)))
 }
@@ -22,7 +22,7 @@ pub fn last_seq(read: &impl Read) -> Result<u64, Fault> {
 /// Returns the batches with events after `seq`, in order. The first batch may begin before `seq`: batches are
 /// stored under their first event's number, so the search goes back to the one that holds `seq + 1`.
 pub fn batches_after(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     seq: u64,
 ) -> Result<impl Iterator<Item = Result<(u64, Batch), Fault>>, Fault> {
     let next = seq.saturating_add(1);
@@ -37,7 +37,7 @@ pub fn batches_after(
 ///
 /// # Errors
 /// A fault of storage.
-pub fn request_at(read: &impl Read, index: u64) -> Result<Option<RequestId>, Fault> {
+pub fn request_at(read: &dyn ReadBytes, index: u64) -> Result<Option<RequestId>, Fault> {
     for entry in read.scan::<Events>(Span::all().reversed()).take(4_096) {
         let (_, batch) = entry?;
         if batch.index <= index {

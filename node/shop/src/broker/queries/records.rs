@@ -1,6 +1,6 @@
 //! Reads the broker's records besides the feed.
 
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::broker::{self, Group, Groups, MAX_GROUPS, MAX_TOPICS, Offset, Position, Topic, Topics};
 use crate::pagination::Found;
@@ -12,23 +12,23 @@ const MAX_OFFSETS: usize = 10_000;
 pub type Offsets = Vec<((String, u16), Offset)>;
 
 /// Returns all topics, by name: at most [`MAX_TOPICS`].
-pub fn topics(read: &impl Read) -> Result<Vec<(String, Topic)>, Fault> {
+pub fn topics(read: &dyn ReadBytes) -> Result<Vec<(String, Topic)>, Fault> {
     read.scan::<Topics>(Span::all()).take(MAX_TOPICS).collect()
 }
 
 /// Returns a topic.
-pub fn topic(read: &impl Read, name: &str) -> Result<Option<Topic>, Fault> {
+pub fn topic(read: &dyn ReadBytes, name: &str) -> Result<Option<Topic>, Fault> {
     read.get::<Topics>(&name.to_owned())
 }
 
 /// Returns a consumer group.
-pub fn group(read: &impl Read, name: &str) -> Result<Option<Group>, Fault> {
+pub fn group(read: &dyn ReadBytes, name: &str) -> Result<Option<Group>, Fault> {
     read.get::<Groups>(&name.to_owned())
 }
 
 /// Returns consumer groups, by name.
 pub fn groups(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     after: Option<String>,
     limit: usize,
 ) -> Result<Found<(String, Group), String>, Fault> {
@@ -38,14 +38,14 @@ pub fn groups(
 
 /// Returns the positions of a group, by topic and partition. The lag of a partition is the feed's last
 /// sequence number less its position.
-pub fn offsets(read: &impl Read, group: &str) -> Result<Offsets, Fault> {
+pub fn offsets(read: &dyn ReadBytes, group: &str) -> Result<Offsets, Fault> {
     let span = Span::<broker::Offsets>::prefix(&group.to_owned());
     let rows = read.scan::<broker::Offsets>(span).take(MAX_OFFSETS);
     rows.map(|row| row.map(|((_, topic, partition), offset)| ((topic, partition), offset))).collect()
 }
 
 /// Returns all members of all groups, by group and name.
-pub fn members(read: &impl Read) -> Result<Vec<(String, String)>, Fault> {
+pub fn members(read: &dyn ReadBytes) -> Result<Vec<(String, String)>, Fault> {
     let mut members = Vec::new();
     for row in read.scan::<Groups>(Span::all()).take(MAX_GROUPS) {
         let (name, group) = row?;
@@ -57,7 +57,7 @@ pub fn members(read: &impl Read) -> Result<Vec<(String, String)>, Fault> {
 /// Returns the partitions of a topic that a member reads, each with the group's position: 0 if it has
 /// committed none.
 pub fn assignment(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     (name, group): (&str, &Group),
     member: &str,
     (topic, partitions): (&str, u16),

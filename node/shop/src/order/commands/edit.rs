@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Read, ReadBytes};
 
 use super::cancel_units::take_out;
 use super::place::{LineRequest, line};
@@ -116,7 +116,7 @@ impl EditOrder {
     /// Returns what the command would do to this order.
     pub fn plan(
         &self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         rules: &Rules,
         occasion: Occasion,
         before: &Order,
@@ -156,7 +156,7 @@ impl EditOrder {
     /// Reads the added SKUs, and rejects those that cannot be sold in these quantities.
     fn records(
         &self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         order: &Order,
         released: &Outstanding,
     ) -> Result<Vec<SkuRecord>, Halt> {

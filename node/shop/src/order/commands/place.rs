@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storage::{Read, Since};
+use storage::{Read, ReadBytes, Since};
 
 use crate::cart::{self, Carts};
 use crate::catalog::{Backorder, Sku, SkuRecord, Skus};
@@ -171,7 +171,7 @@ impl Execute for PlaceOrder {
 
 impl PlaceOrder {
     /// Prices the order as it would be placed now, or says which lines cannot be sold. Stock is not looked at.
-    pub fn quote(&self, read: &impl Read, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
+    pub fn quote(&self, read: &dyn ReadBytes, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
         let ordered = self.ordered(read)?;
         let records = self.records(read, &ordered)?;
         check_sellable(&ordered, &records)?;
@@ -187,7 +187,7 @@ impl PlaceOrder {
         )
     }
 
-    fn records(&self, read: &impl Read, ordered: &Ordered) -> Result<Vec<Option<SkuRecord>>, Halt> {
+    fn records(&self, read: &dyn ReadBytes, ordered: &Ordered) -> Result<Vec<Option<SkuRecord>>, Halt> {
         match &self.wanted {
             Wanted::Agreed(agreement) => Ok(agreement.records(read)?),
             Wanted::Lines { .. } | Wanted::Cart { .. } => read_skus(read, &ordered.lines),
@@ -204,7 +204,7 @@ impl PlaceOrder {
         self.payment.as_ref().is_some_and(|choice| choice.provider == Provider::Manual)
     }
 
-    fn ordered(&self, read: &impl Read) -> Result<Ordered, Halt> {
+    fn ordered(&self, read: &dyn ReadBytes) -> Result<Ordered, Halt> {
         let ordered = match &self.wanted {
             Wanted::Lines { currency, lines } => {
                 Ordered { cart: None, currency: *currency, lines: lines.clone() }
@@ -229,7 +229,7 @@ impl PlaceOrder {
 
     fn ordered_from_cart(
         &self,
-        read: &impl Read,
+        read: &dyn ReadBytes,
         id: CartId,
         revision: Option<u64>,
     ) -> Result<Ordered, Halt> {
@@ -256,7 +256,7 @@ impl PlaceOrder {
         Ok(Ordered { currency: cart.currency, lines, cart: Some((id, cart)) })
     }
 
-    fn shopper(&self, read: &impl Read, occasion: Occasion) -> Result<Shopper<'_>, Halt> {
+    fn shopper(&self, read: &dyn ReadBytes, occasion: Occasion) -> Result<Shopper<'_>, Halt> {
         let personal = self.personal.reveal();
         // Staff may draft an order for the customer of any client.
         let owner = match (&self.wanted, self.customer) {
@@ -297,7 +297,7 @@ impl Ordered {
     }
 }
 
-fn read_skus(read: &impl Read, lines: &[LineRequest]) -> Result<Vec<Option<SkuRecord>>, Halt> {
+fn read_skus(read: &dyn ReadBytes, lines: &[LineRequest]) -> Result<Vec<Option<SkuRecord>>, Halt> {
     lines.iter().map(|line| read.get::<Skus>(&line.sku).map_err(Halt::from)).collect()
 }
 

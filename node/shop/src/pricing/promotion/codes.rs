@@ -2,7 +2,7 @@
 //! in [`uses`](super::uses).
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::catalog::Slug;
 use crate::table;
@@ -27,13 +27,13 @@ pub struct CodeCount(pub u64);
 
 storage::versioned!(CodeCount, 1);
 
-pub fn count(read: &impl Read, promotion: &Slug) -> Result<u64, Fault> {
+pub fn count(read: &dyn ReadBytes, promotion: &Slug) -> Result<u64, Fault> {
     Ok(read.get::<CodeCounts>(promotion)?.map_or(0, |count| count.0))
 }
 
 /// Returns codes of a promotion in alphabetical order.
 pub fn list(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     promotion: &Slug,
     after: Option<String>,
     limit: usize,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use storage::{Fault, Read, Since};
+use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::catalog::{Sku, Slug};
 use crate::codes::Code;
@@ -213,7 +213,7 @@ pub enum PromotionStatus {
 }
 
 /// Returns the promotion with this code. Its `code` is set even if that is a single-use code.
-pub fn by_code(read: &impl Read, code: &str) -> Result<Option<Promotion>, Fault> {
+pub fn by_code(read: &dyn ReadBytes, code: &str) -> Result<Option<Promotion>, Fault> {
     let code = code.to_owned();
     let Some(PromotionName(name)) = read.get::<PromotionsByCode>(&code)? else { return Ok(None) };
     let code = Some(code);

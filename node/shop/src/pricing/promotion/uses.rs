@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use storage::{Fault, Read, Txn};
+use storage::{Fault, Read, ReadBytes, Txn};
 
 use super::{Guests, Promotion, PromotionStatus, Promotions};
 use crate::catalog::Slug;
@@ -38,18 +38,18 @@ pub struct Uses {
 storage::versioned!(Uses, 1);
 
 /// Returns the uses of a promotion by all shoppers.
-pub fn of(read: &impl Read, promotion: &Slug) -> Result<Uses, Fault> {
+pub fn of(read: &dyn ReadBytes, promotion: &Slug) -> Result<Uses, Fault> {
     Ok(read.get::<PromotionUses>(&(promotion.clone(), None))?.unwrap_or_default())
 }
 
 /// Returns the uses of a single-use code.
-pub fn of_code(read: &impl Read, promotion: &Slug, code: &str) -> Result<Uses, Fault> {
+pub fn of_code(read: &dyn ReadBytes, promotion: &Slug, code: &str) -> Result<Uses, Fault> {
     Ok(read.get::<PromotionUses>(&code_counter(promotion, code))?.unwrap_or_default())
 }
 
 /// Returns why a shopper cannot use a promotion once more. A final reason comes before one that may pass.
 pub(crate) fn bar(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     promotion: &Promotion,
     shopper: &Shopper<'_>,
 ) -> Result<Option<PromotionStatus>, Fault> {
@@ -72,7 +72,7 @@ pub(crate) fn bar(
 
 /// Returns the counters in which a new order counts.
 pub(crate) fn of_order(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     rules: &Rules,
     breakdown: &Breakdown,
     shopper: &Shopper<'_>,
@@ -89,7 +89,7 @@ pub(crate) fn of_order(
 }
 
 /// Returns whether an order that gave its uses back can have them again.
-pub(crate) fn are_free(read: &impl Read, counters: &[Counter]) -> Result<bool, Fault> {
+pub(crate) fn are_free(read: &dyn ReadBytes, counters: &[Counter]) -> Result<bool, Fault> {
     for counter in counters {
         if let Some(promotion) = read.get::<Promotions>(&counter.0)?
             && exhausted(read, &promotion, counter)?.is_some()
@@ -156,7 +156,7 @@ fn counters(promotion: &Promotion, shopper: &Shopper<'_>) -> Vec<Counter> {
 }
 
 fn exhausted(
-    read: &impl Read,
+    read: &dyn ReadBytes,
     promotion: &Promotion,
     counter: &Counter,
 ) -> Result<Option<PromotionStatus>, Fault> {
@@ -172,7 +172,7 @@ fn exhausted(
 }
 
 /// Returns whether the shopper has a confirmed order: as this customer, as the customer with this address, or as a guest.
-fn has_ordered(read: &impl Read, shopper: &Shopper<'_>) -> Result<bool, Fault> {
+fn has_ordered(read: &dyn ReadBytes, shopper: &Shopper<'_>) -> Result<bool, Fault> {
     let (mut orders, mut customer) = (Vec::new(), shopper.customer);
     if let Some(email) = shopper.proven_email() {
         // A stranger may have placed these. Only staff can check that, and may know of them.

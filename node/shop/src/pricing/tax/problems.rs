@@ -1,7 +1,7 @@
 //! Recent problems with Stripe Tax and VIES. They are stored so that every node reports them as findings.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ctx::Ctx;
 use crate::table;
@@ -53,7 +53,7 @@ impl TaxProblem {
 }
 
 /// Returns the problems of the last day.
-pub fn recent(read: &impl Read, now: Timestamp) -> Result<Vec<TaxProblem>, Fault> {
+pub fn recent(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<TaxProblem>, Fault> {
     let all = read.scan::<TaxProblems>(Span::all()).collect::<Result<Vec<_>, _>>()?;
     Ok(all.into_iter().map(|(_, problem)| problem).filter(|problem| problem.is_recent(now)).collect())
 }

@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use storage::{Read, Span};
+use storage::{Read, ReadBytes, Span};
 
 use crate::codes::Code;
 use crate::command::Execute;
@@ -61,7 +61,7 @@ impl Execute for InviteMember {
 }
 
 /// Refuses a role that there is not, or that allows more than the sender may do.
-pub(super) fn check_grant(read: &impl Read, by: Scopes, role: &str) -> Result<(), Halt> {
+pub(super) fn check_grant(read: &dyn ReadBytes, by: Scopes, role: &str) -> Result<(), Halt> {
     let Some(scopes) = scopes_of(read, role)? else {
         return Err(Rejection::at(Code::InvalidValue, "/role", format!("there is no role {role}")).into());
     };

@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Read, ReadBytes};
 
 use crate::codes::Code;
 use crate::command::Execute;
@@ -59,7 +59,7 @@ impl Execute for SignInWithoutPassword {
 }
 
 impl SignInWithoutPassword {
-    fn member(&self, read: &impl Read) -> Result<StaffId, Halt> {
+    fn member(&self, read: &dyn ReadBytes) -> Result<StaffId, Halt> {
         let found = match &self.proof {
             Proof::Passkey(Assertion { owner: Owner::Staff(id), .. }) => Some(*id),
             Proof::Passkey(_) => None,

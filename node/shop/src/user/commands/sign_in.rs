@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Read, ReadBytes};
 
 use crate::codes::Code;
 use crate::command::Execute;
@@ -69,7 +69,7 @@ impl SignIn {
 }
 
 /// Returns whether the customer has this email address, and did not have it only in the past.
-fn has_address(read: &impl Read, id: CustomerId, sought: &Private<Personal>) -> Result<bool, Halt> {
+fn has_address(read: &dyn ReadBytes, id: CustomerId, sought: &Private<Personal>) -> Result<bool, Halt> {
     let personal = read.get::<Customers>(&id)?.and_then(|customer| customer.personal);
     Ok(personal.is_some_and(|personal| personal.reveal().email == sought.reveal().email))
 }

@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, ReadBytes};
 
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -35,7 +35,7 @@ impl Execute for TrimAccounts {
 }
 
 /// Returns whether [`TrimAccounts`] has something to remove.
-pub fn accounts_need_trimming(read: &impl Read, now: Timestamp) -> Result<bool, Fault> {
+pub fn accounts_need_trimming(read: &dyn ReadBytes, now: Timestamp) -> Result<bool, Fault> {
     Ok(!old_codes(read, now, 1)?.is_empty()
         || !expired_sessions(read, now, 1)?.is_empty()
         || !old_changes(read, now, 1)?.is_empty())
