@@ -47,10 +47,12 @@ macro_rules! versioned {
         impl $crate::Value for $type {
             const VERSION: u8 = $version;
 
+            #[inline(never)]
             fn encode(&self) -> ::core::result::Result<::std::vec::Vec<u8>, $crate::Fault> {
                 $crate::codec::encode_versioned($version, self)
             }
 
+            #[inline(never)]
             fn decode(bytes: &[u8]) -> ::core::result::Result<Self, $crate::Fault> {
                 match $crate::codec::split_version(bytes)? {
                     ($version, body) => $crate::decode(body),

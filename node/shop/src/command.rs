@@ -137,8 +137,16 @@ pub struct Properties {
 macro_rules! slices {
     ($($variant:ident: $slice:ident,)*) => {
         /// All commands, by slice. Stored by position: append only.
-        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub enum Command { $($variant(crate::$slice::Command),)* }
+
+        // A derived `clone` is inlined, so each crate that calls it would compile that of every command.
+        impl Clone for Command {
+            #[inline(never)]
+            fn clone(&self) -> Self {
+                match self { $(Self::$variant(command) => Self::$variant(command.clone()),)* }
+            }
+        }
 
         $(impl From<crate::$slice::Command> for Command {
             fn from(command: crate::$slice::Command) -> Self {

@@ -1,5 +1,6 @@
 //! Reading: each request gets a connection that sees one moment of the database.
 
+use std::any::Any;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -105,6 +106,8 @@ fn damaged(shared: &Shared, error: &Error) -> Error {
     Error::rejected(Code::ReadModelUnavailable, "this node cannot read its read model: its log has the cause")
 }
 
+type Work = Box<dyn FnOnce(&mut Connection) -> Result<Box<dyn Any + Send>, Error> + Send>;
+
 impl Snapshot {
     /// Returns the log index up to which the rows reflect every change.
     pub fn index(&self) -> u64 {
@@ -115,11 +118,19 @@ impl Snapshot {
     ///
     /// # Errors
     /// The errors of `work`, and `query_limit_exceeded` at the deadline.
-    pub async fn run<T, W>(mut self, deadline: Instant, work: W) -> Result<T, Error>
+    pub async fn run<T, W>(self, deadline: Instant, work: W) -> Result<T, Error>
     where
         T: Send + 'static,
         W: FnOnce(&mut Connection) -> Result<T, Error> + Send + 'static,
     {
+        let result = self.run_erased(deadline, Box::new(|db| Ok(Box::new(work(db)?)))).await?;
+        let result =
+            result.downcast().map_err(|_| Error::rejected(Code::Internal, "a query has another type"))?;
+        Ok(*result)
+    }
+
+    /// Has no type parameters, because the compiler would generate tokio's task code again for each query.
+    async fn run_erased(mut self, deadline: Instant, work: Work) -> Result<Box<dyn Any + Send>, Error> {
         let span = tracing::Span::current();
         let task = tokio::task::spawn_blocking(move || {
             let _entered = span.enter();

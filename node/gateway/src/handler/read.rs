@@ -64,8 +64,13 @@ pub(crate) fn run_query<T>(
     core: &dyn Core,
     query: impl FnOnce(&View<'_>) -> Result<T, Problem>,
 ) -> Result<ReadResult<T>, Problem> {
+    let (view, index) = open_view(core)?;
+    Ok(ReadResult { value: query(&view)?, index })
+}
+
+/// Returns a view of the shop and its index. It is apart from [`run_query`], which is compiled for each query.
+fn open_view(core: &dyn Core) -> Result<(View<'_>, u64), Problem> {
     let view = core.store().view();
     let index = core.applied_index(&view)?;
-    let view = view.in_scope(STORE);
-    Ok(ReadResult { value: query(&view)?, index })
+    Ok((view.in_scope(STORE), index))
 }
