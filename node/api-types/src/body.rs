@@ -16,9 +16,7 @@ use crate::objects::ObjectsOnly;
 /// `invalid_value` for any error. The patch itself could be read, but its result is not allowed (RFC 5789,
 /// section 2.2).
 pub fn from_value<T: DeserializeOwned>(value: Value) -> Result<T, Rejection> {
-    let mut track = Track::new();
-    let read = T::deserialize(Deserializer::new(ObjectsOnly(value), &mut track));
-    read.map_err(|error| place(Code::InvalidValue, &error, &track.path()))
+    read(&value, |error, path| place(Code::InvalidValue, error, path))
 }
 
 /// Converts a request's body to the type that a route reads.
@@ -26,9 +24,13 @@ pub fn from_value<T: DeserializeOwned>(value: Value) -> Result<T, Rejection> {
 /// # Errors
 /// As [`misread`].
 pub fn from_body<T: DeserializeOwned>(body: &Value) -> Result<T, Rejection> {
+    read(body, misread)
+}
+
+fn read<T: DeserializeOwned>(value: &Value, reject: fn(&Error, &Path) -> Rejection) -> Result<T, Rejection> {
     let mut track = Track::new();
-    let read = T::deserialize(Deserializer::new(ObjectsOnly(body), &mut track));
-    read.map_err(|error| misread(&error, &track.path()))
+    let read = T::deserialize(Deserializer::new(ObjectsOnly(value), &mut track));
+    read.map_err(|error| reject(&error, &track.path()))
 }
 
 /// Makes the rejection of a body that could not be read. `malformed_body` means that it is not JSON, or does

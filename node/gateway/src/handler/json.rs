@@ -17,6 +17,16 @@ use super::problem::Problem;
 /// # Errors
 /// The errors of [`misread`]. `malformed_body` for a repeated name, and for a body that is not an object.
 pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
+    let mut source = serde_json::Deserializer::from_str(object(bytes)?);
+    let mut track = serde_path_to_error::Track::new();
+    let tracked = serde_path_to_error::Deserializer::new(ObjectsOnly(&mut source), &mut track);
+    let value = T::deserialize(tracked).map_err(|error| misread(&error, &track.path()))?;
+    source.end().map_err(|error| Problem::new(Code::MalformedBody, without_content(&error)))?;
+    Ok(value)
+}
+
+/// Returns the text of a body that is a JSON object without repeated names.
+fn object(bytes: &[u8]) -> Result<&str, Problem> {
     let malformed = |detail: String| Problem::new(Code::MalformedBody, detail);
     // Some editors write a byte-order mark. A parser may ignore it (RFC 8259, section 8.1).
     let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
@@ -33,20 +43,7 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     if !text.trim_ascii_start().starts_with('{') {
         return Err(Problem::at(Code::MalformedBody, "", "the body is not a JSON object"));
     }
-    // Tracking the path of an error costs time. So only a body with an error is parsed again with tracking.
-    let mut source = serde_json::Deserializer::from_str(text);
-    let read = T::deserialize(ObjectsOnly(&mut source)).and_then(|value| source.end().map(|()| value));
-    read.or_else(|_| read_and_point(text))
-}
-
-/// Parses the text again, to find the path of the error.
-fn read_and_point<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
-    let mut source = serde_json::Deserializer::from_str(text);
-    let mut track = serde_path_to_error::Track::new();
-    let tracked = serde_path_to_error::Deserializer::new(ObjectsOnly(&mut source), &mut track);
-    let value = T::deserialize(tracked).map_err(|error| misread(&error, &track.path()))?;
-    source.end().map_err(|error| Problem::new(Code::MalformedBody, without_content(&error)))?;
-    Ok(value)
+    Ok(text)
 }
 
 /// Rejects repeated names in an object: parsers disagree on their meaning (RFC 8259, section 4).
