@@ -10,9 +10,10 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 use shop::Code;
 use shop::storefront::{
-    self, AddTheme, AddThemeFile, FileHash, PublishTheme, RollBackTheme, STOREFRONT_SINCE, live_theme, themes,
+    self, AddTheme, AddThemeFile, FileHash, PublishTheme, RollBackTheme, live_theme, themes,
 };
 use shop::user::Scopes;
+use shop::version::STOREFRONT_SINCE;
 use shopnode_api_types::member;
 use shopnode_api_types::theme::{FileContent, ThemeFilesView, ThemeInput, ThemePreview, ThemeView};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};

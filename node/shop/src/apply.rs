@@ -5,14 +5,11 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Scope, Span, Txn};
 
 use crate::broker::Events;
-use crate::catalog::{
-    LARGE_SINCE, SMALL_IMAGES, SMALL_VARIANTS, WIDE_SKUS_SINCE, has_large_product, has_wide_sku,
-};
+use crate::catalog::{SMALL_IMAGES, SMALL_VARIANTS, has_large_product, has_wide_sku};
 use crate::codes::Code;
 use crate::command::{Command, Dedupe, Envelope, Execute};
 use crate::ctx::Ctx;
 use crate::event::{Answer, Batch, Counters};
-use crate::extended::EXTENDED_SINCE;
 use crate::idempotency::replies::{ReplySlot, kept};
 use crate::idempotency::{StoredOutcome, StoredReply};
 use crate::ids::IdSource;
@@ -21,7 +18,10 @@ use crate::payment::{self, Provider, TracedStep};
 use crate::pricing::RulesCache;
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
-use crate::version::VERSIONS;
+use crate::version::{
+    AUDITED_SINCE, EXTENDED_SINCE, HOSTED_PAGE_SINCE, LARGE_PRODUCTS_SINCE, MORE_KEYS_SINCE, PAY_LATER_SINCE,
+    VERSIONS, WIDE_SKUS_SINCE,
+};
 use crate::{Actor, audit, order, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
@@ -30,7 +30,6 @@ pub const KEY_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 pub const REQUEST_KEPT_MILLIS: u64 = 10 * 60 * 1_000;
 /// The maximum number of keys that one command may change below active version 8.
 pub const MAX_KEYS_PER_COMMAND: usize = 1_000;
-const MORE_KEYS_SINCE: u32 = 8;
 /// The maximum number of keys from active version 8 on: enough to replace all variants of the largest
 /// product.
 const MORE_KEYS_PER_COMMAND: usize = 5_000;
@@ -245,7 +244,7 @@ impl Shop {
                 format!("the command changes {} keys, but the maximum is {most}", ctx.tx.changed_keys());
             return Ok(done(Err(Rejection::new(Code::CommandTooLarge, detail))));
         }
-        if active_version >= audit::AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
+        if active_version >= AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
             audit::record(ctx.tx, entry.index, now, envelope)?;
         }
         self.raised = ctx.raised;
@@ -308,9 +307,9 @@ pub fn not_to_be_proposed(command: &Command, active_version: u32) -> Option<Reje
         );
         return Some(Rejection::new(Code::LevelTooLow, detail));
     }
-    if active_version < LARGE_SINCE && has_large_product(command) {
+    if active_version < LARGE_PRODUCTS_SINCE && has_large_product(command) {
         let detail = format!(
-            "products with more than {SMALL_VARIANTS} variants or {SMALL_IMAGES} images need active version {LARGE_SINCE}, but the cluster is at {active_version}: finish the upgrade first"
+            "products with more than {SMALL_VARIANTS} variants or {SMALL_IMAGES} images need active version {LARGE_PRODUCTS_SINCE}, but the cluster is at {active_version}: finish the upgrade first"
         );
         return Some(Rejection::new(Code::LevelTooLow, detail));
     }
@@ -332,9 +331,9 @@ fn version_of_fields(command: &Command) -> u32 {
     let has_gift_card = choice.is_some_and(|choice| choice.provider == Provider::GiftCard);
     // Older releases can read an offline method, but would ignore its rules.
     if choice.is_some_and(|choice| choice.provider == Provider::Manual && !choice.method.is_empty()) {
-        return storage::since::needed_version(command).max(payment::PAY_LATER_SINCE);
+        return storage::since::needed_version(command).max(PAY_LATER_SINCE);
     }
-    let hosted = if choice.is_some_and(payment::Choice::is_hosted) { payment::HOSTED_SINCE } else { 0 };
+    let hosted = if choice.is_some_and(payment::Choice::is_hosted) { HOSTED_PAGE_SINCE } else { 0 };
     storage::since::needed_version(command).max(if has_gift_card { EXTENDED_SINCE } else { 0 }).max(hosted)
 }
 

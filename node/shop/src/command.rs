@@ -47,9 +47,6 @@ impl Trace {
     }
 }
 
-/// The active version from which commands and their events carry a `tracestate`.
-pub const TRACESTATE_SINCE: u32 = 8;
-
 /// One entry of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Envelope {

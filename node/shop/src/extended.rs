@@ -9,9 +9,6 @@ use storage::Since;
 
 use crate::catalog::Backorder;
 
-/// The active version from which on records may have their second form.
-pub const EXTENDED_SINCE: u32 = 8;
-
 /// The carrying field, as it is stored.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Form<T, New> {
@@ -93,7 +90,7 @@ macro_rules! extended {
                     })?
                     let is_extended = $(!is_default(&self.$new))||+;
                     if is_extended {
-                        storage::since::note_written($crate::extended::EXTENDED_SINCE);
+                        storage::since::note_written($crate::version::EXTENDED_SINCE);
                     }
                     let mut fields = out.serialize_tuple(FIELDS)?;
                     $(fields.serialize_element(&self.$before)?;)*

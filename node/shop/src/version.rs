@@ -17,6 +17,81 @@ pub const FOUNDED_AT: u32 = 7;
 /// The versions that this release supports.
 pub const VERSIONS: VersionRange = VersionRange { least: 7, most: 10 };
 
+// What each version enables, apart from commands and fields: those name their version where they are declared.
+
+/// People can sign in for apps.
+pub const APPS_SINCE: u32 = 8;
+/// The shop keeps an audit trail.
+pub const AUDITED_SINCE: u32 = 8;
+/// Units can be canceled without the whole order.
+pub const CANCEL_UNITS_SINCE: u32 = 8;
+/// A cart stores the prices of its items.
+pub const CART_PRICES_SINCE: u32 = 8;
+/// Carts may belong to customers.
+pub const CUSTOMER_CARTS_SINCE: u32 = 8;
+/// Records may have their [second form](crate::extended).
+pub const EXTENDED_SINCE: u32 = 8;
+/// Failed refunds have an index.
+pub const FAILED_REFUNDS_SINCE: u32 = 8;
+/// Guests' orders have an index by email address.
+pub const GUEST_ORDERS_SINCE: u32 = 8;
+/// Products may be as large as [`crate::catalog::MAX_VARIANTS`] and [`crate::catalog::MAX_IMAGES`] allow.
+pub const LARGE_PRODUCTS_SINCE: u32 = 8;
+/// A command may change more keys than [`crate::apply::MAX_KEYS_PER_COMMAND`].
+pub const MORE_KEYS_SINCE: u32 = 8;
+/// Staff can still change stock whose variant is gone. The units may still lie there, and a new product with their SKU
+/// gets them.
+pub const ORPHANED_STOCK_SINCE: u32 = 8;
+/// A capture without an amount takes what is due, instead of all that was authorized.
+pub const PARTIAL_CAPTURE_SINCE: u32 = 8;
+/// One request creates a payment and another confirms it, and every node serves a page for shoppers who return from their
+/// bank. Below it, nodes repeat each call with the same bytes. After the raise, look-ups find what those calls did.
+pub const SEPARATE_CONFIRMATION_SINCE: u32 = 8;
+/// Customers can sign in.
+pub const SIGN_IN_SINCE: u32 = 8;
+/// Commands and their events carry a `tracestate`.
+pub const TRACESTATE_SINCE: u32 = 8;
+/// SKUs may have more than printable ASCII without commas.
+pub const WIDE_SKUS_SINCE: u32 = 8;
+
+/// A report of a payment can say when its authorization expires.
+pub const AUTHORIZATION_EXPIRY_SINCE: u32 = 9;
+/// The shop observes the card processor's minimum and maximum amounts.
+pub const CARD_LIMITS_SINCE: u32 = 9;
+/// Queues are spread evenly over the nodes. Below it no node is passed over, because all must prefer the same one.
+pub const EVEN_QUEUES_SINCE: u32 = 9;
+/// Changes of gift cards are recorded.
+pub const GIFT_CARD_HISTORY_SINCE: u32 = 9;
+/// Apply enforces a role's limit on gift cards. Below it, the node that takes the request does.
+pub const GIFT_CARD_LIMIT_SINCE: u32 = 9;
+/// The payment method [`crate::payment::HOSTED_METHOD`] stands for the provider's hosted page.
+pub const HOSTED_PAGE_SINCE: u32 = 9;
+/// Imports have previews and can be undone.
+pub const IMPORTS_SINCE: u32 = 9;
+/// The shop issues invoices and credit notes.
+pub const INVOICES_SINCE: u32 = 9;
+/// A location can have an address.
+pub const LOCATION_ADDRESS_SINCE: u32 = 9;
+/// Refunds of manual payments wait until staff mark them as sent. Below it they succeed at once.
+pub const MANUAL_REFUNDS_SINCE: u32 = 9;
+/// The settings can say who may pay later, and until when.
+pub const PAY_LATER_SINCE: u32 = 9;
+/// An email address counts for promotions only if somebody answers for it.
+pub const PROVEN_EMAIL_SINCE: u32 = 9;
+/// Refunds record their purpose, and canceled units are refunded whatever staff have refunded for other reasons.
+pub const REFUND_PURPOSE_SINCE: u32 = 9;
+/// A state may have segments, which no earlier release can open.
+pub const SEGMENTS_SINCE: u32 = 9;
+/// The shop has a storefront.
+pub const STOREFRONT_SINCE: u32 = 9;
+/// Postal codes match by their country's structure, territories are known, and an address must have the parts that its
+/// price depends on.
+pub const STRUCTURED_ADDRESSES_SINCE: u32 = 9;
+/// New orders are recorded at the tax provider. The merchant may have recorded earlier ones by other means.
+pub const TAX_TRANSACTIONS_SINCE: u32 = 9;
+/// An unverified email address reveals no account, and reserves none.
+pub const UNVERIFIED_ACCOUNTS_SINCE: u32 = 9;
+
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
 #[schema(as = SupportedLevels)]

@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use http::{HeaderMap, HeaderValue};
-use shop::command::{TRACESTATE_SINCE, Trace};
+use shop::command::Trace;
+use shop::version::TRACESTATE_SINCE;
 
 use super::parse_traceparent;
 

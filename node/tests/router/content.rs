@@ -4,7 +4,8 @@ use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
 use shop::inventory::{CreateLocation, SetStock};
-use shop::storefront::{STOREFRONT_SINCE, storefront};
+use shop::storefront::storefront;
+use shop::version::STOREFRONT_SINCE;
 use shopnode_gateway::testing::TestResponse;
 
 use crate::Harness;

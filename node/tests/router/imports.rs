@@ -8,6 +8,7 @@ use shop::broker::Outcome;
 use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind, Progress, ReportJob};
 use shop::money::Currency;
+use shop::version::STOREFRONT_SINCE;
 use shopnode_api_types::import::Hints;
 use shopnode_app::jobs::{AbandonedJobs, resume_jobs};
 use shopnode_base::clock::random;
@@ -333,10 +334,7 @@ async fn stock_is_what_the_file_says_unless_it_is_kept() {
 #[tokio::test]
 async fn redirects_are_imported_after_a_dry_run_and_menus_need_their_scope() {
     let harness = Harness::new();
-    harness
-        .core
-        .active_version
-        .store(shop::storefront::STOREFRONT_SINCE, std::sync::atomic::Ordering::Relaxed);
+    harness.core.active_version.store(STOREFRONT_SINCE, std::sync::atomic::Ordering::Relaxed);
     let csv = "Redirect from,Redirect to,Note\n/old,/pages/new,\n/,/x,\n";
     for (query, key, stored) in [
         ("?kind=redirects&dry_run=true", "idempotency-key: a", 0),

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
-use shop::import::IMPORTS_SINCE;
+use shop::version::IMPORTS_SINCE;
 
 use super::commerce::{end_of, import_of, selling};
 use crate::Harness;

@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 use raft::NodeId;
 use sha2::{Digest, Sha256};
 use shop::lease::Lease;
+use shop::version::EVEN_QUEUES_SINCE;
 use shopnode_cluster::peers::LiveMembers;
 
 /// Stands for the holder of a lease that was released.
@@ -34,12 +35,9 @@ pub enum LeaseAction {
     },
 }
 
-/// Below this active version no node is passed over, because all nodes must prefer the same one.
-const EVEN_SINCE: u32 = 9;
-
 /// Returns for each of a worker's queues which of the `willing` nodes should do its work.
 pub fn preferred(queues: &[String], willing: &BTreeSet<NodeId>, active_version: u32) -> Vec<Option<NodeId>> {
-    let sharing = if active_version >= EVEN_SINCE { willing.len().max(1) } else { 1 };
+    let sharing = if active_version >= EVEN_QUEUES_SINCE { willing.len().max(1) } else { 1 };
     let share = queues.len().div_ceil(sharing);
     let mut chosen: Vec<Option<NodeId>> = Vec::new();
     for queue in queues {

@@ -12,6 +12,7 @@ use shop::money::{Currency, Money};
 use shop::order::testing::{Desk, lines, sku};
 use shop::testing::Harness;
 use shop::user::{Scope, Scopes};
+use shop::version::STOREFRONT_SINCE;
 
 use super::{Cell, Context, Csv, ORDER_LINES, ORDERS, PRODUCTS, STOCK, Sheet};
 use crate::catalog::ProductInput;
@@ -98,7 +99,7 @@ fn edit(file: &str, row: usize, column: &str, text: &str) -> String {
 
 fn empty_shop() -> Harness {
     let mut shop = Harness::new();
-    shop.active_version = shop::storefront::STOREFRONT_SINCE;
+    shop.active_version = STOREFRONT_SINCE;
     for name in ["Main", "007"] {
         shop.ok(CreateLocation { name: name.into() });
     }

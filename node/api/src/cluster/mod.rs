@@ -11,7 +11,8 @@ mod read_model;
 mod upgrade;
 mod view;
 
-use shop::audit::{self, AUDITED_SINCE, Operation, TellOperation};
+use shop::audit::{self, Operation, TellOperation};
+use shop::version::AUDITED_SINCE;
 use shopnode_gateway::{Call, Routes};
 
 pub fn routes(routes: Routes) -> Routes {

@@ -6,14 +6,12 @@ use http::StatusCode;
 use http::header::{CACHE_CONTROL, HeaderValue};
 use serde::{Deserialize, Serialize};
 use shop::user::Scope;
+use shop::version::APPS_SINCE;
 use shopnode_app::oauth::id_token;
 use shopnode_app::oauth::token::DEVICE_CODE;
 use shopnode_auth::{Jwk, id_token as tokens};
 use shopnode_gateway::{App, Policy, Problem, Routes, json, routes, verify};
 use utoipa::ToSchema;
-
-/// The active version from which people can sign in for apps.
-const APPS_SINCE: u32 = 8;
 
 pub fn routes(routes: Routes) -> Routes {
     let policy = Policy::open().stateless();

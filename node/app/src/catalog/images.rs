@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use shop::catalog::{Content, ImageSize, ImageType, RecordImageSize, image_in, image_size, image_url};
 use shop::rejection::At;
-use shop::storefront::STOREFRONT_SINCE;
+use shop::version::STOREFRONT_SINCE;
 use shop::{Code, Rejection};
 use shopnode_api_types::catalog::ImageView;
 use shopnode_api_types::{item, member};

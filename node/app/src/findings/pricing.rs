@@ -1,9 +1,9 @@
 //! Finds pricing rules that need a decision from the merchant.
 
 use shop::Timestamp;
-use shop::pricing::PROVEN_EMAIL_SINCE;
 use shop::pricing::promotion::Promotions;
 use shop::pricing::tax::Tax;
+use shop::version::PROVEN_EMAIL_SINCE;
 use storage::{Fault, Read, Span, View};
 
 use super::FindingView;

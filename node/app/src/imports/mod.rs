@@ -25,7 +25,7 @@ use http::header::CONTENT_TYPE;
 use serde::{Deserialize, Serialize};
 use sha2::Digest;
 use shop::ids::JobId;
-use shop::import::{CreateImport, IMPORTS_SINCE};
+use shop::import::CreateImport;
 use shop::job::{CreateJob, Job, JobKind, Progress};
 use shop::settings::settings;
 use shop::{Code, Command};
@@ -40,6 +40,7 @@ use crate::jobs::{RunningJob, StartedJob, start_job};
 pub use images::{image_copier, start_image_copy};
 pub use queries::{find_import, list_changes, list_errors, list_imports};
 use run::Work;
+use shop::version::IMPORTS_SINCE;
 pub use source::FileSource;
 pub use undo::undo_import;
 

@@ -12,7 +12,7 @@ use shop::ids::ProductId;
 use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
-use shop::storefront::STOREFRONT_SINCE;
+use shop::version::{EXTENDED_SINCE, STOREFRONT_SINCE};
 use shop::{Code, Command, Rejection};
 use shopnode_api_types::import::{
     Counted, Edits, Found, HasImages, Inventory, Listed, Notes, Place, Places, Survey,
@@ -287,7 +287,7 @@ impl Run {
         let (mut products, version) = (products, self.job.app.health.active_version());
         let gift_cards = products.iter().filter(|found| found.content.details.is_gift_card);
         let gift_cards = Vec::from_iter(gift_cards.map(|found| found.content.slug.clone()));
-        if version < shop::extended::EXTENDED_SINCE {
+        if version < EXTENDED_SINCE {
             // Until the upgrade is finalized, a file is imported as the previous release imported it.
             for found in &mut products {
                 found.content.details = Default::default();

@@ -11,6 +11,7 @@ use shop::private::Private;
 use shop::returns::NewGiftCard;
 use shop::settings::settings;
 use shop::storefront::storefront;
+use shop::version::GIFT_CARD_LIMIT_SINCE;
 use shop::{Code, Command, Money, Outcome, Timestamp};
 use shopnode_api_types::IfMatch;
 use shopnode_api_types::payment::gift_card::{
@@ -163,7 +164,7 @@ pub(crate) async fn card_for_refund(
 
 /// Holds each single card to the member's limit, as long as apply does not add them up.
 async fn check_limit_before_upgrade(call: &Call, card: Money) -> Result<(), Problem> {
-    if call.app.health.active_version() < gift_card_limit::SINCE {
+    if call.app.health.active_version() < GIFT_CARD_LIMIT_SINCE {
         let (actor, now) = (call.principal.actor(), call.app.clock.now());
         call.read(move |view| Ok(gift_card_limit::check(view, actor, card, now)?)).await?;
     }

@@ -4,8 +4,9 @@ use std::time::{Duration, Instant};
 
 use shop::order::PlaceOrder;
 use shop::pricing::tax::problems::TaxProblemKind;
-use shop::pricing::tax::{TaxProvider, TaxRequest, TaxTable, VatCheck, VatResult, transactions};
+use shop::pricing::tax::{TaxProvider, TaxRequest, TaxTable, VatCheck, VatResult};
 use shop::pricing::{Area, Priced, ReportTaxProblem};
+use shop::version::TAX_TRANSACTIONS_SINCE;
 use shop::{Actor, Code, Rejection};
 use shopnode_gateway::{Call, ClientAddress, Problem};
 use shopnode_integrations::tax::{Purpose, TaxError};
@@ -68,7 +69,7 @@ pub(crate) async fn call_services(
         return Ok(None);
     };
     // Nodes of the earlier release cannot read a fee on free shipping.
-    question.is_delivered &= app.health.active_version() >= transactions::SINCE;
+    question.is_delivered &= app.health.active_version() >= TAX_TRANSACTIONS_SINCE;
     let may_call =
         || *purpose != Purpose::Quote || (is_within_share(call) && app.rate_limits.charge_tax_quote());
     let error = match app.tax.calculate(app.stripe(), &question, purpose, time_left(call), may_call).await {
@@ -165,7 +166,7 @@ async fn report(call: &Call, kind: TaxProblemKind, detail: String) {
         return;
     }
     warn!(?kind, detail, "a tax service is rejecting the shop's requests");
-    if app.health.active_version() >= transactions::SINCE
+    if app.health.active_version() >= TAX_TRANSACTIONS_SINCE
         && let Ok(request) = app.fresh_request()
     {
         let deadline = call.deadline.min(Instant::now() + REPORT_TIMEOUT);

@@ -26,5 +26,5 @@ pub use model::{
     ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, Kept, MAX_CHANGES, Retention, RetentionTable,
     Subject, Trail, TrailBySubject,
 };
+pub use record::is_recorded;
 pub(crate) use record::record;
-pub use record::{AUDITED_SINCE, is_recorded};

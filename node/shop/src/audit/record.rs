@@ -12,8 +12,6 @@ use crate::tables::{self, Present};
 use crate::time::Timestamp;
 use crate::{import, payment};
 
-/// The active version from which on there is a trail.
-pub const AUDITED_SINCE: u32 = 8;
 /// How many of the latest entries are compared with a command: other requests come in between the steps of an import.
 const COMPARED: usize = 10;
 /// What every command writes, also one that changes nothing else.

@@ -12,9 +12,7 @@ use crate::order::{LineRequest, MAX_QUANTITY, gift_cards};
 use crate::outcome::Outcome;
 use crate::pricing::public_price;
 use crate::rejection::{Halt, Rejection};
-
-/// The active version from which on a cart stores the prices of its items.
-const PRICES_SINCE: u32 = 8;
+use crate::version::CART_PRICES_SINCE;
 
 /// Loads an open cart of the caller's, at the revision that the caller has read. Without a revision, any will
 /// do.
@@ -51,7 +49,7 @@ pub(super) fn save(ctx: &mut Ctx<'_, '_>, id: CartId, mut cart: Cart) -> Result<
 
 /// Stores the prices of items that are new in the cart, so that a later view can show a change of price.
 pub(super) fn remember_prices(ctx: &mut Ctx<'_, '_>, id: CartId, cart: &Cart) -> Result<(), Halt> {
-    if ctx.active_version < PRICES_SINCE {
+    if ctx.active_version < CART_PRICES_SINCE {
         return Ok(());
     }
     let before = ctx.tx.get::<CartPrices>(&id)?.unwrap_or_default();

@@ -32,7 +32,7 @@ pub use product::{
     Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Status, Variant, VariantContent,
 };
 pub use queries::{Filter, categories, category, product, product_by_slug, product_id, products, sku};
-pub(crate) use size::{LARGE_SINCE, SMALL_IMAGES, SMALL_VARIANTS, has_large_product};
+pub(crate) use size::{SMALL_IMAGES, SMALL_VARIANTS, has_large_product};
 pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, Sku, SkuRecord, Skus};
 pub use slug::{MAX_SLUG_CHARS, ParseSlugError, Slug};
-pub(crate) use wide_sku::{WIDE_SKUS_SINCE, has_wide_sku};
+pub(crate) use wide_sku::has_wide_sku;

@@ -12,8 +12,8 @@ use crate::metadata::{self, Holder};
 use crate::money::{MAX_AMOUNT_MINOR, Money};
 use crate::pricing::history;
 use crate::rejection::{Halt, Rejection};
-use crate::storefront::STOREFRONT_SINCE;
 use crate::tables::Present;
+use crate::version::STOREFRONT_SINCE;
 use std::collections::{BTreeMap, BTreeSet};
 use storage::Read;
 

@@ -1,11 +1,8 @@
-//! Keeps large products out of the log during an upgrade. Releases from before [`LARGE_SINCE`] reject them,
+//! Keeps large products out of the log during an upgrade. Releases from before [`crate::version::LARGE_PRODUCTS_SINCE`] reject them,
 //! also when they are asked to change them. Until all nodes run a newer release, no node proposes one.
 
 use super::{Command, Content, CreateProduct, UpdateProduct, UpsertProducts};
 
-/// The active version from which on products may be as large as [`super::MAX_VARIANTS`] and
-/// [`super::MAX_IMAGES`] allow.
-pub(crate) const LARGE_SINCE: u32 = 8;
 pub(crate) const SMALL_VARIANTS: usize = 100;
 pub(crate) const SMALL_IMAGES: usize = 50;
 
@@ -27,11 +24,12 @@ pub(crate) fn has_large_product(command: &crate::Command) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{LARGE_SINCE, SMALL_IMAGES};
+    use super::SMALL_IMAGES;
     use crate::apply::not_to_be_proposed;
     use crate::catalog::commands::fixtures::tea;
     use crate::catalog::{CreateProduct, UpsertProducts};
     use crate::codes::Code;
+    use crate::version::LARGE_PRODUCTS_SINCE;
 
     #[test]
     fn large_products_wait_for_the_end_of_an_upgrade() {
@@ -44,8 +42,8 @@ mod tests {
                 assert_eq!(refused, expect, "{images} at {active_version}");
             }
         };
-        check(SMALL_IMAGES, LARGE_SINCE - 1, None);
-        check(SMALL_IMAGES + 1, LARGE_SINCE - 1, Some(Code::LevelTooLow));
-        check(SMALL_IMAGES + 1, LARGE_SINCE, None);
+        check(SMALL_IMAGES, LARGE_PRODUCTS_SINCE - 1, None);
+        check(SMALL_IMAGES + 1, LARGE_PRODUCTS_SINCE - 1, Some(Code::LevelTooLow));
+        check(SMALL_IMAGES + 1, LARGE_PRODUCTS_SINCE, None);
     }
 }

@@ -7,8 +7,8 @@ use super::{
     CategoryDetails, CreateCategory, DeleteCategory, DeleteProduct, OldSlugs, UpdateCategory, UpdateProduct,
     category,
 };
-use crate::storefront::STOREFRONT_SINCE;
 use crate::testing::Harness;
+use crate::version::STOREFRONT_SINCE;
 
 fn harness() -> Harness {
     let mut harness = Harness::new();

@@ -1,4 +1,4 @@
-//! Keeps new kinds of SKUs out of the log during an upgrade. Releases from before [`WIDE_SKUS_SINCE`] cannot
+//! Keeps new kinds of SKUs out of the log during an upgrade. Releases from before [`crate::version::WIDE_SKUS_SINCE`] cannot
 //! read SKUs with commas, or with letters outside ASCII, and stop at a command that has one. Until all nodes
 //! run a newer release, no node proposes one.
 
@@ -7,9 +7,6 @@ use crate::Command;
 use crate::cart::{AddItem, Command as Cart, CreateCart, ReplaceItems};
 use crate::inventory::{AdjustStock, Command as Inventory, SetStock, SetThresholds, TransferStock};
 use crate::order::{Command as Order, LineRequest, PlaceOrder, Wanted};
-
-/// The active version from which on SKUs may have more than printable ASCII without commas.
-pub(crate) const WIDE_SKUS_SINCE: u32 = 8;
 
 /// Returns whether the command has a SKU that older releases cannot read. It checks all commands with SKUs
 /// that these releases know. Commands that came later are gated as a whole.

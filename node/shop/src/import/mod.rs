@@ -14,6 +14,3 @@ pub use commands::*;
 pub use model::{
     IMPORT_KEPT_MILLIS, Import, Imports, ImportsByExpiry, Item, Items, PREVIEW_KEPT_MILLIS, Part, Written,
 };
-
-/// The active version from which imports have previews and can be undone.
-pub const IMPORTS_SINCE: u32 = 9;

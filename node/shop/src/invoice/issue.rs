@@ -12,12 +12,11 @@ use crate::invoice::{
     LineKind, Reference, Series, content, retention, settings,
 };
 use crate::order::{Order, Status};
-
-const SINCE: u32 = 9;
+use crate::version::INVOICES_SINCE;
 
 /// Issues what a change of an order calls for. It never rejects, because the change may be a fact, such as a payment.
 pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
-    if ctx.active_version < SINCE {
+    if ctx.active_version < INVOICES_SINCE {
         return Ok(());
     }
     let Some(invoicing) = ctx.tx.get::<InvoicingTable>(&())? else { return Ok(()) };

@@ -16,9 +16,7 @@ use crate::payment::IndexProgress;
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
-
-/// The active version from which on the index exists.
-const SINCE: u32 = 8;
+use crate::version::GUEST_ORDERS_SINCE;
 
 table!(
     /// Guests' orders by the SHA-256 of their email address, oldest first.
@@ -65,7 +63,7 @@ pub(super) fn relist(
     before: Option<[u8; 32]>,
     after: Option<[u8; 32]>,
 ) -> Result<(), Fault> {
-    if ctx.active_version < SINCE || before == after {
+    if ctx.active_version < GUEST_ORDERS_SINCE || before == after {
         return Ok(());
     }
     if let Some(address) = before {
@@ -81,7 +79,7 @@ pub(super) fn relist(
 pub(super) fn list_new(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
     match listed_under(order) {
         // `insert` reads nothing, so it hardly makes an order dearer.
-        Some(address) if ctx.active_version >= SINCE => {
+        Some(address) if ctx.active_version >= GUEST_ORDERS_SINCE => {
             ctx.tx.insert::<GuestOrders>(&(address, id), &Present)
         }
         _ => Ok(()),

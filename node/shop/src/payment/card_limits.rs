@@ -9,9 +9,7 @@ use crate::ctx::Ctx;
 use crate::money::{Currency, Money};
 use crate::payment::Provider;
 use crate::rejection::Rejection;
-
-/// The active version from which the shop observes the limits.
-const SINCE: u32 = 9;
+use crate::version::CARD_LIMITS_SINCE;
 
 /// Limits in minor units.
 pub(super) struct CardLimits {
@@ -28,7 +26,7 @@ impl CardLimits {
     }
 
     pub(super) fn at(active_version: u32, provider: Provider, currency: Currency) -> Option<Self> {
-        if active_version < SINCE || !matches!(provider, Provider::Stripe | Provider::Sandbox) {
+        if active_version < CARD_LIMITS_SINCE || !matches!(provider, Provider::Stripe | Provider::Sandbox) {
             return None;
         }
         let step = match currency.as_str() {

@@ -12,9 +12,7 @@ use crate::order::{Order, PaymentOrdinal};
 use crate::payment::{IndexProgress, Refund, RefundCause, RefundState};
 use crate::table;
 use crate::tables::Present;
-
-/// The active version from which on the index exists.
-const SINCE: u32 = 8;
+use crate::version::FAILED_REFUNDS_SINCE;
 
 table!(
     /// Orders with money that should have been refunded and was not.
@@ -61,7 +59,7 @@ pub fn has_failed_refund(order: &Order) -> bool {
 
 /// Adds an order to the index, or removes it.
 pub(crate) fn relist(ctx: &mut Ctx<'_, '_>, id: OrderId, before: bool, after: bool) -> Result<(), Fault> {
-    if ctx.active_version < SINCE || before == after {
+    if ctx.active_version < FAILED_REFUNDS_SINCE || before == after {
         return Ok(());
     }
     if after {

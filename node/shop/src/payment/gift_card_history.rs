@@ -8,9 +8,7 @@ use crate::ids::GiftCardId;
 use crate::payment::gift_card::GiftCard;
 use crate::table;
 use crate::time::Timestamp;
-
-/// The active version from which changes are recorded.
-const SINCE: u32 = 9;
+use crate::version::GIFT_CARD_HISTORY_SINCE;
 
 table!(
     /// The validity that a card had until each change. Payments and their refunds have their own times, and are not here.
@@ -31,7 +29,7 @@ storage::versioned!(Validity, 1);
 pub(crate) fn record(ctx: &mut Ctx<'_, '_>, id: GiftCardId, card: &GiftCard) -> Result<(), Fault> {
     let key = (id, ctx.now);
     // After an earlier change in the same millisecond, the card's validity has lasted no time.
-    if ctx.active_version >= SINCE && !ctx.tx.contains::<GiftCardHistory>(&key)? {
+    if ctx.active_version >= GIFT_CARD_HISTORY_SINCE && !ctx.tx.contains::<GiftCardHistory>(&key)? {
         let revoked = card.purchase.map_or(0, |purchase| purchase.revoked);
         let validity = Validity { is_disabled: card.is_disabled, expires_at: card.expires_at, revoked };
         ctx.tx.put::<GiftCardHistory>(&key, &validity)?;

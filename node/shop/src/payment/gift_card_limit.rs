@@ -12,10 +12,9 @@ use crate::money::Money;
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
 use crate::user::Scope;
+use crate::version::GIFT_CARD_LIMIT_SINCE;
 use crate::{staff, table};
 
-/// The active version from which apply adds the cards up. Before, the node that takes a request calls [`check`].
-pub const SINCE: u32 = 9;
 const PERIOD_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 table!(
@@ -63,7 +62,7 @@ pub fn check(
 
 /// Counts a card that gets a new code against the limit of the command's sender.
 pub(super) fn count(ctx: &mut Ctx<'_, '_>, card: Money) -> Result<(), Halt> {
-    if ctx.active_version >= SINCE
+    if ctx.active_version >= GIFT_CARD_LIMIT_SINCE
         && let Some((member, issued)) = check(&*ctx.tx, ctx.actor, card, ctx.now)?
     {
         ctx.tx.put::<IssuedByMember>(&member, &issued)?;

@@ -18,8 +18,6 @@ use crate::time::Timestamp;
 
 /// The payment method that stands for the provider's hosted page.
 pub const HOSTED_METHOD: &str = "checkout";
-/// The active version from which [`HOSTED_METHOD`] has this meaning.
-pub(crate) const HOSTED_SINCE: u32 = 9;
 
 /// How long after its first call a session expires by itself. Stripe accepts 30 minutes to 24 hours from the moment of
 /// a call. This is within both bounds for as long as the call is repeated, even if the clocks differ by 15 minutes.

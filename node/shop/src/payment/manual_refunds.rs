@@ -10,9 +10,6 @@ use crate::payment::{Provider, Refund, RefundState, queries};
 use crate::table;
 use crate::tables::Present;
 
-/// The active version from which these refunds wait. Below it they succeed at once, so the index stays empty.
-pub(super) const SINCE: u32 = 9;
-
 table!(
     /// Orders with a refund that staff have to send.
     RefundsToSend, REFUNDS_TO_SEND, OrderId => Present

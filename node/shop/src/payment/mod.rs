@@ -44,14 +44,13 @@ pub use dispute::{Dispute, DisputeLosses, DisputeStatus, Loss, Losses, OpenDispu
 pub use event::{DisputeChanged, Event};
 pub(crate) use exchange::pay_with_return;
 pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed, has_failed_refund, not_given_back};
-pub(crate) use hosted::HOSTED_SINCE;
 pub use hosted::{HOSTED_METHOD, Hosted};
 pub use manual_refunds::{RefundsToSend, is_to_send};
 pub use model::{
     Answer, Attempt, CaptureMode, Destination, Intent, MAX_ATTEMPTS, MAX_REFUNDS, Mismatch, NextAction,
     PaymentWork, Provider, Refund, RefundCause, RefundState, Sent, State, Unmatched, UnmatchedObjects,
 };
-pub use pay_later::{DEADLINE_PASSED, ManualPayers, PAY_LATER_SINCE, PaymentDeadlines};
+pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;
 pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};
 pub(crate) use refundable::Refundable;

@@ -16,9 +16,8 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 use crate::user::Customers;
+use crate::version::PAY_LATER_SINCE;
 
-/// The active version from which the settings can say who may pay later, and until when.
-pub const PAY_LATER_SINCE: u32 = 9;
 /// The `failure` of an attempt whose order was canceled because it was not paid in time.
 pub const DEADLINE_PASSED: &str = "deadline_passed";
 

@@ -8,10 +8,7 @@ use crate::money::Money;
 use crate::order::{Order, Totals};
 use crate::payment::{RefundState, has_failed_refund};
 use crate::rejection::Rejection;
-
-/// The active version from which refunds record their purpose, and canceled units are refunded whatever staff have
-/// refunded for other reasons.
-pub(super) const SINCE: u32 = 9;
+use crate::version::REFUND_PURPOSE_SINCE;
 
 /// The parts of a refund, in minor units and with tax. They add up to its amount.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -141,7 +138,7 @@ impl Purpose {
 
 /// Spreads a purpose over the refunds that a command has opened: those from position `first` on.
 pub(super) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first: usize, purpose: Option<Purpose>) {
-    if let Some(mut purpose) = purpose.filter(|_| ctx.active_version >= SINCE) {
+    if let Some(mut purpose) = purpose.filter(|_| ctx.active_version >= REFUND_PURPOSE_SINCE) {
         for refund in order.refunds.iter_mut().skip(first) {
             refund.purpose = Some(purpose.take(refund.amount));
         }

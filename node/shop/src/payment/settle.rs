@@ -24,6 +24,7 @@ use crate::payment::{
 };
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
+use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE, REFUND_PURPOSE_SINCE};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -130,7 +131,7 @@ pub(crate) fn ask_for_less(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
 pub(crate) fn owed_for(order: &Order, value: i64, active_version: u32) -> i64 {
     // What staff have refunded was for something else, so it does not count as a refund of these units.
     let returned =
-        if active_version >= purpose::SINCE { refunded_by_itself(order) } else { order.refunding() };
+        if active_version >= REFUND_PURPOSE_SINCE { refunded_by_itself(order) } else { order.refunding() };
     value.min(beyond_total(order, returned))
 }
 
@@ -278,7 +279,7 @@ fn open_refund(
     }
     let state = match provider {
         _ if destination.is_some() => RefundState::Succeeded,
-        Provider::Manual if ctx.active_version >= manual_refunds::SINCE => RefundState::Pending,
+        Provider::Manual if ctx.active_version >= MANUAL_REFUNDS_SINCE => RefundState::Pending,
         Provider::Manual | Provider::GiftCard => RefundState::Succeeded,
         Provider::Sandbox | Provider::Stripe => RefundState::Created,
     };
@@ -332,7 +333,7 @@ pub(crate) fn open(
         attempt.amount = limits.round_down(due);
         attempt.waived = due - attempt.amount;
     }
-    if choice.is_hosted() && ctx.active_version >= payment::HOSTED_SINCE {
+    if choice.is_hosted() && ctx.active_version >= HOSTED_PAGE_SINCE {
         attempt.hosted = Some(payment::Hosted::default());
     }
     if choice.provider == Provider::Manual {

@@ -9,10 +9,10 @@ use storage::{Fault, Read, ReadBytes};
 use super::public_price;
 use crate::catalog::{Sku, SkuRecord, Skus};
 use crate::ctx::Ctx;
-use crate::extended::EXTENDED_SINCE;
 use crate::money::{Currency, Money};
 use crate::table;
 use crate::time::Timestamp;
+use crate::version::EXTENDED_SINCE;
 
 const PERIOD_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
 /// The maximum number of earlier prices in one currency.

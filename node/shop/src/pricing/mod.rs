@@ -33,6 +33,6 @@ pub use arithmetic::{Percent, half_up, spread};
 pub use breakdown::{Breakdown, DiscountShare, PricedLine, TaxShare};
 pub use commands::*;
 pub use price::{Basket, Checkout, Item, Priced, price};
-pub use quote::{Occasion, PROVEN_EMAIL_SINCE, Proof, Shopper, quote};
+pub use quote::{Occasion, Proof, Shopper, quote};
 pub use rules::{Rules, RulesCache, RulesChanged, RulesStamp};
 pub use unit_price::{PriceRule, public_price};

@@ -4,10 +4,7 @@ use std::cmp::Reverse;
 
 use super::territories::{self, Territory, Vat};
 use super::{Area, postal};
-
-/// The active version from which postal codes match by their country's structure, territories are known, and an address
-/// must have the parts that its price depends on.
-const STRUCTURED_SINCE: u32 = 9;
+use crate::version::STRUCTURED_ADDRESSES_SINCE;
 
 /// Where goods go, where a buyer lives, or where the shop is.
 #[derive(Debug, Clone, Copy)]
@@ -42,7 +39,7 @@ pub(super) enum Missing {
 
 impl<'a> Place<'a> {
     pub fn new(area: &'a Area, active_version: u32) -> Self {
-        Self::of(area, active_version >= STRUCTURED_SINCE)
+        Self::of(area, active_version >= STRUCTURED_ADDRESSES_SINCE)
     }
 
     fn of(area: &'a Area, is_structured: bool) -> Self {

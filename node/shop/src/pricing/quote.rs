@@ -15,9 +15,7 @@ use crate::order::LineRequest;
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
 use crate::user::{CustomerTerms, Customers};
-
-/// The active version from which an email address counts for promotions only if somebody answers for it.
-pub const PROVEN_EMAIL_SINCE: u32 = 9;
+use crate::version::PROVEN_EMAIL_SINCE;
 
 /// When a cart is priced, by which rules, and at whose request.
 #[derive(Debug, Clone, Copy)]

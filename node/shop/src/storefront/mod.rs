@@ -24,6 +24,3 @@ pub use settings::{
 pub use theme::{
     FileHash, LiveTheme, LiveThemeTable, Theme, ThemeFile, ThemeFiles, Themes, live_theme, theme, themes,
 };
-
-/// The active version from which the shop has a storefront.
-pub const STOREFRONT_SINCE: u32 = 9;

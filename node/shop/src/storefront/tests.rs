@@ -2,6 +2,7 @@ use storage::Read;
 
 use super::*;
 use crate::testing::Harness;
+use crate::version::STOREFRONT_SINCE;
 
 fn harness() -> Harness {
     let mut harness = Harness::new();

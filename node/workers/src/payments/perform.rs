@@ -11,6 +11,7 @@ use shop::payment::{
     Call, MarkSending, Observe, Outcome, Provider, RecordedStep, ReportKeptError, ReportNoAnswer,
     ReportRefused, Step, next_step,
 };
+use shop::version::SEPARATE_CONFIRMATION_SINCE;
 use shop::{Code, Timestamp};
 use shopnode_integrations::payment::{
     Authorize, CallError, Cancel, Capture, IdempotencyKey, Observed, ObservedRefund, ObservedSession,
@@ -30,12 +31,6 @@ use super::{FindProvider, ReturnUrls, restored, return_path, translate};
 
 /// Steps executed for one order before other orders continue.
 const MAX_STEPS: usize = 8;
-/// The active version from which one request creates a payment and another confirms it. From then on, every
-/// node also serves a page for shoppers who return from their bank.
-///
-/// Below it, nodes do neither and repeat each call with the same bytes. After the version is raised, look-ups
-/// find what those calls did.
-const IN_TWO_REQUESTS_SINCE: u32 = 8;
 
 /// What an order's calls showed about the provider's load.
 #[derive(Default)]
@@ -257,7 +252,7 @@ impl Work<'_> {
     }
 
     fn pays_in_two_requests(&self) -> bool {
-        self.context.active_version() >= IN_TWO_REQUESTS_SINCE
+        self.context.active_version() >= SEPARATE_CONFIRMATION_SINCE
     }
 
     async fn object(

@@ -7,12 +7,11 @@ use shop::payment::{
     RefundStatus, Report, Source,
 };
 use shop::private::Private;
+use shop::version::AUTHORIZATION_EXPIRY_SINCE;
 use shopnode_integrations::payment;
 
 /// The longest provider id that the domain stores, in bytes.
 const MAX_OBJECT_BYTES: usize = 255;
-/// The active version from which a report can say when an authorization expires.
-const EXPIRY_SINCE: u32 = 9;
 
 /// Returns what one message about a payment proves: the payment first, then the refunds that it shows.
 pub fn reports(observed: &payment::Observed, active_version: u32) -> Vec<(Source, Report)> {
@@ -64,7 +63,7 @@ fn report(observed: &payment::Observed, active_version: u32) -> PaymentReport {
         failure,
         capture_before: observed
             .capture_before
-            .filter(|_| status == PaymentStatus::Authorized && active_version >= EXPIRY_SINCE),
+            .filter(|_| status == PaymentStatus::Authorized && active_version >= AUTHORIZATION_EXPIRY_SINCE),
     }
 }
 

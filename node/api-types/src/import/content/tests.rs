@@ -3,8 +3,9 @@ use std::io::Cursor;
 use serde_json::json;
 use shop::catalog::{category, product_id};
 use shop::money::Currency;
-use shop::storefront::{STOREFRONT_SINCE, page, redirect, storefront};
+use shop::storefront::{page, redirect, storefront};
 use shop::testing::Harness;
+use shop::version::STOREFRONT_SINCE;
 
 use super::{ContentFile, ContentKind, Shop};
 use crate::catalog::ProductInput;

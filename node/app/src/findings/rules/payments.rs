@@ -1,7 +1,8 @@
 //! Findings about payments that are at risk.
 
-use shop::payment::{PAY_LATER_SINCE, Warning};
+use shop::payment::Warning;
 use shop::settings::Settings;
+use shop::version::PAY_LATER_SINCE;
 
 use super::{FindingView, finding};
 

@@ -13,7 +13,8 @@ use shop::Code;
 use shop::broker::Outcome;
 use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind};
-use shop::storefront::{Access, STOREFRONT_SINCE, storefront};
+use shop::storefront::{Access, storefront};
+use shop::version::STOREFRONT_SINCE;
 use shopnode_gateway::{App, Call, Problem, unexpected};
 
 use crate::jobs::{RunningJob, StartedJob};

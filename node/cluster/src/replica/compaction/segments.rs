@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use shop::version::SEGMENTS_SINCE;
 use shopnode_base::config::Storage as Settings;
 use storage::{Fault, SegmentPolicy, Store};
 use tokio_util::sync::CancellationToken;
@@ -12,8 +13,6 @@ use tracing::info;
 
 use super::{Resources, blocking, is_harmless, rest, space};
 
-/// The active version from which a state may have segments. No release before it can open them.
-const SEGMENTS_SINCE: u32 = 9;
 /// The shortest time between two purges, so that many erasures share one.
 const MIN_PAUSE: Duration = Duration::from_secs(3_600);
 /// The longest time between two purges. Other commands delete personal data too, such as that of old carts.

@@ -9,13 +9,12 @@ use crate::lease::Fence;
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
 use crate::settings::settings;
+use crate::version::CUSTOMER_CARTS_SINCE;
 
 /// How long a cart is kept after it became an order: 7 days, as long as the response to the order's request.
 const PLACED_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 /// The maximum number of carts that one step reads.
 const MAX_LOOKED_AT: usize = 500;
-/// The level from which on carts may have customers.
-const CUSTOMERS_SINCE: u32 = 8;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Deletes carts that have not changed for the number of days in the settings, and carts that became orders.
@@ -44,7 +43,7 @@ impl Execute for TrimCarts {
                 ctx.tx.delete::<Carts>(&id)?;
                 ctx.tx.delete::<CartPrices>(&id)?;
                 // Below that version no cart has a customer, and a command may change fewer keys.
-                if ctx.active_version >= CUSTOMERS_SINCE {
+                if ctx.active_version >= CUSTOMER_CARTS_SINCE {
                     ctx.tx.delete::<CartCustomers>(&id)?;
                 }
                 Recipients::default().store(ctx, id)?;

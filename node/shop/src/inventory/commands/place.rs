@@ -8,10 +8,7 @@ use crate::ctx::Ctx;
 use crate::ids::LocationId;
 use crate::inventory::{Levels, Locations, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
-
-/// The active version from which on staff can still change stock whose variant is gone. The units may still
-/// lie there, and a new product with their SKU gets them.
-const LEFT_BEHIND_SINCE: u32 = 8;
+use crate::version::ORPHANED_STOCK_SINCE;
 
 /// Returns a row's key. The SKU must be a variant's or have stock; without a location, the default one is
 /// taken.
@@ -24,7 +21,7 @@ pub(super) fn find(
     let is_left_behind =
         || ctx.tx.scan(Span::<Stock>::prefix(sku)).next().transpose().map(|row| row.is_some());
     let is_known =
-        ctx.tx.contains::<Skus>(sku)? || (ctx.active_version >= LEFT_BEHIND_SINCE && is_left_behind()?);
+        ctx.tx.contains::<Skus>(sku)? || (ctx.active_version >= ORPHANED_STOCK_SINCE && is_left_behind()?);
     if !is_known {
         return Err(Rejection::at(Code::NotFound, "/sku", format!("there is no SKU {sku}")).into());
     }

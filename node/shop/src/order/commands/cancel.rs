@@ -10,9 +10,7 @@ use crate::order::{self, Status, lifecycle};
 use crate::outcome::Outcome;
 use crate::payment;
 use crate::rejection::{Halt, Rejection};
-
-/// The active version from which on units can be canceled without the whole order.
-const UNITS_SINCE: u32 = 8;
+use crate::version::CANCEL_UNITS_SINCE;
 
 /// Cancels an order of which nothing has shipped, and refunds what was paid. While a payment is in flight the
 /// order only stores the request; it is canceled when the payment's result is known. Canceling a canceled
@@ -36,7 +34,7 @@ impl Execute for CancelOrder {
         }
         if draft.order.any_goods_shipped() {
             let mut detail = format!("part of order {} has shipped", self.order);
-            if self.caller == Caller::Staff && ctx.active_version >= UNITS_SINCE {
+            if self.caller == Caller::Staff && ctx.active_version >= CANCEL_UNITS_SINCE {
                 detail.push_str(": use `\"rest\": true` to cancel the unshipped units ");
                 detail.push_str(&format!("(`shopctl order cancel {} --rest`)", self.order));
             }

@@ -11,6 +11,7 @@ use crate::payment::card_limits::CardLimits;
 use crate::payment::step::is_wanted;
 use crate::payment::{self, Intent, State};
 use crate::rejection::{Halt, Rejection};
+use crate::version::PARTIAL_CAPTURE_SINCE;
 
 /// Records the decision to capture authorised money, in whole or in part. The rest is released. A worker
 /// makes the call.
@@ -33,7 +34,11 @@ impl Execute for RequestCapture {
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         // Units may have been canceled since the authorisation.
-        let all = if ctx.active_version >= 8 { attempt.authorized.min(due) } else { attempt.authorized };
+        let all = if ctx.active_version >= PARTIAL_CAPTURE_SINCE {
+            attempt.authorized.min(due)
+        } else {
+            attempt.authorized
+        };
         let mut amount = self.amount.unwrap_or(all);
         if !(1..=attempt.authorized).contains(&amount) {
             let detail = format!("only {} is authorized", Money::new(attempt.authorized, currency));

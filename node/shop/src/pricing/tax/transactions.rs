@@ -18,9 +18,8 @@ use crate::pricing::Breakdown;
 use crate::pricing::arithmetic::{half_up, spread};
 use crate::table;
 use crate::time::Timestamp;
+use crate::version::TAX_TRANSACTIONS_SINCE;
 
-/// The active version from which new orders are recorded. The merchant may have recorded earlier ones by other means.
-pub const SINCE: u32 = 9;
 /// The queue of the worker that makes the calls.
 pub const QUEUE: &str = "tax";
 
@@ -105,7 +104,7 @@ pub(crate) fn placed(
     order: &Order,
     is_fallback: bool,
 ) -> Result<(), Fault> {
-    if ctx.active_version < SINCE || order.totals.total == 0 {
+    if ctx.active_version < TAX_TRANSACTIONS_SINCE || order.totals.total == 0 {
         return Ok(());
     }
     if is_fallback {

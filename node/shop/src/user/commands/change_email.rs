@@ -10,7 +10,6 @@ use crate::order::queries::list_of_owner;
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
-use crate::user::commands::create_customer::UNPROVEN_HARMLESS_SINCE;
 use crate::user::commands::update_customer::owned;
 use crate::user::email_change::{MAX_CHANGES, UNDO_MILLIS, changes_of};
 use crate::user::sign_in::{end_other_sessions, use_code};
@@ -18,6 +17,7 @@ use crate::user::{
     AccountMail, AccountMails, Customers, CustomersByEmail, EmailChange, EmailChanges,
     EmailChangesByCustomer, EraseCustomer, Event, Outcome, UnprovenCustomers,
 };
+use crate::version::UNVERIFIED_ACCOUNTS_SINCE;
 
 /// Changes a customer's email address if the code that was emailed to the new address is right. It ends the
 /// customer's other sessions.
@@ -81,7 +81,7 @@ impl Execute for ChangeEmail {
 
 /// Erases a customer that a guest created and nobody has used, so that it does not keep the address from its owner.
 fn erase_if_unproven(ctx: &mut Ctx<'_, '_>, id: CustomerId) -> Result<bool, Halt> {
-    if ctx.active_version < UNPROVEN_HARMLESS_SINCE || !ctx.tx.contains::<UnprovenCustomers>(&id)? {
+    if ctx.active_version < UNVERIFIED_ACCOUNTS_SINCE || !ctx.tx.contains::<UnprovenCustomers>(&id)? {
         return Ok(false);
     }
     let has_terms =

@@ -13,12 +13,7 @@ use crate::user::customer::relist;
 use crate::user::{
     Customer, Customers, CustomersByEmail, CustomersByOwner, Event, Outcome, Personal, UnprovenCustomers,
 };
-
-/// The active version from which on customers can sign in.
-const SIGN_IN_SINCE: u32 = 8;
-
-/// The active version from which an unproven address reveals no account, and reserves none.
-pub(super) const UNPROVEN_HARMLESS_SINCE: u32 = 9;
+use crate::version::{SIGN_IN_SINCE, UNVERIFIED_ACCOUNTS_SINCE};
 
 /// Adds a customer. Refused with `already_exists` if this owner has one with the same email address. A shopper gets the
 /// outcome of a success in that case, and nothing is stored.
@@ -35,7 +30,7 @@ impl Execute for CreateCustomer {
         // Neither has proven that the address is theirs.
         let is_unproven = matches!(ctx.actor, Actor::Guest | Actor::Customer(_));
         if ctx.tx.contains::<CustomersByEmail>(&by_email)? {
-            if is_unproven && ctx.active_version >= UNPROVEN_HARMLESS_SINCE {
+            if is_unproven && ctx.active_version >= UNVERIFIED_ACCOUNTS_SINCE {
                 // No shopper can read a customer by its id, so an unused id looks like any other.
                 return Ok(Outcome::Customer { id: CustomerId::fresh(&mut ctx.ids), revision: 1 }.into());
             }
