@@ -126,6 +126,8 @@ pub struct Properties {
     /// Whether the audit trail records the command when staff or an API client sends it. It is `false` for what shoppers,
     /// consumers, workers and nodes send. The trail is replicated, so a change needs a new active version.
     pub audited: bool,
+    /// Whether the command erases personal data. Each node then purges the copies in its log and files.
+    pub erases: bool,
     /// The lowest active version at which the command may be in the log. Older releases cannot decode it, so no node
     /// proposes it earlier, and apply rejects it on every node alike.
     pub since: u32,
@@ -213,7 +215,7 @@ impl Command {
 macro_rules! commands {
     ($slice:literal: $(
         $name:literal => $module:ident::$command:ident {
-            adds_data: $adds_data:literal, audited: $audited:literal $(, since: $since:literal)?
+            adds_data: $adds_data:literal, audited: $audited:literal $(, erases: $erases:literal)? $(, since: $since:literal)?
         },
     )*) => {
         $($(const _: () = assert!($since <= $crate::VERSIONS.most, "this release does not support the command's version");)?)*
@@ -241,6 +243,7 @@ macro_rules! commands {
                         name: concat!($slice, ".", $name),
                         adds_data: $adds_data,
                         audited: $audited,
+                        erases: false $(|| $erases)?,
                         since: $crate::version::declared(&[$($since)?]),
                     },)*
                 }

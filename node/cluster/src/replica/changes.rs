@@ -85,7 +85,7 @@ impl Changes {
     /// Records a command that erases personal data, or changes cached responses without an event, before its changes
     /// are visible.
     pub fn record_command(&self, index: u64, command: &Command) {
-        if command.name().contains(".erase") {
+        if command.properties().erases {
             self.erasure.store(index, Ordering::Release);
         }
         // With a mail server, pages link to customers' accounts.

@@ -34,7 +34,7 @@ crate::commands! {
     "fulfil" => fulfil::FulfilOrder { adds_data: false, audited: true },
     "deliver" => deliver::DeliverFulfilment { adds_data: false, audited: true },
     "expire" => expire::ExpireOrder { adds_data: false, audited: false },
-    "erase" => erase::EraseOrders { adds_data: false, audited: true },
+    "erase" => erase::EraseOrders { adds_data: false, audited: true, erases: true },
     "cancel_units" => cancel_units::CancelUnits { adds_data: false, audited: true, since: 8 },
     "claim" => claim::ClaimOrder { adds_data: false, audited: false, since: 8 },
     "index_guest_orders" => index_guest_orders::IndexGuestOrders { adds_data: false, audited: false, since: 8 },

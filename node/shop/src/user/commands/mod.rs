@@ -29,7 +29,7 @@ crate::commands! {
     "user":
     "create_customer" => create_customer::CreateCustomer { adds_data: true, audited: true },
     "update_customer" => update_customer::UpdateCustomer { adds_data: true, audited: true },
-    "erase_customer" => erase_customer::EraseCustomer { adds_data: false, audited: true },
+    "erase_customer" => erase_customer::EraseCustomer { adds_data: false, audited: true, erases: true },
     "create_client" => create_client::CreateClient { adds_data: true, audited: true },
     "revoke_client" => revoke_client::RevokeClient { adds_data: false, audited: true },
     "create_api_key" => create_api_key::CreateApiKey { adds_data: true, audited: true },

@@ -14,7 +14,7 @@ crate::commands! {
     "cancel_unshipped" => cancel_unshipped::CancelWithdrawn { adds_data: false, audited: true, since: 9 },
     "ship_anyway" => ship_anyway::ShipWithdrawn { adds_data: false, audited: true, since: 9 },
     "resolve" => resolve::ResolveWithdrawal { adds_data: false, audited: true, since: 9 },
-    "erase" => erase::EraseWithdrawals { adds_data: false, audited: true, since: 9 },
+    "erase" => erase::EraseWithdrawals { adds_data: false, audited: true, erases: true, since: 9 },
     "trim" => trim::TrimWithdrawals { adds_data: false, audited: false, since: 9 },
 }
 
