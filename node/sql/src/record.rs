@@ -96,7 +96,7 @@ impl Record {
 
     /// Removes and returns the rows of one table.
     pub fn take(&mut self, table: &Table) -> Vec<Row> {
-        self.rows.0.extract_if(.., |(other, _)| std::ptr::eq(*other, table)).map(|(_, row)| row).collect()
+        self.rows.0.extract_if(.., |(other, _)| other.name == table.name).map(|(_, row)| row).collect()
     }
 }
 

@@ -25,6 +25,24 @@ const RETENTION_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
 /// Messages that are read in one step of trimming.
 const TRIMMED_PER_STEP: usize = 250;
 
+/// An event from which a message may follow.
+#[derive(Clone, Copy)]
+pub struct Cause<'a> {
+    pub seq: u64,
+    pub event: &'a Event,
+    /// All events of the same command, and the position of this one among them.
+    pub batch: &'a Batch,
+    pub position: usize,
+}
+
+impl<'a> Cause<'a> {
+    /// Returns the events of a batch that begins at the number `first`.
+    pub fn all(first: u64, batch: &'a Batch) -> impl Iterator<Item = Self> {
+        let events = (first..).zip(&batch.events).enumerate();
+        events.map(move |(position, (seq, event))| Self { seq, event, batch, position })
+    }
+}
+
 /// The result of reading some events.
 pub struct Derived<T> {
     pub items: Vec<T>,
@@ -45,7 +63,7 @@ impl<T> Derived<T> {
         committed: u64,
         seen: u64,
         limit: usize,
-        mut derive: impl FnMut(u64, &Event, &Batch) -> Result<Option<T>, Fault>,
+        mut derive: impl FnMut(Cause<'_>) -> Result<Option<T>, Fault>,
     ) -> Result<Self, Fault> {
         let start = committed.max(seen);
         let mut found = Self { items: Vec::new(), up_to: start, committed, lag: 0, more: false };
@@ -55,9 +73,9 @@ impl<T> Derived<T> {
                 break;
             }
             let (first, batch) = entry?;
-            for (seq, event) in (first..).zip(&batch.events).filter(|(seq, _)| *seq > start) {
-                found.up_to = seq;
-                found.items.extend(derive(seq, event, &batch)?);
+            for cause in Cause::all(first, &batch).filter(|cause| cause.seq > start) {
+                found.up_to = cause.seq;
+                found.items.extend(derive(cause)?);
             }
         }
         found.lag = broker::queries::last_seq(view)?.saturating_sub(found.up_to);

@@ -61,7 +61,8 @@ pub(crate) fn add_lines(
         currency: order.currency,
         items: items.collect(),
         destination,
-        residence: billing.as_ref().or(shipping.as_ref()),
+        // Pricing falls back to the destination, but the buyer does not live at a place of pickup.
+        residence: billing.as_ref().or(pickup.and(shipping.as_ref())),
         group: stored.group.as_ref(),
         exemptions: &terms.tax_exemptions,
         checkout: &checkout,

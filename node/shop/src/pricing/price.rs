@@ -41,19 +41,37 @@ pub struct Basket<'a> {
     pub checkout: &'a Checkout,
 }
 
-impl Basket<'_> {
-    /// Adds the obstacle that `subject` depends on a missing part, if `area` is one of the buyer's addresses.
-    pub(super) fn require(
+/// One of the buyer's addresses.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum BuyerAddress {
+    Shipping,
+    Billing,
+}
+
+impl<'a> Basket<'a> {
+    /// Returns the place that decides the price and the tax of goods, or of what is not shipped, and which of the buyer's
+    /// addresses it is. A place of pickup is none of them, even if it equals one.
+    pub(super) fn deciding_place(
         &self,
-        area: &Area,
-        missing: Missing,
-        subject: &str,
-        obstacles: &mut Vec<Rejection>,
-    ) {
-        // The shop's home or a place of pickup may be equal to an address, so they are told apart by identity.
-        let addresses = [("shipping_address", self.destination), ("billing_address", self.residence)];
-        let is_this = |address: &Option<&Area>| address.is_some_and(|address| std::ptr::eq(address, area));
-        let Some((address, _)) = addresses.iter().find(|(_, address)| is_this(address)) else { return };
+        is_goods: bool,
+        pickup_at: Option<&'a Area>,
+    ) -> Option<(&'a Area, Option<BuyerAddress>)> {
+        let shipping = self.destination.map(|area| (area, Some(BuyerAddress::Shipping)));
+        let billing = self.residence.map(|area| (area, Some(BuyerAddress::Billing)));
+        match is_goods {
+            true => pickup_at.map(|area| (area, None)).or(shipping).or(billing),
+            false => billing.or(shipping),
+        }
+    }
+}
+
+impl BuyerAddress {
+    /// Adds the obstacle that `subject` depends on a part that this address lacks.
+    pub(super) fn require(self, missing: Missing, subject: &str, obstacles: &mut Vec<Rejection>) {
+        let address = match self {
+            Self::Shipping => "shipping_address",
+            Self::Billing => "billing_address",
+        };
         let (field, detail) = match missing {
             Missing::Region => ("region", "the state or province: enter its name or code"),
             Missing::PostalCode => ("postal_code", "the postal code: enter all of it"),
@@ -96,13 +114,13 @@ pub struct Priced {
 pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -> Result<Priced, Rejection> {
     let mut priced = Priced::default();
     priced.breakdown.group = basket.group.cloned();
-    let market = market(basket, rules);
+    let (market, address) = market(basket, rules).unzip();
     let located = market.map(|area| Place::new(area, basket.active_version));
     let place = located.as_ref();
-    if let Some((area, place)) = market.zip(place)
+    if let Some((address, place)) = address.flatten().zip(place)
         && let Some(missing) = missing_for_offers(basket, place, candidates)
     {
-        basket.require(area, missing, "the price", &mut priced.obstacles);
+        address.require(missing, "the price", &mut priced.obstacles);
     }
 
     priced.breakdown.lines = lines(basket, place)?;
@@ -127,19 +145,13 @@ pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -
 }
 
 /// Returns the place whose prices and promotions count: where the buyer gets the goods.
-fn market<'a>(basket: &Basket<'a>, rules: &'a Rules) -> Option<&'a Area> {
-    let known = if basket.items.iter().any(|item| item.details.needs_shipping) {
-        let mut methods = rules.shipping.iter().flat_map(|table| &table.methods);
-        let wanted = basket
-            .checkout
-            .shipping_method
-            .as_ref()
-            .and_then(|name| methods.find(|method| method.name == *name));
-        wanted.and_then(|method| method.pickup_at.as_ref()).or(basket.destination).or(basket.residence)
-    } else {
-        basket.residence.or(basket.destination)
-    };
-    known.or(rules.tax.as_ref().map(|tax| &tax.home))
+fn market<'a>(basket: &Basket<'a>, rules: &'a Rules) -> Option<(&'a Area, Option<BuyerAddress>)> {
+    let has_goods = basket.items.iter().any(|item| item.details.needs_shipping);
+    let mut methods = rules.shipping.iter().flat_map(|table| &table.methods);
+    let wanted = basket.checkout.shipping_method.as_ref();
+    let method = wanted.and_then(|name| methods.find(|method| method.name == *name));
+    let known = basket.deciding_place(has_goods, method.and_then(|method| method.pickup_at.as_ref()));
+    known.or(rules.tax.as_ref().map(|tax| (&tax.home, None)))
 }
 
 /// Returns the part that an address lacks to tell whether a price rule or a promotion is for its market.

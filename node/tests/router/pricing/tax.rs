@@ -123,6 +123,12 @@ async fn a_pickup_is_taxed_at_the_shop_and_a_download_where_the_buyer_lives() {
         ))
         .await;
     assert_eq!(each(&order["lines"], "/tax/amount"), json!([1900, 2700]));
+
+    // Without a billing address, the buyer lives at the shipping address. That also holds for items that staff add.
+    let order = shop.order(merge_patch(to("FR"), json!({"shipping_method": "counter"}))).await;
+    let path = format!("/admin/v1/orders/{}", id(&order));
+    shop.change(&format!("POST {path}/edits"), json!({"add": [shop.lines[1]]})).await;
+    assert_eq!(each(&shop.get(&path).await["lines"], "/tax/amount"), json!([1900, 2000, 2000]));
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use shop::ids::{OrderId, PaymentId, RefundId};
 use shop::{Money, Timestamp, inventory, order, outbox, payment, returns};
 use storage::{Fault, View};
 
-use crate::outbox::Derived;
+use crate::outbox::{Cause, Derived};
 
 /// Events older than this bring no mail. That matters in a shop whose mail was off for a while.
 const NEWS_MILLIS: u64 = 3 * 24 * 60 * 60 * 1_000;
@@ -33,7 +33,8 @@ pub fn after(
 ) -> Result<(Derived<Item>, Vec<FailedRefund>), Fault> {
     let committed = outbox::cursor::<Cursor>(view)?.unwrap_or(0);
     let mut failed_refunds = Vec::new();
-    let found = Derived::read(view, committed, seen, limit, |seq, event, batch| {
+    let found = Derived::read(view, committed, seen, limit, |cause| {
+        let Cause { seq, event, batch, .. } = cause;
         failed_refunds.extend(failed_refund(event));
         if now.since(batch.at) >= NEWS_MILLIS {
             return Ok(None);
@@ -45,7 +46,7 @@ pub fn after(
             {
                 Ok(Some(Item { seq, kind, order }))
             }
-            _ => super::documents::own_email(view, seq, event, &batch.events),
+            _ => super::documents::own_email(view, cause),
         }
     })?;
     Ok((found, failed_refunds))
@@ -59,7 +60,7 @@ pub fn only_failed_refunds(
 ) -> Result<(Derived<Item>, Vec<FailedRefund>), Fault> {
     let committed = outbox::cursor::<Cursor>(view)?.unwrap_or(0);
     let mut failed_refunds = Vec::new();
-    let found = Derived::read(view, committed, seen, limit, |_, event, _| {
+    let found = Derived::read(view, committed, seen, limit, |Cause { event, .. }| {
         failed_refunds.extend(failed_refund(event));
         Ok(None)
     })?;

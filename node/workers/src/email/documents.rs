@@ -5,7 +5,7 @@
 
 use shop::broker::queries::{batches_after, event_at};
 use shop::email::{Item, Kind, Notification};
-use shop::event::Event;
+use shop::event::{Batch, Event};
 use shop::ids::{InvoiceId, OrderId, RefundId};
 use shop::invoice::{self, Invoice, Ledgers};
 use shop::{order, payment};
@@ -13,6 +13,7 @@ use shopnode_integrations::email::Attachment;
 use storage::{Fault, Read, View};
 
 use super::derive::{is_due, is_muted, notification};
+use crate::outbox::Cause;
 
 fn issued(events: &[Event], order: OrderId) -> Vec<InvoiceId> {
     let id = |event: &Event| match event {
@@ -35,21 +36,21 @@ fn ended_refund(event: &Event) -> Option<RefundId> {
 
 /// The way in which the documents of one command reach the customer.
 #[derive(PartialEq)]
-enum Carrier<'a> {
+enum Carrier {
     /// Staff chose not to notify the customer.
     Nothing,
-    /// The email that follows from this event.
-    Email(&'a Event),
+    /// The email that follows from the event at this position among the command's events.
+    Email(usize),
     /// The email about the end of this refund.
     Refund(RefundId),
     Own,
 }
 
-fn carrier<'a>(view: &View<'_>, events: &'a [Event], order: OrderId) -> Result<Carrier<'a>, Fault> {
+fn carrier(view: &View<'_>, events: &[Event], order: OrderId) -> Result<Carrier, Fault> {
     if is_muted(view, Kind::Canceled, order, events)? {
         return Ok(Carrier::Nothing);
     }
-    for event in events {
+    for (position, event) in events.iter().enumerate() {
         // Other kinds may go to somebody else, or not be sent at all.
         if let Some((kind, of)) = notification(event)
             && matches!(
@@ -65,7 +66,7 @@ fn carrier<'a>(view: &View<'_>, events: &'a [Event], order: OrderId) -> Result<C
             && of == order
             && is_due(view, kind, order, events)?
         {
-            return Ok(Carrier::Email(event));
+            return Ok(Carrier::Email(position));
         }
     }
     let started = events.iter().find_map(|event| match event {
@@ -94,14 +95,9 @@ fn waiting(view: &View<'_>, seq: u64, order: OrderId, refund: RefundId) -> Resul
     Ok(Vec::new())
 }
 
-/// Returns the documents that are due with the event `seq`, oldest first. `events` are those of its command.
-fn due(
-    view: &View<'_>,
-    seq: u64,
-    event: &Event,
-    events: &[Event],
-    order: OrderId,
-) -> Result<Vec<InvoiceId>, Fault> {
+/// Returns the documents that are due with an event, oldest first.
+fn due(view: &View<'_>, cause: Cause<'_>, order: OrderId) -> Result<Vec<InvoiceId>, Fault> {
+    let Cause { seq, position, event, batch: Batch { events, .. } } = cause;
     if !view.contains::<Ledgers>(&order)? {
         return Ok(Vec::new());
     }
@@ -111,7 +107,7 @@ fn due(
     };
     let new = issued(events, order);
     let carries = match (carrier(view, events, order)?, event) {
-        (Carrier::Email(first), _) => std::ptr::eq(first, event),
+        (Carrier::Email(first), _) => first == position,
         (Carrier::Own, Event::Invoice(invoice::Event::Issued(last))) => new.last() == Some(&last.invoice_id),
         _ => false,
     };
@@ -122,23 +118,18 @@ fn due(
 }
 
 /// Returns the email for documents that are due with an event from which no other email follows.
-pub(super) fn own_email(
-    view: &View<'_>,
-    seq: u64,
-    event: &Event,
-    events: &[Event],
-) -> Result<Option<Item>, Fault> {
-    let order = match event {
+pub(super) fn own_email(view: &View<'_>, cause: Cause<'_>) -> Result<Option<Item>, Fault> {
+    let order = match cause.event {
         Event::Invoice(invoice::Event::Issued(issued)) => issued.order_id,
         Event::Payment(
             payment::Event::RefundSucceeded { order_id, .. } | payment::Event::RefundFailed { order_id, .. },
         ) => *order_id,
         _ => return Ok(None),
     };
-    let Some(id) = due(view, seq, event, events, order)?.pop() else { return Ok(None) };
+    let Some(id) = due(view, cause, order)?.pop() else { return Ok(None) };
     let found = view.get::<Ledgers>(&order)?.zip(invoice::queries::invoice(view, id)?);
     let kind = found.and_then(|(ledger, invoice)| Kind::of_document(&ledger, id, invoice.kind));
-    Ok(kind.map(|kind| Item { seq, kind, order }))
+    Ok(kind.map(|kind| Item { seq: cause.seq, kind, order }))
 }
 
 /// Returns the documents of an email, oldest first. An email that is sent again has those of its first copy.
@@ -150,9 +141,9 @@ pub(super) fn attached(view: &View<'_>, seq: u64, email: &Notification) -> Resul
     };
     let mut ids = Vec::new();
     if let Some((first, batch)) = batches_after(view, seq.saturating_sub(1))?.next().transpose()?
-        && let Some((_, event)) = (first..).zip(&batch.events).find(|(at, _)| *at == seq)
+        && let Some(cause) = Cause::all(first, &batch).find(|cause| cause.seq == seq)
     {
-        ids = due(view, seq, event, &batch.events, email.order)?;
+        ids = due(view, cause, email.order)?;
     }
     if let Kind::Invoice(position) | Kind::CreditNote(position) = email.kind
         && ids.is_empty()

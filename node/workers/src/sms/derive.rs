@@ -7,7 +7,7 @@ use shop::{Timestamp, order, outbox};
 use storage::{Fault, Read, View};
 
 use super::compose;
-use crate::outbox::Derived;
+use crate::outbox::{Cause, Derived};
 use crate::payments::restored;
 
 /// Events older than this bring no text.
@@ -18,7 +18,7 @@ const NEWS_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 pub fn after(view: &View<'_>, seen: u64, now: Timestamp, limit: usize) -> Result<Derived<Item>, Fault> {
     let committed = outbox::cursor::<Cursor>(view)?.unwrap_or(0);
     let made = restored::cluster_created_at(view)?;
-    Derived::read(view, committed, seen, limit, |seq, event, batch| {
+    Derived::read(view, committed, seen, limit, |Cause { seq, event, batch, .. }| {
         let is_news = now.since(batch.at) < NEWS_MILLIS && made.is_none_or(|made| batch.at > made);
         if is_news { message(view, seq, event) } else { Ok(None) }
     })

@@ -9,6 +9,7 @@ pub use model::{
 };
 
 use super::place::Place;
+use super::price::BuyerAddress;
 use super::{Area, Basket};
 use crate::catalog::Slug;
 use crate::codes::Code;
@@ -66,11 +67,11 @@ impl<'a> Delivery<'a> {
         if chosen.is_some_and(|method| method.pickup_at.is_some()) {
             return delivery;
         }
-        let Some(destination) = basket.destination else {
+        if basket.destination.is_none() {
             let detail = "a shipping address is required for goods that are shipped";
             obstacles.push(Rejection::at(Code::InvalidValue, "/shipping_address", detail));
             return delivery;
-        };
+        }
         let missing =
             |method: &ShippingMethod| method.zone.iter().find_map(|area| place.as_ref()?.missing_for(area));
         if let Some((method, part)) = priced.clone().find_map(|method| Some((method, missing(method)?))) {
@@ -80,7 +81,7 @@ impl<'a> Delivery<'a> {
                 && place.and_then(|place| place.certain_fit(&method.zone)) == zone
                 && priced.clone().all(|other| other.zone == method.zone || is_apart(other));
             if !is_one_zone {
-                basket.require(destination, part, "shipping", obstacles);
+                BuyerAddress::Shipping.require(part, "shipping", obstacles);
             }
         }
         if chosen.is_none() {

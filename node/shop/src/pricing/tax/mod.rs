@@ -81,10 +81,7 @@ pub(super) fn apply(
 
 impl<'a> Treatments<'a> {
     fn place(&self, is_goods: bool) -> &'a Area {
-        let Basket { destination, residence, .. } = *self.basket;
-        let known =
-            if is_goods { self.pickup_at.or(destination).or(residence) } else { residence.or(destination) };
-        known.unwrap_or(&self.table.home)
+        self.basket.deciding_place(is_goods, self.pickup_at).map_or(&self.table.home, |(area, _)| area)
     }
 
     /// Returns the position of the treatment of gift cards. They can buy goods at any rate, so they are multi-purpose
@@ -175,11 +172,11 @@ impl<'a> Treatments<'a> {
         for Treatment { category, is_goods, reason, .. } in &self.found {
             let is_untaxed =
                 matches!(reason, TaxReason::ExemptGoods | TaxReason::ZeroRated | TaxReason::GiftCard);
-            let area = self.place(*is_goods);
             if (!is_untaxed || (*is_goods && has_shipping))
+                && let Some((area, Some(address))) = self.basket.deciding_place(*is_goods, self.pickup_at)
                 && let Some(missing) = self.table.missing(self.basket, area, *category, *is_goods)
             {
-                self.basket.require(area, missing, "the tax", obstacles);
+                address.require(missing, "the tax", obstacles);
             }
         }
     }
