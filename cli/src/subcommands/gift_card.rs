@@ -9,7 +9,7 @@ use shopnode_api_types::payment::gift_card::{
     GiftCardInput, GiftCardView, GiftCardsQuery, GiftDetailsInput, GiftEmailInput, GiftResendInput,
     RenewalInput,
 };
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 
 use super::payment::amount;
 use crate::client::Payload;
@@ -30,7 +30,7 @@ pub enum GiftCard {
         #[arg(value_name = "MONEY", value_parser = amount::parse)]
         amount: Money,
         /// Expiry time, e.g. 2030-01-01 (00:00 UTC) or 2030-01-01T09:00:00+01:00 (default: never)
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        #[arg(long, value_name = "TIME", value_parser = read_time)]
         expires: Option<Timestamp>,
         /// Customer that the card is for, e.g. cus_…
         #[arg(long, value_name = "ID")]
@@ -81,7 +81,7 @@ pub enum GiftCard {
         /// Gift card id, e.g. gft_…
         id: GiftCardId,
         /// New expiry time, e.g. 2030-01-01 (00:00 UTC)
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        #[arg(long, value_name = "TIME", value_parser = read_time)]
         expires: Option<Timestamp>,
         #[command(flatten)]
         email: GiftEmail,

@@ -7,8 +7,8 @@ use shop::Money;
 use shop::ids::JobId;
 use shop::job::{JobError, JobStatus};
 use shopnode_api_types::change::RecordChange;
-use shopnode_api_types::import::ImportView;
 use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
+use shopnode_files::import::ImportView;
 
 use super::job::{view, watch};
 use crate::client::Payload;

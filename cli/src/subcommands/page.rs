@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
-use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::merge_patch;
 use shopnode_api_types::storefront::{ContentPageSummary, ContentPageView, ContentQuery};
+use shopnode_files::import::ContentKind;
 
 use super::input::{self, Patch};
 use super::product::ImportContent;

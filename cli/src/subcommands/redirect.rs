@@ -1,8 +1,8 @@
 //! `shopctl redirect`: lists, sets and deletes the storefront's redirects.
 
 use serde_json::json;
-use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsQuery};
+use shopnode_files::import::ContentKind;
 
 use super::product::ImportContent;
 use crate::client::Payload;

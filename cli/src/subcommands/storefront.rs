@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use shop::storefront::{Access, MenuItem};
-use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::storefront::{StorefrontView, storefront_password};
+use shopnode_files::import::ContentKind;
 
 use super::input::{self, Patch, items};
 use super::product::{ImportContent, image_url};

@@ -120,7 +120,7 @@ impl AuditEntryView {
     }
 }
 
-pub(crate) fn name_of(read: &dyn ReadBytes, actor: Actor) -> Result<Option<String>, Fault> {
+pub fn name_of(read: &dyn ReadBytes, actor: Actor) -> Result<Option<String>, Fault> {
     Ok(match actor {
         Actor::Client(id) => user::client(read, id)?.map(|client| client.name),
         Actor::ApiKey(id) => user::api_key(read, id)?.map(|key| key.name),

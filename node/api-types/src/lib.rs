@@ -1,7 +1,7 @@
-//! The types of the HTTP API: request bodies that become commands, views of records, lists and errors; and the readers of
-//! spreadsheets and import files. The node serves them, and `shopctl` reads them.
+//! The types of the HTTP API: request bodies that become commands, views of records, lists and errors. The node serves them,
+//! and `shopctl` reads them.
 //!
-//! Whatever depends on a library's tables (case folding, phone numbers, encodings) is computed here, before a command is
+//! Whatever depends on a library's tables (case folding, phone numbers, time zones) is computed here, before a command is
 //! proposed, because replicas with different libraries would disagree.
 
 pub mod audit;
@@ -20,10 +20,8 @@ pub mod email_settings;
 mod etag;
 mod event_data;
 pub mod explain;
-pub mod export;
 pub mod find;
 pub mod guard;
-pub mod import;
 pub mod inventory;
 pub mod invoice;
 pub mod job;
@@ -45,7 +43,6 @@ pub mod report;
 pub mod returns;
 pub mod settings;
 pub mod sms;
-pub mod spreadsheet;
 pub mod sql;
 pub mod staff;
 pub mod storefront;

@@ -5,9 +5,9 @@ use shop::user::Scope;
 use shopnode_api_types::books::{
     BooksExportQuery, BooksQuery, BooksReport, OneStopShopQuery, OneStopShopReport,
 };
-use shopnode_api_types::export::CSV;
 use shopnode_api_types::report::ReportFormat;
 use shopnode_app::books;
+use shopnode_files::export::CSV;
 use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download, routes};
 
 pub fn routes(routes: Routes) -> Routes {

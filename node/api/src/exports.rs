@@ -6,7 +6,6 @@ use axum::response::Response;
 use http::header::CONTENT_LENGTH;
 use shop::user::Scope;
 use shopnode_api_types::catalog::ProductsQuery;
-use shopnode_api_types::export::{self, CSV, PaymentsExportQuery, SQLITE};
 use shopnode_api_types::inventory::StockQuery;
 use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::user::CustomersQuery;
@@ -14,6 +13,7 @@ use shopnode_app::exports::{
     CsvExport, SqliteExport, export_csv, export_customers, export_order_lines, export_orders,
     export_products, export_sqlite, export_stock,
 };
+use shopnode_files::export::{self, CSV, PaymentsExportQuery, SQLITE};
 use shopnode_gateway::{Call, Policy, Problem, Query, Routes, download, routes};
 use shopnode_sql::export::{each_gift_card, each_payment};
 

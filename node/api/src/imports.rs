@@ -6,12 +6,12 @@ use shop::job::JobError;
 use shop::user::Scope;
 use shopnode_api_types::Page;
 use shopnode_api_types::change::RecordChange;
-use shopnode_api_types::import::{ImportView, MAX_FILE_BYTES};
 use shopnode_api_types::job::{JobAccepted, JobsQuery};
 use shopnode_app::imports::{
-    FileSource, ImportQuery, find_import, list_changes, list_errors, list_imports, start_image_copy,
-    start_import, start_previewed, undo_import,
+    FileSource, find_import, list_changes, list_errors, list_imports, start_image_copy, start_import,
+    start_previewed, undo_import,
 };
+use shopnode_files::import::{ImportQuery, ImportView, MAX_FILE_BYTES};
 use shopnode_gateway::{Call, Media, PathId, Policy, Problem, Query, Routes, Upload, routes};
 
 use crate::broker::job_accepted;

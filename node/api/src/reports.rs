@@ -6,12 +6,13 @@ use axum::response::{IntoResponse, Response};
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
 use shop::Code;
 use shop::user::Scope;
-use shopnode_api_types::export::CSV;
 use shopnode_api_types::report::{
     Period, ReportFormat, SalesReport, SalesReportQuery, StockReport, StockReportQuery, TaxReport,
     TaxReportQuery,
 };
 use shopnode_app::reports;
+use shopnode_files::export::CSV;
+use shopnode_files::reports::ToCsv;
 use shopnode_gateway::{Call, INDEX, Policy, Problem, Query, Routes, routes};
 
 pub fn routes(routes: Routes) -> Routes {

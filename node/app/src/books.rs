@@ -7,12 +7,12 @@ use shop::invoice::{Invoicing, invoicing, queries};
 use shop::pricing::tax::{Tax, TaxTable};
 use shop::settings::settings;
 use shop::user::Scope;
-use shopnode_api_types::books::sheets::Sheets;
 use shopnode_api_types::books::{
     BooksExportQuery, BooksFile, BooksQuery, BooksReport, OneStopShopQuery, OneStopShopReport, Quarter,
 };
-use shopnode_api_types::export::CSV;
 use shopnode_api_types::settings::time_zone;
+use shopnode_files::books::Sheets;
+use shopnode_files::export::CSV;
 use shopnode_gateway::{App, BodyWriter, Call, Problem, ReadResult};
 use shopnode_sql::Lane;
 use shopnode_sql::books::{self, Books};

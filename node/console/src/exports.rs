@@ -2,10 +2,10 @@
 
 use axum::response::Response;
 use shop::user::Scope;
-use shopnode_api_types::export::CSV;
 use shopnode_app::exports::{
     CsvExport, export_customers, export_order_lines, export_orders, export_products, export_stock,
 };
+use shopnode_files::export::CSV;
 use shopnode_gateway::{Policy, Problem, Routes, download};
 
 use crate::kit::{ConsoleRoutes, Page};

@@ -489,7 +489,7 @@ impl<S: Site> Harness<S> {
     /// Sends a request unchanged.
     pub async fn send(&self, request: Request<Body>) -> TestResponse {
         let (status, headers, bytes) = self.send_for_bytes(request).await;
-        let binary = [shopnode_api_types::export::SQLITE, "application/pdf", "application/zip"];
+        let binary = [shopnode_files::export::SQLITE, "application/pdf", "application/zip"];
         let is_binary =
             headers.get("content-type").is_some_and(|media| binary.iter().any(|one| media == one));
         let text = if is_binary { String::new() } else { String::from_utf8(bytes.to_vec()).unwrap() };

@@ -464,7 +464,7 @@ async fn what_waits_is_counted_in_the_state() {
 #[tokio::test]
 async fn a_file_with_too_many_rows_is_refused_whole() {
     let harness = selling().await;
-    let rows = shopnode_api_types::import::MAX_ROWS as usize;
+    let rows = shopnode_files::import::MAX_ROWS as usize;
     let csv = format!(
         "Handle,Title,Variant SKU,Variant Price\nsencha,Sencha,SEN-1,7.50\n{}matcha,Matcha,MAT-1,9.90\n",
         "sencha,,,\n".repeat(rows - 1)

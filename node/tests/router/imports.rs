@@ -9,9 +9,9 @@ use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind, Progress, ReportJob};
 use shop::money::Currency;
 use shop::version::STOREFRONT_SINCE;
-use shopnode_api_types::import::Hints;
 use shopnode_app::jobs::{AbandonedJobs, resume_jobs};
 use shopnode_base::clock::random;
+use shopnode_files::import::Hints;
 use shopnode_gateway::state::spool::Spool;
 
 use super::commerce::{end_of, import_of, selling};

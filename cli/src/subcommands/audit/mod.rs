@@ -4,7 +4,7 @@ mod view;
 
 use shop::time::Timestamp;
 use shopnode_api_types::audit::{AuditEntryDetail, AuditQuery, AuditRetention};
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -37,10 +37,10 @@ struct List {
     #[arg(long, value_name = "NAME")]
     command: Option<String>,
     /// Only changes at or after this time, e.g. 2026-12-01 (00:00 UTC) or 2026-12-01T09:00:00+01:00
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     since: Option<Timestamp>,
     /// Only changes before this time
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
     #[command(flatten)]
     paging: Paging,

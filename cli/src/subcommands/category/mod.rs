@@ -6,8 +6,8 @@ use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, html_text};
-use shopnode_api_types::import::ContentKind;
 use shopnode_api_types::merge_patch;
+use shopnode_files::import::ContentKind;
 
 use self::details::{Details, product_ids};
 use super::input::Patch;

@@ -8,7 +8,7 @@ use shop::time::Timestamp;
 use shop::user::Scopes;
 use shopnode_api_types::Reference;
 use shopnode_api_types::oauth::AppSettings;
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::{
     ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery,
 };
@@ -63,7 +63,7 @@ pub enum Client {
         #[command(flatten)]
         grant: Grant,
         /// Expiry time, e.g. 2027-01-31 (00:00 UTC) or 2027-01-31T09:00:00+01:00 (default: never)
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        #[arg(long, value_name = "TIME", value_parser = read_time)]
         expires_at: Option<Timestamp>,
     },
     /// Revoke an API key

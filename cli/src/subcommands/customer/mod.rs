@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use shop::ids::{ClientId, CustomerId};
 use shop::private::Private;
 use shop::time::Timestamp;
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::{CustomerView, CustomersQuery, Erasure, GuestsQuery, PrivacyRequest};
 use shopnode_api_types::{Cursor, Limit, Reference, Sort, merge_patch};
 
@@ -18,7 +18,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Counting, Paging};
-use shopnode_api_types::import::ContentKind;
+use shopnode_files::import::ContentKind;
 
 const CUSTOMERS: [&str; 3] = ["admin", "v1", "customers"];
 /// The maximum number of pages of orders in an export.
@@ -111,10 +111,10 @@ pub struct CustomerFilters {
     #[arg(long, value_name = "CODE")]
     country: Option<String>,
     /// Only customers created at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     from: Option<Timestamp>,
     /// Only customers created before this time
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
     /// Sort by created_at. A leading minus sorts in descending order (default: -created_at)
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<Sort>)]

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use indicatif::HumanBytes;
 use serde::Serialize;
 use shop::payment::State;
-use shopnode_api_types::export::PaymentsExportQuery;
+use shopnode_files::export::PaymentsExportQuery;
 
 use super::customer::CustomerFilters;
 use super::order::OrderFilters;

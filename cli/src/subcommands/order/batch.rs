@@ -3,10 +3,9 @@
 use std::path::PathBuf;
 
 use shop::ids::OrderId;
-use shopnode_api_types::order::{
-    PackingList, PackingQuery, ShipmentInput, ShipmentResult, ShipmentsInput, tracking_list,
-};
+use shopnode_api_types::order::{PackingList, PackingQuery, ShipmentInput, ShipmentResult, ShipmentsInput};
 use shopnode_api_types::{Page, Reference};
+use shopnode_files::tracking_list;
 
 use super::address_line;
 use crate::client::Payload;

@@ -7,7 +7,7 @@ use shop::private::Private;
 use shop::time::Timestamp;
 use shopnode_api_types::AnyOf;
 use shopnode_api_types::order::{OrderSort, OrdersQuery, OrdersView, RefundFilter};
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 
 use crate::failure::Failure;
 use crate::subcommands::payment::amount;
@@ -53,10 +53,10 @@ pub struct OrderFilters {
     #[arg(long, value_name = "ID")]
     customer: Option<CustomerId>,
     /// Only orders placed at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     from: Option<Timestamp>,
     /// Only orders placed before this time
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
     /// Sort by created_at, number or total. A leading minus sorts in descending order (default: -created_at)
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<OrderSort>)]

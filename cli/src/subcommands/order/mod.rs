@@ -38,7 +38,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Counting};
 use crate::table::{format_money, word_of};
-use shopnode_api_types::import::ContentKind;
+use shopnode_files::import::ContentKind;
 
 const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
 

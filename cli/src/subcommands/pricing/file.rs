@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::PathBuf;
 
-use shopnode_api_types::pricing::sheet::{self, DateOrder, Hints, Row};
-use shopnode_api_types::spreadsheet::Encoding;
+use shopnode_files::rule_sheet::{self, DateOrder, Hints, Row};
+use shopnode_files::spreadsheet::Encoding;
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -49,7 +49,7 @@ impl Sheet {
         Ok(sheet.rows)
     }
 
-    fn read<T: Row>(&self, context: &Context, stored: &[T]) -> Result<sheet::Sheet<T>, Failure> {
+    fn read<T: Row>(&self, context: &Context, stored: &[T]) -> Result<rule_sheet::Sheet<T>, Failure> {
         let refuse = |reason: &str| Failure::Usage(format!("{}: {reason}", self.file.display()));
         let mut bytes = Vec::new();
         let read = if self.file.as_os_str() == "-" {
@@ -62,7 +62,7 @@ impl Sheet {
         }
         let hints =
             Hints { encoding: self.encoding, date_order: self.date_order, zone: context.client.zone() };
-        let sheet = sheet::read(&bytes, hints, stored)
+        let sheet = rule_sheet::read(&bytes, hints, stored)
             .map_err(|errors| refuse(&format!("nothing was changed\n{}", errors.join("\n"))))?;
         sheet.notes.iter().for_each(|note| context.output.say(note));
         Ok(sheet)
@@ -78,7 +78,7 @@ pub fn some(names: &[String]) -> String {
 }
 
 pub fn export<T: Row>(context: &Context, rows: &[T]) -> Result<(), Failure> {
-    let text =
-        sheet::write(rows, &context.client.zone()).map_err(|error| Failure::Failed(error.to_string()))?;
+    let text = rule_sheet::write(rows, &context.client.zone())
+        .map_err(|error| Failure::Failed(error.to_string()))?;
     context.output.line(text.trim_end_matches('\n'))
 }

@@ -8,7 +8,7 @@ use shop::Timestamp;
 use shop::pricing::promotion::Promotion;
 use shop::pricing::shipping::{ShippingBasis, ShippingMethod};
 use shopnode_api_types::catalog::ProductView;
-use shopnode_api_types::pricing::sheet::PriceRow;
+use shopnode_files::rule_sheet::PriceRow;
 
 use super::file::some;
 use super::view::warn_of_impossible;

@@ -6,8 +6,8 @@ use serde_json::json;
 use shop::Currency;
 use shop::catalog::{Sku, Slug};
 use shop::pricing::{Area, PriceRule};
-use shopnode_api_types::pricing::sheet::PriceRow;
 use shopnode_api_types::pricing::{PricesInput, QuoteView, RulesQuery, VariantPrices};
+use shopnode_files::rule_sheet::PriceRow;
 
 use super::file::{Sheet, export};
 use super::{idle, view};

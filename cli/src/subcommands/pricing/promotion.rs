@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shop::pricing::promotion::Promotion as Rule;
-use shopnode_api_types::pricing::sheet::{Row, cells};
 use shopnode_api_types::pricing::{
     CodesInput, GeneratedCodes, PromotionState, PromotionView, PromotionsQuery, ShopZone, SimulationInput,
 };
+use shopnode_files::rule_sheet::{Row, cells};
 
 use super::file::{Sheet, export};
 use super::idle;

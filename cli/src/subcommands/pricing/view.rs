@@ -2,7 +2,7 @@
 
 use shop::pricing::{Area, Breakdown};
 use shop::{Currency, Money};
-use shopnode_api_types::pricing::sheet::{Row, cells};
+use shopnode_files::rule_sheet::{Row, cells};
 
 use crate::context::Context;
 use crate::table::{Cell, Table};

@@ -3,7 +3,7 @@
 use shop::catalog::{Slug, Status};
 use shop::time::Timestamp;
 use shopnode_api_types::catalog::{ProductSort, ProductsQuery};
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 
 use crate::subcommands::words::word;
 
@@ -25,10 +25,10 @@ pub struct ProductFilters {
     #[arg(long)]
     low_stock: bool,
     /// Only products created at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     from: Option<Timestamp>,
     /// Only products created before this time
-    #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
     /// Sort by created_at, updated_at or title. A leading minus sorts in descending order (default: -created_at)
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<ProductSort>)]

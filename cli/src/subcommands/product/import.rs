@@ -10,9 +10,9 @@ use shop::ids::JobId;
 use shop::job::JobStatus;
 use shopnode_api_types::Page;
 use shopnode_api_types::change::RecordChange;
-use shopnode_api_types::import::{ContentKind, Decimal, MAX_FILE_BYTES};
 use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
-use shopnode_api_types::spreadsheet::Encoding;
+use shopnode_files::import::{ContentKind, Decimal, MAX_FILE_BYTES};
+use shopnode_files::spreadsheet::Encoding;
 
 use crate::client::Payload;
 use crate::context::Context;

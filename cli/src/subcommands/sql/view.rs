@@ -3,8 +3,8 @@
 use std::io::{self, BufWriter, IsTerminal, Write};
 
 use serde_json::Value;
-use shopnode_api_types::export::{self, Csv};
 use shopnode_api_types::sql::{SqlResult, SqlSchema, SqlTable};
+use shopnode_files::export::{self, Csv};
 
 use crate::failure::Failure;
 use crate::output::{Format, Output, clean};

@@ -6,7 +6,7 @@ use shop::Timestamp;
 use shop::ids::{EventId, WebhookId};
 use shop::webhook::short_type;
 use shopnode_api_types::Page;
-use shopnode_api_types::pricing::sheet;
+use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::webhook::{
     DeliveriesQuery, EVENT_TYPES, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch, WebhookReplay,
     WebhookResend, WebhookRotation, WebhookSecret, WebhookView,
@@ -79,7 +79,7 @@ pub enum Webhook {
     Replay {
         id: WebhookId,
         /// Time of the first event, e.g. 2027-01-31T09:00:00Z
-        #[arg(long, value_name = "TIME", value_parser = sheet::time)]
+        #[arg(long, value_name = "TIME", value_parser = read_time)]
         since: Timestamp,
     },
     /// Replace the signing secret, and print the new one

@@ -2,10 +2,9 @@
 
 mod one_stop_shop;
 mod query;
-pub mod sheets;
 
 use serde::{Deserialize, Serialize};
-use shop::ids::{GiftCardId, PaymentId, RefundId};
+use shop::ids::{GiftCardId, OrderId, PaymentId, RefundId};
 use shop::{Currency, Timestamp};
 use utoipa::ToSchema;
 
@@ -151,6 +150,15 @@ pub enum MovementKind {
     Refund(RefundId),
     FailedRefund(RefundId),
     Dispute(PaymentId),
+}
+
+impl MovementKind {
+    pub fn order(self) -> OrderId {
+        match self {
+            Self::Payment(id) | Self::Dispute(id) => id.order(),
+            Self::Refund(id) | Self::FailedRefund(id) => id.order(),
+        }
+    }
 }
 
 /// One card's part of the liabilities.

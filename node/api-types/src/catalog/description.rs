@@ -72,7 +72,7 @@ fn usual(tag: &str) -> String {
 
 /// Returns whether parsing could take much memory. The parser repeats each open formatting element in every later block
 /// (HTML Standard, section 13.2.4.3).
-pub(crate) fn is_too_tangled(html: &str) -> bool {
+pub fn is_too_tangled(html: &str) -> bool {
     let is_formatting = |rest: &&str| {
         let name = rest.split(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default();
         FORMATTING.iter().any(|known| known.eq_ignore_ascii_case(name))

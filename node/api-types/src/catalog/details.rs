@@ -19,7 +19,7 @@ const MAX_LANGUAGES: usize = 30;
 const MAX_SWATCHES: usize = 250;
 const MAX_WARNINGS_BYTES: usize = 4_000;
 
-pub(crate) fn read_product_details(mut details: ProductDetails, checks: &mut Checks) -> ProductDetails {
+pub fn read_product_details(mut details: ProductDetails, checks: &mut Checks) -> ProductDetails {
     checks.length("/details/categories", details.categories.len(), 0..=50, "categories");
     check_seo(checks, "/details", details.seo_title.as_deref(), details.seo_description.as_deref());
     check_texts(checks, "/details/image_texts", &details.image_texts, None);
@@ -164,7 +164,7 @@ fn check_texts(checks: &mut Checks, pointer: &str, texts: &BTreeMap<String, Stri
     }
 }
 
-pub(crate) fn read_variant_details(
+pub fn read_variant_details(
     mut details: VariantDetails,
     checks: &mut Checks,
     pointer: &str,

@@ -33,7 +33,7 @@ pub struct VariantStock {
 /// Returns a SKU for a variant that has none, such as `GREEN-TEA-100-G`. `name` is the product's title or slug.
 pub fn generated_sku(name: &str, options: &[String]) -> Option<Sku> {
     let options: Vec<String> = options.iter().map(|value| value.to_uppercase()).collect();
-    crate::import::derive_sku(&Slug::derive(name)?.as_str().to_uppercase(), &options)
+    super::derive_sku(&Slug::derive(name)?.as_str().to_uppercase(), &options)
 }
 
 /// Returns the position of the variant with this id or SKU.

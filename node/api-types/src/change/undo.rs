@@ -24,8 +24,7 @@ use super::difference::{has_fields, names};
 use super::product::ProductDocument;
 use super::subject::{Subject, Version};
 use crate::Checks;
-use crate::catalog::check_content;
-use crate::import::{HasImages, with_copies_of};
+use crate::catalog::{HasImages, check_content, with_copies_of};
 
 /// How many pages of a stock row's movements are searched.
 const MAX_MOVEMENT_PAGES: usize = 10;

@@ -13,7 +13,6 @@ mod note;
 mod patch;
 mod place;
 mod timeline;
-mod tracking_list;
 mod view;
 
 pub use batch::*;
@@ -29,5 +28,4 @@ pub use note::*;
 pub use patch::*;
 pub use place::*;
 pub use timeline::*;
-pub use tracking_list::*;
 pub use view::*;

@@ -1,11 +1,10 @@
-//! Quotes and the merchant's rules in the HTTP API, and the rules as spreadsheets.
+//! Quotes and the merchant's rules in the HTTP API.
 
 mod codes;
 mod list;
 mod prices;
 mod promotion;
 mod quote;
-pub mod sheet;
 mod simulation;
 mod tables;
 mod zone;
@@ -17,4 +16,4 @@ pub use promotion::*;
 pub use quote::*;
 pub use simulation::*;
 pub use tables::*;
-pub use zone::{ShopZone, TIME_ZONE};
+pub use zone::{ShopZone, TIME_ZONE, read_time};

@@ -59,7 +59,7 @@ pub(crate) fn check_price_rules(checks: &mut Checks, pointer: &str, rules: &[Pri
     }
 }
 
-pub(super) fn check_price_rule(rule: &PriceRule, checks: &mut Checks, pointer: &str) {
+pub fn check_price_rule(rule: &PriceRule, checks: &mut Checks, pointer: &str) {
     checks.money(&member(pointer, "price"), rule.price);
     checks.length(&member(pointer, "areas"), rule.areas.len(), 0..=MAX_AREAS, "areas");
     check_period(checks, pointer, rule.from, rule.until);

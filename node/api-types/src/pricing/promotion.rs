@@ -67,7 +67,7 @@ pub fn put_promotion(mut promotion: Promotion) -> Result<PutPromotion, Rejection
     Ok(PutPromotion { promotion })
 }
 
-pub(super) fn read_promotion(promotion: &mut Promotion, checks: &mut Checks, pointer: &str) {
+pub fn read_promotion(promotion: &mut Promotion, checks: &mut Checks, pointer: &str) {
     let at = |name| member(pointer, name);
     promotion.code = promotion.code.as_deref().map(|typed| read_code(checks, &at("code"), typed));
     if promotion.code.as_ref().is_some_and(|code| code.contains(',')) {

@@ -70,7 +70,7 @@ fn check_has_rate(table: &TaxTable, checks: &mut Checks, pointer: String, area: 
     }
 }
 
-pub(super) fn read_tax_rate(rate: &mut TaxRate, checks: &mut Checks, pointer: &str) {
+pub fn read_tax_rate(rate: &mut TaxRate, checks: &mut Checks, pointer: &str) {
     checks.line(&member(pointer, "name"), &rate.name, 1..=40);
     rate.category.take_if(|category| category.as_str() == "standard");
     if rate.category.as_ref().is_some_and(|category| matches!(category.as_str(), "zero" | "exempt")) {
@@ -109,7 +109,7 @@ pub(super) fn check_shipping_table(table: &ShippingTable, checks: &mut Checks, p
     }
 }
 
-pub(super) fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, pointer: &str) {
+pub fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, pointer: &str) {
     let at = |name| member(pointer, name);
     checks.optional_line(&at("title"), method.title.as_deref(), 1..=100);
     checks.length(&at("zone"), method.zone.len(), 0..=MAX_AREAS, "areas");

@@ -5,12 +5,22 @@ use serde_json::Value;
 use shop::input;
 use shop::time::Timestamp;
 
-use super::sheet;
 use crate::settings::time_zone;
 
 /// The header field that names the shop's time zone. It comes with the rules, because not everyone who may change them may
 /// read the settings.
 pub const TIME_ZONE: &str = "shopnode-time-zone";
+
+/// Reads a time, or a date for its beginning in UTC.
+pub fn read_time(text: &str) -> Result<Timestamp, String> {
+    let read = text.replace(' ', "T").parse().or_else(|_| format!("{text}T00:00:00Z").parse());
+    read.map_err(|_| {
+        input::refused(
+            text,
+            "expected a date or a time with its zone, like 2027-01-31 or 2027-01-31T09:00:00+01:00",
+        )
+    })
+}
 
 /// The shop's time zone. The default is that of a shop without the setting: UTC.
 #[derive(Debug, Clone, Default)]
@@ -32,7 +42,7 @@ impl ShopZone {
     /// Reads an RFC 3339 time, a date for its beginning, or, if the shop has set a zone, a time without an offset.
     pub fn read(&self, text: &str) -> Result<Timestamp, String> {
         if self.0.is_none() {
-            return sheet::time(text);
+            return read_time(text);
         }
         let expected =
             "expected a date or a time, like 2027-01-31, 2027-01-31T09:00 or 2027-01-31T09:00:00+01:00";
@@ -47,7 +57,7 @@ impl ShopZone {
 
     /// Returns the moment when the shop's clocks show the date and time that `clock` has in UTC. As in RFC 5545, section
     /// 3.3.5, a time that occurs twice means the first, and a time that is skipped moves forward by the length of the gap.
-    pub(super) fn when_clocks_show(&self, clock: Timestamp) -> Timestamp {
+    pub fn when_clocks_show(&self, clock: Timestamp) -> Timestamp {
         let found =
             self.0.as_ref().and_then(|zone| zone.to_timestamp(Offset::UTC.to_datetime(instant(clock)?)).ok());
         found

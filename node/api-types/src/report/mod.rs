@@ -1,7 +1,6 @@
 //! The reports of sales, tax and stock. `docs/reports.md` defines their figures.
 
 mod period;
-mod sheet;
 
 use serde::{Deserialize, Serialize};
 use shop::ids::ProductId;

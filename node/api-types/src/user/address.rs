@@ -40,7 +40,7 @@ pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Addr
 
 /// A phone number for display, with the digits and symbols that were typed. The sender parses it again, with
 /// the tables that are current then.
-pub(crate) fn read_phone(checks: &mut Checks, pointer: &str, typed: &str, country: Option<&str>) -> String {
+pub fn read_phone(checks: &mut Checks, pointer: &str, typed: &str, country: Option<&str>) -> String {
     let shown = line(typed);
     checks.line(pointer, &shown, 0..=32);
     // `none` and `-` are how people leave a field out that a form wants: no order is lost for them.

@@ -11,15 +11,17 @@ use shop::job::{JobError, Progress};
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::version::STOREFRONT_SINCE;
-use shopnode_api_types::import::{ContentFile, ContentKind, Hints, MAX_CONTENT_BYTES, Plan, Shop, Step};
 use shopnode_base::terms::Consistency;
+use shopnode_files::import::{
+    ContentFile, ContentKind, Hints, ImportQuery, MAX_CONTENT_BYTES, Plan, Shop, Step,
+};
 use shopnode_gateway::{Call, Problem};
 use tokio::task::spawn_blocking;
 
 use super::images::copy_after;
 use super::recorder::Recorder;
+use super::store_failed;
 use super::summary::{Source, Summary};
-use super::{ImportQuery, store_failed};
 use crate::jobs::{JobResult, RunningJob};
 
 const LATEST_WITHIN: Duration = Duration::from_secs(10);

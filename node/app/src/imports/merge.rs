@@ -10,7 +10,7 @@ use shop::inventory::SetStock;
 use shop::money::Currency;
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::check_content;
-use shopnode_api_types::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
+use shopnode_files::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
 use storage::{Fault, View};
 
 /// A batch after it was merged with the shop's state.

@@ -22,63 +22,30 @@ use std::sync::Arc;
 
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
-use serde::{Deserialize, Serialize};
 use sha2::Digest;
 use shop::ids::JobId;
 use shop::import::CreateImport;
 use shop::job::{CreateJob, Job, JobKind, Progress};
 use shop::settings::settings;
 use shop::{Code, Command};
-use shopnode_api_types::import::{ContentKind, Decimal, Hints, ImportOptions, MAX_KEPT_BYTES, Survey};
-use shopnode_api_types::spreadsheet::Encoding;
 use shopnode_gateway::state::spool::About;
 use shopnode_gateway::{App, Call, Problem};
 use tokio::task::spawn_blocking;
-use utoipa::{IntoParams, ToSchema};
 
 use crate::jobs::{RunningJob, StartedJob, start_job};
 pub use images::{image_copier, start_image_copy};
 pub use queries::{find_import, list_changes, list_errors, list_imports};
 use run::Work;
 use shop::version::IMPORTS_SINCE;
+use shopnode_files::import::{Hints, ImportOptions, ImportQuery, MAX_KEPT_BYTES, Survey};
+use shopnode_files::spreadsheet::Encoding;
 pub use source::FileSource;
 pub use undo::undo_import;
 
 const MAX_NAME_CHARS: usize = 200;
 
-/// The query of `POST /admin/v1/imports`.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
-#[serde(deny_unknown_fields, default)]
-#[into_params(parameter_in = Query)]
-pub struct ImportQuery {
-    /// What the file contains. Default: products or stock.
-    #[param(inline)]
-    pub kind: Option<ContentKind>,
-    /// Only validate the file: report errors and how many products would change, without writing anything.
-    pub dry_run: bool,
-    /// The encoding of the file, such as `windows-1250`. Default: the `charset` of the media type, or else auto-detected.
-    #[param(inline)]
-    pub encoding: Option<Encoding>,
-    /// Preserve the stock of variants that already have a stock count. Use this if the file is older than the latest sales.
-    pub keep_stock: bool,
-    /// The decimal separator used in the file. Required only if the file is ambiguous, for example about whether
-    /// `1.234` is more than a thousand.
-    #[param(inline)]
-    pub decimal: Option<Decimal>,
-    /// Whether a job copies the shop's images from other hosts into the shop after the import. Default: true, unless the
-    /// storefront's `access` is `off`.
-    pub copy_images: Option<bool>,
-    /// Keep the file of this dry run for a day, so that `POST /admin/v1/imports/{id}/start` can import it. The file can have
-    /// at most 32 MiB. Requires active version 9.
-    pub keep_file: bool,
-    /// The name of the file, for the list of imports.
-    pub name: Option<String>,
-}
-
-impl ImportQuery {
-    fn hints(&self, headers: &HeaderMap) -> Hints {
-        Hints { encoding: self.encoding, charset: charset(headers), decimal: self.decimal }
-    }
+fn hints_of(query: &ImportQuery, headers: &HeaderMap) -> Hints {
+    Hints { encoding: query.encoding, charset: charset(headers), decimal: query.decimal }
 }
 
 fn charset(headers: &HeaderMap) -> Option<Encoding> {
@@ -98,7 +65,7 @@ pub async fn start_import(
     query: ImportQuery,
     source: FileSource,
 ) -> Result<StartedJob, Problem> {
-    let hints = query.hints(&call.headers);
+    let hints = hints_of(&query, &call.headers);
     start(call, query, hints, source).await
 }
 

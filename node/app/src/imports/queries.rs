@@ -6,9 +6,9 @@ use shop::import::{Item, Part, queries};
 use shop::job::JobError;
 use shop::user::Scope;
 use shopnode_api_types::change::RecordChange;
-use shopnode_api_types::import::ImportView;
 use shopnode_api_types::job::JobsQuery;
 use shopnode_api_types::{Cursor, Page};
+use shopnode_files::import::ImportView;
 use shopnode_gateway::{Call, Problem, ReadResult};
 use storage::{Fault, View};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use shop::job::JobError;
 use shop::money::Currency;
-use shopnode_api_types::import::{Found, Inventory, Listed, MAX_KEPT_ITEMS, Notes, Products, Survey};
+use shopnode_files::import::{Found, Inventory, Listed, MAX_KEPT_ITEMS, Notes, Products, Survey};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
 /// The size from which a batch takes no further product: products, variants, and items in all.

@@ -7,7 +7,7 @@ use shop::import::{AddItems, Item, Step};
 use shop::job::JobError;
 use shop::{Command, Outcome, Rejection};
 use shopnode_api_types::change::preview;
-use shopnode_api_types::import::{MAX_KEPT_BYTES, MAX_KEPT_ITEMS};
+use shopnode_files::import::{MAX_KEPT_BYTES, MAX_KEPT_ITEMS};
 use shopnode_gateway::Problem;
 
 use super::store_failed;

@@ -14,10 +14,9 @@ use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::version::{EXTENDED_SINCE, STOREFRONT_SINCE};
 use shop::{Code, Command, Rejection};
-use shopnode_api_types::import::{
-    Counted, Edits, Found, HasImages, Inventory, Listed, Notes, Place, Places, Survey,
-};
+use shopnode_api_types::catalog::HasImages;
 use shopnode_base::terms::Consistency;
+use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
 use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
 use storage::{BlobHash, View};

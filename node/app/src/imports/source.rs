@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use shop::ids::JobId;
 use shop::import::{Import, Item, Part, queries};
 use shop::job::{JobStatus, job};
-use shopnode_api_types::import::MAX_KEPT_ITEMS;
+use shopnode_files::import::MAX_KEPT_ITEMS;
 use shopnode_gateway::{App, Problem, Upload};
 use storage::View;
 use tokio::fs::File;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use shopnode_api_types::import::Notes;
+use shopnode_files::import::Notes;
 
 /// The number of warnings that are reported, so that there is room for errors.
 const MAX_WARNINGS: usize = 30;

@@ -7,8 +7,8 @@ use shop::import::{CreateImport, Item, Part, UndoStep, queries};
 use shop::job::{CreateJob, JobError, JobKind, MAX_JOB_ERRORS, Progress};
 use shop::{Code, Halt};
 use shopnode_api_types::change::{RecordChange, undo_written};
-use shopnode_api_types::import::ImportOptions;
 use shopnode_base::terms::Consistency;
+use shopnode_files::import::ImportOptions;
 use shopnode_gateway::{Call, Problem};
 
 use super::content;

@@ -9,13 +9,13 @@ use shop::ids::JobId;
 use shop::job::{JobStatus, job};
 use shop::user::Scope;
 use shopnode_api_types::Limit;
-use shopnode_api_types::import::MAX_KEPT_BYTES;
 use shopnode_api_types::job::JobsQuery;
 use shopnode_app::imports::{
-    FileSource, ImportQuery, find_import, list_changes, list_errors, list_imports, start_import,
-    start_previewed, undo_import,
+    FileSource, find_import, list_changes, list_errors, list_imports, start_import, start_previewed,
+    undo_import,
 };
 use shopnode_app::jobs::StartedJob;
+use shopnode_files::import::{ImportQuery, MAX_KEPT_BYTES};
 use shopnode_gateway::{Call, Media, PathId, Policy, Problem, Routes};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};

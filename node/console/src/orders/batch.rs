@@ -7,13 +7,12 @@ use shop::ids::OrderId;
 use shop::order::{Tracking, queries};
 use shop::storefront::storefront;
 use shop::user::Scope;
-use shopnode_api_types::order::{
-    MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult, tracking_list,
-};
+use shopnode_api_types::order::{MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Limit, Reference};
 use shopnode_app::lists::list_orders;
 use shopnode_app::orders::packing::{named_orders, packing_list};
 use shopnode_app::orders::shipments::ship_orders;
+use shopnode_files::tracking_list;
 use shopnode_gateway::Problem;
 use shopnode_pages::see_other;
 

@@ -5,12 +5,12 @@ use jiff::civil::Date;
 use serde_json::json;
 use shop::user::Scope;
 use shop::{Code, Timestamp};
-use shopnode_api_types::import::{Decimal, minor_units};
 use shopnode_api_types::order::{MAX_BATCH, OrdersQuery};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::lists::list_orders;
 use shopnode_app::views::{delete_view, list_views, save_view};
 use shopnode_base::language::Language;
+use shopnode_files::import::{Decimal, minor_units};
 use shopnode_gateway::Problem;
 
 use crate::kit::{Form, Page, Screen, done};

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 use shop::Money;
 use shop::catalog::{Condition, Slug};
-use shopnode_api_types::import::{Decimal, minor_units};
 use shopnode_base::language::Language;
+use shopnode_files::import::{Decimal, minor_units};
 use shopnode_theme::format::decimal;
 
 use crate::kit::Page;

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use shop::Actor;
 use shop::ids::{JobId, RequestId};
 use shop::money::Currency;
-use shopnode_api_types::import::Hints;
 use shopnode_base::data_dir::{make_directory, write_private};
+use shopnode_files::import::Hints;
 
 /// The folder with the files.
 #[derive(Debug, Clone)]

@@ -12,7 +12,7 @@ use axum::response::{IntoResponse, Response};
 use http::Uri;
 use http::header::{CONTENT_LENGTH, COOKIE};
 use shop::Code;
-use shopnode_api_types::import::MAX_FILE_BYTES;
+use shopnode_files::import::MAX_FILE_BYTES;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::balance::NODE;

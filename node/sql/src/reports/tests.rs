@@ -12,6 +12,7 @@ use shop::user::Address;
 use shop::{Currency, Money, Timestamp, VERSIONS};
 use shopnode_api_types::report::{Days, SalesGrouping, SalesReport};
 use shopnode_api_types::settings::time_zone;
+use shopnode_files::reports::ToCsv;
 
 use crate::testing::Bench;
 

@@ -7,7 +7,7 @@ use shop::Command;
 use shop::catalog::{self, Categories, ProductsBySlug, Slug, UpdateCategory, UpdateProduct};
 use shop::ids::ProductId;
 use shop::storefront::{self, Pages, PutPage};
-use shopnode_api_types::import::{Copies, HasImages};
+use shopnode_api_types::catalog::{Copies, HasImages};
 use shopnode_gateway::{App, Problem};
 use storage::{Fault, Read, Span, Table, View};
 

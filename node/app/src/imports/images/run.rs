@@ -9,7 +9,7 @@ use shop::ids::JobId;
 use shop::job::{FinishJob, JobError, JobStatus, MAX_JOB_ERRORS, Progress};
 use shop::lease::Fence;
 use shop::{Actor, Code};
-use shopnode_api_types::import::Copies;
+use shopnode_api_types::catalog::Copies;
 use shopnode_base::terms::Consistency;
 use shopnode_gateway::{App, Problem};
 use shopnode_workers::CopyImages;

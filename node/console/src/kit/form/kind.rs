@@ -6,8 +6,8 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shop::{Currency, Money, Timestamp};
-use shopnode_api_types::import::{Decimal, minor_units};
 use shopnode_base::language::Language;
+use shopnode_files::import::{Decimal, minor_units};
 use shopnode_theme::format::decimal;
 
 pub(super) struct Locale {
@@ -80,7 +80,7 @@ impl Kind {
             Kind::Remove => Value::Null,
             _ if text.is_empty() => Value::Null,
             Kind::Text | Kind::Secret => text.into(),
-            Kind::Int => shopnode_api_types::import::units(text.trim_start_matches('+'), sign)
+            Kind::Int => shopnode_files::import::units(text.trim_start_matches('+'), sign)
                 .map_err(|_| "enter a whole number")?
                 .into(),
             Kind::Number => {

@@ -1,0 +1,196 @@
+use shop::Command;
+use shop::catalog::{self, CategoryDetails, CategorySort, Condition, Slug, UpdateCategory};
+use shop::ids::ProductId;
+use shop::input::{code, refused};
+use shop::money::Money;
+use shopnode_api_types::catalog::{CategoryInput, HasImages};
+use storage::{Fault, View};
+
+use super::table::{BODY, COMMAND, Column, HANDLE, Item, PUBLISHED, Row, SEO_DESCRIPTION, SEO_TITLE, TITLE};
+use super::{ContentFile, Plan, Shop};
+use crate::import::amount::minor_units;
+use crate::import::{Notes, truth};
+
+const IMAGE: Column = &["Image Src"];
+const SORT: Column = &["Sort Order"];
+const MATCH: Column = &["Must Match"];
+const FIELD: Column = &["Rule: Product Column"];
+const RELATION: Column = &["Rule: Relation"];
+const VALUE: Column = &["Rule: Condition"];
+const PRODUCT: Column = &["Product: Handle"];
+const POSITION: Column = &["Product: Position"];
+pub(super) const COLUMNS: [Column; 15] = [
+    HANDLE,
+    TITLE,
+    COMMAND,
+    BODY,
+    PUBLISHED,
+    SEO_TITLE,
+    SEO_DESCRIPTION,
+    IMAGE,
+    SORT,
+    MATCH,
+    FIELD,
+    RELATION,
+    VALUE,
+    PRODUCT,
+    POSITION,
+];
+const FIELDS: [(&str, Column); 7] = [
+    ("/title", TITLE),
+    ("/details/description", BODY),
+    ("/details/image", IMAGE),
+    ("/details/conditions", VALUE),
+    ("/details/products", PRODUCT),
+    ("/details/seo_title", SEO_TITLE),
+    ("/details/seo_description", SEO_DESCRIPTION),
+];
+
+pub(super) fn plan(
+    file: &ContentFile,
+    view: &View<'_>,
+    shop: &Shop,
+    item: &Item,
+    plan: &mut Plan,
+) -> Result<(), Fault> {
+    let (row, errors) = (&item.first, plan.notes.error_count);
+    let Some(slug) = file.slug(row, HANDLE) else {
+        plan.notes.fail(row.line, file.name(HANDLE), "each row needs a handle");
+        return Ok(());
+    };
+    match (file.text(row, PUBLISHED), truth(file.text(row, PUBLISHED))) {
+        ("", _) | (_, Some(true)) => {}
+        (_, Some(false)) => {
+            plan.notes.warn(
+                row.line,
+                file.name(PUBLISHED),
+                format!("{slug} is skipped, because a collection cannot be hidden"),
+            );
+            return Ok(());
+        }
+        (_, None) => plan.notes.fail(row.line, file.name(PUBLISHED), "expected TRUE or FALSE"),
+    }
+    let known = catalog::category(view, &slug)?;
+    let if_revision = known.as_ref().map(|known| known.revision);
+    let known = known.map(|known| (known.title, *known.details));
+    let (mut title, mut details) = known.clone().unwrap_or_default();
+    if !file.text(row, TITLE).is_empty() {
+        file.text(row, TITLE).clone_into(&mut title);
+    }
+    read_details(file, row, &mut details, &mut plan.notes);
+    let rules: Vec<_> = item
+        .rows()
+        .filter(|row| [FIELD, RELATION, VALUE].iter().any(|column| !file.text(row, column).is_empty()))
+        .collect();
+    // The export of a collection with rules also lists the products that match them now.
+    if file.has(PRODUCT) && rules.is_empty() {
+        details.products = products(file, view, item, &mut plan.notes)?;
+    }
+    if file.has(FIELD) {
+        details.conditions.clear();
+    }
+    for rule in rules {
+        match condition(file, shop, rule) {
+            Ok(condition) if details.conditions.contains(&condition) => {}
+            Ok(condition) => details.conditions.push(condition),
+            Err(detail) => plan.notes.fail(rule.line, file.name(VALUE), detail),
+        }
+        // The check below reports the excess.
+        details.conditions.truncate(100);
+    }
+    match (CategoryInput { title, slug: Some(slug.to_string()), details }).command() {
+        Ok(_) if plan.notes.error_count > errors => {}
+        Ok(create) => {
+            plan.has_foreign_images |= !create.details.foreign_images().is_empty();
+            let said = (create.title.clone(), (*create.details).clone());
+            let command: Command = match if_revision {
+                None => create.into(),
+                Some(_) => {
+                    UpdateCategory { slug, if_revision, title: create.title, details: Some(create.details) }
+                        .into()
+                }
+            };
+            plan.add(row.line, known, said, command);
+        }
+        Err(rejection) => file.refuse(row, rejection, &FIELDS, &mut plan.notes),
+    }
+    Ok(())
+}
+
+/// Returns the words of a cell in lower case. Files have `Best Selling`, `best-selling` and `BEST_SELLING`.
+fn words(file: &ContentFile, row: &Row, column: Column) -> String {
+    file.text(row, column).to_lowercase().replace(['-', '_'], " ")
+}
+
+fn read_details(file: &ContentFile, row: &Row, details: &mut CategoryDetails, notes: &mut Notes) {
+    if file.has(BODY) {
+        file.text(row, BODY).clone_into(&mut details.description);
+    }
+    file.set(&mut details.image, row, IMAGE);
+    file.set(&mut details.seo_title, row, SEO_TITLE);
+    file.set(&mut details.seo_description, row, SEO_DESCRIPTION);
+    match words(file, row, SORT).as_str() {
+        "" => {}
+        "manual" => details.sort = CategorySort::Manual,
+        "best selling" => details.sort = CategorySort::BestSelling,
+        "created desc" | "created descending" => details.sort = CategorySort::Newest,
+        "price" | "price asc" | "price ascending" => details.sort = CategorySort::PriceAscending,
+        "price desc" | "price descending" => details.sort = CategorySort::PriceDescending,
+        _ => {
+            let detail = "this order is ignored: use Manual, Best Selling, Created Descending, Price or Price Descending";
+            notes.warn(row.line, file.name(SORT), refused(file.text(row, SORT), detail));
+        }
+    }
+    match words(file, row, MATCH).as_str() {
+        "" => {}
+        "all" | "all conditions" => details.match_any = false,
+        "any" | "any condition" => details.match_any = true,
+        _ => notes.fail(row.line, file.name(MATCH), "expected `all conditions` or `any condition`"),
+    }
+}
+
+fn products(
+    file: &ContentFile,
+    view: &View<'_>,
+    item: &Item,
+    notes: &mut Notes,
+) -> Result<Vec<ProductId>, Fault> {
+    let mut products = Vec::new();
+    for row in file.sorted(item, POSITION) {
+        let Some(slug) = file.slug(row, PRODUCT) else { continue };
+        match catalog::product_id(view, &slug)? {
+            Some(id) => products.push(id),
+            None => notes.warn(
+                row.line,
+                file.name(PRODUCT),
+                format!("there is no product {slug}: import it, then this file again"),
+            ),
+        }
+    }
+    Ok(products)
+}
+
+/// A rule that the shop cannot express is an error, because the collection would have other products without it.
+fn condition(file: &ContentFile, shop: &Shop, row: &Row) -> Result<Condition, String> {
+    let (field, relation, value) =
+        (words(file, row, FIELD), words(file, row, RELATION), file.text(row, VALUE));
+    let amount = || minor_units(&code(value), shop.currency, file.decimal);
+    let condition = match (field.trim_start_matches("variant "), relation.as_str()) {
+        ("tag", "equals") => Some(Condition::Tag(value.to_owned())),
+        ("tag", "not equals") => Some(Condition::NotTag(value.to_owned())),
+        ("vendor", "equals") => Some(Condition::Vendor(value.to_owned())),
+        ("title", "contains") if field == "title" => Some(Condition::TitleContains(value.to_owned())),
+        ("type", "equals") => Slug::derive(value).map(Condition::Category),
+        ("price", "less than") => Some(Condition::PriceBelow(Money::new(amount()?, shop.currency))),
+        ("price", "greater than") => Some(Condition::PriceFrom(Money::new(amount()? + 1, shop.currency))),
+        ("compare at price", "is not empty") => Some(Condition::OnSale(true)),
+        ("compare at price", "is empty") => Some(Condition::OnSale(false)),
+        ("compare at price", "greater than") if amount() == Ok(0) => Some(Condition::OnSale(true)),
+        ("inventory", "greater than") if value == "0" => Some(Condition::InStock(true)),
+        _ => None,
+    };
+    let rule = || format!("{} {} {value}", file.text(row, FIELD), file.text(row, RELATION));
+    condition.ok_or_else(|| {
+        refused(&rule(), "collections have no such rule: tag these products, and use `Tag Equals`")
+    })
+}

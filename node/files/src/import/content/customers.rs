@@ -1,0 +1,220 @@
+//! Customers, from Shopify's export (<https://help.shopify.com/en/manual/customers/import-export-customers>).
+//!
+//! An empty cell keeps the shop's value. No message repeats a cell, because staff who may not see customers can read the job.
+
+use serde_json::{Value, json};
+use shop::rejection::Rejection;
+use shop::user::{Address, Customers, CustomersByEmail, Personal, normalize_email};
+use shopnode_api_types::user::{CustomerPatch, read_address, read_phone};
+use shopnode_api_types::{Checks, from_value};
+use storage::{Fault, Read, View};
+
+use super::table::{Column, Item, Row};
+use super::{ContentFile, Plan};
+use crate::import::amount::{ROUNDED, is_rounded};
+use crate::import::{Notes, truth};
+
+const EMAIL: Column = &["Email", "Email address", "E-mail"];
+const FIRST_NAME: Column = &["First Name"];
+const LAST_NAME: Column = &["Last Name"];
+const PHONE: Column = &["Phone"];
+const BY_EMAIL: Column = &["Accepts Email Marketing", "Accepts Marketing"];
+const BY_SMS: Column = &["Accepts SMS Marketing"];
+const NOTE: Column = &["Note"];
+const TAGS: Column = &["Tags"];
+const TAX_EXEMPT: Column = &["Tax Exempt"];
+const COMPANY: Column = &["Default Address Company", "Company"];
+const LINE1: Column = &["Default Address Address1", "Address1"];
+const LINE2: Column = &["Default Address Address2", "Address2"];
+const CITY: Column = &["Default Address City", "City"];
+const REGION: Column = &["Default Address Province Code", "Province Code"];
+const COUNTRY: Column = &["Default Address Country Code", "Country Code"];
+const ZIP: Column = &["Default Address Zip", "Zip"];
+const ADDRESS_PHONE: Column = &["Default Address Phone"];
+pub(super) const COLUMNS: [Column; 17] = [
+    EMAIL,
+    FIRST_NAME,
+    LAST_NAME,
+    PHONE,
+    BY_EMAIL,
+    BY_SMS,
+    NOTE,
+    TAGS,
+    TAX_EXEMPT,
+    COMPANY,
+    LINE1,
+    LINE2,
+    CITY,
+    REGION,
+    COUNTRY,
+    ZIP,
+    ADDRESS_PHONE,
+];
+/// The columns by the pointers of errors.
+const FIELDS: [(&str, Column); 13] = [
+    ("/name", LAST_NAME),
+    ("/phone", PHONE),
+    ("/details/company", COMPANY),
+    ("/internal/note", NOTE),
+    ("/internal/tags", TAGS),
+    ("/address/name", LAST_NAME),
+    ("/address/company", COMPANY),
+    ("/address/line2", LINE2),
+    ("/address/city", CITY),
+    ("/address/region", REGION),
+    ("/address/country", COUNTRY),
+    ("/address/postal_code", ZIP),
+    ("/address", LINE1),
+];
+
+pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut Plan) -> Result<(), Fault> {
+    let row = &item.first;
+    if let Some(other) = item.rows().nth(1) {
+        plan.notes.fail(
+            other.line,
+            file.name(EMAIL),
+            format!("row {} has the same email address: remove one of them", row.line),
+        );
+        return Ok(());
+    }
+    let email = normalize_email(file.text(row, EMAIL));
+    let Ok(email) = email.map_err(|error| plan.notes.fail(row.line, file.name(EMAIL), error.to_string()))
+    else {
+        return Ok(());
+    };
+    let known = match view.get::<CustomersByEmail>(&(email.clone(), None))? {
+        Some(id) => view.get::<Customers>(&id)?.map(|customer| (id, customer)),
+        None => None,
+    };
+    let before = known.as_ref().and_then(|(_, customer)| customer.personal.clone());
+    let errors = plan.notes.error_count;
+    let patch = Reader { file, row, notes: &mut plan.notes }
+        .patch(email, before.as_ref().map(|before| before.reveal()));
+    if plan.notes.error_count > errors {
+        return Ok(());
+    }
+    let planned: Result<(_, shop::Command), _> = match &known {
+        Some((id, customer)) => CustomerPatch::command(*id, customer, patch)
+            .map(|update| (update.personal.clone(), update.into())),
+        None => from_value(patch)
+            .and_then(CustomerPatch::create)
+            .map(|create| (create.personal.clone(), create.into())),
+    };
+    match planned {
+        Ok((after, command)) => plan.add(row.line, before, after, command),
+        Err(rejection) => file.refuse(row, without_values(rejection), &FIELDS, &mut plan.notes),
+    }
+    Ok(())
+}
+
+fn without_values(mut rejection: Rejection) -> Rejection {
+    for at in &mut rejection.errors {
+        at.detail = at.detail.rsplit("`: ").next().unwrap_or_default().to_owned();
+    }
+    rejection
+}
+
+struct Reader<'a> {
+    file: &'a ContentFile,
+    row: &'a Row,
+    notes: &'a mut Notes,
+}
+
+impl Reader<'_> {
+    fn value(&self, column: Column) -> Option<String> {
+        self.file.value(self.row, column)
+    }
+
+    fn warn(&mut self, column: Column, detail: impl Into<String>) {
+        self.notes.warn(self.row.line, self.file.name(column), detail);
+    }
+
+    /// Returns a merge patch of the customer.
+    fn patch(&mut self, email: String, before: Option<&Personal>) -> Value {
+        let names =
+            Vec::from_iter([FIRST_NAME, LAST_NAME].into_iter().filter_map(|column| self.value(column)));
+        let name = Some(names.join(" ")).filter(|name| !name.is_empty());
+        let (mut addresses, mut internal) =
+            before.map(|before| (before.addresses.clone(), before.internal.clone())).unwrap_or_default();
+        let address = self.address(name.clone());
+        addresses.extend(address.filter(|new| !addresses.contains(new)));
+        for tag in self.file.text(self.row, TAGS).split(',').map(shop::input::line) {
+            if !tag.is_empty() && !internal.tags.contains(&tag) {
+                internal.tags.push(tag);
+            }
+        }
+        internal.note =
+            Some(self.file.text(self.row, NOTE).to_owned()).filter(|note| !note.is_empty()).or(internal.note);
+        internal.marketing.email = self.consent(BY_EMAIL, internal.marketing.email);
+        internal.marketing.sms = self.consent(BY_SMS, internal.marketing.sms);
+        let has_exemption = before.is_some_and(|before| !before.terms.tax_exemptions.is_empty());
+        if truth(self.file.text(self.row, TAX_EXEMPT)) == Some(true) && !has_exemption {
+            self.warn(TAX_EXEMPT, "a tax exemption needs its country or state: add it to the customer");
+        }
+        let mut patch = json!({"email": email, "addresses": addresses, "internal": internal});
+        for (member, value) in [("name", name), ("phone", self.phone(PHONE))] {
+            value.into_iter().for_each(|value| patch[member] = value.into());
+        }
+        self.value(COMPANY).into_iter().for_each(|company| patch["details"] = json!({"company": company}));
+        patch
+    }
+
+    /// An old file must not bring back a consent that was withdrawn.
+    fn consent(&mut self, column: Column, known: Option<bool>) -> Option<bool> {
+        let Some(text) = self.value(column) else { return known };
+        match (truth(&text), known) {
+            (None, _) => self.notes.fail(self.row.line, self.file.name(column), "expected yes or no"),
+            (Some(true), Some(false)) => {
+                self.warn(column, "the customer has declined in this shop, which is kept")
+            }
+            (said, _) => return said,
+        }
+        known
+    }
+
+    fn phone(&mut self, column: Column) -> Option<String> {
+        let (typed, mut checks) = (self.value(column)?, Checks::new());
+        if is_rounded(&typed) {
+            self.warn(column, format!("this cell is treated as empty: {ROUNDED}"));
+            return None;
+        }
+        let phone = read_phone(
+            &mut checks,
+            "",
+            &typed,
+            self.value(COUNTRY).as_deref().and_then(shop::input::country),
+        );
+        checks
+            .finish()
+            .map_err(|_| self.warn(column, "this cell is treated as empty: expected a phone number"))
+            .ok()?;
+        Some(phone)
+    }
+
+    /// Shopify keeps addresses that have only a country. They are of no use.
+    fn address(&mut self, name: Option<String>) -> Option<Address> {
+        let typed = Address {
+            line1: self.value(LINE1)?,
+            name: name.or(self.value(COMPANY)).unwrap_or_default(),
+            line2: self.value(LINE2),
+            city: self.value(CITY).unwrap_or_default(),
+            region: self.value(REGION),
+            postal_code: self.value(ZIP),
+            country: self.value(COUNTRY).unwrap_or_default(),
+            phone: self.phone(ADDRESS_PHONE),
+            company: self.value(COMPANY),
+            district: None,
+        };
+        let mut checks = Checks::new();
+        let address = read_address(&mut checks, "/address", &typed);
+        let Err(rejection) = checks.finish() else { return Some(address) };
+        for at in without_values(rejection).errors {
+            let column = FIELDS
+                .iter()
+                .find(|(pointer, _)| at.pointer.starts_with(pointer))
+                .map_or(LINE1, |field| field.1);
+            self.warn(column, format!("the address is not imported: {}", at.detail));
+        }
+        None
+    }
+}

@@ -1,0 +1,93 @@
+use serde_json::json;
+use shop::input::refused;
+use shop::storefront::{Link, MenuItem, storefront};
+use shopnode_api_types::storefront::patch_storefront;
+use storage::{Fault, View};
+
+use super::table::{COMMAND, Column, HANDLE, Item, Row};
+use super::{ContentFile, Plan};
+use crate::import::Notes;
+
+const TITLE: Column = &["Menu Item: Title"];
+const URL: Column = &["Menu Item: URL"];
+const KIND: Column = &["Menu Item: Resource Type"];
+const RESOURCE: Column = &["Menu Item: Resource Handle"];
+const PARENT: Column = &["Menu Item: Parent Title"];
+const POSITION: Column = &["Menu Item: Position"];
+const ITEM_COMMAND: Column = &["Menu Item: Command"];
+pub(super) const COLUMNS: [Column; 9] =
+    [HANDLE, TITLE, COMMAND, URL, KIND, RESOURCE, PARENT, POSITION, ITEM_COMMAND];
+
+/// Replaces the main menu or the footer.
+pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut Plan) -> Result<(), Fault> {
+    let (row, errors) = (&item.first, plan.notes.error_count);
+    let name = match file.text(row, HANDLE).to_lowercase().as_str() {
+        "main-menu" | "main" => "main",
+        "footer" => "footer",
+        other => {
+            let detail = refused(other, "this menu is skipped: the storefront has only main-menu and footer");
+            plan.notes.warn(row.line, file.name(HANDLE), detail);
+            return Ok(());
+        }
+    };
+    let (menu, known) = (menu(file, item, &mut plan.notes), storefront(view)?);
+    // The patch has no password to hash.
+    match patch_storefront(&known, json!({"menus": {name: menu}}), |_| [0; 32]) {
+        Ok(_) if plan.notes.error_count > errors => {}
+        Ok(command) => {
+            plan.add(row.line, Some(known.settings.menus), command.settings.menus.clone(), command)
+        }
+        Err(rejection) => {
+            for at in rejection.errors {
+                plan.notes.fail(row.line, "", format!("{}: {}", at.pointer, at.detail));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn menu(file: &ContentFile, item: &Item, notes: &mut Notes) -> Vec<MenuItem> {
+    let mut rows = file.sorted(item, POSITION);
+    rows.retain(|row| {
+        !file.text(row, TITLE).is_empty() && !file.text(row, ITEM_COMMAND).eq_ignore_ascii_case("delete")
+    });
+    let (top, nested): (Vec<&Row>, Vec<&Row>) =
+        rows.into_iter().partition(|row| file.text(row, PARENT).is_empty());
+    let entry = |row: &Row| MenuItem {
+        title: file.text(row, TITLE).to_owned(),
+        url: url(file, row),
+        links: Vec::new(),
+    };
+    // The settings allow fewer, so an excess is still reported.
+    let mut menu: Vec<MenuItem> = top.into_iter().take(100).map(entry).collect();
+    for row in nested {
+        match (menu.iter_mut().find(|parent| parent.title == file.text(row, PARENT)), url(file, row)) {
+            (Some(parent), Some(url)) => {
+                parent.links.push(Link { title: file.text(row, TITLE).to_owned(), url })
+            }
+            (Some(_), None) => notes.fail(row.line, file.name(URL), "this link needs a URL"),
+            (None, _) => {
+                notes.warn(
+                    row.line,
+                    file.name(PARENT),
+                    "this link is skipped: a menu has two levels, and its parent is not on the first",
+                );
+            }
+        }
+    }
+    menu
+}
+
+fn url(file: &ContentFile, row: &Row) -> Option<String> {
+    let within = |directory: &str| file.slug(row, RESOURCE).map(|slug| format!("/{directory}/{slug}"));
+    match (file.text(row, URL), file.text(row, KIND).to_lowercase().as_str()) {
+        ("", "collection") => within("collections"),
+        ("", "product") => within("products"),
+        ("", "page") => within("pages"),
+        ("", "frontpage") => Some("/".to_owned()),
+        ("", "catalog") => Some("/collections/all".to_owned()),
+        ("", "search") => Some("/search".to_owned()),
+        ("" | "#", _) => None,
+        (url, _) => Some(url.to_owned()),
+    }
+}

@@ -1,0 +1,228 @@
+//! Reads a whole file, and groups its rows into items.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read, Seek};
+
+use csv::StringRecord;
+use shop::catalog::Slug;
+use shop::input::{self, refused};
+use shop::job::JobError;
+use shop::rejection::Rejection;
+use shopnode_api_types::storefront::redirect_key;
+
+use super::{ContentKind, error};
+use crate::export::unprotect;
+use crate::import::handle::Handle;
+use crate::import::{Decimal, Hints, Notes, systems};
+use crate::spreadsheet::{Spreadsheet, Unreadable, unreadable};
+
+/// Shopify allows a shop this many redirects.
+const MAX_ROWS: usize = 100_000;
+/// The most cells, including empty ones, because each takes memory.
+const MAX_CELLS: usize = 5_000_000;
+
+/// The names that a column can have.
+pub(super) type Column = &'static [&'static str];
+
+pub(super) const HANDLE: Column = &["Handle"];
+pub(super) const COMMAND: Column = &["Command"];
+pub(super) const TITLE: Column = &["Title"];
+pub(super) const BODY: Column = &["Body HTML", "Body (HTML)"];
+pub(super) const PUBLISHED: Column = &["Published"];
+pub(super) const SEO_TITLE: Column = &["SEO Title", "Metafield: title_tag"];
+pub(super) const SEO_DESCRIPTION: Column = &["SEO Description", "Metafield: description_tag"];
+
+#[derive(Debug)]
+pub struct ContentFile {
+    pub(super) kind: ContentKind,
+    header: Vec<String>,
+    pub(super) items: Vec<Item>,
+    pub(super) decimal: Option<Decimal>,
+    /// How the file was read, unless it is CSV in UTF-8.
+    pub read_as: Option<String>,
+    /// The reasons why nothing of the file can be imported.
+    pub errors: Vec<JobError>,
+}
+
+#[derive(Debug)]
+pub(super) struct Item {
+    pub first: Row,
+    more: Vec<Row>,
+}
+
+#[derive(Debug)]
+pub(super) struct Row {
+    pub line: u32,
+    record: StringRecord,
+}
+
+impl Item {
+    pub fn rows(&self) -> impl Iterator<Item = &Row> {
+        std::iter::once(&self.first).chain(&self.more)
+    }
+}
+
+/// Matrixify writes the type of a metafield after its name: `Metafield: title_tag [string]`.
+fn place(header: &[String], column: Column) -> Option<usize> {
+    let is_it = |name: &str| column.iter().any(|known| known.eq_ignore_ascii_case(name));
+    header.iter().position(|name| is_it(name.split(" [").next().unwrap_or_default()))
+}
+
+fn names(header: &StringRecord) -> Vec<String> {
+    header.iter().map(input::line).collect()
+}
+
+impl ContentFile {
+    /// # Errors
+    /// If the disk fails.
+    pub fn of(file: impl Read + Seek, kind: ContentKind, hints: Hints) -> io::Result<Self> {
+        let (header, items, errors) = Default::default();
+        let mut read = Self { kind, header, items, decimal: hints.decimal, read_as: None, errors };
+        if let Err(cause) = read.read(file, hints) {
+            let Unreadable { row, detail } = cause.downcast::<Unreadable>()?;
+            (read.items, read.errors) = (Vec::new(), vec![error(row, "", detail)]);
+        }
+        Ok(read)
+    }
+
+    fn read(&mut self, mut file: impl Read + Seek, hints: Hints) -> io::Result<()> {
+        let (columns, required) = self.kind.columns();
+        let sheet = Spreadsheet::open(&mut file, hints.encoding, hints.charset, |header| {
+            let (is_foreign, header) = (systems::refusal(header, Some(self.kind)).is_some(), names(header));
+            (is_foreign, columns.iter().filter_map(|column| place(&header, column)).count())
+        })?;
+        if let Some(refusal) = systems::refusal(&sheet.header, Some(self.kind)) {
+            return Err(unreadable(0, refusal));
+        }
+        (self.header, self.read_as) = (names(&sheet.header), sheet.read_as.clone());
+        if sheet.is_workbook() {
+            self.decimal = Some(Decimal::Point);
+        }
+        let mut rows = sheet.rows(file)?;
+        let missing = columns[..required].iter().filter(|column| !self.has(column));
+        self.errors =
+            missing.map(|column| error(rows.number, column[0], "this required column is missing")).collect();
+        let (mut places, mut count, mut cells) = (BTreeMap::<String, usize>::new(), 0, 0);
+        while self.errors.is_empty() && rows.advance()? {
+            (count, cells) = (count + 1, cells + rows.record.len());
+            if count > MAX_ROWS || cells > MAX_CELLS {
+                let detail = format!("the file has more than {MAX_ROWS} rows or {MAX_CELLS} cells: split it");
+                return Err(unreadable(rows.number, detail));
+            }
+            // A clone would keep the capacity of the longest row so far.
+            let row = Row { line: rows.number, record: rows.record.iter().collect() };
+            let key = match (self.kind, self.text(&row, columns[0])) {
+                (ContentKind::Redirects, from) if !from.is_empty() && !from.contains('?') => {
+                    redirect_key(from)
+                }
+                (_, handle) => handle.to_lowercase(),
+            };
+            match places.get(&key).and_then(|at| self.items.get_mut(*at)).filter(|_| !key.is_empty()) {
+                Some(item) => item.more.push(row),
+                None => {
+                    places.insert(key, self.items.len());
+                    self.items.push(Item { first: row, more: Vec::new() });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the number of items.
+    pub fn count(&self) -> usize {
+        self.items.len()
+    }
+
+    /// Returns the names of the columns that the import does not read.
+    pub fn unused(&self) -> Vec<String> {
+        let used: Vec<_> =
+            self.kind.columns().0.iter().filter_map(|column| place(&self.header, column)).collect();
+        let unused =
+            self.header.iter().enumerate().filter(|(at, name)| !name.is_empty() && !used.contains(at));
+        unused.map(|(_, name)| name.clone()).collect()
+    }
+
+    pub(super) fn has(&self, column: Column) -> bool {
+        place(&self.header, column).is_some()
+    }
+
+    /// Returns the file's name for a column.
+    pub(super) fn name(&self, column: Column) -> &str {
+        place(&self.header, column).map_or(column[0], |at| &self.header[at])
+    }
+
+    /// Returns a cell. It is empty if the file has no such column.
+    pub(super) fn text<'a>(&self, row: &'a Row, column: Column) -> &'a str {
+        unprotect(place(&self.header, column).and_then(|at| row.record.get(at)).unwrap_or_default().trim())
+    }
+
+    /// Returns a cell as one line, unless it is empty. Shopify writes an apostrophe before digits that are no number.
+    pub(super) fn value(&self, row: &Row, column: Column) -> Option<String> {
+        let text = self.text(row, column);
+        let text = text
+            .strip_prefix('\'')
+            .filter(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
+            .unwrap_or(text);
+        Some(input::line(text)).filter(|text| !text.is_empty())
+    }
+
+    /// Sets a value from its cell, if the file has the column. An empty cell removes the value.
+    pub(super) fn set(&self, value: &mut Option<String>, row: &Row, column: Column) {
+        if self.has(column) {
+            *value = Some(self.text(row, column).to_owned()).filter(|text| !text.is_empty());
+        }
+    }
+
+    /// Returns the slug for the handle in a cell, as the product import makes it.
+    pub(super) fn slug(&self, row: &Row, column: Column) -> Option<Slug> {
+        Handle::of(self.text(row, column)).map(|handle| handle.slug)
+    }
+
+    /// Returns the rows in the order of the numbers in a column. Those without one come last.
+    pub(super) fn sorted<'a>(&self, item: &'a Item, column: Column) -> Vec<&'a Row> {
+        let mut rows: Vec<_> = item.rows().collect();
+        rows.sort_by_cached_key(|row| self.text(row, column).parse().unwrap_or(u32::MAX));
+        rows
+    }
+
+    /// Notes the errors that rows of any kind can have. Returns whether the item has none.
+    pub(super) fn is_readable(&self, item: &Item, notes: &mut Notes) -> bool {
+        let (before, key) = (notes.error_count, self.kind.columns().0[0]);
+        for row in item.rows() {
+            let command = self.text(row, COMMAND);
+            if row.record.iter().skip(self.header.len()).any(|cell| !cell.is_empty()) {
+                notes.fail(
+                    row.line,
+                    "",
+                    "the row has more fields than the header: check for an unquoted comma",
+                );
+            } else if self.text(row, key).is_empty() {
+                notes.fail(row.line, self.name(key), "this cell must not be empty");
+            } else if !["", "MERGE", "NEW", "UPDATE", "REPLACE"].contains(&command.to_uppercase().as_str()) {
+                notes.fail(
+                    row.line,
+                    self.name(COMMAND),
+                    refused(command, "the import only creates and updates: remove the row"),
+                );
+            }
+        }
+        notes.error_count == before
+    }
+
+    /// Notes each error at the column whose field its pointer begins with.
+    pub(super) fn refuse(
+        &self,
+        row: &Row,
+        rejection: Rejection,
+        fields: &[(&str, Column)],
+        notes: &mut Notes,
+    ) {
+        if rejection.errors.is_empty() {
+            notes.fail(row.line, "", rejection.detail.to_string());
+        }
+        for at in rejection.errors {
+            let field = fields.iter().find(|(pointer, _)| at.pointer.starts_with(pointer));
+            notes.fail(row.line, field.map_or("", |(_, column)| self.name(column)), at.detail);
+        }
+    }
+}

@@ -1,0 +1,474 @@
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use shop::catalog::{
+    Backorder, Content, MAX_IMAGES, MAX_SKU_LEN, MAX_VARIANTS, NetContent, Sku, Slug, Status, VariantContent,
+    VariantDetails, image_in,
+};
+use shop::input::code;
+use shop::money::{Currency, Money};
+use shopnode_api_types::Checks;
+use shopnode_api_types::catalog::{check_content, derive_sku};
+
+use super::amount::{Decimal, clipped, minor_units, units};
+use super::columns::{Column, Columns, OPTIONS, Row};
+use super::fit::Cell;
+use super::handle::Handle;
+use super::inventory::{self, Level};
+use super::notes::Notes;
+use super::origin::RowSku;
+use super::own::{OwnProduct, OwnVariant};
+use super::places::Places;
+use super::rows::hashed;
+use super::sku::{read_sku, unique_sku};
+use super::stock::count;
+use super::{Counted, Found, Inventory, Origin, Part, details, net_content, truth};
+
+/// In this shop's exports: an option that is really named `Title`, although it has the value `Default Title`.
+pub(crate) const TITLE_OPTION: &str = "'Title";
+
+/// The rows of one product, as far as they were read.
+#[derive(Debug)]
+pub(super) struct Group {
+    handle: Handle,
+    columns: Arc<Columns>,
+    numbers: Numbers,
+    /// The line of its first row.
+    line: u32,
+    title: String,
+    description: String,
+    vendor: String,
+    kind: String,
+    tags: String,
+    published: String,
+    status: String,
+    gift_card: String,
+    options: Vec<String>,
+    variants: Vec<VariantRow>,
+    images: Vec<String>,
+    own: OwnProduct,
+    /// In place of variants, if the file is an inventory export.
+    levels: Vec<Level>,
+    /// Rows with a quantity, as [`Survey::items`](super::Survey::items) counts them.
+    quantities: u32,
+    notes: Notes,
+}
+
+/// A row with a variant.
+#[derive(Debug)]
+struct VariantRow {
+    line: u32,
+    sku: String,
+    is_sku_rounded: bool,
+    values: Vec<String>,
+    price: String,
+    quantity: String,
+    policy: String,
+    is_tracked: bool,
+    details: Vec<(Column, String)>,
+    image: Option<String>,
+    net_content: Option<NetContent>,
+    /// The quantity at the time of the export.
+    exported: Option<i64>,
+    /// In place of `details`, if the file is an export of this shop.
+    own: Option<OwnVariant>,
+}
+
+/// How the file's numbers are to be read.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Numbers {
+    pub currency: Currency,
+    pub decimal: Option<Decimal>,
+}
+
+impl Group {
+    /// Begins a product with its first row.
+    pub(super) fn begin(handle: Handle, columns: Arc<Columns>, numbers: Numbers, row: &Row<'_>) -> Self {
+        let text = |column| row.text(column).to_owned();
+        let names = OPTIONS.iter().map(|(name, _)| text(*name)).take_while(|name| !name.is_empty());
+        let mut options: Vec<String> = names.collect();
+        // Shopify writes a product without options in this way.
+        if options == ["Title"] && row.text(Column::Option1Value) == "Default Title" {
+            options.clear();
+        }
+        if let Some(name) =
+            options.first_mut().filter(|_| columns.is_own && row.marked(Column::Option1Name) == TITLE_OPTION)
+        {
+            "Title".clone_into(name);
+        }
+        let mut notes = Notes::default();
+        Self {
+            handle: if columns.is_own { handle.exact() } else { handle },
+            own: OwnProduct::read(row, &mut notes),
+            columns,
+            numbers,
+            line: row.line,
+            title: text(Column::Title),
+            description: text(Column::Body),
+            vendor: text(Column::Vendor),
+            kind: text(Column::Type),
+            tags: text(Column::Tags),
+            published: text(Column::Published),
+            status: text(Column::Status),
+            gift_card: text(Column::GiftCard),
+            options,
+            variants: Vec::new(),
+            images: Vec::new(),
+            levels: Vec::new(),
+            quantities: 0,
+            notes,
+        }
+    }
+
+    /// Adds a row to the product, including the first one.
+    pub(super) fn add(&mut self, row: &Row<'_>) {
+        let quantity = row.text(Column::VariantInventoryQty);
+        self.quantities += u32::from(!quantity.is_empty());
+        if row.is_too_long() {
+            let detail = "the row has more fields than the header: check for an unquoted comma";
+            return self.notes.fail(row.line, "", detail);
+        }
+        if self.columns.is_inventory {
+            return inventory::read(row, self.numbers.decimal, &mut self.levels, &mut self.notes);
+        }
+        let image = row.text(Column::ImageSrc);
+        // One image more than allowed is kept, so that the excess is reported.
+        if !image.is_empty()
+            && self.images.len() <= MAX_IMAGES
+            && !self.images.iter().any(|known| known == image)
+        {
+            self.images.push(image.to_owned());
+            self.own.add_image_text(row, &mut self.notes);
+        }
+        self.own.add_collection(row, &mut self.notes);
+        let speaks = [Column::Option1Value, Column::VariantSku, Column::VariantPrice];
+        let is_first = row.line == self.line && !self.columns.is_converted;
+        let has_variant = is_first || speaks.iter().any(|column| !row.text(*column).is_empty());
+        if has_variant && self.variants.len() <= MAX_VARIANTS {
+            let value = |(_, value): &(Column, Column)| row.text(*value).to_owned();
+            let tracker = Column::VariantInventoryTracker;
+            let (numbers, is_own) = (self.numbers, self.columns.is_own);
+            let image = self.lenient(row, variant_image(row));
+            let net_content = self.lenient(row, net_content::read(row, numbers.decimal));
+            self.variants.push(VariantRow {
+                line: row.line,
+                image,
+                net_content,
+                sku: row.sku().to_owned(),
+                is_sku_rounded: row.is_rounded(Column::VariantSku),
+                exported: row.read(Column::ExportedQty, &mut self.notes, |text| count(text, numbers.decimal)),
+                own: is_own.then(|| OwnVariant::read(row, numbers, &mut self.notes)),
+                values: OPTIONS.iter().take(self.options.len()).map(value).collect(),
+                price: code(row.text(Column::VariantPrice)),
+                quantity: code(quantity),
+                details: details::COLUMNS
+                    .into_iter()
+                    .map(|column| (column, code(row.text(column))))
+                    .filter(|(_, text)| !is_own && !text.is_empty())
+                    .collect(),
+                policy: row.text(Column::VariantInventoryPolicy).to_owned(),
+                is_tracked: !self.columns.has(tracker) || !row.text(tracker).is_empty(),
+            });
+        }
+    }
+
+    /// Returns the value of a cell. An unreadable one is an error in this shop's exports, and a warning in other files.
+    fn lenient<T>(&mut self, row: &Row<'_>, read: Result<Option<T>, (Column, String)>) -> Option<T> {
+        read.unwrap_or_else(|(column, reason)| {
+            let column = self.columns.name(column);
+            if self.columns.is_own {
+                self.notes.fail(row.line, column, reason);
+            } else {
+                self.notes.warn(row.line, column, format!("this cell is treated as empty: {reason}"));
+            }
+            None
+        })
+    }
+
+    /// Leaves the product out, because its rows are too far apart to be kept in memory.
+    pub(super) fn give_up(&mut self) {
+        if self.notes.error_count == 0 {
+            let detail = "too many products have non-consecutive rows: sort the file by handle";
+            self.notes.fail(self.line, self.columns.name(Column::Handle), detail);
+        }
+        (self.description, self.variants, self.images, self.levels, self.own) = Default::default();
+    }
+
+    /// Leaves the product out, because a row after it has no handle. It may belong to it, and the import
+    /// would delete variants that it does not find in the file.
+    pub(super) fn break_off(&mut self) {
+        let detail =
+            "the row after this product has no handle and may belong to this product: add its handle";
+        self.notes.fail(self.line, "", detail);
+    }
+
+    /// Returns an estimate of the memory that the product takes.
+    pub(super) fn bytes(&self) -> usize {
+        let images: usize = self.images.iter().map(String::len).sum();
+        let translations = self.own.details.translations.values();
+        let translated: usize =
+            translations.map(|texts| texts.description.as_ref().map_or(0, String::len) + 500).sum();
+        self.description.len() + translated + images + 600 * (self.variants.len() + self.levels.len()) + 500
+    }
+
+    /// Returns the product or its inventory, unless it has errors. `repeated` has the hashes of the SKUs that the file
+    /// has more than once, and `seen` those of the products before this one.
+    pub(super) fn finish(mut self, repeated: &BTreeSet<u64>, seen: &mut BTreeSet<u64>) -> Part {
+        let mut part = Part { items: 1 + self.quantities, ..Part::default() };
+        // The errors of the rows themselves are reported already.
+        if self.notes.error_count == 0 {
+            if self.columns.is_inventory {
+                let Self { handle, columns, line, title, levels, .. } = self;
+                part.inventory = Some(Inventory { handle, columns, line, title, levels });
+            } else {
+                part.product = self.product(repeated, seen);
+            }
+        }
+        Part { notes: self.notes, ..part }
+    }
+
+    fn product(&mut self, repeated: &BTreeSet<u64>, seen: &mut BTreeSet<u64>) -> Option<Found> {
+        let rows = std::mem::take(&mut self.variants);
+        let lines = rows.iter().map(|row| row.line).collect();
+        let places = Places { line: self.line, variants: lines, columns: Arc::clone(&self.columns) };
+        let (mut variants, mut skus, mut stock) = (Vec::with_capacity(rows.len()), Vec::new(), Vec::new());
+        let mut own = BTreeMap::new();
+        for (number, row) in rows.iter().enumerate() {
+            let Some(mut variant) = self.variant(row) else { continue };
+            let key = hashed(variant.sku.as_str());
+            // A row that repeats another one's options too is an error, and no further variant.
+            let is_taken = *own.entry(key).or_insert(&row.values) != &row.values || seen.contains(&key);
+            let is_shared = is_taken || repeated.contains(&hashed(&row.sku));
+            skus.push(RowSku {
+                sku: variant.sku.clone(),
+                is_given: !row.sku.is_empty(),
+                is_shared,
+                currency: row.own.as_ref().map(|own| own.currency),
+                image: row.image.clone(),
+                more_images: row.own.as_ref().map(|own| own.more_images.clone()).unwrap_or_default(),
+            });
+            if is_taken {
+                variant.sku = unique_sku(&variant.sku, &self.handle, &variant.options);
+            }
+            if let Some(on_hand) = self.on_hand(row) {
+                stock.push(Counted {
+                    variant: number,
+                    sku: variant.sku.clone(),
+                    location: None,
+                    on_hand,
+                    exported: row.exported,
+                });
+            }
+            variants.push(variant);
+        }
+        // As in Shopify, the image of a variant need not be listed in `Image Src`.
+        for url in skus.iter().flat_map(|row| row.image.iter().chain(&row.more_images)) {
+            if self.images.len() <= MAX_IMAGES && !self.images.contains(url) {
+                self.images.push(url.clone());
+            }
+        }
+        self.own.details.is_gift_card = self.is_gift_card();
+        let status = self.status();
+        let content = self.content(status, variants);
+        // Variants with errors are missing here: their errors are reported already.
+        if content.variants.len() == rows.len() {
+            self.check(&content, &places);
+        }
+        if self.notes.error_count > 0 {
+            return None;
+        }
+        seen.extend(content.variants.iter().map(|variant| hashed(variant.sku.as_str())));
+        Some(Found {
+            content,
+            stock,
+            places,
+            origin: Origin {
+                handle: self.handle.clone(),
+                skus,
+                category_titles: std::mem::take(&mut self.own.category_titles),
+            },
+        })
+    }
+
+    fn sku(&mut self, row: &VariantRow) -> Option<Sku> {
+        if row.sku.is_empty() {
+            return derive_sku(self.handle.slug.as_str(), &row.values);
+        }
+        let column = self.columns.name(Column::VariantSku);
+        let (sku, is_changed) = read_sku(&row.sku, row.is_sku_rounded)
+            .map_err(|detail| self.notes.fail(row.line, column, detail))
+            .ok()?;
+        if is_changed {
+            let detail = format!(
+                "a SKU is limited to {MAX_SKU_LEN} printable characters: this SKU is imported as {sku}"
+            );
+            self.notes.warn(row.line, column, detail);
+        }
+        Some(sku)
+    }
+
+    fn variant(&mut self, row: &VariantRow) -> Option<VariantContent> {
+        let currency = row.own.as_ref().map_or(self.numbers.currency, |own| own.currency);
+        let (before, numbers) = (self.notes.error_count, Numbers { currency, ..self.numbers });
+        let sku = self.sku(row);
+        let values = row.values.iter().zip(OPTIONS);
+        let options = values
+            .map(|(value, (_, column))| {
+                Cell::at(&mut self.notes, &self.columns, row.line, column).line(value, 255)
+            })
+            .collect();
+        let mut fail = |column, detail| self.notes.fail(row.line, self.columns.name(column), detail);
+        for (value, (_, column)) in row.values.iter().zip(OPTIONS) {
+            if value.is_empty() {
+                fail(column, "each variant must have a value for each option".to_owned());
+            }
+        }
+        let mut prices = Vec::new();
+        if !row.price.is_empty() {
+            match minor_units(&row.price, numbers.currency, numbers.decimal) {
+                Ok(amount) => prices.push(Money::new(amount, numbers.currency)),
+                Err(detail) => fail(Column::VariantPrice, detail),
+            }
+        }
+        prices.extend(row.own.iter().flat_map(|own| &own.other_prices));
+        let backorder = match row.policy.to_ascii_lowercase().as_str() {
+            // Stock that is not counted cannot run out.
+            _ if !row.is_tracked && row.own.is_none() => Backorder::Allow,
+            "" | "deny" => Backorder::Refuse,
+            "continue" => Backorder::Allow,
+            text => match truth(text) {
+                Some(true) => Backorder::Allow,
+                Some(false) => Backorder::Refuse,
+                None => {
+                    fail(Column::VariantInventoryPolicy, "expected deny or continue".to_owned());
+                    Backorder::Refuse
+                }
+            },
+        };
+        let sku = sku.filter(|_| self.notes.error_count == before)?;
+        let own = row.own.as_ref().map(|own| own.details.clone()).unwrap_or_default();
+        let mut details =
+            VariantDetails { tracks_stock: row.is_tracked, net_content: row.net_content, ..own };
+        for (column, text) in &row.details {
+            if let Err(reason) = details::read(&mut details, *column, text, numbers) {
+                self.notes.warn(
+                    row.line,
+                    self.columns.name(*column),
+                    format!("this cell is treated as empty: {reason}"),
+                );
+            }
+        }
+        Some(VariantContent { sku, options, prices, backorder, details })
+    }
+
+    /// Returns the units on hand that a row names.
+    fn on_hand(&mut self, row: &VariantRow) -> Option<i64> {
+        if row.quantity.is_empty() || !row.is_tracked {
+            return None;
+        }
+        let column = self.columns.name(Column::VariantInventoryQty);
+        match units(&row.quantity, self.numbers.decimal) {
+            Ok(units) if units < 0 => {
+                let detail = format!("{} is imported as 0: the variant was oversold", clipped(&row.quantity));
+                self.notes.warn(row.line, column, detail);
+                Some(0)
+            }
+            Ok(units) => Some(units),
+            Err(detail) => {
+                self.notes.fail(row.line, column, detail);
+                None
+            }
+        }
+    }
+
+    fn is_gift_card(&mut self) -> bool {
+        let column = self.columns.name(Column::GiftCard);
+        let is_one = if self.gift_card.is_empty() { Some(false) } else { truth(&self.gift_card) };
+        if is_one.is_none() {
+            self.notes.fail(self.line, column, "expected TRUE or FALSE");
+        }
+        is_one == Some(true)
+    }
+
+    fn status(&mut self) -> Status {
+        let mut fail = |column, detail: &str| self.notes.fail(self.line, self.columns.name(column), detail);
+        let published = match self.published.as_str() {
+            "" => true,
+            text => truth(text).unwrap_or_else(|| {
+                fail(Column::Published, "expected TRUE or FALSE");
+                false
+            }),
+        };
+        match self.status.to_ascii_lowercase().as_str() {
+            "" | "active" if published => Status::Published,
+            "" | "active" | "draft" => Status::Draft,
+            "archived" => Status::Archived,
+            "unlisted" => {
+                let detail = "unlisted products are imported as drafts: they cannot be bought until they are published";
+                self.notes.warn(self.line, self.columns.name(Column::Status), detail);
+                Status::Draft
+            }
+            _ => {
+                fail(Column::Status, "expected active, draft or archived");
+                Status::Draft
+            }
+        }
+    }
+
+    fn content(&mut self, status: Status, variants: Vec<VariantContent>) -> Content {
+        let (notes, columns, line) = (&mut self.notes, &*self.columns, self.line);
+        let mut text =
+            |column, text: &str, max_chars| Cell::at(notes, columns, line, column).line(text, max_chars);
+        let title = text(Column::Title, &self.title, 255);
+        let vendor = Some(text(Column::Vendor, &self.vendor, 255)).filter(|vendor| !vendor.is_empty());
+        let kind = text(Column::Type, &self.kind, 100);
+        let options =
+            self.options.iter().zip(OPTIONS).map(|(name, (column, _))| text(column, name, 100)).collect();
+        let titled = self.own.category_titles.iter().find(|(slug, _)| slug.as_str() == kind);
+        let (category, kind) = match titled {
+            Some((slug, title)) => (Some(slug.clone()), title.clone()),
+            None => (Slug::derive(&kind), kind),
+        };
+        Content {
+            title,
+            slug: self.handle.slug.clone(),
+            description: Cell::at(notes, columns, line, Column::Body).description(&self.description),
+            status,
+            category_title: category.as_ref().map(|_| kind),
+            category,
+            vendor,
+            tags: Cell::at(notes, columns, line, Column::Tags).tags(&self.tags),
+            options,
+            variants,
+            images: Cell::at(notes, columns, line, Column::ImageSrc).list(self.images.clone(), MAX_IMAGES),
+            details: std::mem::take(&mut self.own.details),
+        }
+    }
+
+    /// Checks the bounds that all products have, and reports errors by row and column.
+    fn check(&mut self, content: &Content, places: &Places) {
+        let mut checks = Checks::new();
+        check_content(content, &mut checks);
+        let Err(rejection) = checks.finish() else { return };
+        // A file without option columns leaves variants with the shop's own options. These are checked when
+        // they are known.
+        let is_open = |pointer: &str| self.columns.lacks_options() && pointer.ends_with("/options");
+        for at in rejection.errors.into_iter().filter(|at| !is_open(&at.pointer)) {
+            let (line, column) = places.at(&at.pointer);
+            self.notes.fail(line, column, at.detail);
+        }
+    }
+}
+
+fn variant_image(row: &Row<'_>) -> Result<Option<String>, (Column, String)> {
+    let url = row.text(Column::VariantImage);
+    let is_url = ["https://", "http://"].iter().any(|scheme| url.starts_with(scheme))
+        || matches!(image_in(url), Some(Ok(_)));
+    match url {
+        "" => Ok(None),
+        _ if is_url && url.chars().count() <= 2_048 && !url.contains(char::is_control) => {
+            Ok(Some(url.to_owned()))
+        }
+        _ => Err((Column::VariantImage, "expected the URL of an image".to_owned())),
+    }
+}

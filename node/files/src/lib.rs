@@ -1,0 +1,11 @@
+//! Reads the files that merchants upload, and writes those that they download. See the crate's README.
+
+pub mod books;
+pub mod export;
+pub mod import;
+pub mod reports;
+pub mod rule_sheet;
+pub mod spreadsheet;
+mod tracking_list;
+
+pub use tracking_list::tracking_list;
