@@ -1,14 +1,21 @@
 //! Reads JSON bodies: into a typed value, or a rejection that points at the error.
 
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::{Error, Value};
 use serde_path_to_error::{Deserializer, Path, Segment, Track};
 use shop::codes::Code;
 use shop::input::NOT_WHOLE;
 use shop::rejection::Rejection;
+use utoipa::ToSchema;
 
 use crate::checks::{item, member};
 use crate::objects::ObjectsOnly;
+
+/// An empty body: `{}`, or none at all.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Empty {}
 
 /// Converts a JSON value, such as the result of a merge patch, to the type that a route reads.
 ///

@@ -398,3 +398,13 @@ pub struct MovementsQuery {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
 }
+
+/// The query of `GET /store/v1/availability`.
+#[derive(Debug, Clone, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct AvailabilityQuery {
+    /// 1 to 100 SKUs, separated by commas. A SKU that contains a comma must be requested on its own.
+    #[param(example = "TEA-1,TEA-2", min_length = 1, max_length = 6500)]
+    pub sku: String,
+}

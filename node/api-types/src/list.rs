@@ -9,7 +9,7 @@ use shop::codes::Code;
 use shop::pagination::{Found, MAX_LIMIT};
 use shop::rejection::Rejection;
 use storage::Key;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
 /// The default number of items on a page.
 pub const DEFAULT_LIMIT: u16 = 20;
@@ -168,6 +168,15 @@ pub enum Sort {
     #[default]
     #[serde(rename = "-created_at")]
     NewestFirst,
+}
+
+/// The query of a list without filters.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct PageQuery {
+    pub limit: Option<Limit>,
+    pub cursor: Option<Cursor>,
 }
 
 #[cfg(test)]

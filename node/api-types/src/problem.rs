@@ -72,6 +72,20 @@ impl From<&Rejection> for Problem {
     }
 }
 
+/// The explanation of an error code.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ErrorPage {
+    #[schema(example = "out_of_stock")]
+    pub code: String,
+    /// The HTTP status that is returned with this code.
+    #[schema(example = 409)]
+    pub status: u16,
+    #[schema(example = "There is not enough stock")]
+    pub title: String,
+    /// How to resolve the error.
+    pub advice: String,
+}
+
 #[cfg(test)]
 mod tests {
     use shop::codes::Code;

@@ -6,13 +6,50 @@ use std::str::FromStr;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use shop::ids::is_id;
+use shop::ids::{
+    ApiKeyId, ClientId, CustomerId, FulfilmentId, InvoiceId, LocationId, OrderId, PaymentId, ProductId,
+    RefundId, ReturnId, StaffId, is_id,
+};
+
+use crate::cluster::NodeId;
 
 /// An id of type `T`, or a name for the same object: an order number, a slug, a SKU. The node looks names up.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reference<T> {
     Id(T),
     Name(String),
+}
+
+/// An id whose object also has a name.
+pub trait HasName {
+    const NOUN: &'static str;
+    /// What is accepted besides the id.
+    const NAME: &'static str;
+}
+
+macro_rules! names {
+    ($($id:ty: $noun:literal, $name:literal;)*) => {$(
+        impl HasName for $id {
+            const NOUN: &'static str = $noun;
+            const NAME: &'static str = $name;
+        }
+    )*};
+}
+
+names! {
+    OrderId: "order", "number";
+    PaymentId: "payment", "order number";
+    RefundId: "refund", "order number";
+    FulfilmentId: "fulfilment", "order number";
+    ReturnId: "return", "number";
+    ProductId: "product", "slug or SKU";
+    LocationId: "location", "name";
+    CustomerId: "customer", "email address";
+    StaffId: "staff member", "email address";
+    ClientId: "client", "name";
+    ApiKeyId: "API key", "name";
+    NodeId: "node", "name";
+    InvoiceId: "invoice or credit note", "number";
 }
 
 /// The error for an id of another kind, such as an order's where a product is meant.

@@ -5,47 +5,31 @@ use axum::response::Response;
 use net::{Pin, cluster_of_authority};
 use shop::Code;
 use shop::cluster::{Outcome, RevokeJoinToken, join_tokens, trusted_authorities};
-use shop::ids::JoinTokenId;
-use shop::user::Scope;
 use shopnode_api_types::Page;
-use shopnode_api_types::cluster::{JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery};
+use shopnode_api_types::cluster::{JoinTokenCreated, JoinTokenInput, JoinTokenView};
 use shopnode_cluster::enrolment::{JoinSecret, JoinTokenText};
-use shopnode_gateway::{Call, Json, PathId, Policy, Problem, Query, Routes, routes, unexpected};
+use shopnode_gateway::{Call, Json, Problem, unexpected};
+use shopnode_operations as op;
 use storage::View;
 
-pub fn routes(routes: Routes) -> Routes {
-    routes
-        .add(routes!(list), Policy::staff(Scope::ClusterRead))
-        .add(routes!(create), Policy::staff(Scope::ClusterWrite).recent())
-        .add(routes!(revoke), Policy::staff(Scope::ClusterWrite).recent())
-}
+use crate::adapter::Api;
 
-/// Lists the join tokens.
-///
-/// Used, revoked and expired tokens remain in the list for a week.
-#[utoipa::path(
-    get, path = "/admin/v1/cluster/tokens", tag = "cluster", operation_id = "list_join_tokens",
-    params(JoinTokensQuery),
-    responses((status = 200, description = "Join tokens, oldest first", body = Page<JoinTokenView>))
-)]
-async fn list(call: Call, Query(query): Query<JoinTokensQuery>) -> Result<Response, Problem> {
-    let (after, limit) = query.read()?;
-    let now = call.app.clock.now();
-    let seen = call.read(move |view| {
-        let found = join_tokens(view, after, limit)?;
-        Ok(Page::of(found, |(id, token)| JoinTokenView::of(id, &token, now)))
+pub fn routes(api: &mut Api) {
+    api.add(op::ListJoinTokens, async |call, query| {
+        let (after, limit) = query.read()?;
+        let now = call.app.clock.now();
+        let seen = call.read(move |view| {
+            let found = join_tokens(view, after, limit)?;
+            Ok(Page::of(found, |(id, token)| JoinTokenView::of(id, &token, now)))
+        });
+        seen.await?.answer()
     });
-    seen.await?.answer()
+    api.add(op::CreateJoinToken, create);
+    api.add(op::RevokeJoinToken, async |call, id| {
+        Ok(call.execute(RevokeJoinToken { id }, call.no_body()).await?.no_content())
+    });
 }
 
-/// Creates a token that lets one machine join the cluster.
-///
-/// The token is returned only in this response.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/tokens", tag = "cluster", operation_id = "create_join_token",
-    request_body = JoinTokenInput,
-    responses((status = 201, description = "The token", body = JoinTokenCreated))
-)]
 async fn create(call: Call, body: Json<JoinTokenInput>) -> Result<Response, Problem> {
     let pin = call.app.read_local(pin).await?.value;
     let minted = call.app.keys.derived_secrets.secret(&call.dedupe(body.fingerprint)).map_err(|error| {
@@ -62,16 +46,6 @@ async fn create(call: Call, body: Json<JoinTokenInput>) -> Result<Response, Prob
         }
         other => Err(unexpected(other)),
     }
-}
-
-/// Revokes an unused join token immediately.
-#[utoipa::path(
-    delete, path = "/admin/v1/cluster/tokens/{id}", tag = "cluster", operation_id = "revoke_join_token",
-    params(("id" = JoinTokenId, Path)),
-    responses((status = 204, description = "The token was revoked"))
-)]
-async fn revoke(call: Call, PathId(id): PathId<JoinTokenId>) -> Result<Response, Problem> {
-    Ok(call.execute(RevokeJoinToken { id }, call.no_body()).await?.no_content())
 }
 
 /// Returns the fingerprint that a token pins: that of the signing authority.

@@ -1,32 +1,24 @@
 //! The route of the OpenAPI document.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, OnceLock};
 
-use axum::Extension;
 use axum::body::Bytes;
 use axum::response::{IntoResponse, Response};
 use http::header::CONTENT_TYPE;
-use shopnode_gateway::{Policy, Problem, Routes, routes};
+use shopnode_gateway::{Call, Problem};
+use shopnode_operations as op;
 
-/// The text of the document, rendered for the first request.
-#[derive(Clone)]
-pub struct Text(Arc<LazyLock<Bytes, Box<dyn FnOnce() -> Bytes + Send>>>);
+use crate::adapter::Api;
 
-pub fn text(document: impl FnOnce() -> utoipa::openapi::OpenApi + Send + 'static) -> Text {
-    Text(Arc::new(LazyLock::new(Box::new(|| document().to_json().unwrap_or_default().into()))))
+pub fn routes(api: &mut Api) {
+    let text = Arc::default();
+    api.add(op::Openapi, move |call, ()| get(call, Arc::clone(&text)));
 }
 
-pub fn routes(routes: Routes) -> Routes {
-    routes.add(routes!(get), Policy::open().stateless())
-}
-
-/// Returns this document.
-#[utoipa::path(
-    get, path = "/openapi.json", tag = "operations", operation_id = "openapi",
-    responses((status = 200, description = "The OpenAPI 3.1 document of this API", body = serde_json::Value))
-)]
-async fn get(Extension(text): Extension<Text>) -> Result<Response, Problem> {
-    let text = tokio::task::spawn_blocking(move || Bytes::clone(&text.0)).await;
+/// `text` is rendered for the first request, because that would take most of a node's start.
+async fn get(call: Call, text: Arc<OnceLock<Bytes>>) -> Result<Response, Problem> {
+    let render = move || crate::document().build(&call.app).to_json().unwrap_or_default().into();
+    let text = tokio::task::spawn_blocking(move || text.get_or_init(render).clone()).await;
     let text = text.map_err(|_| Problem::new(shop::Code::Internal, "cannot build the OpenAPI document"))?;
     Ok(([(CONTENT_TYPE, "application/json")], text).into_response())
 }

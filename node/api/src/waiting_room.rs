@@ -1,23 +1,19 @@
 //! The route from which a storefront gets waiting room tickets for its visitors.
 
-use axum::extract::Extension;
 use axum::response::Response;
 use http::StatusCode;
 use shopnode_api_types::guard::WaitingRoomView;
-use shopnode_gateway::{
-    Call, ClientAddress, Field, Policy, Problem, Routes, json, place_in_waiting_room, routes,
-};
+use shopnode_gateway::{Call, ClientAddress, Problem, json, place_in_waiting_room};
+use shopnode_operations as op;
 
-pub fn routes(routes: Routes) -> Routes {
-    routes.add(routes!(get), Policy::open().stateless().looks_at(&[Field::Ticket]))
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    api.add(op::GetTicket, |call, ()| get(call));
 }
 
-/// Returns the visitor's waiting room ticket: the one sent with the request, or a new one.
-#[utoipa::path(
-    get, path = "/store/v1/waiting-room", tag = "orders", operation_id = "get_ticket",
-    responses((status = 200, description = "The ticket; none if the waiting room is disabled", body = WaitingRoomView))
-)]
-async fn get(call: Call, Extension(address): Extension<ClientAddress>) -> Result<Response, Problem> {
+async fn get(call: Call) -> Result<Response, Problem> {
+    let address = ClientAddress(call.address);
     let place = place_in_waiting_room(&call.app, &call.headers, address)?;
     let view = match place {
         None => WaitingRoomView { is_open: false, ticket: None, admitted_at: None, expires_at: None },

@@ -13,7 +13,8 @@ use shop::order::{self, Order};
 use shop::payment::{State, is_to_send};
 use shop::user::{self, ApiKeys, Clients, normalize_email};
 use shop::{Code, catalog, cluster, input, inventory, staff};
-use shopnode_api_types::Reference;
+use shopnode_api_types::cluster::NodeId;
+use shopnode_api_types::{HasName, Reference};
 use shopnode_gateway::{App, Call, Problem};
 use storage::{Fault, Read, Span, View};
 
@@ -22,11 +23,8 @@ const MAX_SCANNED: usize = 10_000;
 /// The maximum number of ids that an error lists.
 const MAX_LISTED: usize = 10;
 
-/// An id whose object also has a name.
-pub trait Nameable: FromStr + Display + Copy + PartialEq + Send + Sync + 'static {
-    const NOUN: &'static str;
-    /// What is accepted besides the id.
-    const NAME: &'static str;
+/// An id whose object can be found by its name.
+pub trait Nameable: HasName + FromStr + Display + Copy + PartialEq + Send + Sync + 'static {
     /// Whether this node's own state decides, because the route must work without a quorum.
     const IS_LOCAL: bool = false;
 
@@ -94,18 +92,12 @@ fn numbered(view: &View<'_>, name: &str) -> Result<Option<(OrderId, Order)>, Fau
 }
 
 impl Nameable for OrderId {
-    const NOUN: &'static str = "order";
-    const NAME: &'static str = "number";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         Ok(Vec::from_iter(numbered(view, name)?.map(|(id, _)| id)))
     }
 }
 
 impl Nameable for PaymentId {
-    const NOUN: &'static str = "payment";
-    const NAME: &'static str = "order number";
-
     /// Failed attempts count only if the order has no other.
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
@@ -117,9 +109,6 @@ impl Nameable for PaymentId {
 }
 
 impl Nameable for RefundId {
-    const NOUN: &'static str = "refund";
-    const NAME: &'static str = "order number";
-
     /// Refunds that staff have to send go before the others.
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
@@ -131,9 +120,6 @@ impl Nameable for RefundId {
 }
 
 impl Nameable for FulfilmentId {
-    const NOUN: &'static str = "fulfilment";
-    const NAME: &'static str = "order number";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
         Ok((1..=u8::MAX).take(order.fulfilments.len()).map(|ordinal| Self::of(id, ordinal)).collect())
@@ -141,9 +127,6 @@ impl Nameable for FulfilmentId {
 }
 
 impl Nameable for ReturnId {
-    const NOUN: &'static str = "return";
-    const NAME: &'static str = "number";
-
     /// An order's number alone means all its returns.
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let (name, of_order) = (name.trim_start_matches('#'), name.split('-').next().unwrap_or_default());
@@ -155,9 +138,6 @@ impl Nameable for ReturnId {
 }
 
 impl Nameable for ProductId {
-    const NOUN: &'static str = "product";
-    const NAME: &'static str = "slug or SKU";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let mut found = Vec::new();
         if let Ok(slug) = name.parse() {
@@ -175,9 +155,6 @@ impl Nameable for ProductId {
 }
 
 impl Nameable for LocationId {
-    const NOUN: &'static str = "location";
-    const NAME: &'static str = "name";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let all = inventory::queries::locations(view)?.locations;
         Ok(all.iter().filter(|location| is_same(&location.name, name)).map(|location| location.id).collect())
@@ -185,9 +162,6 @@ impl Nameable for LocationId {
 }
 
 impl Nameable for CustomerId {
-    const NOUN: &'static str = "customer";
-    const NAME: &'static str = "email address";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Ok(email) = normalize_email(name) else { return Ok(Vec::new()) };
         let filter = user::Filter { email: Some(email), ..user::Filter::default() };
@@ -196,9 +170,6 @@ impl Nameable for CustomerId {
 }
 
 impl Nameable for StaffId {
-    const NOUN: &'static str = "staff member";
-    const NAME: &'static str = "email address";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Ok(email) = normalize_email(name) else { return Ok(Vec::new()) };
         Ok(Vec::from_iter(staff::by_email(view, &email)?.map(|(id, _)| id)))
@@ -228,29 +199,18 @@ fn by_name<Id, Record>(
 }
 
 impl Nameable for ClientId {
-    const NOUN: &'static str = "client";
-    const NAME: &'static str = "name";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         by_name(view.scan::<Clients>(Span::all()), name, |client| (&client.name, client.revoked_at.is_some()))
     }
 }
 
 impl Nameable for ApiKeyId {
-    const NOUN: &'static str = "API key";
-    const NAME: &'static str = "name";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         by_name(view.scan::<ApiKeys>(Span::all()), name, |key| (&key.name, key.revoked_at.is_some()))
     }
 }
 
-/// The id of a node.
-pub type NodeId = u64;
-
 impl Nameable for NodeId {
-    const NOUN: &'static str = "node";
-    const NAME: &'static str = "name";
     const IS_LOCAL: bool = true;
 
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {

@@ -1,91 +1,33 @@
 //! An upgrade of the cluster: its progress, and finalizing it.
 
-use serde::{Deserialize, Serialize};
+use shop::Code;
 use shop::cluster::{self, RaiseActiveVersion, Standing};
-use shop::{Code, Timestamp, VersionRange};
+use shopnode_api_types::cluster::{ClusterView, NodeView, RaiseView, UpgradeNode, UpgradeStep, UpgradeView};
 use shopnode_base::terms::Consistency;
-use shopnode_cluster::view::{ClusterView, NodeState, NodeView};
 use shopnode_gateway::{Call, Problem};
-use utoipa::ToSchema;
 
-/// The progress of the cluster's upgrade, as this node sees it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct UpgradeView {
-    /// The version of the rules that all nodes apply. Releases that do not support it fail to start.
-    pub active_version: u32,
-    /// When and by which release the active version was last raised; null if never.
-    pub raised: Option<RaiseView>,
-    /// The highest version that any node supports.
-    pub newest_version: u32,
-    /// The next step of the upgrade.
-    pub step: UpgradeStep,
-    /// A description of the next step, with the ids of the nodes involved.
-    pub advice: String,
-    pub nodes: Vec<UpgradeNode>,
-}
-
-impl UpgradeView {
-    fn new(cluster: ClusterView, raised: Option<RaiseView>) -> UpgradeView {
-        let plan = Plan::of(&cluster);
-        let node = |node: NodeView| UpgradeNode {
-            leads: cluster.leader == Some(node.id),
-            id: node.id,
-            name: node.name,
-            version: node.version,
-            levels: node.levels,
-            started_at: node.started_at,
-            standing: node.standing,
-            state: node.state,
-            applied_index: node.applied_index,
-            lag: node.lag,
-        };
-        UpgradeView {
-            active_version: cluster.active_version,
-            raised,
-            newest_version: plan.newest,
-            step: plan.step(cluster.active_version),
-            advice: plan.advice(cluster.active_version),
-            nodes: cluster.nodes.into_iter().map(node).collect(),
-        }
+fn view_of(cluster: ClusterView, raised: Option<RaiseView>) -> UpgradeView {
+    let plan = Plan::of(&cluster);
+    let node = |node: NodeView| UpgradeNode {
+        leads: cluster.leader == Some(node.id),
+        id: node.id,
+        name: node.name,
+        version: node.version,
+        levels: node.levels,
+        started_at: node.started_at,
+        standing: node.standing,
+        state: node.state,
+        applied_index: node.applied_index,
+        lag: node.lag,
+    };
+    UpgradeView {
+        active_version: cluster.active_version,
+        raised,
+        newest_version: plan.newest,
+        step: plan.step(cluster.active_version),
+        advice: plan.advice(cluster.active_version),
+        nodes: cluster.nodes.into_iter().map(node).collect(),
     }
-}
-
-/// The most recent increase of the active version.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct RaiseView {
-    /// The release that raised the active version. That release and later ones support it.
-    pub program: String,
-    pub at: Timestamp,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum UpgradeStep {
-    /// Nothing to do: no node supports a newer version.
-    None,
-    /// Some nodes run an older release than others, or are unreachable.
-    UpgradeNodes,
-    /// Every node supports a newer version. Finalize the upgrade, or roll any node back to the previous release.
-    Finalize,
-}
-
-/// The upgrade status of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct UpgradeNode {
-    pub id: u64,
-    pub name: String,
-    /// The release that the node runs, as last reported.
-    pub version: String,
-    /// The active versions that the node supports; null if it is unreachable.
-    pub levels: Option<VersionRange>,
-    /// When the node's process started, by its own clock; null if the node does not report it.
-    pub started_at: Option<Timestamp>,
-    pub standing: Standing,
-    pub state: NodeState,
-    pub leads: bool,
-    pub applied_index: u64,
-    /// The number of committed entries that the node has not applied, as far as the responding node knows.
-    pub lag: u64,
 }
 
 /// The active versions that the cluster can reach.
@@ -208,17 +150,18 @@ pub async fn upgrade_status(call: &Call) -> Result<UpgradeView, Problem> {
     let cluster = call.app.cluster.view().await;
     let active = cluster.active_version;
     let raise = call.app.read_local(move |view| Ok(cluster::raise(view, active)?)).await?.value;
-    Ok(UpgradeView::new(cluster, raise.map(|raise| RaiseView { program: raise.program, at: raise.at })))
+    Ok(view_of(cluster, raise.map(|raise| RaiseView { program: raise.program, at: raise.at })))
 }
 
 #[cfg(test)]
 mod tests {
     use shop::VersionRange;
     use shop::cluster::Standing;
-    use shopnode_cluster::peers::CertificateExpiry;
-    use shopnode_cluster::view::NodeRole;
+    use shopnode_api_types::cluster::{
+        CertificateExpiry, ClusterView, NodeRole, NodeState, NodeView, UpgradeStep,
+    };
 
-    use super::{ClusterView, NodeState, NodeView, Plan, UpgradeStep};
+    use super::Plan;
 
     fn cluster(active_version: u32, most: &[Option<u32>]) -> ClusterView {
         let node = |(place, most): (usize, &Option<u32>)| NodeView {

@@ -10,14 +10,12 @@ use shopnode_api_types::webhook::{
     WebhookSecret, WebhookView, read_patterns, secret_text,
 };
 use shopnode_api_types::{Checks, Cursor, IfMatch, Page, item};
-use shopnode_gateway::{Call, CommandResult, Policy, Problem, ReadResult, unexpected};
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
 use storage::View;
 
 use crate::clients::minted;
 use crate::providers::seal;
 
-/// The policy of all routes, also of those that read: a URL may contain a token.
-pub const WEBHOOKS: Policy = Policy::staff(Scope::EventsWrite);
 const DAY_SECONDS: u32 = 86_400;
 
 /// Returns all endpoints.

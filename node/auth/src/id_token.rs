@@ -11,10 +11,9 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use shop::Timestamp;
 use shop::oauth::{AddIdTokenKey, IdTokenKey};
+use shopnode_api_types::oauth::Jwk;
 use shopnode_base::secrets::{SealError, SealKey};
 use zeroize::Zeroizing;
-
-use super::signing::Jwk;
 
 /// How long an ID token is good: an hour. Apps read it once, when the person signs in.
 pub const LIFETIME_S: u64 = 60 * 60;

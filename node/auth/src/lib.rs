@@ -36,6 +36,6 @@ pub use keys::Keys;
 pub use password::{PasswordError, Passwords};
 pub use principal::Principal;
 pub use sign_in::{CODE_DIGITS, Device, SignInKeys, code_of};
-pub use signing::{Jwk, NewSigningKey, SigningKeys, new_signing_key};
+pub use signing::{NewSigningKey, SigningKeys, new_signing_key};
 pub use staff::{StaffDevice, StaffKeys};
 pub use ticket::{TICKET, Tickets};

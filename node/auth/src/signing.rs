@@ -5,10 +5,9 @@ use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{DecodingKey, EncodingKey};
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use shopnode_api_types::oauth::Jwk;
 use shopnode_base::secrets::{SealError, SealKey};
-use utoipa::ToSchema;
 use zeroize::Zeroizing;
 
 use super::token_cache::TokenCache;
@@ -98,61 +97,6 @@ impl SigningKeys {
     /// Returns the public keys in their published form.
     pub fn published(&self) -> Vec<Jwk> {
         self.public.iter().map(|(id, public)| Jwk::of(id, public)).collect()
-    }
-}
-
-/// A public key (RFC 8037, section 2).
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Jwk {
-    /// `OKP` for keys that sign access tokens, `RSA` for those that sign ID tokens.
-    #[schema(example = "OKP")]
-    pub kty: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(example = "Ed25519")]
-    pub crv: Option<String>,
-    #[schema(example = "EdDSA")]
-    pub alg: String,
-    #[serde(rename = "use")]
-    #[schema(example = "sig")]
-    pub usage: String,
-    pub kid: String,
-    /// The public key of `OKP`, base64url.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub x: Option<String>,
-    /// The modulus of `RSA`, base64url.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub n: Option<String>,
-    /// The exponent of `RSA`, base64url.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub e: Option<String>,
-}
-
-impl Jwk {
-    fn of(id: &str, public: &[u8; 32]) -> Self {
-        Self {
-            kty: "OKP".into(),
-            crv: Some("Ed25519".into()),
-            alg: "EdDSA".into(),
-            usage: "sig".into(),
-            kid: id.into(),
-            x: Some(URL_SAFE_NO_PAD.encode(public)),
-            n: None,
-            e: None,
-        }
-    }
-
-    /// Returns an RSA key, of which `id` is the thumbprint.
-    pub(super) fn of_rsa(id: &str, modulus: &[u8], exponent: &[u8]) -> Self {
-        Self {
-            kty: "RSA".into(),
-            crv: None,
-            alg: "RS256".into(),
-            usage: "sig".into(),
-            kid: id.into(),
-            x: None,
-            n: Some(URL_SAFE_NO_PAD.encode(modulus)),
-            e: Some(URL_SAFE_NO_PAD.encode(exponent)),
-        }
     }
 }
 

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use storage::Digests;
-use utoipa::ToSchema;
 
 /// The version of the file's format.
 pub const VERSION: u16 = 1;
 
 /// Describes a backup. Anyone with the file can read it, and encryption binds it to the content.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
     /// The name of the cluster.
     pub cluster: String,

@@ -9,11 +9,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft::{Consistency, Host, Role};
-use serde::{Deserialize, Serialize};
 use shop::apply::is_answered;
+use shop::cluster::{DiskSpace, Room};
 use shop::{Envelope, Timestamp};
 use tokio::time::Instant;
-use utoipa::ToSchema;
 
 use crate::config::Storage as Settings;
 use crate::terms::STORE;
@@ -68,27 +67,6 @@ impl FileSystem {
     }
 }
 
-/// How much free space a node's disks have. Peers send it by position: append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Room {
-    Enough,
-    /// Below `storage.disk_warning_mb`.
-    Low,
-    /// Below `storage.disk_reserve_mb`.
-    Short,
-}
-
-/// The disk space that a node reports. Peers send it by position.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct DiskSpace {
-    /// The free bytes on the disk of the log or of the state, whichever has less.
-    pub free_bytes: u64,
-    pub room: Room,
-    /// Whether the shop rejects commands that add data, as far as this node knows.
-    pub refuses: bool,
-}
-
 /// The last measured disk space of this node. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub struct DiskReserve(Arc<Mutex<Option<DiskSpace>>>);
@@ -138,7 +116,9 @@ async fn is_repeated(host: &Host, envelope: &Envelope, deadline: Instant) -> boo
 
 #[cfg(test)]
 mod tests {
-    use super::{FileSystem, Room};
+    use shop::cluster::Room;
+
+    use super::FileSystem;
     use crate::config::Config;
 
     #[test]

@@ -12,4 +12,3 @@ pub mod replica;
 pub mod services;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
-pub mod view;

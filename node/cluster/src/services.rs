@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use shop::{Envelope, Reply};
+use shopnode_api_types::cluster::{ClocksView, ClusterView};
 use shopnode_auth::CredentialCache;
 use shopnode_base::terms::Consistency;
 use shopnode_base::unavailable::Unavailable;
@@ -18,7 +19,6 @@ use crate::peers::SearchResult;
 use crate::peers::membership::{ChangeRejected, MembershipChange};
 use crate::replica::changes::Changes;
 use crate::replica::images::Image;
-use crate::view::{ClocksView, ClusterView};
 
 /// Submits commands and reads the state.
 pub trait Core: Send + Sync + 'static {

@@ -1,12 +1,12 @@
 //! Downloads a list as a CSV file. The query is that of the list in the API.
 
 use axum::response::Response;
-use shop::user::Scope;
 use shopnode_app::exports::{
     CsvExport, export_customers, export_order_lines, export_orders, export_products, export_stock,
 };
 use shopnode_files::export::CSV;
-use shopnode_gateway::{Policy, Problem, Routes, download};
+use shopnode_gateway::{Problem, Routes, download};
+use shopnode_operations::{self as op, Operation};
 
 use crate::kit::{ConsoleRoutes, Page};
 
@@ -15,11 +15,11 @@ const PAGING: &[&str] = &["cursor", "limit"];
 
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .get("/console/exports/orders", orders, Policy::only(Scope::OrdersRead).download())
-        .get("/console/exports/order-lines", order_lines, Policy::only(Scope::OrdersRead).download())
-        .get("/console/exports/customers", customers, Policy::staff(Scope::CustomersRead).download())
-        .get("/console/exports/products", products, Policy::only(Scope::CatalogRead).download())
-        .get("/console/exports/stock", stock, Policy::only(Scope::StockRead).download())
+        .get("/console/exports/orders", orders, op::ExportOrders.rights().download())
+        .get("/console/exports/order-lines", order_lines, op::ExportOrderLines.rights().download())
+        .get("/console/exports/customers", customers, op::ExportCustomers.rights().download())
+        .get("/console/exports/products", products, op::ExportProducts.rights().download())
+        .get("/console/exports/stock", stock, op::ExportStock.rights().download())
 }
 
 async fn orders(page: Page) -> Result<Response, Problem> {

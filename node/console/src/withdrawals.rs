@@ -14,7 +14,8 @@ use shopnode_api_types::withdrawal::{
 use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::orders::packing::image_of;
 use shopnode_app::withdrawals::{accept_withdrawal, cancel_withdrawn, find_withdrawal, list_withdrawals};
-use shopnode_gateway::{PathId, Policy, Problem, Routes};
+use shopnode_gateway::{PathId, Problem, Routes};
+use shopnode_operations as op;
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
 
@@ -22,15 +23,14 @@ const PER_PAGE: u16 = 50;
 const MAX_COUNTED: usize = 1_000;
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::only(Scope::OrdersRead), Policy::only(Scope::OrdersWrite));
     routes
-        .get("/console/withdrawals", list, read)
-        .post("/console/withdrawals", dismiss, write)
-        .get("/console/withdrawals/{id}", show, read)
-        .post("/console/withdrawals/{id}/accept", accept, write)
-        .post("/console/withdrawals/{id}/cancel-items", cancel, write)
-        .post("/console/withdrawals/{id}/ship-items", ship, write)
-        .post("/console/withdrawals/{id}/resolve", resolve, write)
+        .get("/console/withdrawals", list, op::ListWithdrawals)
+        .post("/console/withdrawals", dismiss, op::ResolveWithdrawal)
+        .get("/console/withdrawals/{id}", show, op::GetWithdrawal)
+        .post("/console/withdrawals/{id}/accept", accept, op::AcceptWithdrawal)
+        .post("/console/withdrawals/{id}/cancel-items", cancel, op::CancelWithdrawnItems)
+        .post("/console/withdrawals/{id}/ship-items", ship, op::ShipWithdrawnItems)
+        .post("/console/withdrawals/{id}/resolve", resolve, op::ResolveWithdrawal)
 }
 
 /// Returns how many withdrawals are open, and the first deadline.

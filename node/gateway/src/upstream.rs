@@ -9,10 +9,10 @@ use axum::response::{IntoResponse, Response};
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, COOKIE, HOST, HeaderName, HeaderValue, SET_COOKIE};
 use shop::Code;
+use shopnode_api_types::cache::StorefrontCacheView;
 use shopnode_base::config::Upstream;
 use shopnode_telemetry::Metrics;
 
-use super::cache::StorefrontCacheView;
 use super::connection::listener::Channel;
 use super::handler::cookies;
 use super::handler::problem::{OwnErrorBody, Problem};

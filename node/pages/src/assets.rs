@@ -5,12 +5,11 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::response::Response;
-use axum::routing::get;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS};
 use sha2::{Digest, Sha256};
-use shopnode_gateway::{Policy, Routes};
+use shopnode_gateway::{Policy, Routes, get};
 
 /// A file: the name that templates use, its extension, its media type and its content.
 type Asset = (&'static str, &'static str, &'static str, &'static str);

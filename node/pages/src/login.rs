@@ -5,7 +5,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -16,7 +15,7 @@ use shopnode_app::customer::identity_provider::{link, provider_name};
 use shopnode_app::customer::sign_in::{
     open_session, pending_email, pending_sign_in_cookie, require_enabled, send_code,
 };
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get};
 
 use super::form::{Form, parameter};
 use crate::response::{local_path, page, refused_page, see_other};

@@ -2,7 +2,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
 use shopnode_app::customer::current_session;
@@ -10,7 +9,7 @@ use shopnode_app::customer::identity_provider::{
     CallbackResult, handle_callback, provider_name, start_sign_in, unlink,
 };
 use shopnode_app::identity_provider::CallbackParams;
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get, post};
 
 use super::form::{Form, parameter};
 use super::login::{Login, lead_on};

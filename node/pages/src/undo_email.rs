@@ -2,11 +2,10 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::{StatusCode, Uri};
 use serde::Serialize;
 use shopnode_app::customer::email::undo_email_change;
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get};
 
 use super::form::{Form, parameter};
 use crate::response::{page, refused_page};

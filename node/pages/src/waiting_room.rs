@@ -2,11 +2,10 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
 use serde::Serialize;
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, cookies, place_in_waiting_room};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, cookies, get, place_in_waiting_room};
 
 use super::form::parameter;
 use crate::response::{local_path, page, see_other};

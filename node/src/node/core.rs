@@ -8,6 +8,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use shop::cluster::{self, AddAuthority};
 use shop::{Code, Envelope, Reply};
+use shopnode_api_types::cluster::{ClocksView, ClusterView};
 use shopnode_auth::CredentialCache;
 use shopnode_base::terms::{Consistency, STORE};
 use shopnode_base::unavailable::Unavailable;
@@ -18,7 +19,6 @@ use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::replica::images::Image;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
-use shopnode_cluster::view::{ClocksView, ClusterView};
 use shopnode_telemetry::store::Query;
 use storage::{BlobHash, BlobStore, Fault, Store, View};
 

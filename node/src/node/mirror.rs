@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use shopnode_cluster::peers::MirrorCondition;
+use shopnode_api_types::cluster::MirrorCondition;
 use shopnode_sql::Replica;
 use shopnode_sql::mirror::Mirror;
 use shopnode_workers::mirror::{Mirroring, QUEUE};

@@ -4,10 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use shop::cluster::Room;
+use shopnode_api_types::cluster::{ReadModelCondition, ReadModelState};
 use shopnode_base::config::Config;
 use shopnode_base::data_dir::{READ_MODEL, size_bytes};
-use shopnode_base::disk_space::{FileSystem, Room};
-use shopnode_cluster::peers::{ReadModelCondition, ReadModelState};
+use shopnode_base::disk_space::FileSystem;
 use shopnode_sql::{Phase, ReadModel};
 use shopnode_telemetry::metrics::ReadModelSample;
 use storage::Store;

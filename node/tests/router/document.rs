@@ -110,3 +110,9 @@ async fn no_route_answers_what_it_does_not_document() {
         }
     }
 }
+
+#[test]
+fn no_two_types_are_documented_under_one_name() {
+    let document = shopnode_api::document();
+    assert!(document.clashes().is_empty(), "{:?}", document.clashes());
+}

@@ -59,3 +59,13 @@ async fn a_storefront_sees_no_backups() {
         harness.call(&format!("GET /admin/v1/jobs/{id}"), &[&client], "").await.expect(status);
     }
 }
+
+#[tokio::test]
+async fn only_staff_see_past_orders() {
+    let harness = Harness::new();
+    let partner = format!("authorization: Bearer {}", harness.client("orders:read").1);
+    for line in ["GET /admin/v1/past-orders", "GET /console/orders/past"] {
+        assert_eq!(harness.call(line, &[&staff(&harness, "orders:read")], "").await.status, 200, "{line}");
+        assert_eq!(harness.call(line, &[&partner], "").await.status, 403, "{line}");
+    }
+}

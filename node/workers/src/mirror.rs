@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use shop::lease::Fence;
-use shopnode_cluster::peers::{ExternalService, MirrorCondition};
+use shopnode_api_types::cluster::MirrorCondition;
+use shopnode_cluster::peers::ExternalService;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::{Instrument, warn};
 

@@ -322,3 +322,10 @@ impl UnmatchedView {
         }
     }
 }
+
+/// The response to a webhook.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct Received {
+    /// Always true.
+    pub received: bool,
+}

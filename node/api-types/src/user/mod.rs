@@ -6,6 +6,7 @@ mod client;
 mod customer;
 mod details;
 mod email;
+mod export;
 mod session;
 
 pub use address::*;
@@ -15,4 +16,5 @@ pub use customer::*;
 pub(crate) use details::read_vat_id;
 pub(crate) use details::{check_internal_details, read_buyer_details};
 pub use email::*;
+pub use export::*;
 pub use session::*;

@@ -14,18 +14,17 @@ use http::header::{
 use http::{Method, StatusCode};
 use shop::Code;
 use shop::catalog::ImageType;
-use shop::user::Scope;
-use shopnode_api_types::catalog::{ImageBytes, ImageQuery, ImageView, ImageWidth};
+use shopnode_api_types::catalog::{ImageQuery, ImageWidth};
 use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_cluster::replica::images::Image;
-use shopnode_gateway::{
-    Call, ClientAddress, Media, PathId, Policy, Problem, Query, Raw, Routes, json, media_type, routes,
-    tagged, wanted_bytes,
-};
+use shopnode_gateway::{Call, ClientAddress, Problem, Raw, json, media_type, tagged, wanted_bytes};
 use shopnode_images::Rendition;
-use storage::{BlobHash, Fault, MAX_BLOB_BYTES};
+use shopnode_operations as op;
+use storage::{BlobHash, Fault};
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio_util::io::ReaderStream;
+
+use crate::adapter::Api;
 
 /// The bytes of a file that are in memory at once while it is sent.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -34,25 +33,11 @@ const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000
 /// The cache header of an uploaded image in place of a smaller one that this node could not make now.
 const FOR_NOW: HeaderValue = HeaderValue::from_static("no-store");
 
-pub fn routes(routes: Routes) -> Routes {
-    let upload = Policy::only(Scope::CatalogWrite).stateless();
-    routes
-        .add(routes!(create), upload.reads(Media::Image, Some(MAX_BLOB_BYTES)))
-        .add(routes!(get), Policy::open().stateless())
+pub fn routes(api: &mut Api) {
+    api.add(op::UploadImage, create);
+    api.add(op::GetStoreImage, |call, (hash, query)| get(call, hash, query));
 }
 
-/// Uploads an image: PNG, JPEG, WebP, GIF or AVIF.
-///
-/// The image is stored on a majority of the nodes before the response is sent. Metadata, such as the location of a
-/// photo, is stripped from JPEG and PNG files; pixels, colours and orientation are preserved. `url` serves the stripped
-/// image. The original file is also stored, and is served under its `hash`.
-#[utoipa::path(
-    post, path = "/admin/v1/images", tag = "catalog", operation_id = "upload_image",
-    request_body(description = "At most 5 MiB, in the format specified by Content-Type", content(
-        (ImageBytes = "image/png"), (ImageBytes = "image/jpeg"), (ImageBytes = "image/webp"), (ImageBytes = "image/gif"), (ImageBytes = "image/avif")
-    )),
-    responses((status = 201, description = "The image, even if it was already uploaded", body = ImageView))
-)]
 async fn create(call: Call, request: Request) -> Result<Response, Problem> {
     let _permit = upload_permit(&call).await?;
     let said = ImageType::parse(&media_type(request.headers()));
@@ -71,25 +56,7 @@ async fn create(call: Call, request: Request) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// Returns an image by the SHA-256 hash of its content, which never changes.
-///
-/// With `width`, JPEG and PNG images are scaled down. Other formats, animations and smaller images are returned as uploaded.
-#[utoipa::path(
-    get, path = "/store/v1/images/{hash}", tag = "store", operation_id = "get_store_image",
-    params(("hash" = String, Path, description = "The SHA-256 hash from the upload response"), ImageQuery),
-    responses(
-        (status = 200, description = "The image", content(
-            (ImageBytes = "image/png"), (ImageBytes = "image/jpeg"), (ImageBytes = "image/webp"), (ImageBytes = "image/gif"), (ImageBytes = "image/avif")
-        )),
-        (status = 206, description = "The byte range requested with `Range`"),
-        (status = 304, description = "Not modified")
-    )
-)]
-async fn get(
-    call: Call,
-    PathId(hash): PathId<BlobHash>,
-    Query(query): Query<ImageQuery>,
-) -> Result<Response, Problem> {
+async fn get(call: Call, hash: BlobHash, query: ImageQuery) -> Result<Response, Problem> {
     let Some(width) = query.width.map(ImageWidth::pixels) else {
         return send_uploaded(&call, hash, find(&call, hash).await?, FOR_EVER).await;
     };

@@ -1,17 +1,17 @@
 //! Routes for the catalogue, for shoppers and for staff.
 
+use crate::adapter::Api;
+
 mod categories;
 mod changes;
 mod images;
 mod products;
 mod store;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    let routes = store::routes(routes);
-    let routes = products::routes(routes);
-    let routes = changes::routes(routes);
-    let routes = images::routes(routes);
-    categories::routes(routes)
+pub fn routes(api: &mut Api) {
+    store::routes(api);
+    products::routes(api);
+    changes::routes(api);
+    images::routes(api);
+    categories::routes(api);
 }

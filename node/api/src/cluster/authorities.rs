@@ -11,15 +11,25 @@ use axum::response::Response;
 use http::StatusCode;
 use shop::Code;
 use shop::cluster::{self, Authority, RetireAuthority};
-use shop::user::Scope;
+use shopnode_api_types::Empty;
 use shopnode_api_types::cluster::{AuthoritiesView, AuthorityState, AuthorityView, RetireAuthorityInput};
-use shopnode_gateway::{Call, Empty, MaybeJson, PathId, Policy, Problem, Routes, json, routes};
+use shopnode_gateway::{Call, MaybeJson, Problem, json, parse_id};
+use shopnode_operations as op;
 
-pub fn routes(routes: Routes) -> Routes {
-    routes
-        .add(routes!(list), Policy::only(Scope::ClusterRead))
-        .add(routes!(rotate), Policy::staff(Scope::ClusterWrite).recent())
-        .add(routes!(retire), Policy::staff(Scope::ClusterWrite).recent())
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    api.add(op::ListAuthorities, async |call, ()| {
+        let signers = call.app.cluster.signers().await;
+        let known = call.read(|view| Ok(cluster::authorities(view)?)).await?;
+        let view = AuthoritiesView {
+            data: views(known.value, &signers),
+            silent: signers.iter().filter(|(_, signer)| signer.is_none()).map(|(node, _)| *node).collect(),
+        };
+        json(StatusCode::OK, &view, Some(known.index))
+    });
+    api.add(op::RotateAuthority, rotate);
+    api.add(op::RetireAuthority, |call, (id, body)| retire(call, id, body));
 }
 
 /// The SHA-256 of an authority's key, as 64 hexadecimal digits.
@@ -47,33 +57,6 @@ fn hex(bytes: &[u8; 32]) -> String {
 
 type Signers = BTreeMap<u64, Option<[u8; 32]>>;
 
-/// Lists the cluster's certificate authorities (CAs), including retired ones, and the nodes that use each.
-///
-/// This node queries every other node, with a timeout of half a second.
-#[utoipa::path(
-    get, path = "/admin/v1/cluster/authorities", tag = "cluster", operation_id = "list_authorities",
-    responses((status = 200, description = "Certificate authorities, oldest first", body = AuthoritiesView))
-)]
-async fn list(call: Call) -> Result<Response, Problem> {
-    let signers = call.app.cluster.signers().await;
-    let known = call.read(|view| Ok(cluster::authorities(view)?)).await?;
-    let view = AuthoritiesView {
-        data: views(known.value, &signers),
-        silent: signers.iter().filter(|(_, signer)| signer.is_none()).map(|(node, _)| *node).collect(),
-    };
-    json(StatusCode::OK, &view, Some(known.index))
-}
-
-/// Creates a new certificate authority (CA), which signs all certificates from now on.
-///
-/// The old CA remains trusted until it is retired. Nodes renew their certificates automatically within 30 seconds.
-/// Existing join tokens pin the old CA and are rejected, so create new ones. The request is rejected while any node is
-/// unreachable: that node would not learn about the new CA, and would not trust the certificates that it signs.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/authorities", tag = "cluster", operation_id = "rotate_authority",
-    request_body = Option<Empty>,
-    responses((status = 201, description = "The new signing CA", body = AuthorityView))
-)]
 async fn rotate(call: Call, body: MaybeJson<Empty>) -> Result<Response, Problem> {
     let silent = ids_where(&call.app.cluster.signers().await, |signer| signer.is_none());
     if !silent.is_empty() {
@@ -98,20 +81,8 @@ async fn rotate(call: Call, body: MaybeJson<Empty>) -> Result<Response, Problem>
     done.created(&format!("/admin/v1/cluster/authorities/{}", view.fingerprint), &view)
 }
 
-/// Permanently retires a certificate authority (CA): nodes no longer trust its certificates.
-///
-/// The request is rejected while a node still uses this CA, or does not report which CA signed its certificate.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/authorities/{fingerprint}/retire", tag = "cluster", operation_id = "retire_authority",
-    params(("fingerprint" = String, Path, description = "The CA's fingerprint, from the list")),
-    request_body = Option<RetireAuthorityInput>,
-    responses((status = 200, description = "The retired CA", body = AuthorityView))
-)]
-async fn retire(
-    call: Call,
-    PathId(Fingerprint(fingerprint)): PathId<Fingerprint>,
-    body: MaybeJson<RetireAuthorityInput>,
-) -> Result<Response, Problem> {
+async fn retire(call: Call, id: String, body: MaybeJson<RetireAuthorityInput>) -> Result<Response, Problem> {
+    let Fingerprint(fingerprint) = parse_id(Some(&id))?;
     let signers = call.app.cluster.signers().await;
     let ignore_silent = body.value.unwrap_or_default().ignore_silent;
     may_retire(&fingerprint, &signers, ignore_silent)

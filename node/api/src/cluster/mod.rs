@@ -13,27 +13,29 @@ mod view;
 
 use shop::audit::{self, Operation, TellOperation};
 use shop::version::AUDITED_SINCE;
-use shopnode_gateway::{Call, Routes};
+use shopnode_gateway::Call;
 
-pub fn routes(routes: Routes) -> Routes {
-    let routes = view::routes(routes);
-    let routes = nodes::routes(routes);
-    let routes = leader::routes(routes);
-    let routes = autopilot::routes(routes);
-    let routes = clocks::routes(routes);
-    let routes = authorities::routes(routes);
-    let routes = cache::routes(routes);
-    let routes = findings::routes(routes);
-    let routes = read_model::routes(routes);
-    upgrade::routes(routes)
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    view::routes(api);
+    nodes::routes(api);
+    leader::routes(api);
+    autopilot::routes(api);
+    clocks::routes(api);
+    authorities::routes(api);
+    cache::routes(api);
+    findings::routes(api);
+    read_model::routes(api);
+    upgrade::routes(api);
 }
 
 /// Records a completed operation in the audit trail. A failure does not undo the operation, so it is only logged.
 async fn tell(call: &Call, operation: Operation, node: Option<u64>) {
-    let told = TellOperation { operation, node };
+    let command = TellOperation { operation, node };
     let is_audited = call.app.health.active_version() >= AUDITED_SINCE
-        && audit::is_recorded(call.principal.actor(), &told.into());
-    if is_audited && let Err(problem) = call.execute_further(told).await {
+        && audit::is_recorded(call.principal.actor(), &command.into());
+    if is_audited && let Err(problem) = call.execute_further(command).await {
         let (operation, code) = (operation.name(), problem.code());
         tracing::warn!(operation, node, %code, actor = %call.principal.actor(), "failed to record an operation in the audit trail");
     }

@@ -5,114 +5,45 @@ use http::StatusCode;
 use shop::Code;
 use shop::audit::Operation;
 use shop::cluster::{self, SetNodeStanding, Standing};
-use shop::user::Scope;
-use shopnode_app::names::NodeId;
+use shopnode_api_types::cluster::{NodeId, NodeRole, NodeState, NodeView};
 use shopnode_cluster::peers::membership::MembershipChange;
-use shopnode_cluster::view::{NodeRole, NodeState, NodeView};
-use shopnode_gateway::{Call, Empty, MaybeJson, Policy, Problem, Routes, json, routes};
+use shopnode_gateway::{Call, Problem, json};
+use shopnode_operations as op;
 
 use super::tell;
 use super::view::view_of;
-use crate::names::Named;
+use crate::adapter::Api;
 
-pub fn routes(routes: Routes) -> Routes {
-    routes
-        .add(routes!(promote), Policy::only(Scope::ClusterWrite).recent())
-        .add(routes!(demote), Policy::only(Scope::ClusterWrite).recent())
-        .add(routes!(drain), Policy::only(Scope::ClusterWrite).recent())
-        .add(routes!(undrain), Policy::only(Scope::ClusterWrite).recent())
-        .add(routes!(compact), Policy::only(Scope::ClusterWrite).recent())
-        .add(routes!(remove), Policy::only(Scope::ClusterWrite).recent())
+pub fn routes(api: &mut Api) {
+    api.add(op::PromoteNode, async |call, (node, _)| {
+        let settings = call.read(|view| Ok(cluster::autopilot(view)?)).await?;
+        let change = MembershipChange::Promote { node, max_lag: settings.value.max_lag };
+        change_membership(&call, node, change, Operation::Promote).await
+    });
+    api.add(op::DemoteNode, async |call, (node, _)| {
+        change_membership(&call, node, MembershipChange::Demote { node }, Operation::Demote).await
+    });
+    api.add(op::DrainNode, async |call, (node, body)| {
+        if !another_serves(&call, node).await {
+            let detail =
+                format!("no other voter is in service: without node {node}, no node would serve requests");
+            return Err(Problem::new(Code::LastVoter, detail));
+        }
+        set_standing(&call, node, Standing::Draining, body.fingerprint).await
+    });
+    api.add(op::UndrainNode, async |call, (node, body)| {
+        set_standing(&call, node, Standing::Active, body.fingerprint).await
+    });
+    api.add(op::CompactNode, async |call, (node, _)| {
+        let view = current_view(&call, node).await?;
+        call.app.cluster.compact(node, call.deadline).await?;
+        tell(&call, Operation::Compact, Some(node)).await;
+        json(StatusCode::ACCEPTED, &view, None)
+    });
+    api.add(op::RemoveNode, remove);
 }
 
-/// Promotes a learner to voter.
-///
-/// The learner must be reachable, and its lag must be within the autopilot's limit.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/nodes/{id}/promote", tag = "cluster", operation_id = "promote_node",
-    params(Named<NodeId>),
-    request_body = Option<Empty>,
-    responses((status = 200, description = "The updated node", body = NodeView))
-)]
-async fn promote(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) -> Result<Response, Problem> {
-    let settings = call.read(|view| Ok(cluster::autopilot(view)?)).await?;
-    let change = MembershipChange::Promote { node, max_lag: settings.value.max_lag };
-    change_membership(&call, node, change, Operation::Promote).await
-}
-
-/// Demotes a voter to learner.
-///
-/// The request is rejected if the remaining voters would have no reachable majority.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/nodes/{id}/demote", tag = "cluster", operation_id = "demote_node",
-    params(Named<NodeId>),
-    request_body = Option<Empty>,
-    responses((status = 200, description = "The updated node", body = NodeView))
-)]
-async fn demote(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) -> Result<Response, Problem> {
-    change_membership(&call, node, MembershipChange::Demote { node }, Operation::Demote).await
-}
-
-/// Drains a node: it hands over leadership and background work, and load balancers send it no new requests.
-///
-/// The node still serves requests and votes. The request is rejected if no other voter would be in service.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/nodes/{id}/drain", tag = "cluster", operation_id = "drain_node",
-    params(Named<NodeId>),
-    request_body = Option<Empty>,
-    responses((status = 200, description = "The updated node", body = NodeView))
-)]
-async fn drain(call: Call, Named(node): Named<NodeId>, body: MaybeJson<Empty>) -> Result<Response, Problem> {
-    if !another_serves(&call, node).await {
-        let detail =
-            format!("no other voter is in service: without node {node}, no node would serve requests");
-        return Err(Problem::new(Code::LastVoter, detail));
-    }
-    set_standing(&call, node, Standing::Draining, body.fingerprint).await
-}
-
-/// Returns a draining node to service.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/nodes/{id}/undrain", tag = "cluster", operation_id = "undrain_node",
-    params(Named<NodeId>),
-    request_body = Option<Empty>,
-    responses((status = 200, description = "The updated node", body = NodeView))
-)]
-async fn undrain(
-    call: Call,
-    Named(node): Named<NodeId>,
-    body: MaybeJson<Empty>,
-) -> Result<Response, Problem> {
-    set_standing(&call, node, Standing::Active, body.fingerprint).await
-}
-
-/// Asks a node to compact its state into new, smaller files, regardless of the size of the current ones.
-///
-/// Nodes compact one at a time. The node's metrics and log show when compaction has finished.
-#[utoipa::path(
-    post, path = "/admin/v1/cluster/nodes/{id}/compact", tag = "cluster", operation_id = "compact_node",
-    params(Named<NodeId>),
-    request_body = Option<Empty>,
-    responses((status = 202, description = "Compaction was requested; the body is the node's current status", body = NodeView))
-)]
-async fn compact(call: Call, Named(node): Named<NodeId>, _: MaybeJson<Empty>) -> Result<Response, Problem> {
-    let view = current_view(&call, node).await?;
-    call.app.cluster.compact(node, call.deadline).await?;
-    tell(&call, Operation::Compact, Some(node)).await;
-    json(StatusCode::ACCEPTED, &view, None)
-}
-
-/// Permanently removes a node.
-///
-/// The other nodes reject its certificate from now on, and its id is never reused.
-///
-/// The request is rejected if the remaining voters would have no reachable majority.
-#[utoipa::path(
-    delete, path = "/admin/v1/cluster/nodes/{id}", tag = "cluster", operation_id = "remove_node",
-    params(Named<NodeId>),
-    responses((status = 204, description = "The node was removed"))
-)]
-async fn remove(call: Call, Named(node): Named<NodeId>) -> Result<Response, Problem> {
+async fn remove(call: Call, node: NodeId) -> Result<Response, Problem> {
     call.app.cluster.change(MembershipChange::MayRemove { node }, call.deadline).await?;
     // Before the removal, while the other nodes still talk to this one. Afterwards it could not transfer leadership,
     // and of two voters both must agree that one becomes a learner.

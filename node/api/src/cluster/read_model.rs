@@ -5,40 +5,29 @@ use std::ops::ControlFlow;
 use std::pin::pin;
 use std::time::Duration;
 
-use axum::response::Response;
 use http::StatusCode;
-use shop::user::Scope;
 use shopnode_api_types::read_model::{ReadModelCheckStatus, ReadModelCheckView, ReadModelRebuildView};
-use shopnode_gateway::{BodyWriter, Call, Policy, Problem, Routes, json, routes, streamed};
+use shopnode_gateway::{BodyWriter, Call, Problem, json, streamed};
+use shopnode_operations as op;
 use shopnode_sql::check::{Check, Report};
 use tokio::sync::watch;
+
+use crate::adapter::Api;
 
 /// The time between two lines. They also keep proxies from closing the connection.
 const PROGRESS_EVERY: Duration = Duration::from_secs(1);
 /// The wait for the read model ends this long before the request's deadline, so that the client gets the cause.
 const MARGIN: Duration = Duration::from_millis(500);
 
-pub fn routes(routes: Routes) -> Routes {
-    routes
-        .add(routes!(check), Policy::only(Scope::ClusterRead).stateless())
-        .add(routes!(rebuild), Policy::only(Scope::ClusterWrite).stateless())
-}
-
-/// Compares every row of this node's read model with the state.
-///
-/// A check of a large shop takes minutes. The response has one JSON object per line: the progress every second, and
-/// then the result or the error. Closing the connection cancels the check. During a rebuild, the response is 503
-/// `read_model_unavailable`.
-#[utoipa::path(
-    post, path = "/admin/v1/sql/check", tag = "cluster", operation_id = "check_read_model",
-    responses((
-        status = 200, description = "One object per line. The last has the status `completed` or `failed`",
-        body = ReadModelCheckView, content_type = "application/x-ndjson"
-    ))
-)]
-async fn check(call: Call) -> Result<Response, Problem> {
-    let check = call.app.read_model.check(call.deadline - MARGIN).await?;
-    Ok(streamed("application/x-ndjson", check.index(), move |body| run(call, check, body)))
+pub fn routes(api: &mut Api) {
+    api.add(op::CheckReadModel, async |call, ()| {
+        let check = call.app.read_model.check(call.deadline - MARGIN).await?;
+        Ok(streamed("application/x-ndjson", check.index(), move |body| run(call, check, body)))
+    });
+    api.add(op::RebuildReadModel, async |call, ()| {
+        call.app.read_model.rebuild(&format!("{} requested it", call.principal.actor()));
+        json(StatusCode::ACCEPTED, &ReadModelRebuildView { node: call.app.node }, None)
+    });
 }
 
 async fn run(call: Call, check: Check, mut body: BodyWriter) -> io::Result<()> {
@@ -84,16 +73,4 @@ async fn send(mut body: BodyWriter, line: ReadModelCheckView) -> io::Result<Body
         body.flush().map(|()| body)
     };
     tokio::task::spawn_blocking(write).await?
-}
-
-/// Discards this node's read model and builds it again from the state.
-///
-/// The node keeps selling meanwhile. `GET /admin/v1/cluster` shows the progress.
-#[utoipa::path(
-    post, path = "/admin/v1/sql/rebuild", tag = "cluster", operation_id = "rebuild_read_model",
-    responses((status = 202, description = "The rebuild starts", body = ReadModelRebuildView))
-)]
-async fn rebuild(call: Call) -> Result<Response, Problem> {
-    call.app.read_model.rebuild(&format!("{} requested it", call.principal.actor()));
-    json(StatusCode::ACCEPTED, &ReadModelRebuildView { node: call.app.node }, None)
 }

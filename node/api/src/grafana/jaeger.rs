@@ -3,14 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use axum::routing::get;
 use serde_json::{Map, Value, json};
 use shop::user::Scope;
+use shopnode_api_types::telemetry::{SpanView, TraceView};
 use shopnode_app::telemetry::nodes::{Merged, members};
 use shopnode_app::telemetry::traces;
-use shopnode_app::telemetry::traces::{ROOT_SPANS, TraceView};
-use shopnode_app::telemetry::tree::SpanView;
-use shopnode_gateway::{Call, PathId, Policy, Routes};
+use shopnode_app::telemetry::traces::ROOT_SPANS;
+use shopnode_gateway::{Call, PathId, Policy, Routes, get};
 use shopnode_telemetry::store::{Condition, Kind, Query, Test, text_of};
 
 use super::{BASE, Parameters, SERVICE, TestResponse, success};

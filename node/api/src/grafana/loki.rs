@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use axum::routing::get;
 use serde_json::json;
 use shop::user::Scope;
-use shopnode_app::telemetry::logs::{LogLineView, of_levels};
+use shopnode_api_types::telemetry::LogLineView;
+use shopnode_app::telemetry::logs::of_levels;
 use shopnode_app::telemetry::nodes::{Merged, members};
-use shopnode_gateway::{App, Call, PathId, Policy, Routes};
+use shopnode_gateway::{App, Call, PathId, Policy, Routes, get};
 use shopnode_telemetry::store::{Condition, Kind, Query, Wanted};
 
 use super::language::{Counted, Expression, Selection, parse};
@@ -121,7 +121,7 @@ async fn lines(app: &App, asked: &Parameters, selection: &Selection) -> TestResp
             .push([format!("{time_us}000"), line]);
     };
     for record in merged.records {
-        let line = LogLineView::of(&record);
+        let line = LogLineView::from(&record);
         add(record.node, [line.level, line.target], record.time_us, record.json);
     }
     // Explore shows a line more surely than a warning.

@@ -13,7 +13,7 @@ use http::Method;
 use serde::Serialize;
 use serde_json::json;
 use shop::Code;
-use shopnode_app::telemetry::nodes::MissingNode;
+use shopnode_api_types::telemetry::MissingNode;
 use shopnode_app::telemetry::parameters::{duration_us, invalid, time_us};
 use shopnode_base::clock::wall_us;
 use shopnode_gateway::{App, OwnErrorBody, Problem, Raw, Routes, form_pairs};

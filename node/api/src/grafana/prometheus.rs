@@ -3,12 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use axum::routing::get;
 use serde_json::json;
 use shop::user::Scope;
 use shopnode_app::telemetry::metrics;
 use shopnode_app::telemetry::nodes::members;
-use shopnode_gateway::{App, Call, PathId, Policy, Routes};
+use shopnode_gateway::{App, Call, PathId, Policy, Routes, get};
 use shopnode_telemetry::samples::{self, ROLLUP_US};
 use shopnode_telemetry::store::Condition;
 

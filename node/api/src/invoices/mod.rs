@@ -8,10 +8,13 @@ use axum::response::Response;
 use http::HeaderValue;
 use shopnode_api_types::invoice::INVOICES_KEPT_UNTIL;
 use shopnode_app::invoices::retention::Erased;
-use shopnode_gateway::Routes;
 
-pub fn routes(routes: Routes) -> Routes {
-    store::routes(settings::routes(admin::routes(routes)))
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    admin::routes(api);
+    settings::routes(api);
+    store::routes(api);
 }
 
 /// Responds to an erasure. Released clients expect 204, so a header says until when invoices name the buyer.

@@ -3,18 +3,10 @@
 use axum::response::Response;
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, HeaderValue, PRAGMA, WWW_AUTHENTICATE};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
+use shopnode_api_types::oauth::TokenErrorView;
 use shopnode_app::oauth::error::{OAuthError, TokenError};
 use shopnode_gateway::{App, ClientAddress, OwnErrorBody, Problem, json};
-use utoipa::ToSchema;
-
-/// The error body of the endpoints that apps call (RFC 6749, section 5.2).
-#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
-pub struct TokenErrorView {
-    #[schema(example = "invalid_client")]
-    pub error: String,
-    pub error_description: String,
-}
 
 fn error_response(error: TokenError) -> Result<Response, Problem> {
     let body = TokenErrorView { error: error.error.into(), error_description: error.description.into() };

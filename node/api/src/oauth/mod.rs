@@ -1,6 +1,8 @@
 //! Routes of the authorization server for clients and apps (RFC 6749, RFC 8414, OpenID Connect Core). Its user-facing
 //! pages are in `node/pages/src/apps`.
 
+use crate::adapter::Api;
+
 mod device;
 mod error;
 mod metadata;
@@ -9,13 +11,11 @@ mod signing_keys;
 mod token;
 mod userinfo;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    let routes = token::routes(routes);
-    let routes = revoke::routes(routes);
-    let routes = device::routes(routes);
-    let routes = userinfo::routes(routes);
-    let routes = signing_keys::routes(routes);
-    metadata::routes(routes)
+pub fn routes(api: &mut Api) {
+    token::routes(api);
+    revoke::routes(api);
+    device::routes(api);
+    userinfo::routes(api);
+    signing_keys::routes(api);
+    metadata::routes(api);
 }

@@ -10,14 +10,19 @@ mod shipping;
 mod store;
 
 use shopnode_app::orders::new_order_view;
-use shopnode_gateway::{Call, CommandResult, Problem, Routes};
+use shopnode_gateway::{Call, CommandResult, Problem};
 
-pub fn routes(routes: Routes) -> Routes {
-    let routes = return_page::routes(store::routes(routes));
-    let routes = drafts::routes(routes);
-    let routes = shipping::routes(notes::routes(corrections::routes(routes)));
-    let routes = changes::routes(routes);
-    admin::routes(routes)
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    store::routes(api);
+    return_page::routes(api);
+    drafts::routes(api);
+    corrections::routes(api);
+    notes::routes(api);
+    shipping::routes(api);
+    changes::routes(api);
+    admin::routes(api);
 }
 
 /// Responds with 201 with the new order.

@@ -15,11 +15,13 @@ use sha2::{Digest, Sha256};
 use shop::ids::OrderId;
 use shop::order::{Order, Status, queries};
 use shop::payment::{Provider, State};
-use shopnode_gateway::{Call, OwnErrorBody, PathId, Policy, Problem, Routes, routes};
+use shopnode_gateway::{Call, OwnErrorBody, Problem};
+use shopnode_operations as op;
 
-pub fn routes(routes: Routes) -> Routes {
-    // The provider adds its own parameters, among them the payment's client secret. The page reads none of them.
-    routes.add(routes!(show), Policy::open().linearizable().takes_any_query())
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    api.add(op::ReturnFromBank, show);
 }
 
 const STYLE: &str = "body{font:1.1rem/1.5 system-ui,sans-serif;max-width:32rem;margin:15vh auto 0;padding:0 1.5rem}h1{font-size:1.5rem}";
@@ -34,16 +36,7 @@ static CONTENT_POLICY: LazyLock<String> = LazyLock::new(|| {
 
 const ROBOTS: HeaderName = HeaderName::from_static("x-robots-tag");
 
-/// Shows the status of an order after the shopper confirmed a payment at the bank.
-#[utoipa::path(
-    get, path = "/store/v1/orders/{id}/return", tag = "store", operation_id = "return_from_bank",
-    params(("id" = OrderId, Path)),
-    responses(
-        (status = 200, description = "A page with the status of the order", body = String, content_type = "text/html"),
-        (status = 404, description = "A page stating that the order does not exist", body = String, content_type = "text/html")
-    )
-)]
-async fn show(call: Call, PathId(id): PathId<String>) -> Result<Response, Problem> {
+async fn show(call: Call, id: String) -> Result<Response, Problem> {
     // People open this address, so an incomplete one also gets a page.
     let id: Option<OrderId> = id.parse().ok();
     let seen = call.read_records(|view| {

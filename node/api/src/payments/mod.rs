@@ -1,12 +1,13 @@
 //! Routes for payments. Only workers move money at the provider, never these routes.
 
+use crate::adapter::Api;
+
 mod admin;
 mod gift_cards;
 mod hooks;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    let routes = admin::routes(routes);
-    hooks::routes(gift_cards::routes(routes))
+pub fn routes(api: &mut Api) {
+    admin::routes(api);
+    gift_cards::routes(api);
+    hooks::routes(api);
 }

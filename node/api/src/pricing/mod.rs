@@ -1,13 +1,16 @@
 //! Routes for quotes, and for the merchant's prices, promotions, tax and shipping.
 
+use crate::adapter::Api;
+
 mod promotions;
 mod quotes;
 mod simulations;
 mod tables;
 mod zone;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    simulations::routes(tables::routes(promotions::routes(quotes::routes(routes))))
+pub fn routes(api: &mut Api) {
+    quotes::routes(api);
+    promotions::routes(api);
+    tables::routes(api);
+    simulations::routes(api);
 }

@@ -1,5 +1,7 @@
 //! Routes for the shop's staff: members and roles, invitations, sessions, and a member's own credentials.
 
+use crate::adapter::Api;
+
 mod invitation;
 mod me;
 mod members;
@@ -8,14 +10,12 @@ mod roles;
 mod settings;
 mod sign_in;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    let routes = sign_in::routes(routes);
-    let routes = invitation::routes(routes);
-    let routes = me::routes(routes);
-    let routes = members::routes(routes);
-    let routes = roles::routes(routes);
-    let routes = passkeys::routes(routes);
-    settings::routes(routes)
+pub fn routes(api: &mut Api) {
+    sign_in::routes(api);
+    invitation::routes(api);
+    me::routes(api);
+    members::routes(api);
+    roles::routes(api);
+    passkeys::routes(api);
+    settings::routes(api);
 }

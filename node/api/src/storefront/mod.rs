@@ -1,13 +1,13 @@
 //! Routes for what the storefront shows besides the catalogue.
 
+use crate::adapter::Api;
+
 mod pages;
 mod redirects;
 mod settings;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    let routes = settings::routes(routes);
-    let routes = pages::routes(routes);
-    redirects::routes(routes)
+pub fn routes(api: &mut Api) {
+    settings::routes(api);
+    pages::routes(api);
+    redirects::routes(api);
 }

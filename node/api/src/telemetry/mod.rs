@@ -1,11 +1,13 @@
 //! Routes that search the logs, traces and samples of all nodes.
 
+use crate::adapter::Api;
+
 mod logs;
 mod metrics;
 mod traces;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    metrics::routes(traces::routes(logs::routes(routes)))
+pub fn routes(api: &mut Api) {
+    logs::routes(api);
+    traces::routes(api);
+    metrics::routes(api);
 }

@@ -1,5 +1,7 @@
 //! Routes for customers, their sessions and passkeys, API clients and their keys.
 
+use crate::adapter::Api;
+
 mod admin_customers;
 mod apps;
 mod clients;
@@ -9,15 +11,13 @@ mod me;
 pub(crate) mod passkeys;
 mod session;
 
-use shopnode_gateway::Routes;
-
-pub fn routes(routes: Routes) -> Routes {
-    let routes = customers::routes(routes);
-    let routes = admin_customers::routes(routes);
-    let routes = session::routes(routes);
-    let routes = me::routes(routes);
-    let routes = email::routes(routes);
-    let routes = apps::routes(routes);
-    let routes = passkeys::routes(routes);
-    clients::routes(routes)
+pub fn routes(api: &mut Api) {
+    customers::routes(api);
+    admin_customers::routes(api);
+    session::routes(api);
+    me::routes(api);
+    email::routes(api);
+    apps::routes(api);
+    passkeys::routes(api);
+    clients::routes(api);
 }

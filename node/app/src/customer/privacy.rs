@@ -1,6 +1,5 @@
 //! Answers a privacy request for an email address, whether or not it has an account.
 
-use serde::{Deserialize, Serialize};
 use shop::calendar::Date;
 use shop::ids::{CustomerId, OrderId};
 use shop::order::{self, DeleteDraft, EraseOrders, drafts};
@@ -9,17 +8,15 @@ use shop::user::{self, Filter, Scope, normalize_email};
 use shop::withdrawal::{EraseWithdrawals, queries::unmatched_of};
 use shop::{Code, Private};
 use shopnode_api_types::Limit;
-use shopnode_api_types::invoice::InvoiceView;
-use shopnode_api_types::order::{DraftView, OrderView};
-use shopnode_api_types::returns::ReturnView;
-use shopnode_api_types::user::{Erasure, PrivacyRequest};
-use shopnode_api_types::withdrawal::WithdrawalView;
+use shopnode_api_types::order::OrderView;
+use shopnode_api_types::user::{
+    CustomerExport, Erasure, ExportQuery, PrivacyExport, PrivacyRequest, StaffNote,
+};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::{Lane, lists};
-use utoipa::ToSchema;
 
 use super::erase_customer;
-use super::export::{CustomerExport, ExportQuery, export_customer, invoices_of};
+use super::export::{export_customer, invoices_of};
 use crate::drafts::draft_view;
 use crate::invoices::retention::invoices_kept_until;
 use crate::returns::returns_of_all;
@@ -28,36 +25,6 @@ use crate::withdrawals;
 /// The most orders of one guest or customer that a request handles.
 const MAX_ORDERS: usize = 5_000;
 const BATCH_SIZE: u16 = 100;
-
-/// All data that the shop stores under an email address.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct PrivacyExport {
-    #[schema(value_type = String, format = "email")]
-    pub email: Private<String>,
-    /// The customers with this address, each with all their orders. Every API client can have one.
-    pub customers: Vec<CustomerExport>,
-    /// The orders with this address that belong to no customer.
-    pub guest_orders: Vec<OrderView>,
-    /// The returns of those orders.
-    #[serde(default)]
-    pub guest_returns: Vec<ReturnView>,
-    /// The invoices and credit notes of `guest_orders`.
-    pub guest_invoices: Vec<InvoiceView>,
-    pub drafts: Vec<DraftView>,
-    /// The withdrawals from `guest_orders`, and those with this address that match no order.
-    #[serde(default)]
-    pub withdrawals: Vec<WithdrawalView>,
-    /// What staff have noted on these orders and, with the scope `payments:read`, on the customers' gift cards.
-    pub notes: Vec<StaffNote>,
-}
-
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct StaffNote {
-    /// The id of an order or a gift card.
-    pub about: String,
-    #[schema(value_type = String)]
-    pub text: Private<String>,
-}
 
 /// The records of one person.
 struct Records {

@@ -9,7 +9,7 @@ use shop::email::{self, NotificationsDue};
 use shop::job::{JobKind, JobStatus, Jobs};
 use shop::sms::{self, MessagesDue};
 use shop::{Timestamp, cluster};
-use shopnode_cluster::view::FindingView;
+use shopnode_api_types::cluster::FindingView;
 use shopnode_gateway::{App, Problem};
 use shopnode_workers::backlog::Part;
 use storage::{Fault, Read, Span, Table, View};

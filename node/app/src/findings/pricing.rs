@@ -4,9 +4,8 @@ use shop::Timestamp;
 use shop::pricing::promotion::Promotions;
 use shop::pricing::tax::Tax;
 use shop::version::PROVEN_EMAIL_SINCE;
+use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, Read, Span, View};
-
-use super::FindingView;
 
 /// The maximum number of promotions that are examined.
 const MAX_PROMOTIONS: usize = 5_000;

@@ -4,16 +4,15 @@ pub mod backups;
 mod payments;
 
 use shop::Timestamp;
-use shop::cluster::Standing;
+use shop::cluster::{Room, Standing};
 use shop::settings::Settings;
-use shopnode_base::disk_space::Room;
+use shopnode_api_types::cluster::{
+    ClocksView, ClusterView, FindingView, NodeRole, NodeState, NodeView, ReadModelCondition, ReadModelState,
+};
 use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
-use shopnode_cluster::peers::{ReadModelCondition, ReadModelState};
-use shopnode_cluster::view::{ClocksView, ClusterView, NodeRole, NodeState, NodeView};
 use shopnode_telemetry::metrics::Backlog;
 
 use self::backups::Backups;
-use super::FindingView;
 use crate::upgrade::Plan;
 
 const MINUTE_MS: u64 = 60_000;

@@ -4,7 +4,7 @@ use shop::Timestamp;
 use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::TaxCalls;
-use shopnode_cluster::view::FindingView;
+use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, Read, ReadBytes, Span};
 
 use super::rules::{finding, in_log};

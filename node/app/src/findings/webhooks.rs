@@ -3,7 +3,7 @@
 use shop::Timestamp;
 use shop::settings::settings;
 use shop::webhook::{endpoints, oldest_undelivered};
-use shopnode_cluster::view::FindingView;
+use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, ReadBytes};
 
 use super::rules::finding;

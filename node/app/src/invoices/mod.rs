@@ -28,9 +28,6 @@ fn get(view: &View<'_>, id: InvoiceId) -> Result<Invoice, Problem> {
 }
 
 impl Nameable for InvoiceId {
-    const NOUN: &'static str = "invoice or credit note";
-    const NAME: &'static str = "number";
-
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         // No number is this long, and a key has a limit.
         if name.len() > 64 {

@@ -1,37 +1,17 @@
 //! The device authorization grant (RFC 8628): a device without a browser requests a code, which the user enters at `/device`.
 
 use http::header::HeaderMap;
-use serde::{Deserialize, Serialize};
 use shop::Code;
 use shop::oauth::{DEVICE_MILLIS, Outcome, RequestDevice};
 use shop::user::Scopes;
+use shopnode_api_types::oauth::DeviceAuthorizationView;
 use shopnode_auth::grant::UserCode;
 use shopnode_gateway::state::polls;
 use shopnode_gateway::{Call, ClientAddress, Problem, unexpected};
-use utoipa::ToSchema;
 
 use super::client::authenticate;
 use super::error::{OAuthError, TokenError};
 use super::form::Form;
-
-/// The device authorization response (RFC 8628, section 3.2).
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct DeviceAuthorizationView {
-    /// The device polls `/oauth/token` with this code until the user approves or denies the request.
-    pub device_code: String,
-    /// The code that the user enters at `verification_uri`.
-    #[schema(example = "BCDF-GHJK")]
-    pub user_code: String,
-    pub verification_uri: String,
-    /// `verification_uri` with the user code included, for a link or a QR code.
-    pub verification_uri_complete: String,
-    /// The lifetime of the codes in seconds.
-    #[schema(example = 600)]
-    pub expires_in: u64,
-    /// The minimum number of seconds between requests to `/oauth/token`.
-    #[schema(example = 5)]
-    pub interval: u64,
-}
 
 /// Authenticates the app, and creates the codes for a device.
 pub async fn authorize_device(

@@ -1,12 +1,11 @@
 //! Token introspection (RFC 7662).
 
 use http::header::HeaderMap;
-use serde::{Deserialize, Serialize};
 use shop::ids::{ClientId, GrantId};
 use shop::oauth::{CODE_MILLIS, grant, registered};
 use shop::user::Scopes;
+use shopnode_api_types::oauth::IntrospectionView;
 use shopnode_gateway::{App, Problem, verify};
-use utoipa::ToSchema;
 
 use super::client::{Caller, authenticate};
 use super::error::{OAuthError, TokenError};
@@ -14,31 +13,6 @@ use super::form::Form;
 
 /// The age up to which this node may not have applied a grant yet. A grant has the id of its code, which is valid for a while.
 const YOUNG_MILLIS: u64 = 2 * CODE_MILLIS;
-
-/// Whether a token is active. Only `active` is present if the token is inactive or belongs to another client.
-#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
-pub struct IntrospectionView {
-    pub active: bool,
-    /// Scopes, separated by spaces.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub scope: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub client_id: Option<String>,
-    /// The user, or the client itself.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sub: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub token_type: Option<String>,
-    /// Expiry time, in seconds since the Unix epoch.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub exp: Option<u64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub iat: Option<u64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub iss: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub aud: Option<String>,
-}
 
 /// Authenticates the client, and describes the token in the form `body`.
 pub async fn introspect_token(

@@ -1,18 +1,13 @@
 //! Token revocation (RFC 7009).
 
 use http::header::HeaderMap;
-use serde::{Deserialize, Serialize};
 use shop::oauth::EndGrant;
+use shopnode_api_types::oauth::RevokedView;
 use shopnode_gateway::{Call, verify};
-use utoipa::ToSchema;
 
 use super::client::authenticate;
 use super::error::{OAuthError, TokenError};
 use super::form::Form;
-
-/// The response to a revocation: an empty object.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct RevokedView {}
 
 /// Authenticates the client, and revokes the grant of the token in the form `body`.
 pub async fn revoke_token(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<RevokedView, OAuthError> {

@@ -1,37 +1,14 @@
 //! The keys that sign tokens. A new key replaces the old one without signing anybody out.
 
-use serde::{Deserialize, Serialize};
 use shop::oauth::RetireIdTokenKey;
 use shop::user::{AddSigningKey, RetireSigningKey, signing_keys};
 use shop::{Code, Command, Timestamp};
 use shopnode_api_types::Page;
+use shopnode_api_types::oauth::{SigningAlgorithm, SigningKeyView};
 use shopnode_auth::{id_token as tokens, new_signing_key};
 use shopnode_gateway::{Call, Problem, ReadResult};
-use utoipa::ToSchema;
 
 use super::id_token;
-
-/// The algorithm of a key: `EdDSA` signs access tokens, and `RS256` signs ID tokens.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub enum SigningAlgorithm {
-    #[serde(rename = "EdDSA")]
-    EdDsa,
-    #[serde(rename = "RS256")]
-    Rs256,
-}
-
-/// A key that signs tokens.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct SigningKeyView {
-    /// The key id used in tokens (`kid`).
-    pub id: String,
-    pub algorithm: SigningAlgorithm,
-    /// Whether the key signs new tokens.
-    pub signs: bool,
-    pub created_at: Timestamp,
-    /// When the key was retired. A retired key only verifies tokens that it has already signed.
-    pub retired_at: Option<Timestamp>,
-}
 
 /// Returns the keys for access tokens, then the keys for ID tokens.
 pub fn all_keys(view: &storage::View<'_>, now: Timestamp) -> Result<Vec<SigningKeyView>, storage::Fault> {

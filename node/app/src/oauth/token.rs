@@ -1,7 +1,6 @@
 //! The grants that issue access tokens, refresh tokens and ID tokens.
 
 use http::header::HeaderMap;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use shop::ids::{GrantId, SessionId, StaffSessionId};
 use shop::oauth::{
@@ -9,10 +8,10 @@ use shop::oauth::{
 };
 use shop::user::{Scope, Scopes};
 use shop::{Code, Command};
+use shopnode_api_types::oauth::TokenView;
 use shopnode_auth::grant::AuthorizationCode;
 use shopnode_auth::{SigningKeys, token};
 use shopnode_gateway::{App, Call, Problem, unexpected, verify};
-use utoipa::ToSchema;
 
 use super::client::{Caller, authenticate};
 use super::error::{OAuthError, TokenError};
@@ -21,25 +20,6 @@ use super::id_token;
 
 /// The grant type of devices without a browser (RFC 8628, section 3.4).
 pub const DEVICE_CODE: &str = "urn:ietf:params:oauth:grant-type:device_code";
-
-/// An access token (RFC 6749, section 5.1).
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct TokenView {
-    pub access_token: String,
-    #[schema(example = "Bearer")]
-    pub token_type: String,
-    /// The lifetime in seconds.
-    #[schema(example = 900)]
-    pub expires_in: u64,
-    /// The scopes of the token, separated by spaces.
-    pub scope: String,
-    /// Returned to apps that may stay signed in. It replaces the refresh token that the app sent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub refresh_token: Option<String>,
-    /// Returned with the scope `openid`. Identifies the user who signed in (OpenID Connect Core, section 2).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub id_token: Option<String>,
-}
 
 /// Authenticates the client, and issues the tokens for the grant in the form `body`.
 pub async fn issue_tokens(call: &Call, headers: &HeaderMap, body: &[u8]) -> Result<TokenView, OAuthError> {

@@ -8,11 +8,8 @@ pub mod stripe;
 use serde::Serialize;
 use shop::Code;
 use shop::settings::settings;
-use shop::user::{Scope, Scopes};
-use shopnode_gateway::{App, Call, Policy, Problem};
-
-/// The policy of routes that change a secret. Their use cases also require the scope `*`.
-pub const SECRETS: Policy = Policy::staff(Scope::SettingsWrite).recent();
+use shop::user::Scopes;
+use shopnode_gateway::{App, Call, Problem};
 
 /// What a new shop has set up.
 #[derive(Debug, Clone, Copy, Serialize)]

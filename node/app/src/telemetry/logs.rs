@@ -2,15 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
-use shop::Timestamp;
+use shopnode_api_types::telemetry::{LevelQuery, LogLineView, LogsView, SearchQuery};
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::store::{self, Condition, Kind, Test};
-use utoipa::{IntoParams, ToSchema};
 
-use super::nodes::{Merged, MissingNode, Record, members};
-use super::parameters::{SearchQuery, invalid, timestamp};
+use super::nodes::{Merged, Record, members};
+use super::parameters::{invalid, store_query, subject_conditions, timestamp};
 
 const LEVELS: [&str; 5] = ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
 /// Of an order or a SKU, the traces of so many recent spans of each node are searched.
@@ -18,42 +15,8 @@ const MAX_SPANS: usize = 100;
 /// Such a span may have begun so long before its lines.
 const EARLIER_US: u64 = 600_000_000;
 
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct LevelQuery {
-    /// The minimum level: `error`, `warn`, `info`, `debug` or `trace`.
-    pub level: Option<String>,
-}
-
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct LogsView {
-    pub data: Vec<LogLineView>,
-    /// Null on the last page.
-    pub next_cursor: Option<String>,
-    pub missing: BTreeSet<MissingNode>,
-}
-
-#[derive(Debug, Serialize, ToSchema)]
-pub struct LogLineView {
-    /// When the line was logged, by the clock of its node.
-    pub time: Timestamp,
-    /// The same time, in microseconds since the Unix epoch.
-    pub time_us: u64,
-    /// The node that logged the line.
-    pub node: u64,
-    #[schema(example = "warn")]
-    pub level: String,
-    /// The module that logged the line.
-    pub target: String,
-    pub message: String,
-    pub trace_id: Option<String>,
-    /// The line's other fields, and those of its enclosing spans.
-    #[schema(value_type = Object)]
-    pub fields: Map<String, Value>,
-}
-
-impl LogLineView {
-    pub fn of(record: &Record) -> LogLineView {
+impl From<&Record> for LogLineView {
+    fn from(record: &Record) -> LogLineView {
         let mut fields = record.fields();
         LogLineView {
             time: timestamp(record.time_us),
@@ -70,11 +33,11 @@ impl LogLineView {
 
 /// Returns a page of the log lines of all nodes that match.
 pub async fn search(app: &App, params: &SearchQuery, level: &LevelQuery) -> Result<LogsView, Problem> {
-    let (mut query, nodes) = (params.read(Kind::Logs)?, members(app, params.node.as_ref())?);
+    let (mut query, nodes) = (store_query(params, Kind::Logs)?, members(app, params.node.as_ref())?);
     query.conditions.extend(level.level.as_deref().map(at_least).transpose()?);
     let with =
         |more: &[Condition]| store::Query { conditions: [&query.conditions, more].concat(), ..query.clone() };
-    let subjects = params.subjects(app).await?;
+    let subjects = subject_conditions(app, params).await?;
     let mut merged = Merged::default();
     if !subjects.is_empty() {
         let spans = store::Query::newest(Kind::Spans, MAX_SPANS);
@@ -94,7 +57,7 @@ pub async fn search(app: &App, params: &SearchQuery, level: &LevelQuery) -> Resu
     merged.add(app, &nodes, &with(&subjects)).await;
     let next_cursor = merged.page(&query.wanted).map(|last_us| last_us.to_string());
     Ok(LogsView {
-        data: merged.records.iter().map(LogLineView::of).collect(),
+        data: merged.records.iter().map(LogLineView::from).collect(),
         next_cursor,
         missing: merged.missing,
     })

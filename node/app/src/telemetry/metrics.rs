@@ -1,59 +1,20 @@
 //! Returns the samples of all nodes over time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-use shop::Timestamp;
-use shopnode_api_types::Reference;
+use shopnode_api_types::telemetry::{MetricsPointView, MetricsRangeView, RangeQuery};
 use shopnode_base::clock::wall_us;
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::samples::{ROLLUP_US, SAMPLE_US, Sample};
 use shopnode_telemetry::store::{self, DAY_US, Kind};
-use utoipa::{IntoParams, ToSchema};
 
-use super::nodes::{Merged, MissingNode, members};
+use super::nodes::{Merged, members};
 use super::parameters::{moment, timestamp};
-use crate::names::NodeId;
 
 const DEFAULT_POINTS: u64 = 360;
 const MAX_POINTS: u64 = 2_000;
 /// More than a node keeps of each kind.
 const MAX_SAMPLES: usize = 12_000;
-
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct RangeQuery {
-    /// The start of the range: RFC 3339, or a duration before now, such as `15m` or `30d`. Default: one hour before `until`.
-    pub since: Option<String>,
-    /// The end of the range, in the same formats. Default: now.
-    pub until: Option<String>,
-    /// The minimum number of seconds between points. It is rounded up to the stored resolution, and increased so that
-    /// there are at most 2,000 points.
-    pub step_s: Option<u32>,
-    /// Only data recorded by this node, specified by id or name.
-    #[param(value_type = Option<String>)]
-    pub node: Option<Reference<NodeId>>,
-}
-
-#[derive(Debug, Serialize, ToSchema)]
-pub struct MetricsRangeView {
-    pub since: Timestamp,
-    pub until: Timestamp,
-    pub step_s: u64,
-    /// Aggregated over all nodes: rates are summed, percentiles cover all requests, and other metrics show the worst value.
-    pub cluster: Vec<MetricsPointView>,
-    /// The points of each node, by node id.
-    pub nodes: BTreeMap<String, Vec<MetricsPointView>>,
-    pub missing: BTreeSet<MissingNode>,
-}
-
-/// The values for the step that ends at `time`. There is no point for a step in which the node was not running.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct MetricsPointView {
-    pub time: Timestamp,
-    #[schema(example = json!({"requests_per_second": 12.5, "latency_p99_ms": 9.1}))]
-    pub values: BTreeMap<String, f64>,
-}
 
 /// Returns the metrics of the requested time range.
 pub async fn range(app: &App, params: &RangeQuery) -> Result<MetricsRangeView, Problem> {

@@ -5,37 +5,23 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::join_all;
-use serde::Serialize;
 use serde_json::{Map, Value};
 use shop::Code;
 use shop::cluster::{self, NodeRecord};
 use shopnode_api_types::Reference;
+use shopnode_api_types::cluster::NodeId;
+use shopnode_api_types::telemetry::MissingNode;
 use shopnode_cluster::peers::SearchResult;
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::store::{Count, Query, SEARCH_LIMIT, Wanted, text_of};
 use tokio::time::{Instant, timeout_at};
-use utoipa::ToSchema;
 
-use crate::names::{NodeId, Place, resolve_locally};
+use crate::names::{Place, resolve_locally};
 
 /// The time for all queries of one response. It also ends the wait for this node's own disk, and before `shopctl` gives up.
 const ALL_QUERIES: Duration = SEARCH_LIMIT.saturating_add(Duration::from_secs(1));
 /// The time that a query still gets when one node has used up all the rest.
 const LAST_QUERY: Duration = Duration::from_millis(500);
-
-/// A node whose results are missing or incomplete.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
-pub struct MissingNode {
-    pub node: u64,
-    #[schema(example = "node 2 does not respond")]
-    pub reason: String,
-}
-
-impl MissingNode {
-    pub fn new(node: u64, why: &str) -> MissingNode {
-        MissingNode { node, reason: format!("node {node} {why}") }
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Record {

@@ -1,78 +1,47 @@
 //! Reads the parameters of searches.
 
-use serde::Deserialize;
 use shop::ids::OrderId;
 use shop::{Code, Timestamp};
 use shopnode_api_types::Reference;
+use shopnode_api_types::telemetry::SearchQuery;
 use shopnode_base::clock::wall_us;
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::store::{Condition, Kind, Query, Wanted};
-use utoipa::IntoParams;
 
-use crate::names::{Nameable, NodeId};
+use crate::names::Nameable;
 
 const MAX_RECORDS: usize = 1_000;
 
-/// The parameters shared by log and trace searches.
-#[derive(Debug, Clone, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct SearchQuery {
-    /// The start of the range: RFC 3339, a date, or a duration before now, such as `90s`, `15m`, `2h` or `7d`.
-    pub since: Option<String>,
-    /// The end of the range (exclusive), in the same formats.
-    pub until: Option<String>,
-    /// Only data recorded by this node, specified by id or name.
-    #[param(value_type = Option<String>)]
-    pub node: Option<Reference<NodeId>>,
-    /// A request id, as in the `Shopnode-Request-Id` header.
-    pub request_id: Option<String>,
-    pub trace_id: Option<String>,
-    /// The id or the number of an order.
-    pub order: Option<String>,
-    /// A SKU that was ordered.
-    pub sku: Option<String>,
-    /// Text to search for in any field. Case-insensitive for ASCII letters.
-    pub text: Option<String>,
-    /// The maximum number of results. Default: 100.
-    #[param(minimum = 1, maximum = 1000)]
-    pub limit: Option<usize>,
-    pub oldest_first: Option<bool>,
-    /// The `next_cursor` of the previous page, or the `time_us` after which to continue.
-    pub cursor: Option<u64>,
+/// Returns the query without the conditions of [`subject_conditions`].
+pub fn store_query(params: &SearchQuery, kind: Kind) -> Result<Query, Problem> {
+    let limit = params.limit.unwrap_or(100);
+    if !(1..=MAX_RECORDS).contains(&limit) {
+        return Err(invalid("limit", &limit.to_string(), "a number from 1 to 1000"));
+    }
+    let mut query = Query::newest(kind, limit);
+    query.since_us = moment("since", &params.since)?.unwrap_or(query.since_us);
+    query.until_us = moment("until", &params.until)?.unwrap_or(query.until_us);
+    if params.oldest_first == Some(true) {
+        query.wanted = Wanted::Oldest(limit);
+        query.since_us = query.since_us.max(params.cursor.map_or(0, |last_us| last_us.saturating_add(1)));
+    } else {
+        query.until_us = query.until_us.min(params.cursor.unwrap_or(u64::MAX));
+    }
+    for (field, id) in [("request_id", &params.request_id), ("trace_id", &params.trace_id)] {
+        query.conditions.extend(given(id).map(|id| Condition::equals(field, id.to_ascii_lowercase())));
+    }
+    query.conditions.extend(given(&params.text).map(Condition::mentions));
+    Ok(query)
 }
 
-impl SearchQuery {
-    /// Returns the query without the conditions of [`SearchQuery::subjects`].
-    pub fn read(&self, kind: Kind) -> Result<Query, Problem> {
-        let limit = self.limit.unwrap_or(100);
-        if !(1..=MAX_RECORDS).contains(&limit) {
-            return Err(invalid("limit", &limit.to_string(), "a number from 1 to 1000"));
-        }
-        let mut query = Query::newest(kind, limit);
-        query.since_us = moment("since", &self.since)?.unwrap_or(query.since_us);
-        query.until_us = moment("until", &self.until)?.unwrap_or(query.until_us);
-        if self.oldest_first == Some(true) {
-            query.wanted = Wanted::Oldest(limit);
-            query.since_us = query.since_us.max(self.cursor.map_or(0, |last_us| last_us.saturating_add(1)));
-        } else {
-            query.until_us = query.until_us.min(self.cursor.unwrap_or(u64::MAX));
-        }
-        for (field, id) in [("request_id", &self.request_id), ("trace_id", &self.trace_id)] {
-            query.conditions.extend(given(id).map(|id| Condition::equals(field, id.to_ascii_lowercase())));
-        }
-        query.conditions.extend(given(&self.text).map(Condition::mentions));
-        Ok(query)
+/// Returns the conditions for the order and the SKU.
+pub async fn subject_conditions(app: &App, params: &SearchQuery) -> Result<Vec<Condition>, Problem> {
+    let mut conditions = Vec::from_iter(given(&params.sku).map(|sku| Condition::equals("sku", sku)));
+    if let Some(text) = given(&params.order) {
+        let unknown = || invalid("order", text, "the id or the number of an order");
+        conditions.push(Condition::equals("order", order_id(app, text).await?.ok_or_else(unknown)?));
     }
-
-    /// Returns the conditions for the order and the SKU.
-    pub async fn subjects(&self, app: &App) -> Result<Vec<Condition>, Problem> {
-        let mut conditions = Vec::from_iter(given(&self.sku).map(|sku| Condition::equals("sku", sku)));
-        if let Some(text) = given(&self.order) {
-            let unknown = || invalid("order", text, "the id or the number of an order");
-            conditions.push(Condition::equals("order", order_id(app, text).await?.ok_or_else(unknown)?));
-        }
-        Ok(conditions)
-    }
+    Ok(conditions)
 }
 
 /// Returns the order that an id or a number such as `#1043` means.

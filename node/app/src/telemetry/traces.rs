@@ -1,51 +1,25 @@
 //! Searches the spans of all nodes, and assembles traces.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
 use shop::Code;
+use shopnode_api_types::telemetry::{MissingNode, OutcomeQuery, SearchQuery, SpanView, SpansView, TraceView};
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::store::{self, Condition, Kind, Test, Wanted};
-use utoipa::{IntoParams, ToSchema};
 
-use super::nodes::{Merged, MissingNode, enrolled, members};
-use super::parameters::{SearchQuery, order_id};
-use super::tree::{SpanView, connect};
+use super::nodes::{Merged, enrolled, members};
+use super::parameters::{order_id, store_query, subject_conditions};
+use super::tree::connect;
 
 /// The spans with which a piece of work begins.
 pub const ROOT_SPANS: [&str; 5] = ["http.request", "job", "notification", "payment", "text_message"];
 /// The maximum number of spans that one node adds to a result.
 const MAX_SPANS: usize = 5_000;
 
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct OutcomeQuery {
-    /// If true, only failed spans. If false, only successful spans.
-    pub failed: Option<bool>,
-    /// Only spans that took at least this many milliseconds.
-    pub min_ms: Option<u32>,
-}
-
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct SpansView {
-    pub data: Vec<SpanView>,
-    /// Null on the last page.
-    pub next_cursor: Option<String>,
-    pub missing: BTreeSet<MissingNode>,
-}
-
-#[derive(Debug, Serialize, ToSchema)]
-pub struct TraceView {
-    pub trace_id: String,
-    /// Each span follows its parent.
-    pub spans: Vec<SpanView>,
-    pub missing: BTreeSet<MissingNode>,
-}
-
 /// Returns a page of the spans of all nodes that match.
 pub async fn search(app: &App, params: &SearchQuery, outcome: &OutcomeQuery) -> Result<SpansView, Problem> {
-    let mut query = params.read(Kind::Spans)?;
-    query.conditions.extend(params.subjects(app).await?);
+    let mut query = store_query(params, Kind::Spans)?;
+    query.conditions.extend(subject_conditions(app, params).await?);
     query.conditions.extend(
         outcome.failed.map(|failed| Condition { is_negated: !failed, ..Condition::equals("failed", true) }),
     );
@@ -57,7 +31,7 @@ pub async fn search(app: &App, params: &SearchQuery, outcome: &OutcomeQuery) -> 
     let mut merged = Merged::of(app, &members(app, params.node.as_ref())?, &query).await;
     let next_cursor = merged.page(&query.wanted).map(|last_us| last_us.to_string());
     Ok(SpansView {
-        data: merged.records.iter().map(SpanView::of).collect(),
+        data: merged.records.iter().map(SpanView::from).collect(),
         next_cursor,
         missing: merged.missing,
     })
@@ -117,7 +91,7 @@ pub async fn full_traces(
             .map(|node| MissingNode::new(node, "has more spans than are shown")),
     );
     let mut traces: BTreeMap<String, Vec<SpanView>> = BTreeMap::new();
-    for span in merged.records.iter().map(SpanView::of) {
+    for span in merged.records.iter().map(SpanView::from) {
         traces.entry(span.trace_id.clone()).or_default().push(span);
     }
     let enrolled = enrolled(app)?;

@@ -2,11 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
-use serde_json::{Map, Value};
-use shop::Timestamp;
+use serde_json::Map;
+use shopnode_api_types::telemetry::SpanView;
 use shopnode_telemetry::store::text_of;
-use utoipa::ToSchema;
 
 use super::nodes::Record;
 use super::parameters::timestamp;
@@ -25,33 +23,8 @@ const TITLED: [&str; 7] = [
     "kind",
 ];
 
-#[derive(Debug, Clone, Serialize, ToSchema)]
-pub struct SpanView {
-    pub trace_id: String,
-    pub span_id: String,
-    pub parent_id: Option<String>,
-    #[schema(example = "apply")]
-    pub name: String,
-    /// A human-readable description of the span.
-    #[schema(example = "apply order.place")]
-    pub title: String,
-    /// Null for a missing span.
-    pub node: Option<u64>,
-    /// The start time, by the clock of the span's node.
-    pub time: Timestamp,
-    /// The same time, in microseconds since the Unix epoch.
-    pub time_us: u64,
-    pub duration_us: u64,
-    pub failed: bool,
-    /// The number of ancestors of the span, when a full trace is returned.
-    pub depth: usize,
-    /// Attributes such as `request_id`, `order` and `index` (the log index of the span's command).
-    #[schema(value_type = Object)]
-    pub fields: Map<String, Value>,
-}
-
-impl SpanView {
-    pub fn of(record: &Record) -> SpanView {
+impl From<&Record> for SpanView {
+    fn from(record: &Record) -> SpanView {
         let mut fields = record.fields();
         let name = fields.take("span").unwrap_or_default();
         let details = TITLED.iter().filter_map(|field| fields.0.get(*field).map(text_of));
@@ -120,14 +93,15 @@ fn missing(span_id: String, parent_id: Option<String>, child: &SpanView) -> Span
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+    use shopnode_api_types::telemetry::SpanView;
 
-    use super::{Record, SpanView, connect};
+    use super::{Record, connect};
 
     /// Takes the id, the parent and the name of each span, in the order of their times.
     fn tree(spans: &[(u8, u8, &str)]) -> Vec<String> {
         let span = |(time_us, (id, parent, name)): (u64, &(u8, u8, &str))| {
             let json = json!({"span_id": id, "parent_id": parent, "span": name}).to_string();
-            SpanView::of(&Record { time_us, node: 1, json })
+            SpanView::from(&Record { time_us, node: 1, json })
         };
         let spans = connect((0..).zip(spans).map(span).collect());
         spans.iter().map(|span| format!("{}{}", "-".repeat(span.depth), span.name)).collect()

@@ -6,12 +6,12 @@ use futures::future::join_all;
 use net::NodeId;
 use raft::{Member, Status};
 use shop::Timestamp;
+use shopnode_api_types::cluster::{ClockView, ClocksView};
 use shopnode_base::clock::SystemClock;
 use tokio::time::{Duration, Instant};
 
 use super::compare::{Reading, agreed};
 use crate::replica::Replica;
-use crate::view::{ClockView, ClocksView};
 
 /// The time within which a node must report its clock. A later answer would be too inexact.
 const ASK_LIMIT: Duration = Duration::from_secs(1);

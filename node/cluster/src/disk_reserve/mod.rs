@@ -19,8 +19,9 @@ use std::time::Duration;
 
 use net::NodeId;
 use raft::{Role, Status};
+use shop::cluster::{DiskSpace, Room};
 use shopnode_base::config::Storage as Settings;
-use shopnode_base::disk_space::{DiskSpace, FileSystem, Room};
+use shopnode_base::disk_space::FileSystem;
 use shopnode_telemetry::Metrics;
 use tokio::time::{Instant, sleep};
 

@@ -7,12 +7,12 @@ use net::{Liveness, NodeId};
 use raft::{Member, Status};
 use shop::Timestamp;
 use shop::cluster::{self, NodeRecord, Standing};
+use shopnode_api_types::cluster::{ClusterView, DigestView, NodeRole, NodeState, NodeView};
 use shopnode_base::quarantine;
 use shopnode_base::terms::STORE;
 
 use super::Membership;
 use crate::peers::{Report, Unanswered};
-use crate::view::{ClusterView, DigestView, NodeRole, NodeState, NodeView};
 
 type Reports = BTreeMap<NodeId, Result<Report, Unanswered>>;
 
@@ -140,12 +140,10 @@ mod tests {
 
     use net::Liveness;
     use shop::cluster::Standing;
+    use shopnode_api_types::cluster::{CertificateExpiry, NodeState};
 
     use super::{Reports, common_index, digest, state};
-    use crate::peers::{
-        CertificateExpiry, Condition, DigestAt, ExternalServices, Release, Report, Unanswered,
-    };
-    use crate::view::NodeState;
+    use crate::peers::{Condition, DigestAt, ExternalServices, Release, Report, Unanswered};
 
     fn report(draining: bool, indices: &[u64]) -> Report {
         let digests = indices.iter().map(|index| {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use net::NodeId;
-use shopnode_base::disk_space::DiskSpace;
+use shop::cluster::DiskSpace;
 use tokio::time::Instant;
 
 use super::Peers;

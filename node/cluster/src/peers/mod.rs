@@ -40,12 +40,10 @@ use read::ServeReads;
 pub use read::{Fields, MAX_RESPONSE_BYTES, NotRead, ReadRequest, ReadResponse};
 pub use search::SearchResult;
 use service::NodeService;
-pub use status::{
-    ArchiveCondition, BackupCondition, CertificateExpiry, Condition, DigestAt, ExternalService,
-    ExternalServices, MirrorCondition, ReadModelCondition, ReadModelState, Release, Report, Unanswered,
-    namesake,
-};
 use status::{Cache, StatusRequest};
+pub use status::{
+    Condition, DigestAt, ExternalService, ExternalServices, Release, Report, Unanswered, namesake,
+};
 pub use watch::LiveMembers;
 use watch::Watching;
 

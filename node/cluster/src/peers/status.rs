@@ -23,10 +23,10 @@ use bytes::Bytes;
 use net::{GroupId, NodeId, QuicTransport};
 use raft::Host;
 use serde::{Deserialize, Serialize};
-use shop::{Timestamp, VERSIONS, VersionRange};
-use shopnode_base::disk_space::DiskSpace;
+use shop::cluster::DiskSpace;
+use shop::{VERSIONS, VersionRange};
+use shopnode_api_types::cluster::{BackupCondition, CertificateExpiry, MirrorCondition, ReadModelCondition};
 use tokio::time::Instant;
-use utoipa::ToSchema;
 
 use super::{Peers, kind};
 
@@ -89,72 +89,6 @@ pub struct Condition {
     /// Reported since version 8. `None` if the node is not configured for it.
     #[serde(skip)]
     pub mirror: Option<MirrorCondition>,
-}
-
-/// A node's work on the copy in PostgreSQL. All fields are null while another node writes it. Peers send it by position.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct MirrorCondition {
-    /// The copy has every change up to this index; null until this node has compared all rows.
-    pub log_index: Option<u64>,
-    pub failing_since: Option<Timestamp>,
-    pub error: Option<String>,
-}
-
-/// A node that makes backups by itself. Peers send it by position.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct BackupCondition {
-    /// Equal on nodes that write to the same place; null until the node has read it.
-    pub destination: Option<String>,
-    /// The progress of the archive; null unless this node writes it now.
-    pub archive: Option<ArchiveCondition>,
-}
-
-/// The progress of the archive. Peers send it by position.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ArchiveCondition {
-    /// The last index of the archived log.
-    pub archived_index: u64,
-    /// The time of the oldest change that a restore would lose now; null if it would lose none.
-    pub unsaved_since: Option<Timestamp>,
-    /// Whether that is longer ago than the configuration intends.
-    pub is_behind: bool,
-    /// The moment that the last scheduled backup contains.
-    pub backup_at: Option<Timestamp>,
-    /// When a test restore last had the cluster's digest.
-    pub proven_at: Option<Timestamp>,
-    /// Why the node cannot write to the destination now.
-    pub error: Option<String>,
-    /// Why the last test restore failed.
-    pub proof_error: Option<String>,
-}
-
-/// The database from which a node serves search, reports and SQL. Peers send it by position.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ReadModelCondition {
-    pub state: ReadModelState,
-    /// The age of the oldest change that it lacks, in milliseconds.
-    pub lag_ms: u64,
-    /// The progress of a rebuild; 100 when the read model is ready.
-    pub percent_built: u8,
-}
-
-// Peers send it by position, so another variant needs another version.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum ReadModelState {
-    Ready,
-    Rebuilding,
-    /// The node cannot write the database, and keeps trying.
-    Failed,
-}
-
-/// When a node's certificates expire; null for one that it lacks or does not report. Peers send it by position.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct CertificateExpiry {
-    /// The certificate that identifies this node to the other nodes.
-    pub cluster: Option<Timestamp>,
-    /// The certificate that clients see.
-    pub https: Option<Timestamp>,
 }
 
 /// The outside services that a node is configured for. Other nodes do the work that needs a service which this node
@@ -486,13 +420,14 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
+    use shop::cluster::{DiskSpace, Room};
     use shop::{Timestamp, VersionRange};
-    use shopnode_base::disk_space::{DiskSpace, Room};
-
-    use super::{
-        ArchiveCondition, BackupCondition, CertificateExpiry, Condition, DigestAt, ExternalServices,
-        ReadModelCondition, ReadModelState, Release, Report, StatusRequest,
+    use shopnode_api_types::cluster::{
+        ArchiveCondition, BackupCondition, CertificateExpiry, MirrorCondition, ReadModelCondition,
+        ReadModelState,
     };
+
+    use super::{Condition, DigestAt, ExternalServices, Release, Report, StatusRequest};
 
     #[test]
     fn the_bytes_are_pinned_and_fuzzed() {
@@ -589,7 +524,7 @@ mod tests {
 
         let (failing_since, error) = (Some(Timestamp::from_millis(21)), Some("e".into()));
         report.condition.kafka = Some("k".into());
-        report.condition.mirror = Some(super::MirrorCondition { log_index: Some(20), failing_since, error });
+        report.condition.mirror = Some(MirrorCondition { log_index: Some(20), failing_since, error });
         let expect = [&[8][..], &bytes[1..], &[1, 1, b'k', 1, 1, 20, 1, 21, 1, 1, b'e']].concat();
         let bytes = report.encode(StatusRequest::new(true)).unwrap();
         assert_eq!(bytes.as_ref(), expect);

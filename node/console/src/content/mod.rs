@@ -9,35 +9,34 @@ mod translations;
 
 use serde_json::Value;
 use shop::storefront::{Storefront, storefront};
-use shop::user::Scope;
 use shopnode_app::storefront::update_storefront;
-use shopnode_gateway::{Call, Media, Policy, Problem, Routes};
+use shopnode_gateway::{Call, Media, Problem, Routes};
+use shopnode_operations::{self as op, Operation};
 use storage::MAX_BLOB_BYTES;
 
 use crate::kit::{ConsoleRoutes, Form, done};
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::only(Scope::CatalogRead), Policy::only(Scope::CatalogWrite));
-    let (settings, themes) = (Policy::only(Scope::SettingsWrite), Policy::only(Scope::ThemesWrite));
+    let with_images = op::PatchStorefront.rights().reads(Media::Any, Some(4 * MAX_BLOB_BYTES));
     routes
-        .get("/console/pages", pages::list, read)
+        .get("/console/pages", pages::list, op::ListPages)
         // `new` is a valid slug, and `-` is none.
-        .get("/console/pages/-/new", pages::blank, write)
-        .post("/console/pages/-/new", pages::create, write)
-        .get("/console/pages/{slug}", pages::show, read)
-        .post("/console/pages/{slug}", pages::save, write)
-        .post("/console/pages/{slug}/delete", pages::delete, write)
-        .get("/console/menus", menus::show, settings)
-        .post("/console/menus", menus::save, settings)
-        .get("/console/theme", theme::show, settings)
-        .post("/console/theme", theme::save, settings.reads(Media::Any, Some(4 * MAX_BLOB_BYTES)))
-        .get("/console/theme/{number}/preview", theme::preview, themes)
-        .post("/console/theme/{number}/publish", theme::publish, themes)
-        .get("/console/translations", translations::show, settings)
-        .post("/console/translations", translations::save, settings)
-        .get("/console/redirects", redirects::list, read)
-        .post("/console/redirects", redirects::save, write)
-        .post("/console/redirects/new", redirects::add, write)
+        .get("/console/pages/-/new", pages::blank, op::PutPage)
+        .post("/console/pages/-/new", pages::create, op::PutPage)
+        .get("/console/pages/{slug}", pages::show, op::GetPage)
+        .post("/console/pages/{slug}", pages::save, op::PutPage)
+        .post("/console/pages/{slug}/delete", pages::delete, op::DeletePage)
+        .get("/console/menus", menus::show, op::GetStorefront)
+        .post("/console/menus", menus::save, op::PatchStorefront)
+        .get("/console/theme", theme::show, op::GetStorefront)
+        .post("/console/theme", theme::save, with_images)
+        .get("/console/theme/{number}/preview", theme::preview, op::PreviewTheme)
+        .post("/console/theme/{number}/publish", theme::publish, op::PublishTheme)
+        .get("/console/translations", translations::show, op::GetStorefront)
+        .post("/console/translations", translations::save, op::PatchStorefront)
+        .get("/console/redirects", redirects::list, op::ListRedirects)
+        .post("/console/redirects", redirects::save, op::PatchRedirects)
+        .post("/console/redirects/new", redirects::add, op::PatchRedirects)
 }
 
 async fn read_storefront(call: &Call) -> Result<Storefront, Problem> {

@@ -4,26 +4,25 @@ mod list;
 mod privacy;
 mod record;
 
-use shop::user::Scope;
-use shopnode_gateway::{Policy, Routes};
+use shopnode_gateway::Routes;
+use shopnode_operations::{self as op, Operation};
 
 use crate::kit::ConsoleRoutes;
 
 const LIST: &str = "/console/customers";
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::staff(Scope::CustomersRead), Policy::staff(Scope::CustomersWrite));
     routes
-        .get(LIST, list::customers, read)
-        .post("/console/customers/views", list::change_views, write)
-        .get("/console/customers/guests", list::guests, read)
-        .get("/console/customers/guest", record::guest, read)
-        .get("/console/customers/new", record::blank, write)
-        .post("/console/customers/new", record::create, write)
-        .get("/console/customers/{id}", record::show, read)
-        .post("/console/customers/{id}", record::save, write)
-        .get("/console/customers/privacy", privacy::show, read)
-        .post("/console/customers/privacy", privacy::look_up, read.changes_nothing())
-        .get("/console/customers/privacy/export", privacy::export, read)
-        .post("/console/customers/privacy/erase", privacy::erase, write)
+        .get(LIST, list::customers, op::ListCustomers)
+        .post("/console/customers/views", list::change_views, op::SaveCustomersView)
+        .get("/console/customers/guests", list::guests, op::ListGuests)
+        .get("/console/customers/guest", record::guest, op::ListGuests)
+        .get("/console/customers/new", record::blank, op::AddCustomer)
+        .post("/console/customers/new", record::create, op::AddCustomer)
+        .get("/console/customers/{id}", record::show, op::GetAnyCustomer)
+        .post("/console/customers/{id}", record::save, op::PatchAnyCustomer)
+        .get("/console/customers/privacy", privacy::show, op::ExportPerson)
+        .post("/console/customers/privacy", privacy::look_up, op::ExportPerson.rights().changes_nothing())
+        .get("/console/customers/privacy/export", privacy::export, op::ExportPerson)
+        .post("/console/customers/privacy/erase", privacy::erase, op::ErasePerson)
 }

@@ -6,8 +6,8 @@ mod discount;
 mod gift_cards;
 mod giving;
 
-use shop::user::Scope;
-use shopnode_gateway::{Policy, Routes};
+use shopnode_gateway::Routes;
+use shopnode_operations as op;
 
 pub use self::choices::collections;
 use crate::kit::ConsoleRoutes;
@@ -16,25 +16,23 @@ use crate::kit::ConsoleRoutes;
 const NEW: &str = "/console/discounts/-/new";
 
 pub fn routes(routes: Routes) -> Routes {
-    let discounts = Policy::only(Scope::CatalogWrite);
-    let (read, write) = (Policy::only(Scope::PaymentsRead), Policy::only(Scope::PaymentsWrite));
     routes
-        .get("/console/discounts", discount::list, discounts)
-        .get(NEW, discount::blank, discounts)
-        .post(NEW, discount::create, discounts)
-        .get("/console/discounts/{name}", discount::show, discounts)
-        .post("/console/discounts/{name}", discount::save, discounts)
-        .post("/console/discounts/{name}/delete", discount::delete, discounts)
-        .get("/console/discounts/{name}/codes", codes::export, discounts)
-        .post("/console/discounts/{name}/codes", codes::generate, discounts)
-        .post("/console/discounts/{name}/codes/delete", codes::delete, discounts)
-        .get("/console/gift-cards", gift_cards::list, read)
-        .get("/console/gift-cards/new", giving::blank, write.recent())
-        .post("/console/gift-cards/new", giving::issue, write.recent())
-        .get("/console/gift-cards/{id}", gift_cards::show, read)
-        .post("/console/gift-cards/{id}", gift_cards::save, write)
-        .post("/console/gift-cards/{id}/disable", gift_cards::disable, write)
-        .post("/console/gift-cards/{id}/resend", gift_cards::resend, write.recent())
-        .get("/console/gift-cards/{id}/renew", giving::renewal, write.recent())
-        .post("/console/gift-cards/{id}/renew", giving::renew, write.recent())
+        .get("/console/discounts", discount::list, op::ListPromotions)
+        .get(NEW, discount::blank, op::PutPromotion)
+        .post(NEW, discount::create, op::PutPromotion)
+        .get("/console/discounts/{name}", discount::show, op::GetPromotion)
+        .post("/console/discounts/{name}", discount::save, op::PutPromotion)
+        .post("/console/discounts/{name}/delete", discount::delete, op::DeletePromotion)
+        .get("/console/discounts/{name}/codes", codes::export, op::ExportPromotionCodes)
+        .post("/console/discounts/{name}/codes", codes::generate, op::GeneratePromotionCodes)
+        .post("/console/discounts/{name}/codes/delete", codes::delete, op::DeletePromotionCodes)
+        .get("/console/gift-cards", gift_cards::list, op::ListGiftCards)
+        .get("/console/gift-cards/new", giving::blank, op::IssueGiftCard)
+        .post("/console/gift-cards/new", giving::issue, op::IssueGiftCard)
+        .get("/console/gift-cards/{id}", gift_cards::show, op::GetGiftCard)
+        .post("/console/gift-cards/{id}", gift_cards::save, op::PutGiftCardDetails)
+        .post("/console/gift-cards/{id}/disable", gift_cards::disable, op::DisableGiftCard)
+        .post("/console/gift-cards/{id}/resend", gift_cards::resend, op::ResendGiftCard)
+        .get("/console/gift-cards/{id}/renew", giving::renewal, op::RenewGiftCard)
+        .post("/console/gift-cards/{id}/renew", giving::renew, op::RenewGiftCard)
 }

@@ -7,27 +7,26 @@ mod payment;
 use axum::response::Response;
 use serde_json::json;
 use shop::ids::DraftId;
-use shop::user::Scope;
 use shopnode_app::drafts::{delete_draft, list_drafts};
-use shopnode_gateway::{PathId, Policy, Problem, Routes};
+use shopnode_gateway::{PathId, Problem, Routes};
+use shopnode_operations as op;
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
 
 const LIST: &str = "/console/drafts";
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::only(Scope::OrdersRead), Policy::only(Scope::OrdersWrite));
     routes
-        .get(LIST, list, read)
-        .get("/console/drafts/new", editor::blank, write)
-        .post("/console/drafts/new", editor::create, write)
-        .get("/console/drafts/{id}", editor::show, read)
-        .post("/console/drafts/{id}", editor::update, write)
-        .post("/console/drafts/{id}/delete", delete, write)
-        .get("/console/drafts/{id}/payment", payment::show, write)
-        .post("/console/drafts/{id}/payment", payment::place, write)
-        .get("/console/orders/{id}/payment-link", payment::show_link, write)
-        .post("/console/orders/{id}/payment-link", payment::renew_link, write)
+        .get(LIST, list, op::ListDrafts)
+        .get("/console/drafts/new", editor::blank, op::CreateDraft)
+        .post("/console/drafts/new", editor::create, op::CreateDraft)
+        .get("/console/drafts/{id}", editor::show, op::GetDraft)
+        .post("/console/drafts/{id}", editor::update, op::ReplaceDraft)
+        .post("/console/drafts/{id}/delete", delete, op::DeleteDraft)
+        .get("/console/drafts/{id}/payment", payment::show, op::PlaceDraft)
+        .post("/console/drafts/{id}/payment", payment::place, op::PlaceDraft)
+        .get("/console/orders/{id}/payment-link", payment::show_link, op::GetPaymentLink)
+        .post("/console/orders/{id}/payment-link", payment::renew_link, op::RequestPayment)
 }
 
 async fn list(page: Page) -> Result<Screen, Problem> {

@@ -11,7 +11,8 @@ use shopnode_api_types::Limit;
 use shopnode_api_types::audit::AuditQuery;
 use shopnode_app::audit::{find_history, list_history, undo_change};
 use shopnode_app::names::Nameable;
-use shopnode_gateway::{PathId, Policy, Problem, Routes};
+use shopnode_gateway::{PathId, Problem, Routes};
+use shopnode_operations as op;
 use shopnode_pages::local_path;
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
@@ -21,9 +22,9 @@ const ON_A_CARD: u16 = 5;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .get("/console/history", list, Policy::staff(Scope::AuditRead))
-        .get("/console/history/{index}", show, Policy::staff(Scope::AuditRead))
-        .post("/console/undo", undo, Policy::staff(Scope::CatalogRead))
+        .get("/console/history", list, op::ListAudit)
+        .get("/console/history/{index}", show, op::GetAuditEntry)
+        .post("/console/undo", undo, op::UndoAuditEntry)
 }
 
 /// Returns the latest changes of an object, for the macro `card` of `history/parts.html`. It is null if the member may not see

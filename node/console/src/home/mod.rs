@@ -13,6 +13,7 @@ use shopnode_api_types::report::SalesReportQuery;
 use shopnode_app::lists::list_orders;
 use shopnode_app::{findings, reports};
 use shopnode_gateway::{Policy, Problem, Routes};
+use shopnode_operations as op;
 
 use crate::kit::{ConsoleRoutes, Page, Screen};
 use crate::reports::chart::{points, today};
@@ -24,7 +25,7 @@ pub fn routes(routes: Routes) -> Routes {
     routes.get("/console", show, Policy::any_staff()).get(
         "/console/search",
         search::show,
-        Policy::any_staff(),
+        op::SearchEverything,
     )
 }
 

@@ -7,7 +7,6 @@ use serde_json::json;
 use shop::Code;
 use shop::ids::JobId;
 use shop::job::{JobStatus, job};
-use shop::user::Scope;
 use shopnode_api_types::Limit;
 use shopnode_api_types::job::JobsQuery;
 use shopnode_app::imports::{
@@ -16,7 +15,8 @@ use shopnode_app::imports::{
 };
 use shopnode_app::jobs::StartedJob;
 use shopnode_files::import::{ImportQuery, MAX_KEPT_BYTES};
-use shopnode_gateway::{Call, Media, PathId, Policy, Problem, Routes};
+use shopnode_gateway::{Call, Media, PathId, Problem, Routes};
+use shopnode_operations::{self as op, Operation};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};
 
@@ -29,13 +29,12 @@ const LOOKS: usize = 20;
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 pub fn routes(routes: Routes) -> Routes {
-    let policy = Policy::only(Scope::CatalogWrite);
     routes
-        .get(LIST, list, policy)
-        .post(LIST, upload, policy.reads(Media::Any, Some(UPLOAD_BYTES)))
-        .get("/console/imports/{id}", show, policy)
-        .post("/console/imports/{id}/start", start, policy)
-        .post("/console/imports/{id}/undo", undo, policy)
+        .get(LIST, list, op::ListImports)
+        .post(LIST, upload, op::ImportProducts.rights().reads(Media::Any, Some(UPLOAD_BYTES)))
+        .get("/console/imports/{id}", show, op::GetImport)
+        .post("/console/imports/{id}/start", start, op::StartImport)
+        .post("/console/imports/{id}/undo", undo, op::UndoImport)
 }
 
 /// Reads the cursor. `own` is the page's other parameter.

@@ -6,27 +6,26 @@ use axum::response::Response;
 use serde_json::json;
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{IssueOn, invoicing};
-use shop::user::Scope;
 use shopnode_api_types::invoice::IssueInvoiceInput;
 use shopnode_app::invoices::files::{ZIP, export_invoices, invoice_pdf, invoice_xml};
 use shopnode_app::invoices::list::list_invoices;
 use shopnode_app::invoices::{invoices_of_order, issue_invoice, resend_invoice};
-use shopnode_gateway::{Call, File, PathId, Policy, Problem, Routes, download};
+use shopnode_gateway::{Call, File, PathId, Problem, Routes, download};
+use shopnode_operations::{self as op, Operation};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
 use crate::orders::order_screen;
 
 pub fn routes(routes: Routes) -> Routes {
-    let [read, write, set] = [Scope::OrdersRead, Scope::OrdersWrite, Scope::SettingsWrite].map(Policy::only);
     routes
-        .get("/console/invoices", list, read)
-        .get("/console/exports/invoices", archive, read.download())
-        .get("/console/invoices/{id}/pdf", pdf, read.download())
-        .get("/console/invoices/{id}/xml", xml, read.download())
-        .post("/console/orders/{id}/invoices", change, write)
-        .get("/console/settings/invoices", settings::show, set)
-        .post("/console/settings/invoices", settings::save, set)
-        .get("/console/settings/invoices/sample", settings::sample, set.download())
+        .get("/console/invoices", list, op::ListInvoices)
+        .get("/console/exports/invoices", archive, op::ExportInvoices.rights().download())
+        .get("/console/invoices/{id}/pdf", pdf, op::GetInvoicePdf.rights().download())
+        .get("/console/invoices/{id}/xml", xml, op::GetInvoiceXml.rights().download())
+        .post("/console/orders/{id}/invoices", change, op::IssueInvoice)
+        .get("/console/settings/invoices", settings::show, op::GetInvoiceSettings)
+        .post("/console/settings/invoices", settings::save, op::PatchInvoiceSettings)
+        .get("/console/settings/invoices/sample", settings::sample, op::GetSampleInvoice.rights().download())
 }
 
 async fn are_on(call: &Call) -> Result<bool, Problem> {

@@ -8,8 +8,7 @@ mod page;
 mod texts;
 
 use axum::handler::Handler;
-use axum::routing::{get, post};
-use shopnode_gateway::{App, Media, Policy, Routes};
+use shopnode_gateway::{App, Media, Policy, Routes, get, post};
 
 pub use self::form::{Form, done};
 pub use self::page::{Page, Screen};
@@ -17,23 +16,28 @@ pub use self::page::{Page, Screen};
 /// The form of a product with 2,048 variants is about half as large.
 const FORM_BYTES: usize = 8 << 20;
 
-/// Adds routes. Each has the policy of the API's route for the same use case.
+/// Adds routes. Each has the rights of the API's operation that does the same, and names no scope of its own.
+///
+/// `policy` is that operation, or a [`Policy`] if the route needs more: `op::ExportOrders.rights().download()`.
 pub trait ConsoleRoutes {
-    fn get<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self;
+    fn get<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: impl Into<Policy>) -> Self;
 
     /// Adds a route that takes a [`Form`]. A form with files needs a policy with its own size.
-    fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self;
+    fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: impl Into<Policy>) -> Self;
 }
 
 impl ConsoleRoutes for Routes {
-    fn get<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self {
-        self.page(path, &[], get(handler), policy.takes_any_query())
+    fn get<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: impl Into<Policy>) -> Self {
+        self.page(path, &[], get(handler), policy.into().takes_any_query())
     }
 
-    fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: Policy) -> Self {
-        let policy = policy.reads(Media::Any, policy.body_bytes.or(Some(FORM_BYTES)));
-        self.page(path, &[], post(handler), policy.takes_any_query())
+    fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: impl Into<Policy>) -> Self {
+        self.page(path, &[], post(handler), for_form(policy.into()))
     }
+}
+
+fn for_form(policy: Policy) -> Policy {
+    policy.reads(Media::Any, policy.body_bytes.or(Some(FORM_BYTES))).takes_any_query()
 }
 
 pub fn routes(routes: Routes) -> Routes {

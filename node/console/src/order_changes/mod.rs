@@ -13,18 +13,19 @@ use shop::user::Scope;
 use shop::{Code, Money};
 use shopnode_api_types::order::OrderView;
 use shopnode_app::orders::explanation::explain_price;
-use shopnode_gateway::{PathId, Policy, Problem, Routes};
+use shopnode_gateway::{PathId, Problem, Routes};
+use shopnode_operations as op;
 use storage::{Fault, View};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .get("/console/orders/{id}/refund", refund::show, Policy::only(Scope::PaymentsWrite))
-        .post("/console/orders/{id}/refund", refund::save, Policy::only(Scope::PaymentsWrite))
-        .get("/console/orders/{id}/items", items::show, Policy::only(Scope::OrdersWrite))
-        .post("/console/orders/{id}/items", items::save, Policy::only(Scope::OrdersWrite))
-        .get("/console/orders/{id}/price", price, Policy::only(Scope::OrdersRead))
+        .get("/console/orders/{id}/refund", refund::show, op::RefundOrder)
+        .post("/console/orders/{id}/refund", refund::save, op::RefundOrder)
+        .get("/console/orders/{id}/items", items::show, op::EditOrder)
+        .post("/console/orders/{id}/items", items::save, op::EditOrder)
+        .get("/console/orders/{id}/price", price, op::ExplainOrderPrice)
 }
 
 async fn price(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {

@@ -18,6 +18,7 @@ use shop::catalog::Categories;
 use shop::storefront::storefront;
 use shop::user::Scope;
 use shopnode_gateway::{Media, Policy, Problem, Routes};
+use shopnode_operations::{self as op, Operation};
 use storage::{Read, Span};
 
 use crate::kit::{ConsoleRoutes, Form, Page};
@@ -30,30 +31,32 @@ const MAX_CHOICES: usize = 500;
 const MAX_SHOWN: usize = 100;
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::only(Scope::CatalogRead), Policy::only(Scope::CatalogWrite));
-    let upload = write.reads(Media::Any, Some(FORM_WITH_IMAGES_BYTES));
     routes
-        .get("/console/products", list::show, read)
-        .post("/console/products", bulk::act, write)
-        .get("/console/products/change", bulk::show, write)
-        .post("/console/products/change", bulk::save, write)
-        .get("/console/products/grid", grid::show, write)
-        .post("/console/products/grid", grid::save, write)
-        .post("/console/products/images", images::add, upload)
-        .get("/console/products/new", form::show_new, write)
-        .post("/console/products/new", form::create, upload)
-        .get("/console/products/{id}", form::show, read)
-        .post("/console/products/{id}", form::save, upload)
-        .post("/console/products/{id}/delete", form::delete, write)
-        .get("/console/products/{id}/variants/{variant}", form::show_variant, read)
-        .post("/console/products/{id}/variants/{variant}", form::save_variant, write)
-        .get("/console/collections", collections::list, read)
+        .get("/console/products", list::show, op::ListProducts)
+        .post("/console/products", bulk::act, op::ChangeProducts)
+        .get("/console/products/change", bulk::show, op::ChangeProducts)
+        .post("/console/products/change", bulk::save, op::ChangeProducts)
+        .get("/console/products/grid", grid::show, op::ChangeVariants)
+        .post("/console/products/grid", grid::save, op::ChangeVariants)
+        .post("/console/products/images", images::add, with_images(op::UploadImage))
+        .get("/console/products/new", form::show_new, op::CreateProduct)
+        .post("/console/products/new", form::create, with_images(op::CreateProduct))
+        .get("/console/products/{id}", form::show, op::GetProduct)
+        .post("/console/products/{id}", form::save, with_images(op::PatchProduct))
+        .post("/console/products/{id}/delete", form::delete, op::DeleteProduct)
+        .get("/console/products/{id}/variants/{variant}", form::show_variant, op::GetProduct)
+        .post("/console/products/{id}/variants/{variant}", form::save_variant, op::PatchVariant)
+        .get("/console/collections", collections::list, op::ListCategories)
         // No slug has a tilde, and `new` is a likely one.
-        .get("/console/collections/~new", collections::show_new, write)
-        .post("/console/collections/~new", collections::create, upload)
-        .get("/console/collections/{slug}", collections::show, read)
-        .post("/console/collections/{slug}", collections::save, upload)
-        .post("/console/collections/{slug}/delete", collections::delete, write)
+        .get("/console/collections/~new", collections::show_new, op::CreateCategory)
+        .post("/console/collections/~new", collections::create, with_images(op::CreateCategory))
+        .get("/console/collections/{slug}", collections::show, op::GetCategory)
+        .post("/console/collections/{slug}", collections::save, with_images(op::PatchCategory))
+        .post("/console/collections/{slug}/delete", collections::delete, op::DeleteCategory)
+}
+
+fn with_images(operation: impl Operation) -> Policy {
+    operation.rights().reads(Media::Any, Some(FORM_WITH_IMAGES_BYTES))
 }
 
 /// Returns what the shop's forms offer: collections as (slug, title), currencies, and the languages of translations. Every

@@ -6,10 +6,10 @@ mod sql;
 
 use jiff::ToSpan;
 use serde_json::{Value, json};
-use shop::user::Scope;
 use shopnode_api_types::report::{SalesGrouping, SalesReportQuery, StockReportQuery, TaxReportQuery};
 use shopnode_app::reports;
-use shopnode_gateway::{Policy, Problem, Routes};
+use shopnode_gateway::{Problem, Routes};
+use shopnode_operations as op;
 
 use self::chart::{points, today};
 use crate::kit::{ConsoleRoutes, Page, Screen};
@@ -21,13 +21,13 @@ const DAYS: Option<u32> = Some(4_000);
 
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .get("/console/reports", sales, Policy::only(Scope::OrdersRead))
-        .get("/console/reports/tax", tax, Policy::only(Scope::OrdersRead))
-        .get("/console/reports/stock", stock, Policy::only(Scope::StockRead))
-        .get("/console/books", books::summary, Policy::only(Scope::PaymentsRead))
-        .get("/console/books/one-stop-shop", books::one_stop_shop, Policy::only(Scope::OrdersRead))
-        .get("/console/sql", sql::show, Policy::only(Scope::SqlRead))
-        .post("/console/sql", sql::send, Policy::only(Scope::SqlRead))
+        .get("/console/reports", sales, op::ReportSales)
+        .get("/console/reports/tax", tax, op::ReportTax)
+        .get("/console/reports/stock", stock, op::ReportStock)
+        .get("/console/books", books::summary, op::ReportBooks)
+        .get("/console/books/one-stop-shop", books::one_stop_shop, op::ReportOneStopShop)
+        .get("/console/sql", sql::show, op::GetSqlSchema)
+        .post("/console/sql", sql::send, op::RunSqlQuery)
 }
 
 async fn sales(page: Page) -> Result<Screen, Problem> {

@@ -17,7 +17,8 @@ use shopnode_app::returns::{
     approve_return, cancel_return, find_return_settings, list_returns, reject_return, return_not_found,
     return_view, returns_of, update_return_settings,
 };
-use shopnode_gateway::{PathId, Policy, Problem, Routes};
+use shopnode_gateway::{PathId, Problem, Routes};
+use shopnode_operations as op;
 use storage::{Fault, View};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
@@ -27,19 +28,18 @@ use crate::order_changes::image;
 const REFUND_MILLIS: u64 = 14 * 24 * 60 * 60 * 1_000;
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::only(Scope::OrdersRead), Policy::only(Scope::OrdersWrite));
     routes
-        .get("/console/returns", list, read)
-        .get("/console/returns/{id}", show, read)
-        .post("/console/returns/{id}/approve", decide, write)
-        .post("/console/returns/{id}/reject", decide, write)
-        .post("/console/returns/{id}/cancel", decide, write)
-        .get("/console/returns/{id}/receive", handle::show, write)
-        .post("/console/returns/{id}/receive", handle::save, write)
-        .get("/console/orders/{id}/return", handle::show_new, write)
-        .post("/console/orders/{id}/return", handle::save_new, write)
-        .get("/console/settings/returns", show_policy, Policy::only(Scope::SettingsWrite))
-        .post("/console/settings/returns", save_policy, Policy::only(Scope::SettingsWrite))
+        .get("/console/returns", list, op::ListReturns)
+        .get("/console/returns/{id}", show, op::GetReturn)
+        .post("/console/returns/{id}/approve", decide, op::ApproveReturn)
+        .post("/console/returns/{id}/reject", decide, op::RejectReturn)
+        .post("/console/returns/{id}/cancel", decide, op::CancelReturn)
+        .get("/console/returns/{id}/receive", handle::show, op::ReceiveReturn)
+        .post("/console/returns/{id}/receive", handle::save, op::ReceiveReturn)
+        .get("/console/orders/{id}/return", handle::show_new, op::CreateReturn)
+        .post("/console/orders/{id}/return", handle::save_new, op::CreateReturn)
+        .get("/console/settings/returns", show_policy, op::PatchReturnSettings)
+        .post("/console/settings/returns", save_policy, op::PatchReturnSettings)
 }
 
 /// Counts the returns that wait for staff: to be approved, or to be refunded.

@@ -11,9 +11,8 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::Code;
 use shop::pricing::SetTax;
-use shop::user::Scope;
-use shopnode_app::webhooks::WEBHOOKS;
-use shopnode_gateway::{Policy, Problem, Routes, recent_staff};
+use shopnode_gateway::{Media, Problem, Routes, recent_staff};
+use shopnode_operations::{self as op, Operation};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen};
 
@@ -21,30 +20,24 @@ use crate::kit::{ConsoleRoutes, Form, Page, Screen};
 const WITH_LOGO_BYTES: usize = storage::MAX_BLOB_BYTES + (64 << 10);
 
 pub fn routes(routes: Routes) -> Routes {
-    let [tables, staff, clients] =
-        [Scope::SettingsWrite, Scope::StaffWrite, Scope::ClientsWrite].map(Policy::staff);
-    let general = Policy::only(Scope::SettingsWrite);
+    let with_logo = op::PatchSettings.rights().reads(Media::Any, Some(WITH_LOGO_BYTES));
     routes
-        .get("/console/settings/shop", general::show, general)
-        .post(
-            "/console/settings/shop",
-            general::save,
-            Policy { body_bytes: Some(WITH_LOGO_BYTES), ..general },
-        )
-        .get("/console/settings/tax", tax::show, tables)
-        .post("/console/settings/tax", tax::save, tables)
-        .get("/console/settings/shipping", shipping::show, tables)
-        .post("/console/settings/shipping", shipping::save, tables)
-        .get("/console/settings/staff", staff::show, staff)
-        .post("/console/settings/staff", staff::change, staff.recent())
-        .get("/console/settings/staff/roles", staff::show_roles, staff)
-        .post("/console/settings/staff/roles", staff::change_role, staff.recent())
-        .get("/console/settings/clients", clients::show, clients)
-        .post("/console/settings/clients", clients::change, clients.recent())
-        .get(webhooks::LIST, webhooks::list, WEBHOOKS)
-        .post(webhooks::LIST, webhooks::create, WEBHOOKS)
-        .get("/console/settings/webhooks/{id}", webhooks::show, WEBHOOKS)
-        .post("/console/settings/webhooks/{id}", webhooks::change, WEBHOOKS)
+        .get("/console/settings/shop", general::show, op::GetSettings)
+        .post("/console/settings/shop", general::save, with_logo)
+        .get("/console/settings/tax", tax::show, op::GetTax)
+        .post("/console/settings/tax", tax::save, op::PutTax)
+        .get("/console/settings/shipping", shipping::show, op::GetShipping)
+        .post("/console/settings/shipping", shipping::save, op::PutShipping)
+        .get("/console/settings/staff", staff::show, op::ListStaff)
+        .post("/console/settings/staff", staff::change, op::InviteStaff)
+        .get("/console/settings/staff/roles", staff::show_roles, op::ListRoles)
+        .post("/console/settings/staff/roles", staff::change_role, op::PutRole)
+        .get("/console/settings/clients", clients::show, op::ListClients)
+        .post("/console/settings/clients", clients::change, op::CreateClient)
+        .get(webhooks::LIST, webhooks::list, op::ListWebhooks)
+        .post(webhooks::LIST, webhooks::create, op::CreateWebhook)
+        .get("/console/settings/webhooks/{id}", webhooks::show, op::GetWebhook)
+        .post("/console/settings/webhooks/{id}", webhooks::change, op::UpdateWebhook)
 }
 
 /// Checks that the form showed this revision. Its command must still name the revision, because it may change meanwhile.

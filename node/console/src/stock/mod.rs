@@ -11,22 +11,22 @@ use shopnode_api_types::inventory::{LocationView, StockQuery};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::lists::list_stock;
 use shopnode_app::stock::{change_stock, item_of, list_locations, repoint};
-use shopnode_gateway::{Policy, Problem, Routes};
+use shopnode_gateway::{Problem, Routes};
+use shopnode_operations as op;
 use storage::View;
 
 use crate::kit::{ConsoleRoutes, Form, Page};
 
 pub fn routes(routes: Routes) -> Routes {
-    let (read, write) = (Policy::only(Scope::StockRead), Policy::only(Scope::StockWrite));
     routes
-        .get("/console/stock", list::show, read)
-        .post("/console/stock", list::save, write)
-        .get("/console/stock/item", item::show, read)
-        .post("/console/stock/item", item::save, write)
-        .get("/console/locations", locations::list, read)
-        .post("/console/locations", locations::create, write)
-        .get("/console/locations/{id}", locations::show, read)
-        .post("/console/locations/{id}", locations::save, write)
+        .get("/console/stock", list::show, op::ListStock)
+        .post("/console/stock", list::save, op::ChangeStock)
+        .get("/console/stock/item", item::show, op::ListMovements)
+        .post("/console/stock/item", item::save, op::ChangeStock)
+        .get("/console/locations", locations::list, op::ListLocations)
+        .post("/console/locations", locations::create, op::CreateLocation)
+        .get("/console/locations/{id}", locations::show, op::ListLocations)
+        .post("/console/locations/{id}", locations::save, op::PatchLocation)
 }
 
 /// Returns how many rows `/console/stock?low=true` has, and whether there are more than that.

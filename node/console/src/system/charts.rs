@@ -4,7 +4,8 @@ use std::fmt::Write;
 
 use serde::Serialize;
 use serde_json::json;
-use shopnode_app::telemetry::metrics::{self, MetricsRangeView};
+use shopnode_api_types::telemetry::MetricsRangeView;
+use shopnode_app::telemetry::metrics;
 use shopnode_gateway::Problem;
 
 use crate::kit::{Page, Screen};
@@ -85,9 +86,9 @@ fn round_above(value: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use shop::Timestamp;
-    use shopnode_app::telemetry::metrics::MetricsPointView;
+    use shopnode_api_types::telemetry::{MetricsPointView, MetricsRangeView};
 
-    use super::{MetricsRangeView, chart};
+    use super::chart;
 
     #[test]
     fn a_line_is_scaled_and_has_gaps_where_nothing_is_known() {

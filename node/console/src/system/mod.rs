@@ -5,21 +5,21 @@ mod jobs;
 mod logs;
 
 use serde_json::json;
-use shop::user::Scope;
 use shopnode_app::findings;
-use shopnode_gateway::{Policy, Problem, Routes};
+use shopnode_gateway::{Problem, Routes};
+use shopnode_operations as op;
 
 use crate::kit::{ConsoleRoutes, Page, Screen};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .get("/console/cluster", cluster, Policy::only(Scope::ClusterRead))
-        .get("/console/charts", charts::show, Policy::only(Scope::ClusterRead))
-        .get("/console/logs", logs::lines, Policy::only(Scope::LogsRead))
-        .get("/console/traces", logs::spans, Policy::only(Scope::LogsRead))
-        .get("/console/traces/{id}", logs::waterfall, Policy::only(Scope::LogsRead))
-        .get("/console/jobs", jobs::show, Policy::only(Scope::OrdersRead))
-        .post("/console/jobs", jobs::retry, Policy::only(Scope::OrdersWrite))
+        .get("/console/cluster", cluster, op::GetCluster)
+        .get("/console/charts", charts::show, op::GetMetricsRange)
+        .get("/console/logs", logs::lines, op::SearchLogs)
+        .get("/console/traces", logs::spans, op::SearchTraces)
+        .get("/console/traces/{id}", logs::waterfall, op::GetTrace)
+        .get("/console/jobs", jobs::show, op::ListNotifications)
+        .post("/console/jobs", jobs::retry, op::RetryNotification)
 }
 
 async fn cluster(page: Page) -> Result<Screen, Problem> {

@@ -9,13 +9,11 @@ use futures::StreamExt;
 use http::HeaderMap;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use shop::Code;
-use shop::catalog::ImageType;
+use shopnode_operations::Media;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{timeout, timeout_at};
-use utoipa::ToSchema;
 
 use super::call::Call;
 use super::json;
@@ -26,47 +24,6 @@ use crate::state::app::App;
 /// longer.
 const PAUSE: Duration = Duration::from_secs(5);
 const UPLOAD_PAUSE: Duration = Duration::from_secs(30);
-
-/// The media type that a route accepts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Media {
-    /// `application/json`; for a PATCH also `application/merge-patch+json` (RFC 7396).
-    Json,
-    Form,
-    /// CSV, or an `.xlsx` workbook.
-    Csv,
-    /// An image in a format that browsers display.
-    Image,
-    /// Any type, for webhooks: the provider chooses it.
-    Any,
-}
-
-impl Media {
-    fn accepts(self, essence: &str) -> bool {
-        match self {
-            Self::Json => matches!(essence, "application/json" | "application/merge-patch+json"),
-            Self::Form => essence == "application/x-www-form-urlencoded",
-            Self::Csv => {
-                matches!(
-                    essence,
-                    "text/csv" | "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
-                )
-            }
-            Self::Image => ImageType::parse(essence).is_some(),
-            Self::Any => true,
-        }
-    }
-
-    const fn wanted(self) -> &'static str {
-        match self {
-            Self::Json => "application/json",
-            Self::Form => "application/x-www-form-urlencoded",
-            Self::Csv => "text/csv",
-            Self::Image => "image/png, image/jpeg, image/webp, image/gif and image/avif",
-            Self::Any => "any",
-        }
-    }
-}
 
 /// The bytes of a body.
 #[derive(Debug)]
@@ -162,11 +119,6 @@ impl Upload {
         saved.map_err(|failure| failure.problem(limit))
     }
 }
-
-/// An empty body: `{}`, or none at all.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Empty {}
 
 /// An optional JSON body.
 #[derive(Debug)]

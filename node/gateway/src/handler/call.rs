@@ -20,10 +20,10 @@ use shop::{Actor, Code, Command, Envelope, Rejection, Reply};
 use shopnode_api_types::IfMatch;
 use shopnode_auth::Principal;
 use shopnode_base::terms::{Consistency, READ_TIMEOUT, STORE, SUBMIT_TIMEOUT};
+use shopnode_operations::Policy;
 use shopnode_telemetry::{current_trace, tracestate_for_command};
 use storage::View;
 
-use super::policy::Policy;
 use super::problem::Problem;
 use super::read::run_query;
 use crate::handler::response::{CommandResult, ReadResult};
@@ -50,6 +50,8 @@ pub struct Authorized {
     pub address: IpAddr,
     /// The header fields after [`hygiene`](crate::steps::hygiene).
     pub headers: HeaderMap,
+    /// Whether a rule of the guard blocks this sign-in, unless it is an owner's.
+    pub is_for_owners_only: bool,
     pub(crate) policy: Policy,
     pub(crate) consistency: Consistency,
     pub(crate) min_index: Option<u64>,

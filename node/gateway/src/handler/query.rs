@@ -43,7 +43,16 @@ impl<T: DeserializeOwned> Query<T> {
     }
 }
 
-/// One parameter of the path, parsed. If it cannot be parsed, no object has this id, and the response is 404.
+/// Parses a parameter of the path.
+///
+/// # Errors
+/// `not_found` if it is missing or cannot be parsed, because no object has such an id.
+pub fn parse_id<T: std::str::FromStr>(text: Option<&str>) -> Result<T, Problem> {
+    let parsed = text.and_then(|text| text.parse().ok());
+    parsed.ok_or_else(|| Problem::new(Code::NotFound, "no resource has this id"))
+}
+
+/// One parameter of the path, parsed by [`parse_id`].
 #[derive(Debug)]
 pub struct PathId<T>(pub T);
 
@@ -52,8 +61,7 @@ impl<S: Send + Sync, T: std::str::FromStr> FromRequestParts<S> for PathId<T> {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
         let path = axum::extract::Path::<String>::from_request_parts(parts, state).await;
-        let parsed = path.ok().and_then(|axum::extract::Path(text)| text.parse().ok());
-        parsed.map(Self).ok_or_else(|| Problem::new(Code::NotFound, "no resource has this id"))
+        parse_id(path.as_deref().ok().map(String::as_str)).map(Self)
     }
 }
 

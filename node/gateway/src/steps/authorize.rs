@@ -4,8 +4,8 @@ use http::header::{HeaderValue, WWW_AUTHENTICATE};
 use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_auth::Principal;
+use shopnode_operations::Access;
 
-use crate::handler::policy::Access;
 use crate::handler::problem::Problem;
 
 /// Checks whether `principal` may call a route with this access.

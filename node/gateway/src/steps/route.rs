@@ -1,31 +1,29 @@
-//! The last step before a handler. It validates a request against the policy of its route. It also completes the
-//! route's operation in the OpenAPI document from the same policy.
+//! The last step before a handler. It validates a request against the policy of its route.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use axum::Router;
 use axum::extract::Request;
+use axum::handler::Handler;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
-use axum::routing::MethodRouter;
+use axum::routing::{MethodFilter, MethodRouter, on};
 use http::{HeaderMap, HeaderName, HeaderValue, Uri};
 use shop::Code;
 use shopnode_auth::Principal;
 use shopnode_base::terms::Consistency;
-use utoipa::__dev::{SchemaReferences, Tags};
-use utoipa::openapi::path::{Operation, ParameterIn, PathItem};
-use utoipa::openapi::{OpenApi, Paths, RefOr, Schema};
-use utoipa_axum::PathItemExt;
-use utoipa_axum::router::OpenApiRouter;
+use shopnode_operations::{Description, Policy, Route};
 
+use super::guard::OwnersOnly;
 use super::hygiene::ClientAddress;
 use super::limits::Deadline;
 use super::observe::Arrival;
 use super::{authorize, cache, idempotency};
 use crate::handler::call::{Authorized, Call};
-use crate::handler::policy::Policy;
+use crate::handler::document;
+use crate::handler::erased::{Erased, Methods};
 use crate::handler::problem::Problem;
-use crate::handler::{document, response};
+use crate::handler::response;
 use crate::state::app::App;
 
 pub const CONSISTENCY: HeaderName = HeaderName::from_static("consistency");
@@ -48,93 +46,56 @@ struct Contract {
     query: Vec<String>,
 }
 
-/// Adds the schemas that an operation refers to.
-type AddSchemas = fn(&mut Vec<(String, RefOr<Schema>)>);
-
-/// A handler with its operation.
-pub struct Endpoint {
-    paths: Paths,
-    router: MethodRouter<App>,
-    schemas: AddSchemas,
-}
-
-/// Returns the [`Endpoint`] of a handler with `#[utoipa::path]`. The macro of this name in `utoipa_axum` builds all
-/// schemas at once, which would take most of a node's start.
-#[macro_export]
-macro_rules! routes {
-    ($handler:ident) => {
-        ::utoipa_axum::paste! { $crate::Endpoint::new::<[<__path_ $handler>], _>($handler) }
-    };
-}
-
-impl Endpoint {
-    pub fn new<P, T: 'static>(handler: impl axum::handler::Handler<T, App>) -> Self
-    where
-        P: utoipa::Path + Tags<'static> + SchemaReferences,
-    {
-        let (mut operation, mut paths, mut router) = (P::operation(), Paths::new(), MethodRouter::new());
-        for tag in P::tags() {
-            operation.tags.get_or_insert_default().push(tag.to_owned());
-        }
-        for method in P::methods() {
-            router = router.on(method.to_method_filter(), handler.clone());
-        }
-        paths.add_path_operation(P::path(), P::methods(), operation);
-        Self { paths, router, schemas: P::schemas }
-    }
-}
-
-/// Collects routes and their OpenAPI document.
+/// Collects routes.
 pub struct Routes {
-    router: OpenApiRouter<App>,
+    router: Router<App>,
     app: App,
-    schemas: Vec<AddSchemas>,
 }
 
 impl Routes {
-    pub fn new(app: &App, document: OpenApi) -> Self {
-        let router = OpenApiRouter::with_openapi(document).fallback(crate::upstream::answer);
-        Self { router, app: app.clone(), schemas: Vec::new() }
+    pub fn new(app: &App) -> Self {
+        let router = Router::new().fallback(crate::upstream::answer);
+        Self { router, app: app.clone() }
     }
 
-    /// Adds one operation.
+    /// Adds an operation of the API.
     #[must_use]
-    pub fn add(mut self, Endpoint { mut paths, router, schemas }: Endpoint, policy: Policy) -> Self {
-        let mut contract =
-            Contract { app: self.app.clone(), policy, name: RouteName("".into()), query: Vec::new() };
-        for (path, item) in &mut paths.paths {
-            contract.name = RouteName(path.as_str().into());
-            for (method, operation) in operations(item) {
-                contract.query = query_names(operation);
-                document::complete(operation, method, &policy);
-            }
-        }
-        self.schemas.push(schemas);
-        let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
-        self.router = self.router.routes((Vec::new(), paths, router));
-        self
+    pub fn operation<T: 'static>(
+        self,
+        Route { method, path, policy }: Route,
+        description: &Description,
+        handler: impl Handler<T, App>,
+    ) -> Self {
+        let filter = MethodFilter::try_from(method.clone()).unwrap_or(MethodFilter::GET);
+        let query = document::query_names(description);
+        let contract = Contract { app: self.app.clone(), policy, name: RouteName(path.into()), query };
+        self.add(path, on(filter, Erased::of(handler)), contract)
     }
 
     /// Adds a page for people, which the OpenAPI document does not list. `query` has the parameters that it reads. A busy node
     /// passes no page on to another one, because only the node that the browser asked writes the page of an error.
     #[must_use]
-    pub fn page(self, path: &str, query: &[&str], router: MethodRouter<App>, policy: Policy) -> Self {
-        self.page_named(path, path, query, router, policy)
+    pub fn page(self, path: &str, query: &[&str], methods: Methods, policy: Policy) -> Self {
+        self.page_named(path, path, query, methods, policy)
     }
 
     /// As [`Routes::page`], for one of several paths that share a `name` in metrics and logs.
     #[must_use]
     pub fn page_named(
-        mut self,
+        self,
         name: &str,
         path: &str,
         query: &[&str],
-        router: MethodRouter<App>,
+        methods: Methods,
         policy: Policy,
     ) -> Self {
         let query = query.iter().map(|name| (*name).to_owned()).collect();
         let policy = policy.stateless();
         let contract = Contract { app: self.app.clone(), policy, name: RouteName(name.into()), query };
+        self.add(path, methods.0, contract)
+    }
+
+    fn add(mut self, path: &str, router: MethodRouter<App>, contract: Contract) -> Self {
         let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
         self.router = self.router.route(path, router);
         self
@@ -142,56 +103,14 @@ impl Routes {
 
     /// Replaces the handler of requests that no route matches. It gets no [`Call`].
     #[must_use]
-    pub fn fallback<T: 'static>(mut self, handler: impl axum::handler::Handler<T, App>) -> Self {
+    pub fn fallback<T: 'static>(mut self, handler: impl Handler<T, App>) -> Self {
         self.router = self.router.fallback(handler);
         self
     }
 
-    /// Returns the names that two types share in the document. The later type would hide the earlier one.
-    pub fn clashes(&self) -> BTreeSet<String> {
-        let schemas = build_schemas(&self.schemas);
-        let last: BTreeMap<_, _> = schemas.iter().map(|(name, schema)| (name, schema)).collect();
-        schemas.iter().filter(|(name, schema)| last[name] != schema).map(|(name, _)| name.clone()).collect()
+    pub fn into_router(self) -> Router<App> {
+        self.router
     }
-
-    /// Returns the router, and a function that builds the OpenAPI document.
-    pub fn split(self) -> (axum::Router<App>, impl FnOnce() -> OpenApi + Send + 'static) {
-        let ((router, mut document), schemas) = (self.router.split_for_parts(), self.schemas);
-        let complete = move || {
-            document.components.get_or_insert_default().schemas.extend(build_schemas(&schemas));
-            document
-        };
-        (router, complete)
-    }
-}
-
-/// Returns the schemas of all operations, with repetitions.
-fn build_schemas(operations: &[AddSchemas]) -> Vec<(String, RefOr<Schema>)> {
-    let mut schemas = Vec::new();
-    operations.iter().for_each(|add| add(&mut schemas));
-    schemas
-}
-
-/// Returns the operations of a path with their methods.
-pub fn operations(item: &mut PathItem) -> impl Iterator<Item = (&'static str, &mut Operation)> {
-    [
-        ("GET", item.get.as_mut()),
-        ("POST", item.post.as_mut()),
-        ("PUT", item.put.as_mut()),
-        ("PATCH", item.patch.as_mut()),
-        ("DELETE", item.delete.as_mut()),
-    ]
-    .into_iter()
-    .filter_map(|(method, operation)| Some((method, operation?)))
-}
-
-fn query_names(operation: &Operation) -> Vec<String> {
-    let parameters = operation.parameters.iter().flatten();
-    let named = parameters.filter_map(|parameter| match parameter {
-        RefOr::T(parameter) if parameter.parameter_in == ParameterIn::Query => Some(parameter.name.clone()),
-        _ => None,
-    });
-    named.collect()
 }
 
 async fn admit(
@@ -269,6 +188,7 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
     if contract.policy.conditional {
         crate::handler::conditional::expected_revision(headers)?;
     }
+    let usual = if contract.policy.is_local { Consistency::Local } else { Consistency::Linearizable };
     Ok(Call::from(Authorized {
         app: contract.app.clone(),
         principal,
@@ -278,8 +198,9 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
         path: request.uri().path().to_owned(),
         address,
         headers: headers.clone(),
+        is_for_owners_only: extensions.get::<OwnersOnly>().is_some(),
         policy: contract.policy,
-        consistency: consistency(headers)?.unwrap_or(contract.policy.consistency),
+        consistency: consistency(headers)?.unwrap_or(usual),
         min_index: min_index(headers)?,
         key,
     }))

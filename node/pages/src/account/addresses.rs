@@ -1,13 +1,12 @@
 //! The customer's addresses.
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
 use shop::user::Address;
 use shopnode_app::customer::addresses::{add, remove, replace};
-use shopnode_gateway::{PathId, language};
+use shopnode_gateway::{PathId, get, language, post};
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
 use crate::response::refused_page;

@@ -1,12 +1,12 @@
 //! The apps that may use the customer's account.
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Timestamp;
 use shop::ids::ClientId;
 use shopnode_app::customer::apps::{granted_apps, revoke_app};
+use shopnode_gateway::{get, post};
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::apps::texts_of;

@@ -1,11 +1,11 @@
 //! The customer's name and phone number.
 
 use axum::response::Response;
-use axum::routing::get;
 use http::StatusCode;
 use serde::Serialize;
 use serde_json::json;
 use shopnode_app::customer::account::update_details;
+use shopnode_gateway::get;
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
 use crate::response::refused_page;

@@ -3,7 +3,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
@@ -11,7 +10,7 @@ use shop::private::Private;
 use shopnode_api_types::user::{ChangeEmailInput, NewEmailInput};
 use shopnode_app::customer::email::{change_email, require_recent_sign_in, send_verification_code};
 use shopnode_auth::CODE_DIGITS;
-use shopnode_gateway::ClientAddress;
+use shopnode_gateway::{ClientAddress, get, post};
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::response::refused_page;

@@ -1,7 +1,6 @@
 //! The page on which customers erase their account.
 
 use axum::response::Response;
-use axum::routing::get;
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
 use serde::Serialize;
@@ -10,6 +9,7 @@ use shopnode_app::customer::account::erase_account;
 use shopnode_app::customer::current_customer;
 use shopnode_app::customer::email::require_recent_sign_in;
 use shopnode_app::invoices::retention::invoices_kept_until;
+use shopnode_gateway::get;
 
 use super::{Call, Form, Policy, Problem, Routes, clear_session_cookie, page, see_other};
 use crate::response::refused_page;

@@ -10,13 +10,12 @@ mod passkeys;
 mod sessions;
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use http::header::SET_COOKIE;
 use serde::Serialize;
 use shopnode_app::customer::sign_in::{clear_session_cookie, revoke_current_session};
 use shopnode_app::customer::{current_session, load_customer};
-use shopnode_gateway::{Call, Policy, Problem, Routes};
+use shopnode_gateway::{Call, Policy, Problem, Routes, get, post};
 
 use super::form::Form;
 use crate::response::{page, see_other};

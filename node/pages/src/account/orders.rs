@@ -1,7 +1,6 @@
 //! The customer's orders. An order that was placed as a guest can be added.
 
 use axum::response::Response;
-use axum::routing::get;
 use http::{StatusCode, Uri};
 use serde::Serialize;
 use shop::Timestamp;
@@ -16,7 +15,7 @@ use shopnode_api_types::past_order::MyPastOrdersQuery;
 use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
 use shopnode_app::past_orders::own_past_orders;
-use shopnode_gateway::language;
+use shopnode_gateway::{get, language};
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::form::parameter;

@@ -1,7 +1,6 @@
 //! The customer's passkeys. A browser adds one with a script, because only scripts can ask an authenticator.
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
@@ -12,7 +11,7 @@ use shopnode_app::customer::identity_provider::linked_accounts;
 use shopnode_app::customer::passkeys::passkey_owner;
 use shopnode_app::identity_provider::LinkedAccount;
 use shopnode_app::passkeys::{list, remove, rename};
-use shopnode_gateway::PathId;
+use shopnode_gateway::{PathId, get, post};
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, page, see_other};
 use crate::response::refused_page;

@@ -1,7 +1,6 @@
 //! The devices on which the customer is signed in.
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Timestamp;
@@ -9,6 +8,7 @@ use shop::private::Private;
 use shop::user::WhichSessions;
 use shopnode_app::customer::sessions::{active_sessions, revoke_sessions};
 use shopnode_base::user_agent::device;
+use shopnode_gateway::{get, post};
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, page, see_other};
 

@@ -2,7 +2,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::{StatusCode, Uri};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -14,7 +13,7 @@ use shopnode_app::oauth::id_token;
 use shopnode_auth::grant::AuthorizationCode;
 use shopnode_auth::id_token::read_hint;
 use shopnode_gateway::cookies::refuse_cross_site;
-use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, RECENT_S, Raw, Routes, verify};
+use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, RECENT_S, Raw, Routes, get, verify};
 
 use super::parameters::{Parameters, encoded, extended};
 use super::person::{SignedIn, signed_in, to_sign_in};

@@ -2,7 +2,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::{StatusCode, Uri};
 use serde::Serialize;
 use shop::oauth::{AnswerDevice, Audience, DeviceAnswer, RegisteredApp, device_by_code, registered};
@@ -11,7 +10,7 @@ use shop::user::Scopes;
 use shop::{Code, Timestamp};
 use shopnode_auth::grant::UserCode;
 use shopnode_gateway::cookies::refuse_cross_site;
-use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, RECENT_S, Raw, Routes, verify};
+use shopnode_gateway::{Call, ClientAddress, Media, Policy, Problem, RECENT_S, Raw, Routes, get, verify};
 
 use super::parameters::{Parameters, encoded};
 use super::person::{SignedIn, signed_in, to_sign_in};

@@ -4,7 +4,6 @@
 //! first.
 
 use axum::response::Response;
-use axum::routing::get;
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
 use serde::Serialize;
@@ -15,6 +14,7 @@ use shopnode_app::oauth::id_token;
 use shopnode_auth::Principal;
 use shopnode_auth::id_token::read_hint;
 use shopnode_gateway::cookies::{self, refuse_cross_site, set_cookie};
+use shopnode_gateway::get;
 use shopnode_gateway::{Call, Media, Policy, Problem, Raw, Routes, signed_in_customer, signed_in_member};
 
 use super::leave;

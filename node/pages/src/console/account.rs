@@ -2,7 +2,6 @@
 //! others.
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use http::header::SET_COOKIE;
 use serde::Serialize;
@@ -12,7 +11,7 @@ use shopnode_app::staff::account::{
     renew_recovery_codes, revoke_sessions,
 };
 use shopnode_app::staff::sign_in::{clear_session_cookie, revoke_current_session};
-use shopnode_gateway::{Call, Policy, Problem, Routes};
+use shopnode_gateway::{Call, Policy, Problem, Routes, get, post};
 
 use super::passkeys::LIST;
 use super::{ACCOUNT, App, named};

@@ -6,7 +6,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
@@ -15,7 +14,7 @@ use shopnode_app::staff::invitation::{Invitation, PAGE};
 use shopnode_app::staff::require_enabled;
 use shopnode_app::staff::sign_in::SignedIn;
 use shopnode_auth::passkey::RelyingParty;
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get, post};
 
 use super::{App, named};
 use crate::form::Form;

@@ -2,7 +2,6 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::{StatusCode, Uri};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
@@ -11,7 +10,7 @@ use shopnode_app::staff::account::load_member;
 use shopnode_app::staff::require_enabled;
 use shopnode_app::staff::sign_in::{EnteredCredentials, known_device, open_session};
 use shopnode_auth::Principal;
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get};
 
 use super::{HOME, named};
 use crate::form::{Form, parameter};

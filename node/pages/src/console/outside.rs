@@ -2,13 +2,12 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
-use axum::routing::get;
 use http::Uri;
 use http::header::SET_COOKIE;
 use serde::Serialize;
 use shopnode_app::identity_provider::CallbackParams;
 use shopnode_app::staff::identity_provider::{CallbackResult, handle_callback, start_sign_in};
-use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes};
+use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get};
 
 use super::login::lead_on;
 use super::passkeys::LIST;

@@ -1,7 +1,6 @@
 //! The passkeys of a staff member, and the accounts at the company's provider.
 
 use axum::response::Response;
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
@@ -12,7 +11,7 @@ use shopnode_app::identity_provider::LinkedAccount;
 use shopnode_app::passkeys::{list, remove, rename};
 use shopnode_app::staff::identity_provider::{Intent, linked_accounts, provider_link, unlink};
 use shopnode_app::staff::passkeys::passkey_owner;
-use shopnode_gateway::{Call, PathId, Policy, Problem, Routes};
+use shopnode_gateway::{Call, PathId, Policy, Problem, Routes, get, post};
 
 use crate::account::{PASSKEY_NAME, Renamed};
 use crate::form::Form;

@@ -23,9 +23,8 @@ mod summary;
 mod visit;
 mod withdrawal;
 
-use axum::routing::{MethodRouter, get, post};
 use shopnode_base::language::Language;
-use shopnode_gateway::{App, Policy, Routes};
+use shopnode_gateway::{Methods, Policy, Routes, get, post};
 
 pub use visit::{AccountFrame, order_link};
 
@@ -33,7 +32,7 @@ pub fn routes(routes: Routes) -> Routes {
     // Links from other sites bring parameters of their own.
     let public = Policy::open().takes_any_query().same_for_all();
     let personal = Policy::open().takes_any_query().linearizable().form();
-    let pages: [(&str, MethodRouter<App>, Policy); 27] = [
+    let pages: [(&str, Methods, Policy); 27] = [
         ("/", get(home::show), public),
         ("/collections", get(home::collections), public),
         ("/collections/{slug}", get(list::collection), public),

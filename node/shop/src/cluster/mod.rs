@@ -7,6 +7,7 @@
 
 mod authority;
 mod commands;
+mod disk;
 mod event;
 mod node;
 mod outcome;
@@ -17,6 +18,7 @@ mod token;
 
 pub use authority::{Authorities, Authority, MAX_CERTIFICATE_BYTES, MAX_SEALED_BYTES};
 pub use commands::*;
+pub use disk::{DiskSpace, Room};
 pub use event::{Event, hex};
 pub use node::{
     MAX_ADDRESS_BYTES, MAX_NAME_CHARS, MAX_NODES, MAX_VERSION_BYTES, NodeInfo, NodeRecord, Nodes, Standing,

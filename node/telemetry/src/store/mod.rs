@@ -22,9 +22,10 @@ use tokio::sync::Semaphore;
 
 pub use self::query::{Condition, Count, Found, LIST_SEPARATOR, Query, Test, Wanted, text_of};
 pub use self::search::SEARCH_LIMIT;
+use shop::cluster::Room;
 use shopnode_base::clock::wall_us;
 use shopnode_base::config::{Storage, Telemetry};
-use shopnode_base::disk_space::{FileSystem, Room};
+use shopnode_base::disk_space::FileSystem;
 
 use self::segments::{Limits, Segments};
 use super::Metrics;

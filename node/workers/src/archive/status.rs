@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use shop::Timestamp;
+use shop::cluster::Room;
+use shopnode_api_types::cluster::{ArchiveCondition, BackupCondition};
 use shopnode_backup::BackupError;
 use shopnode_backup::archive::{Point, Run};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Backup as Settings;
-use shopnode_base::disk_space::Room;
-use shopnode_cluster::peers::{ArchiveCondition, BackupCondition};
 use shopnode_telemetry::Metrics;
 use storage::BlobHash;
 

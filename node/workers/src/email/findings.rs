@@ -12,7 +12,7 @@ use futures::future::{BoxFuture, join_all};
 use shop::email::{MailedFindings, MailedFindingsTable, QUEUE, SetMailedFindings};
 use shop::lease::{Fence, Lease};
 use shop::settings::settings;
-use shopnode_cluster::view::FindingView;
+use shopnode_api_types::cluster::FindingView;
 use shopnode_integrations::email::templates::Rendered;
 use shopnode_integrations::email::{self, MailError, message_id};
 use storage::Read;
@@ -189,7 +189,9 @@ mod tests {
     use std::collections::BTreeSet;
     use std::time::{Duration, Instant};
 
-    use super::{Changes, FindingView, compose, key, not_over};
+    use shopnode_api_types::cluster::FindingView;
+
+    use super::{Changes, compose, key, not_over};
 
     #[test]
     fn a_second_group_that_lags_is_news() {

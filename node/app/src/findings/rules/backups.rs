@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use shop::Timestamp;
-use shopnode_cluster::view::{ClusterView, NodeView};
+use shopnode_api_types::cluster::{ClusterView, FindingView, NodeView};
 
-use super::{DAY_MS, FindingView, MINUTE_MS, finding, in_log};
+use super::{DAY_MS, MINUTE_MS, finding, in_log};
 
 /// Allows for nightly backups with one missed run.
 const BACKUP_AGE_MS: u64 = 2 * DAY_MS;

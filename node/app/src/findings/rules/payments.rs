@@ -3,8 +3,9 @@
 use shop::payment::Warning;
 use shop::settings::Settings;
 use shop::version::PAY_LATER_SINCE;
+use shopnode_api_types::cluster::FindingView;
 
-use super::{FindingView, finding};
+use super::finding;
 
 /// Returns the finding for a warning about the order with this number.
 pub(super) fn at_risk(number: u64, warning: &Warning) -> FindingView {

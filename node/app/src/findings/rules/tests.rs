@@ -1,13 +1,12 @@
 use std::collections::BTreeMap;
 
-use shop::cluster::Standing;
+use shop::cluster::{DiskSpace, Room, Standing};
 use shop::{Timestamp, VersionRange};
-use shopnode_base::disk_space::{DiskSpace, Room};
-use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
-use shopnode_cluster::peers::{
-    ArchiveCondition, BackupCondition, CertificateExpiry, ReadModelCondition, ReadModelState,
+use shopnode_api_types::cluster::{
+    ArchiveCondition, BackupCondition, CertificateExpiry, ClockView, ClocksView, ClusterView, DigestView,
+    FindingView, MirrorCondition, NodeRole, NodeState, NodeView, ReadModelCondition, ReadModelState,
 };
-use shopnode_cluster::view::{ClockView, ClocksView, ClusterView, DigestView, NodeRole, NodeState, NodeView};
+use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
 use shopnode_telemetry::metrics::Backlog;
 
 use super::backups::{self, Backups, FailedBackup};
@@ -16,7 +15,6 @@ use super::{
     Messages, Work, apply, certificates_end, clocks_apart, digest_differs, disk_low, messages, not_ready,
     read_model, unreachable, upgrade, voter_missing, work_waits,
 };
-use crate::findings::FindingView;
 
 const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);
 
@@ -265,7 +263,7 @@ fn an_upgrade_that_is_not_finished_is_found() {
 fn a_copy_that_fails_for_over_a_minute_is_reported() {
     let failing_for = |millis| {
         let (failing_since, error) = (Some(NOW.minus_millis(millis)), Some("refused".to_owned()));
-        let mirror = Some(shopnode_cluster::peers::MirrorCondition { log_index: None, failing_since, error });
+        let mirror = Some(MirrorCondition { log_index: None, failing_since, error });
         super::mirror_failing(&NodeView { mirror, ..node(2) }, NOW).map(|found| found.code)
     };
     assert_eq!((failing_for(60_000), failing_for(60_001)), (None, Some("mirror_failing".to_owned())));

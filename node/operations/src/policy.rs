@@ -1,11 +1,15 @@
 //! The policy of a route: access, accepted body, and consistency. The gateway enforces the policy, and the OpenAPI
 //! document is completed from it. So the two cannot differ.
 
+use shop::catalog::ImageType;
 use shop::user::Scope;
-use shopnode_base::terms::Consistency;
 
-use super::body::Media;
-
+/// The largest request to an OAuth endpoint.
+pub(crate) const OAUTH_BYTES: usize = 16 * 1024;
+/// The largest response of an authenticator. An attestation with certificates has a few thousand bytes.
+pub(crate) const PASSKEY_BYTES: usize = 64 * 1024;
+/// The largest event of a payment provider.
+pub(crate) const WEBHOOK_BYTES: usize = 256 * 1024;
 /// The largest form of a page. The longest has some twenty short texts.
 const FORM_BYTES: usize = 32 * 1024;
 
@@ -44,6 +48,49 @@ pub enum Field {
     Ticket,
 }
 
+/// The media type that a route accepts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Media {
+    /// `application/json`; for a PATCH also `application/merge-patch+json` (RFC 7396).
+    Json,
+    Form,
+    /// CSV, or an `.xlsx` workbook.
+    Csv,
+    /// An image in a format that browsers display.
+    Image,
+    /// Any type, for webhooks: the provider chooses it.
+    Any,
+}
+
+impl Media {
+    /// `essence` is a media type in lower case, without parameters.
+    pub fn accepts(self, essence: &str) -> bool {
+        match self {
+            Self::Json => matches!(essence, "application/json" | "application/merge-patch+json"),
+            Self::Form => essence == "application/x-www-form-urlencoded",
+            Self::Csv => {
+                matches!(
+                    essence,
+                    "text/csv" | "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+                )
+            }
+            Self::Image => ImageType::parse(essence).is_some(),
+            Self::Any => true,
+        }
+    }
+
+    /// Returns what an error names as accepted.
+    pub const fn wanted(self) -> &'static str {
+        match self {
+            Self::Json => "application/json",
+            Self::Form => "application/x-www-form-urlencoded",
+            Self::Csv => "text/csv",
+            Self::Image => "image/png, image/jpeg, image/webp, image/gif and image/avif",
+            Self::Any => "any",
+        }
+    }
+}
+
 /// What a route requires and promises.
 #[derive(Debug, Clone, Copy)]
 pub struct Policy {
@@ -54,8 +101,8 @@ pub struct Policy {
     pub conditional: bool,
     /// Whether the route reads or changes the state.
     pub stateful: bool,
-    /// The consistency of reads, unless the request has the header `Consistency`.
-    pub consistency: Consistency,
+    /// Whether reads are local instead of linearizable, unless the request has the header `Consistency`.
+    pub is_local: bool,
     pub media: Media,
     /// Further header fields that the route reads.
     pub fields: &'static [Field],
@@ -75,13 +122,13 @@ pub struct Policy {
 }
 
 impl Policy {
-    const fn new(access: Access, consistency: Consistency) -> Self {
+    const fn new(access: Access) -> Self {
         Self {
             access,
             key_required: false,
             conditional: false,
             stateful: true,
-            consistency,
+            is_local: false,
             media: Media::Json,
             fields: &[],
             body_bytes: None,
@@ -95,37 +142,42 @@ impl Policy {
 
     /// For every caller, from the state as this node has it.
     pub const fn open() -> Self {
-        Self::new(Access::Open, Consistency::Local)
+        Self::new(Access::Open).local()
     }
 
     /// For guests and for clients with `scope`.
     pub const fn guest_or(scope: Scope) -> Self {
-        Self::new(Access::GuestOr(scope), Consistency::Linearizable)
+        Self::new(Access::GuestOr(scope))
     }
 
     /// For clients and keys with `scope`.
     pub const fn only(scope: Scope) -> Self {
-        Self::new(Access::Only(scope), Consistency::Linearizable)
+        Self::new(Access::Only(scope))
     }
 
     /// For the shop's own staff, with `scope`.
     pub const fn staff(scope: Scope) -> Self {
-        Self::new(Access::Staff(scope), Consistency::Linearizable)
+        Self::new(Access::Staff(scope))
     }
 
     /// For the shop's own staff, whatever their scopes are.
     pub const fn any_staff() -> Self {
-        Self::new(Access::AnyStaff, Consistency::Linearizable)
+        Self::new(Access::AnyStaff)
     }
 
     /// For customers who are signed in.
     pub const fn customer() -> Self {
-        Self::new(Access::Customer, Consistency::Linearizable)
+        Self::new(Access::Customer)
     }
 
     /// For staff members who are signed in.
     pub const fn member() -> Self {
-        Self::new(Access::Member, Consistency::Linearizable)
+        Self::new(Access::Member)
+    }
+
+    /// Returns a policy with the same callers, and nothing else of this one.
+    pub(crate) const fn rights(self) -> Self {
+        Self { recent: self.recent, ..Self::new(self.access) }
     }
 
     /// For a change that staff make only shortly after they have signed in.
@@ -142,7 +194,7 @@ impl Policy {
 
     /// For customers who are signed in, and for apps that they let use the account.
     pub const fn account() -> Self {
-        Self::new(Access::Account, Consistency::Linearizable)
+        Self::new(Access::Account)
     }
 
     /// For a read whose question is too long for a URL.
@@ -183,12 +235,12 @@ impl Policy {
     }
 
     pub const fn local(mut self) -> Self {
-        self.consistency = Consistency::Local;
+        self.is_local = true;
         self
     }
 
     pub const fn linearizable(mut self) -> Self {
-        self.consistency = Consistency::Linearizable;
+        self.is_local = false;
         self
     }
 

@@ -1,4 +1,9 @@
-//! The cluster in the HTTP API: join tokens.
+//! The cluster in the HTTP API: its status, upgrades, join tokens and certificate authorities.
+
+mod condition;
+mod leader;
+mod upgrade;
+mod view;
 
 use serde::{Deserialize, Serialize};
 use shop::cluster::{
@@ -11,6 +16,13 @@ use shop::time::Timestamp;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Checks, Cursor, Limit};
+pub use condition::*;
+pub use leader::*;
+pub use upgrade::*;
+pub use view::*;
+
+/// The id of a node.
+pub type NodeId = u64;
 
 /// The body of `POST /admin/v1/cluster/tokens`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

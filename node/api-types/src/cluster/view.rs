@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use shop::cluster::Standing;
+use shop::cluster::{DiskSpace, Standing};
 use shop::{Timestamp, VersionRange};
-use shopnode_base::disk_space::DiskSpace;
 use utoipa::ToSchema;
 
-use crate::peers::{ArchiveCondition, BackupCondition, CertificateExpiry, ReadModelCondition};
+use super::{ArchiveCondition, BackupCondition, CertificateExpiry, MirrorCondition, ReadModelCondition};
 
 /// The cluster, as this node sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -70,7 +69,7 @@ pub struct NodeView {
     /// Its address for Kafka consumers; null when that port is closed, or the node does not respond.
     pub kafka: Option<String>,
     /// Null when the node is not configured for a copy in PostgreSQL, or does not respond.
-    pub mirror: Option<crate::peers::MirrorCondition>,
+    pub mirror: Option<MirrorCondition>,
     /// The digest of its state, with the index.
     pub digest: Option<DigestView>,
 }
@@ -149,4 +148,14 @@ pub struct FindingView {
     /// node's machine.
     #[schema(example = "systemctl start shopnode")]
     pub command: String,
+}
+
+/// Problems that need an operator's attention.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FindingsView {
+    /// Empty if no problems were found.
+    pub data: Vec<FindingView>,
+    /// What a restore would lose now, and when one was last proven. Absent if no node is archiving.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive: Option<ArchiveCondition>,
 }

@@ -1,10 +1,15 @@
 //! Builds the OpenAPI document. Everything that routes have in common is added here, from their policies.
 
-use std::collections::BTreeMap;
+mod operation;
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use http::Method;
 use shop::user::Scope;
 use shopnode_auth::{CART_TOKEN, ORDER_TOKEN, TICKET};
-use shopnode_base::terms::Consistency;
+use shopnode_operations::input::InputKind;
+use shopnode_operations::schema::Schemas;
+use shopnode_operations::{Access, Description, Field, Policy, Route};
 use utoipa::openapi::path::{Operation, Parameter, ParameterBuilder, ParameterIn};
 use utoipa::openapi::schema::{ObjectBuilder, Type};
 use utoipa::openapi::security::{
@@ -12,13 +17,13 @@ use utoipa::openapi::security::{
     SecurityRequirement, SecurityScheme,
 };
 use utoipa::openapi::{
-    Components, Content, HeaderBuilder, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder, Ref, RefOr,
-    Required, Response, ResponseBuilder,
+    Components, Content, HeaderBuilder, HttpMethod, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder,
+    Ref, RefOr, Required, Response, ResponseBuilder,
 };
 use utoipa::{PartialSchema, ToSchema};
 
+use self::operation::describe;
 use super::cookies;
-use super::policy::{Access, Field, Policy};
 use super::problem::PROBLEM_JSON;
 use crate::state::app::App;
 
@@ -28,8 +33,50 @@ const SESSION: &str = "session";
 const STAFF_SESSION: &str = "staff_session";
 const IF_MATCH: &str = r#"^(\*|"r[0-9]+"(, ?"r[0-9]+"){0,15})$"#;
 
-/// Returns the document without routes.
-pub fn document(app: &App) -> OpenApi {
+/// The operations of the API, from which the document is built when somebody asks for it.
+pub struct Document(pub Vec<(Route, &'static Description)>);
+
+impl Document {
+    pub fn build(&self, app: &App) -> OpenApi {
+        let (mut document, mut schemas) = (frame(app), Schemas::new());
+        for (Route { method, path, policy }, description) in &self.0 {
+            let mut operation = describe(path, description, &mut schemas);
+            complete(&mut operation, method.as_str(), policy);
+            let method = match **method {
+                Method::POST => HttpMethod::Post,
+                Method::PUT => HttpMethod::Put,
+                Method::PATCH => HttpMethod::Patch,
+                Method::DELETE => HttpMethod::Delete,
+                _ => HttpMethod::Get,
+            };
+            document.paths.add_path_operation(path, vec![method], operation);
+        }
+        document.components.get_or_insert_default().schemas.extend(schemas);
+        document
+    }
+
+    /// Returns the names that two types share in the document. The later type would hide the earlier one.
+    pub fn clashes(&self) -> BTreeSet<String> {
+        let mut schemas = Schemas::new();
+        for (route, description) in &self.0 {
+            describe(route.path, description, &mut schemas);
+        }
+        let last: BTreeMap<_, _> = schemas.iter().map(|(name, schema)| (name, schema)).collect();
+        schemas.iter().filter(|(name, schema)| last[name] != schema).map(|(name, _)| name.clone()).collect()
+    }
+}
+
+/// Returns the query parameters that an operation accepts.
+pub(crate) fn query_names(description: &Description) -> Vec<String> {
+    let parameters = description.inputs.iter().flat_map(|input| match input.kind {
+        InputKind::Query(list) => list(),
+        _ => Vec::new(),
+    });
+    parameters.map(|parameter| parameter.name).collect()
+}
+
+/// Returns the document without operations.
+fn frame(app: &App) -> OpenApi {
     let info = InfoBuilder::new()
         .title("shopnode")
         .version(env!("CARGO_PKG_VERSION"))
@@ -180,7 +227,7 @@ fn problem_response(title: &str, extra: &[(&str, &str)]) -> Response {
 
 /// Completes an operation from the policy of its route: parameters, security, and all errors that the pipeline can
 /// answer with.
-pub fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
+fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
     let has_body = operation.request_body.is_some();
     let has_path = operation.parameters.iter().flatten().any(
         |parameter| matches!(parameter, RefOr::T(parameter) if parameter.parameter_in == ParameterIn::Path),
@@ -253,11 +300,7 @@ fn headers(policy: &Policy, changes: bool) -> Vec<Parameter> {
         });
     }
     if policy.stateful && !changes {
-        let standard = match policy.consistency {
-            Consistency::Linearizable => "linearizable",
-            Consistency::Lease => "lease",
-            Consistency::Local => "local",
-        };
+        let standard = if policy.is_local { "local" } else { "linearizable" };
         let about = format!("The read consistency level (default: {standard}).");
         parameters.push(header("Consistency", &about, false, |text| {
             text.enum_values(Some(["linearizable", "lease", "local"]))

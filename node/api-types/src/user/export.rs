@@ -1,0 +1,100 @@
+//! The exports of all data about a customer or an email address.
+
+use serde::{Deserialize, Serialize};
+use shop::{Private, Timestamp};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{CustomerView, SessionView};
+use crate::invoice::InvoiceView;
+use crate::oauth::GrantedAppView;
+use crate::order::{DraftView, OrderView, UnclaimedOrderView};
+use crate::passkey::PasskeyView;
+use crate::returns::ReturnView;
+use crate::withdrawal::WithdrawalView;
+use crate::{Cursor, Limit, Page};
+
+/// The query of `GET /admin/v1/customers/{id}/export`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct ExportQuery {
+    /// The number of orders on a page.
+    pub limit: Option<Limit>,
+    pub cursor: Option<Cursor>,
+}
+
+/// All data that the shop stores about a customer.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct CustomerExport {
+    pub customer: CustomerView,
+    /// One page of the customer's orders.
+    pub orders: Page<OrderView>,
+    /// The returns of those orders.
+    #[serde(default)]
+    pub returns: Vec<ReturnView>,
+    /// The invoices and credit notes of these orders. They outlast an erasure until their `keep_until`.
+    pub invoices: Vec<InvoiceView>,
+    /// The withdrawals from the orders on this page.
+    #[serde(default)]
+    pub withdrawals: Vec<WithdrawalView>,
+    /// The devices on which the customer is signed in.
+    pub sessions: Vec<SessionView>,
+    pub passkeys: Vec<PasskeyView>,
+    pub outside_accounts: Vec<OutsideAccountExport>,
+    /// The apps that may use the customer's account.
+    pub apps: Vec<GrantedAppView>,
+    /// The email addresses that the customer had within the last 7 days.
+    pub earlier_emails: Vec<EarlierEmail>,
+    /// The newest guest orders (at most 100) that were placed with the customer's email address. They are not assigned
+    /// to any customer, so erasing the customer does not erase them.
+    pub unclaimed_orders: Vec<UnclaimedOrderView>,
+    /// The newest orders (at most 1,000) that were imported from another system.
+    #[serde(default)]
+    pub past_orders: Vec<shop::past_order::PastOrder>,
+}
+
+/// An identity provider account that the customer signs in with.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct OutsideAccountExport {
+    #[schema(example = "https://accounts.example.com")]
+    pub issuer: String,
+    pub linked_at: Timestamp,
+}
+
+/// A previous email address of the customer.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct EarlierEmail {
+    #[schema(value_type = String, format = "email")]
+    pub email: Private<String>,
+    pub changed_at: Timestamp,
+}
+
+/// All data that the shop stores under an email address.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PrivacyExport {
+    #[schema(value_type = String, format = "email")]
+    pub email: Private<String>,
+    /// The customers with this address, each with all their orders. Every API client can have one.
+    pub customers: Vec<CustomerExport>,
+    /// The orders with this address that belong to no customer.
+    pub guest_orders: Vec<OrderView>,
+    /// The returns of those orders.
+    #[serde(default)]
+    pub guest_returns: Vec<ReturnView>,
+    /// The invoices and credit notes of `guest_orders`.
+    pub guest_invoices: Vec<InvoiceView>,
+    pub drafts: Vec<DraftView>,
+    /// The withdrawals from `guest_orders`, and those with this address that match no order.
+    #[serde(default)]
+    pub withdrawals: Vec<WithdrawalView>,
+    /// What staff have noted on these orders and, with the scope `payments:read`, on the customers' gift cards.
+    pub notes: Vec<StaffNote>,
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StaffNote {
+    /// The id of an order or a gift card.
+    pub about: String,
+    #[schema(value_type = String)]
+    pub text: Private<String>,
+}

@@ -1,0 +1,147 @@
+//! Products, categories, images and search.
+
+use shop::catalog::Slug;
+use shop::ids::ProductId;
+use shop::user::Scope::{CatalogRead, CatalogWrite, CustomersRead, OrdersRead};
+use shopnode_api_types::catalog::{
+    CategoriesQuery, CategoryInput, CategoryPatch, CategoryView, ImageBytes, ImageQuery, ImageView,
+    ProductChanged, ProductChanges, ProductInput, ProductView, ProductsQuery, SearchQuery, SearchResults,
+    VariantChanges, VariantInput,
+};
+use shopnode_api_types::find::{FindQuery, Matches};
+use shopnode_api_types::metadata::MetadataQuery;
+use shopnode_api_types::order::OrderView;
+use shopnode_api_types::user::CustomerView;
+use storage::{BlobHash, MAX_BLOB_BYTES};
+
+use crate::declare::operations;
+use crate::input::{Id, Json, Named, Patch, Query, RawQuery, Unread};
+use crate::schema::{CountedList, IMAGES, List};
+use crate::{Media, Policy};
+
+operations! { "catalog":
+    /// Lists the categories.
+    ListCategories: GET "/admin/v1/categories", Policy::only(CatalogRead),
+        (Query<CategoriesQuery>) -> 200 "Categories": List<CategoryView>;
+
+    /// Creates a category.
+    CreateCategory: POST "/admin/v1/categories", Policy::only(CatalogWrite),
+        (Json<CategoryInput>) -> 201 "The category": CategoryView;
+
+    /// Returns a category.
+    GetCategory: GET "/admin/v1/categories/{slug}", Policy::only(CatalogRead),
+        (Id<Slug, String>) -> 200 "The category": CategoryView, 304 "Not modified";
+
+    /// Updates a category with a JSON merge patch (RFC 7396).
+    PatchCategory: PATCH "/admin/v1/categories/{slug}", Policy::only(CatalogWrite).conditional(),
+        (Id<Slug, String>, Patch<CategoryPatch>) -> 200 "The updated category": CategoryView;
+
+    /// Deletes a category.
+    ///
+    /// No product may have it in `category` or `details.categories`. Its subcategories become top-level categories.
+    DeleteCategory: DELETE "/admin/v1/categories/{slug}", Policy::only(CatalogWrite).conditional(),
+        (Id<Slug, String>) -> 204 "The category was deleted";
+
+    /// Changes the status, tags, categories or sale of up to 100 products.
+    ///
+    /// A product that is refused does not stop the others. The request is safe to repeat.
+    ChangeProducts: POST "/admin/v1/product-changes", Policy::only(CatalogWrite),
+        (Json<ProductChanges>) -> 200 "The result for each product": List<ProductChanged>;
+
+    /// Changes prices and stock of the variants of any products.
+    ///
+    /// Either all changes are made, or none.
+    ChangeVariants: POST "/admin/v1/variant-changes", Policy::only(CatalogWrite).key_required(),
+        (Json<VariantChanges>) -> 204 "The changes were made";
+
+    /// Uploads an image: PNG, JPEG, WebP, GIF or AVIF.
+    ///
+    /// The image is stored on a majority of the nodes before the response is sent. Metadata, such as the location of a
+    /// photo, is stripped from JPEG and PNG files; pixels, colours and orientation are preserved. `url` serves the stripped
+    /// image. The original file is also stored, and is served under its `hash`.
+    UploadImage: POST "/admin/v1/images",
+        Policy::only(CatalogWrite).stateless().reads(Media::Image, Some(MAX_BLOB_BYTES)),
+        (Unread<ImageBytes> as IMAGES = "At most 5 MiB, in the format specified by Content-Type")
+        -> 201 "The image, even if it was already uploaded": ImageView;
+
+    /// Lists or searches all products, including drafts.
+    ListProducts: GET "/admin/v1/products", Policy::only(CatalogRead),
+        (Query<ProductsQuery>) -> 200 "Products": CountedList<ProductView>;
+
+    /// Creates a product with its variants.
+    CreateProduct: POST "/admin/v1/products", Policy::only(CatalogWrite),
+        (Json<ProductInput>) -> 201 "The product": ProductView;
+
+    /// Returns a product.
+    GetProduct: GET "/admin/v1/products/{id}", Policy::only(CatalogRead),
+        (Named<ProductId>) -> 200 "The product": ProductView, 304 "Not modified";
+
+    /// Updates a product with a JSON merge patch (RFC 7396).
+    PatchProduct: PATCH "/admin/v1/products/{id}", Policy::only(CatalogWrite).conditional(),
+        (Named<ProductId>, Patch<ProductInput> = "The fields to update; null removes a field")
+        -> 200 "The updated product": ProductView;
+
+    /// Updates one variant with a JSON merge patch (RFC 7396).
+    ///
+    /// `If-Match` names the product's revision. If the SKU changes, the variant's stock moves to the new one.
+    PatchVariant: PATCH "/admin/v1/products/{id}/variants/{variant}", Policy::only(CatalogWrite).conditional(),
+        (Named<ProductId>,
+         Id<String> = "The variant's id or SKU",
+         Patch<VariantInput> = "The fields to update; null removes a field")
+        -> 200 "The updated product": ProductView;
+
+    /// Deletes a product and its variants.
+    DeleteProduct: DELETE "/admin/v1/products/{id}", Policy::only(CatalogWrite).conditional(),
+        (Named<ProductId>) -> 204 "The product was deleted";
+
+    /// Lists the products with this value in their metadata.
+    FindProductsByMetadata: GET "/admin/v1/metadata/products", Policy::only(CatalogRead),
+        (Query<MetadataQuery>) -> 200 "Products": List<ProductView>;
+}
+
+operations! { "store":
+    /// Returns an image by the SHA-256 hash of its content, which never changes.
+    ///
+    /// With `width`, JPEG and PNG images are scaled down. Other formats, animations and smaller images are returned as uploaded.
+    GetStoreImage: GET "/store/v1/images/{hash}", Policy::open().stateless(),
+        (Id<BlobHash, String> = "The SHA-256 hash from the upload response", Query<ImageQuery>)
+        -> 200 "The image": ImageBytes as IMAGES, 206 "The byte range requested with `Range`", 304 "Not modified";
+
+    /// Lists or searches the published products.
+    ///
+    /// A request is a search unless it has only `limit`, `cursor`, one `category` and a `sort` by `created_at`. A search returns
+    /// `count`, puts sold-out products last, and is never cached.
+    ListStoreProducts: GET "/store/v1/products", Policy::open().same_for_all(),
+        (RawQuery<SearchQuery>) -> 200 "Products": SearchResults, 304 "Not modified", 404 "There is no such collection";
+
+    /// Returns a published product, by id or slug, and whether each variant is in stock.
+    ///
+    /// A slug that the product had before also finds it. Compare `slug` in the response to redirect the shopper.
+    GetStoreProduct: GET "/store/v1/products/{id_or_slug}", Policy::open().same_for_all(),
+        (Id<String> = "The product's id or slug" [example "green-tea"])
+        -> 200 "The product": ProductView, 304 "Not modified";
+
+    /// Lists the categories.
+    ListStoreCategories: GET "/store/v1/categories", Policy::open().same_for_all(),
+        (Query<CategoriesQuery>) -> 200 "Categories": List<CategoryView>, 304 "Not modified";
+}
+
+operations! { "reports":
+    /// Searches orders, customers, products, promotions and pages.
+    ///
+    /// It is restricted to the shop's staff. Each type is searched only if the caller has the scope that lists it.
+    SearchEverything: GET "/admin/v1/search", Policy::any_staff(),
+        (Query<FindQuery>) -> 200 "The matches": Matches;
+}
+
+operations! { "orders":
+    /// Lists the orders with this value in their metadata.
+    FindOrdersByMetadata: GET "/admin/v1/metadata/orders", Policy::only(OrdersRead),
+        (Query<MetadataQuery>) -> 200 "Orders": List<OrderView>;
+}
+
+operations! { "customers":
+    /// Lists the customers with this value in their metadata.
+    FindCustomersByMetadata: GET "/admin/v1/metadata/customers", Policy::staff(CustomersRead),
+        (Query<MetadataQuery>) -> 200 "Customers": List<CustomerView>;
+}

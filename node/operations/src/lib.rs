@@ -1,0 +1,48 @@
+//! The operations of the HTTP API, each declared once: method, path, policy, input and output. The API serves them, the
+//! console takes its rights from them, and `shopctl` calls them by name. See the crate's README.
+
+mod declare;
+mod headers;
+pub mod input;
+mod policy;
+pub mod schema;
+
+mod access;
+mod audit;
+mod backups;
+mod carts;
+mod catalog;
+mod cluster;
+mod customers;
+mod drafts;
+mod events;
+mod files;
+mod gift_cards;
+mod guard;
+mod invoices;
+mod messages;
+mod oauth;
+mod orders;
+mod payments;
+mod pricing;
+mod providers;
+mod reports;
+mod returns;
+mod staff;
+mod stock;
+mod storefront;
+mod system;
+mod telemetry;
+mod views;
+mod webhooks;
+mod withdrawals;
+
+pub use declare::{Description, Header, Operation, ResponseDescription, Route, Target};
+pub use policy::{Access, Field, Media, Policy};
+
+pub use self::{
+    access::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, customers::*, drafts::*, events::*,
+    files::*, gift_cards::*, guard::*, invoices::*, messages::*, oauth::*, orders::*, payments::*,
+    pricing::*, providers::*, reports::*, returns::*, staff::*, stock::*, storefront::*, system::*,
+    telemetry::*, views::*, webhooks::*, withdrawals::*,
+};

@@ -1,0 +1,79 @@
+//! Payments, refunds and the providers' webhooks.
+
+use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
+use shop::user::Scope::{PaymentsRead, PaymentsWrite};
+use shopnode_api_types::order::{MarkPaidInput, OrderView};
+use shopnode_api_types::payment::{
+    AttemptView, CaptureInput, OrderRefundInput, PaymentsQuery, Received, RefundInput, RefundView,
+    UnmatchedView,
+};
+use shopnode_api_types::{Empty, PageQuery};
+
+use crate::declare::operations;
+use crate::input::{Id, MaybeJson, Named, Query, Raw};
+use crate::policy::WEBHOOK_BYTES;
+use crate::schema::List;
+use crate::{Field, Media, Policy};
+
+operations! { "payments":
+    /// Lists payment attempts, newest order first.
+    ///
+    /// The limit counts orders: a page contains all attempts of each order.
+    ListPayments: GET "/admin/v1/payments", Policy::only(PaymentsRead),
+        (Query<PaymentsQuery>) -> 200 "Attempts": List<AttemptView>;
+
+    /// Lists provider payments and refunds that do not match any order.
+    ListUnmatchedPayments: GET "/admin/v1/payments/unmatched", Policy::only(PaymentsRead),
+        (Query<PageQuery>) -> 200 "Unmatched payments and refunds": List<UnmatchedView>;
+
+    /// Returns a payment attempt.
+    GetPayment: GET "/admin/v1/payments/{id}", Policy::only(PaymentsRead),
+        (Named<PaymentId>) -> 200 "The attempt": AttemptView;
+
+    /// Captures all or part of an authorised payment.
+    ///
+    /// The provider releases the remainder.
+    CapturePayment: POST "/admin/v1/payments/{id}/capture", Policy::only(PaymentsWrite).key_required(),
+        (Named<PaymentId>, MaybeJson<CaptureInput>) -> 202 "The capture is in progress": AttemptView;
+
+    /// Voids an authorised payment, which releases the funds without a charge.
+    VoidPayment: POST "/admin/v1/payments/{id}/void", Policy::only(PaymentsWrite).key_required(),
+        (Named<PaymentId>, MaybeJson<Empty>) -> 202 "The void is in progress": AttemptView;
+
+    /// Refunds all or part of a captured payment.
+    RefundPayment: POST "/admin/v1/payments/{id}/refunds", Policy::only(PaymentsWrite).key_required(),
+        (Named<PaymentId>, MaybeJson<RefundInput>) -> 201 "The refund": RefundView;
+
+    /// Refunds units, shipping or an amount across all payments of an order.
+    ///
+    /// Any amount that the other payments cannot cover is refunded to gift cards.
+    RefundOrder: POST "/admin/v1/orders/{id}/refunds", Policy::only(PaymentsWrite).key_required(),
+        (Named<OrderId>, MaybeJson<OrderRefundInput>) -> 200 "The order with its refunds": OrderView;
+
+    /// Marks an order as paid outside the shop, for example by invoice or in cash.
+    MarkOrderPaid: POST "/admin/v1/orders/{id}/mark-paid", Policy::only(PaymentsWrite).key_required(),
+        (Named<OrderId>, MaybeJson<MarkPaidInput>) -> 200 "The updated order": OrderView;
+
+    /// Records that staff have sent the refund of a manual payment.
+    ///
+    /// Until then the refund is `pending`. This request triggers the refund email to the customer. Requires active version 9.
+    MarkRefundSent: POST "/admin/v1/refunds/{id}/mark-sent", Policy::only(PaymentsWrite).key_required(),
+        (Named<RefundId>, MaybeJson<Empty>) -> 200 "The refund": RefundView;
+
+    /// Removes an unmatched payment or refund from the list, after staff have resolved it with the provider.
+    ResolveUnmatchedPayment: POST "/admin/v1/payments/unmatched/{id}/resolve",
+        Policy::only(PaymentsWrite).key_required(),
+        (Id<UnmatchedId>, MaybeJson<Empty>) -> 204 "The entry was removed from the list";
+}
+
+operations! { "hooks":
+    /// Receives a webhook event from Stripe.
+    StripeWebhook: POST "/hooks/stripe",
+        Policy::open().reads(Media::Any, Some(WEBHOOK_BYTES)).looks_at(&[Field::Signature]),
+        (Raw = "An event, signed in `Stripe-Signature`") -> 200 "The event is committed": Received;
+
+    /// Receives a webhook event from the sandbox, which uses Stripe's protocol.
+    SandboxWebhook: POST "/hooks/sandbox",
+        Policy::open().reads(Media::Any, Some(WEBHOOK_BYTES)).looks_at(&[Field::Signature]),
+        (Raw = "An event, signed in `Stripe-Signature`") -> 200 "The event is committed": Received;
+}

@@ -1,0 +1,72 @@
+//! The payment provider, the mail server and the settings of emails.
+
+use shop::email::EmailSettings;
+use shop::user::Scope::SettingsWrite;
+use shopnode_api_types::Empty;
+use shopnode_api_types::email_settings::{
+    EmailPreview, EmailSettingsView, SampleEmail, TestEmailInput, TestEmailResult,
+};
+use shopnode_api_types::providers::{MailServerInput, MailServerView, StripeCheck, StripeInput, StripeView};
+
+use crate::Policy;
+use crate::declare::operations;
+use crate::input::{Json, MaybeJson, Patch};
+
+operations! { "settings":
+    /// Returns the Stripe account, without its secrets.
+    GetStripe: GET "/admin/v1/providers/stripe", Policy::only(SettingsWrite),
+        () -> 200 "The account": StripeView, 304 "Not modified";
+
+    /// Connects a Stripe account, or replaces its keys.
+    ///
+    /// Requires the scope `*` and active version 9. A key of another account is rejected with `payment_in_progress` while a
+    /// payment or refund is unfinished.
+    ConnectStripe: PATCH "/admin/v1/providers/stripe", Policy::staff(SettingsWrite).recent().conditional(),
+        (Json<StripeInput>) -> 200 "The account, which every node uses from now on": StripeView;
+
+    /// Disconnects the Stripe account.
+    ///
+    /// Requires the scope `*`. Rejected with `payment_in_progress` while a payment or refund is unfinished.
+    DisconnectStripe: DELETE "/admin/v1/providers/stripe", Policy::staff(SettingsWrite).recent().conditional(),
+        () -> 204 "The keys are deleted";
+
+    /// Asks Stripe whether it accepts the key that payments use.
+    CheckStripe: POST "/admin/v1/providers/stripe/check", Policy::only(SettingsWrite).changes_nothing(),
+        (MaybeJson<Empty>)
+        -> 200 "Stripe accepts the key": StripeCheck,
+           409 "`conflict`: no account is connected, or Stripe rejects the key";
+
+    /// Returns the mail server, without its password.
+    GetMailServer: GET "/admin/v1/providers/smtp", Policy::only(SettingsWrite),
+        () -> 200 "The mail server": MailServerView, 304 "Not modified";
+
+    /// Sets the mail server.
+    ///
+    /// Requires the scope `*` and active version 9.
+    PutMailServer: PUT "/admin/v1/providers/smtp", Policy::staff(SettingsWrite).recent().conditional(),
+        (Json<MailServerInput>) -> 200 "The mail server, which every node uses from now on": MailServerView;
+
+    /// Removes the mail server.
+    ///
+    /// Requires the scope `*`. Without a mail server, the shop sends no email and customers cannot sign in.
+    DeleteMailServer: DELETE "/admin/v1/providers/smtp", Policy::staff(SettingsWrite).recent().conditional(),
+        () -> 204 "The mail server and its password are deleted";
+
+    /// Returns the sender and your own texts of emails.
+    GetEmailSettings: GET "/admin/v1/email", Policy::only(SettingsWrite),
+        () -> 200 "The settings": EmailSettingsView, 304 "Not modified";
+
+    /// Updates the sender and the texts of emails with a JSON merge patch (RFC 7396).
+    ///
+    /// Requires active version 9.
+    PatchEmailSettings: PATCH "/admin/v1/email", Policy::only(SettingsWrite).conditional(),
+        (Patch<EmailSettings> = "The fields to update") -> 200 "The updated settings": EmailSettingsView;
+
+    /// Renders an email about an invented order.
+    PreviewEmail: POST "/admin/v1/email/preview", Policy::only(SettingsWrite).changes_nothing(),
+        (Json<SampleEmail>) -> 200 "The email": EmailPreview;
+
+    /// Sends an email about an invented order, and waits for the mail server.
+    SendTestEmail: POST "/admin/v1/email/test", Policy::only(SettingsWrite),
+        (Json<TestEmailInput>) -> 200 "Whether the mail server accepted the email, or why not": TestEmailResult;
+}
