@@ -7,17 +7,17 @@ mod wire;
 
 use std::time::{Duration, Instant};
 
-use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderName, HeaderValue, IF_MATCH};
-use reqwest::{ClientBuilder, Method, Url};
+use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue, IF_MATCH};
+use reqwest::{ClientBuilder, Url};
 use serde::Serialize;
 use shopnode_api_types::pricing::ShopZone;
+use shopnode_operations::Target;
 
 use crate::failure::Failure;
 use crate::interrupt::{Interrupt, Meaning};
 use crate::login::Login;
 use crate::output::Output;
 use crate::retry::{self, Verdict};
-use crate::target::Target;
 
 pub use wire::{Answer, Payload, cause};
 use wire::{Request, Seen, pairs};
@@ -55,7 +55,7 @@ pub struct Settings {
 
 impl Client {
     pub fn new(
-        target: Target,
+        shop: crate::target::Target,
         settings: Settings,
         output: Output,
         interrupt: Interrupt,
@@ -63,28 +63,28 @@ impl Client {
         let wrong = |error: &dyn std::fmt::Display| Failure::Usage(format!("cannot make requests: {error}"));
         let mut headers = HeaderMap::new();
         headers.insert(ACCEPT, HeaderValue::from_static("application/json, application/problem+json"));
-        if let Some(token) = &target.token {
+        if let Some(token) = &shop.token {
             let mut value = HeaderValue::from_str(&format!("Bearer {}", token.reveal()))
                 .map_err(|error| wrong(&error))?;
             value.set_sensitive(true);
             headers.insert(AUTHORIZATION, value);
         }
-        let loopback = target.servers.iter().all(is_loopback);
-        if (target.token.is_some() || target.login.is_some())
+        let loopback = shop.servers.iter().all(is_loopback);
+        if (shop.token.is_some() || shop.login.is_some())
             && !loopback
-            && target.servers.iter().any(|server| server.scheme() == "http")
+            && shop.servers.iter().any(|server| server.scheme() == "http")
         {
             output.say("warning: the token is sent over unencrypted http and can be intercepted");
         }
-        let http = http_client(&target.servers, |builder| {
+        let http = http_client(&shop.servers, |builder| {
             let builder = builder.default_headers(headers.clone()).connect_timeout(CONNECT_TIMEOUT);
             if loopback { builder.no_proxy() } else { builder }
         })?;
         let Settings { deadline, key } = settings;
         Ok(Self {
             http,
-            servers: target.servers,
-            login: target.login,
+            servers: shop.servers,
+            login: shop.login,
             current: std::cell::Cell::new(0),
             zone: std::cell::RefCell::default(),
             deadline,
@@ -95,29 +95,15 @@ impl Client {
     }
 
     /// Reads from the shop. A lost response is retried a few times, because a read changes nothing.
-    pub async fn get(&self, path: &[&str], query: &impl Serialize) -> Result<Answer, Failure> {
+    pub async fn get(&self, target: &Target, query: &impl Serialize) -> Result<Answer, Failure> {
         let query = pairs(query)?;
-        let request = Request {
-            method: Method::GET,
-            path,
-            query,
-            payload: Payload::Nothing,
-            headers: HeaderMap::new(),
-        };
-        self.read(request).await
+        self.read(Request { target, query, payload: Payload::Nothing, headers: HeaderMap::new() }).await
     }
 
-    /// Like [`Client::get`], for a read that is sent by POST.
-    pub async fn query(&self, path: &[&str], body: &impl Serialize) -> Result<Answer, Failure> {
+    /// Like [`Client::get`], for a read that has a body.
+    pub async fn query(&self, target: &Target, body: &impl Serialize) -> Result<Answer, Failure> {
         let payload = Payload::Query(serde_json::json!(body).to_string());
-        self.read(Request {
-            method: Method::POST,
-            path,
-            query: Vec::new(),
-            payload,
-            headers: HeaderMap::new(),
-        })
-        .await
+        self.read(Request { target, query: Vec::new(), payload, headers: HeaderMap::new() }).await
     }
 
     async fn read(&self, request: Request<'_>) -> Result<Answer, Failure> {
@@ -161,10 +147,10 @@ impl Client {
 
     /// Like [`Client::get`], for polling. While servers are unreachable or not ready, it retries until the
     /// deadline.
-    pub async fn watch(&self, path: &[&str], query: &impl Serialize) -> Result<Answer, Failure> {
+    pub async fn watch(&self, target: &Target, query: &impl Serialize) -> Result<Answer, Failure> {
         let end = Instant::now() + self.deadline;
         for attempt in 0.. {
-            let failure = match self.get(path, query).await {
+            let failure = match self.get(target, query).await {
                 Err(failure) if failure.may_pass() => failure,
                 done => return done,
             };
@@ -178,60 +164,42 @@ impl Client {
         Err(Failure::Unreachable("timed out waiting for a response".into()))
     }
 
-    /// Changes something by POST, with an idempotency key.
-    pub async fn post(
+    /// Changes something. The request carries an idempotency key, unless its method makes a repetition harmless.
+    pub async fn change(&self, target: &Target, payload: Payload) -> Result<Answer, Failure> {
+        self.change_with(target, &(), payload).await
+    }
+
+    /// Like [`Client::change`], with a query.
+    pub async fn change_with(
         &self,
-        path: &[&str],
+        target: &Target,
         query: &impl Serialize,
         payload: Payload,
     ) -> Result<Answer, Failure> {
-        let query = pairs(query)?;
-        let key = self.key.clone().unwrap_or_else(fresh_key);
-        let value = HeaderValue::from_str(&key)
-            .map_err(|_| Failure::Usage("--idempotency-key accepts only visible ASCII characters".into()))?;
-        let headers = HeaderMap::from_iter([(HeaderName::from_static("idempotency-key"), value)]);
-        self.change(Request { method: Method::POST, path, query, payload, headers }, Some(key)).await
+        let (query, mut headers) = (pairs(query)?, HeaderMap::new());
+        let key = (!target.method.is_idempotent()).then(|| self.key.clone().unwrap_or_else(fresh_key));
+        if let Some(key) = &key {
+            let wrong = |_| Failure::Usage("--idempotency-key accepts only visible ASCII characters".into());
+            headers.insert("idempotency-key", HeaderValue::from_str(key).map_err(wrong)?);
+        }
+        self.write(Request { target, query, payload, headers }, key).await
     }
 
-    /// Replaces settings. It needs no key, because repeating it does no harm.
-    pub async fn put(&self, path: &[&str], payload: Payload) -> Result<Answer, Failure> {
-        let request =
-            Request { method: Method::PUT, path, query: Vec::new(), payload, headers: HeaderMap::new() };
-        self.change(request, None).await
-    }
-
-    /// Changes the named settings, whatever their revision. It needs no key, because repeating it does no harm.
-    pub async fn patch(&self, path: &[&str], payload: Payload) -> Result<Answer, Failure> {
-        self.change_if(Method::PATCH, path, payload, None).await
-    }
-
-    /// Changes a resource if it still has this revision, or whatever its revision is for `None`.
+    /// Changes a resource if it still has this revision, or whatever its revision is for `None`. It needs no key,
+    /// because repeating it does no harm.
     pub async fn change_if(
         &self,
-        method: Method,
-        path: &[&str],
+        target: &Target,
         payload: Payload,
         revision: Option<u64>,
     ) -> Result<Answer, Failure> {
         let tag = HeaderValue::try_from(revision.map_or_else(|| "*".to_owned(), shopnode_api_types::etag));
         let headers =
             HeaderMap::from_iter([(IF_MATCH, tag.map_err(|error| Failure::Usage(error.to_string()))?)]);
-        self.change(Request { method, path, query: Vec::new(), payload, headers }, None).await
+        self.write(Request { target, query: Vec::new(), payload, headers }, None).await
     }
 
-    /// Revokes or deletes. It needs no key, because repeating it does no harm.
-    pub async fn delete(&self, path: &[&str]) -> Result<Answer, Failure> {
-        let request = Request {
-            method: Method::DELETE,
-            path,
-            query: Vec::new(),
-            payload: Payload::Nothing,
-            headers: HeaderMap::new(),
-        };
-        self.change(request, None).await
-    }
-
-    async fn change(&self, request: Request<'_>, key: Option<String>) -> Result<Answer, Failure> {
+    async fn write(&self, request: Request<'_>, key: Option<String>) -> Result<Answer, Failure> {
         let end = Instant::now() + self.deadline + request.payload.time();
         // The reason why the outcome is in doubt: set once an attempt may have been executed.
         let mut doubt: Option<String> = None;

@@ -16,6 +16,7 @@ use reqwest::header::HeaderValue;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use shop::oauth::SHOPCTL;
+use shopnode_operations::{self as op, Operation, Target};
 
 use crate::failure::Failure;
 use crate::profile::write_private;
@@ -107,7 +108,7 @@ impl Login {
     async fn refresh(&self, http: &reqwest::Client, servers: &[Url]) -> Result<(), Failure> {
         let shown = self.tokens.borrow().refresh_token.clone();
         let form = [("grant_type", "refresh_token"), ("refresh_token", &shown)];
-        let tokens: Tokens = match ask(http, servers, "oauth/token", &form).await? {
+        let tokens: Tokens = match ask(http, servers, &op::Token.at([]), &form).await? {
             Ok(tokens) => tokens,
             Err(_) => return Err(signed_out()),
         };
@@ -121,7 +122,7 @@ impl Login {
     pub async fn end(&self, http: &reqwest::Client, servers: &[Url]) -> Result<(), Failure> {
         let token = self.tokens.borrow().refresh_token.clone();
         let ended: Result<serde_json::Value, Refused> =
-            ask(http, servers, "oauth/revoke", &[("token", &token)]).await?;
+            ask(http, servers, &op::RevokeToken.at([]), &[("token", &token)]).await?;
         if let Err(refused) = ended {
             return Err(Failure::Failed(format!("sign-out failed: {}", refused.error_description)));
         }
@@ -161,16 +162,17 @@ pub fn plain_client(servers: &[Url]) -> Result<reqwest::Client, Failure> {
 pub async fn ask<T: DeserializeOwned>(
     http: &reqwest::Client,
     servers: &[Url],
-    path: &str,
+    target: &Target,
     form: &[(&str, &str)],
 ) -> Result<Result<T, Refused>, Failure> {
-    let client = SHOPCTL.to_string();
+    let (client, path) = (SHOPCTL.to_string(), target.segments.join("/"));
     let mut form = form.to_vec();
     form.push(("client_id", &client));
     let mut last = "no server specified".to_owned();
     for server in servers {
-        let url = server.join(path).map_err(|error| Failure::Usage(error.to_string()))?;
-        let response = match http.post(url).timeout(TIMEOUT).form(&form).send().await {
+        let url = server.join(&path).map_err(|error| Failure::Usage(error.to_string()))?;
+        let request = http.request(target.method.clone(), url).timeout(TIMEOUT).form(&form);
+        let response = match request.send().await {
             Ok(response) => response,
             Err(error) => {
                 last = format!("{} did not respond: {error}", server.origin().ascii_serialization());

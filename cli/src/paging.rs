@@ -3,6 +3,7 @@
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use shopnode_api_types::{CountedPage, Cursor, DEFAULT_LIMIT, Limit, Page};
+use shopnode_operations::Target;
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -41,18 +42,19 @@ pub struct Counting {
     paging: Paging,
 }
 
-/// Prints the list at `path`, or its count. The last argument of `query` is the parameter `count`.
+/// Prints the list at `target`, or its count. The last argument of `query` is the parameter `count`.
 pub async fn list_or_count<T: DeserializeOwned, Q: Serialize>(
     context: &Context,
-    path: &[&str],
+    target: &Target,
     counting: Counting,
     query: impl Fn(Option<Limit>, Option<Cursor>, Option<bool>) -> Q,
     table: impl Fn(&[T]) -> Table,
 ) -> Result<(), Failure> {
     if !counting.count {
-        return list(context, path, counting.paging, |limit, cursor| query(limit, cursor, None), table).await;
+        return list(context, target, counting.paging, |limit, cursor| query(limit, cursor, None), table)
+            .await;
     }
-    let answer = context.client.get(path, &query(Limit::new(1), None, Some(true))).await?;
+    let answer = context.client.get(target, &query(Limit::new(1), None, Some(true))).await?;
     if context.output.is_json() {
         return context.output.line(&answer.body);
     }
@@ -61,10 +63,10 @@ pub async fn list_or_count<T: DeserializeOwned, Q: Serialize>(
     context.output.line(&format!("{count}{}", if page.count_capped == Some(true) { "+" } else { "" }))
 }
 
-/// Prints the list at `path`; `query` makes the query of one page.
+/// Prints the list at `target`; `query` makes the query of one page.
 pub async fn list<T: DeserializeOwned, Q: Serialize>(
     context: &Context,
-    path: &[&str],
+    target: &Target,
     paging: Paging,
     query: impl Fn(Option<Limit>, Option<Cursor>) -> Q,
     table: impl Fn(&[T]) -> Table,
@@ -73,7 +75,7 @@ pub async fn list<T: DeserializeOwned, Q: Serialize>(
     let mut cursor = paging.cursor.map(Cursor::from_text);
     let mut rows: Vec<T> = Vec::new();
     for page in 1.. {
-        let answer = context.client.get(path, &query(limit, cursor.take())).await?;
+        let answer = context.client.get(target, &query(limit, cursor.take())).await?;
         cursor = if context.output.is_json() {
             context.output.line(&answer.body)?;
             output::read::<Page<IgnoredAny>>(&answer.body)?.next_cursor

@@ -5,6 +5,7 @@ use std::time::Duration;
 use reqwest::Response;
 use reqwest::header::{ACCEPT, AUTHORIZATION};
 use serde::Serialize;
+use shopnode_operations::Target;
 use tokio::time::timeout;
 
 use super::{Client, wire};
@@ -18,12 +19,12 @@ impl Client {
     /// Passes each part of a file to `write`. The deadline limits the wait for the next part, not the whole download.
     pub async fn download(
         &self,
-        path: &[&str],
+        target: &Target,
         query: &impl Serialize,
         mut write: impl FnMut(&[u8]) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let broken = |reason: &str| Failure::Unreachable(format!("the download is incomplete: {reason}"));
-        let mut response = self.begin_download(path, &wire::pairs(query)?).await?;
+        let mut response = self.begin_download(target, &wire::pairs(query)?).await?;
         while let Some(chunk) = timeout(self.deadline, response.chunk())
             .await
             .map_err(|_| broken("timed out"))?
@@ -35,10 +36,11 @@ impl Client {
     }
 
     /// Asks one server after the other, because a node that is busy or rebuilding does not pass an export on.
-    async fn begin_download(&self, path: &[&str], query: &[(String, String)]) -> Result<Response, Failure> {
+    async fn begin_download(&self, target: &Target, query: &[(String, String)]) -> Result<Response, Failure> {
         let (mut reasons, mut refused) = (Vec::new(), None);
         for server in &self.servers {
-            let mut request = self.http.get(wire::join(server, path)?).header(ACCEPT, "*/*");
+            let url = wire::join(server, &target.segments)?;
+            let mut request = self.http.request(target.method.clone(), url).header(ACCEPT, "*/*");
             if !query.is_empty() {
                 request = request.query(query);
             }
@@ -50,7 +52,7 @@ impl Client {
                 Ok(Ok(response)) if response.status().is_success() => return Ok(response),
                 Ok(Ok(response)) => {
                     let is_final = !response.status().is_server_error();
-                    refused = Some(self.refusal(response).await);
+                    refused = Some(self.refusal(target, response).await);
                     if is_final {
                         break;
                     }
@@ -64,7 +66,7 @@ impl Client {
         Err(refused.map_or_else(|| Failure::Unreachable(reasons.join("; ")), Failure::Refused))
     }
 
-    async fn refusal(&self, mut response: Response) -> Box<Refusal> {
+    async fn refusal(&self, target: &Target, mut response: Response) -> Box<Refusal> {
         let id =
             response.headers().get("shopnode-request-id").and_then(|id| id.to_str().ok()).map(str::to_owned);
         let body = timeout(self.deadline, wire::read(&mut response))
@@ -72,8 +74,8 @@ impl Client {
             .ok()
             .and_then(Result::ok)
             .unwrap_or_default();
-        let (request, body) =
-            (format!("GET {}", response.url().path()), String::from_utf8_lossy(&body).into_owned());
+        let request = format!("{} {}", target.method, response.url().path());
+        let body = String::from_utf8_lossy(&body).into_owned();
         Box::new(Refusal::read(request, response.status().as_u16(), body, id, None))
     }
 }

@@ -2,6 +2,7 @@
 
 use reqwest::Response;
 use reqwest::header::AUTHORIZATION;
+use shopnode_operations::Target;
 use tokio::time::timeout;
 
 use super::{Client, wire};
@@ -11,15 +12,15 @@ use crate::problem::Refusal;
 const MAX_LINE_BYTES: usize = 1 << 20;
 
 impl Client {
-    /// Sends a POST that changes nothing, and passes each line of the response to `each`. The deadline limits the wait for
+    /// Sends a request that changes nothing, and passes each line of the response to `each`. The deadline limits the wait for
     /// the next part of the response, not for all of it.
-    pub async fn post_for_lines(
+    pub async fn lines(
         &self,
-        path: &[&str],
+        target: &Target,
         mut each: impl FnMut(&str) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let lost = |reason: &str| Failure::Unreachable(format!("incomplete response: {reason}"));
-        let mut response = self.post_to_first_server(path).await?;
+        let mut response = self.ask_first_server(target).await?;
         let (status, mut pending) = (response.status(), Vec::new());
         while let Some(chunk) = timeout(self.deadline, response.chunk())
             .await
@@ -40,20 +41,15 @@ impl Client {
         if status.is_success() {
             return Ok(());
         }
-        let (request, body) = (format!("POST {}", response.url().path()), String::from_utf8_lossy(&pending));
-        Err(Failure::Refused(Box::new(Refusal::read(
-            request,
-            status.as_u16(),
-            body.into_owned(),
-            None,
-            None,
-        ))))
+        let request = format!("{} {}", target.method, response.url().path());
+        let body = String::from_utf8_lossy(&pending).into_owned();
+        Err(Failure::Refused(Box::new(Refusal::read(request, status.as_u16(), body, None, None))))
     }
 
-    async fn post_to_first_server(&self, path: &[&str]) -> Result<Response, Failure> {
+    async fn ask_first_server(&self, target: &Target) -> Result<Response, Failure> {
         let mut reasons = Vec::new();
         for server in &self.servers {
-            let mut request = self.http.post(wire::join(server, path)?);
+            let mut request = self.http.request(target.method.clone(), wire::join(server, &target.segments)?);
             if let Some(login) = &self.login {
                 request =
                     request.header(AUTHORIZATION, login.authorization(&self.http, &self.servers).await?);

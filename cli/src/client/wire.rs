@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use reqwest::Url;
 use reqwest::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderValue, RETRY_AFTER};
-use reqwest::{Method, Url};
 use serde::Serialize;
 use serde_json::Value;
 use shopnode_api_types::pricing::TIME_ZONE;
+use shopnode_operations::Target;
 
 use crate::failure::Failure;
 use crate::problem::Refusal;
@@ -68,8 +69,7 @@ impl Payload {
 
 /// One request, for any server.
 pub struct Request<'a> {
-    pub method: Method,
-    pub path: &'a [&'a str],
+    pub target: &'a Target,
     pub query: Vec<(String, String)>,
     pub payload: Payload,
     pub headers: HeaderMap,
@@ -94,9 +94,10 @@ pub async fn send(
     end: Instant,
 ) -> Result<Seen, Failure> {
     let remaining = end.saturating_duration_since(Instant::now());
-    let url = join(server, request.path)?;
-    let shown = format!("{} {}", request.method, url.path());
-    let mut builder = http.request(request.method.clone(), url).headers(request.headers.clone());
+    let Target { method, segments } = request.target;
+    let url = join(server, segments)?;
+    let shown = format!("{method} {}", url.path());
+    let mut builder = http.request(method.clone(), url).headers(request.headers.clone());
     if let Some(authorization) = authorization {
         builder = builder.header(AUTHORIZATION, authorization.clone());
     }
@@ -193,8 +194,9 @@ pub fn pairs(query: &impl Serialize) -> Result<Vec<(String, String)>, Failure> {
 
 /// Returns the URL of a path below a server's base. Each segment is one name, so its text cannot lead to
 /// another path.
-pub fn join(server: &Url, path: &[&str]) -> Result<Url, Failure> {
-    if let Some(segment) = path.iter().find(|segment| matches!(**segment, "" | "." | "..")) {
+pub fn join(server: &Url, path: &[impl AsRef<str>]) -> Result<Url, Failure> {
+    if let Some(segment) = path.iter().map(AsRef::as_ref).find(|segment| matches!(*segment, "" | "." | ".."))
+    {
         return Err(Failure::Usage(format!("`{segment}` is not a name or an id")));
     }
     let mut url = server.clone();

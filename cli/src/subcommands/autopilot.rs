@@ -1,14 +1,13 @@
 //! `shopctl autopilot`: the rules by which the cluster chooses its voters.
 
 use shop::cluster::Autopilot as Settings;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
-
-const AUTOPILOT: [&str; 4] = ["admin", "v1", "cluster", "autopilot"];
 
 /// Show and change how the cluster selects its voters
 #[derive(Debug, clap::Subcommand)]
@@ -54,12 +53,12 @@ impl Change {
 
 impl Autopilot {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let answer = context.client.get(&AUTOPILOT, &()).await?;
+        let answer = context.client.get(&op::GetAutopilot.at([]), &()).await?;
         let Self::Set(change) = self else {
             return context.output.answer(&answer.body, |settings: &Settings| vec![table(settings)]);
         };
         let after = change.apply(output::read(&answer.body)?);
-        let answer = context.client.put(&AUTOPILOT, Payload::json(&after)?).await?;
+        let answer = context.client.change(&op::PutAutopilot.at([]), Payload::json(&after)?).await?;
         context.changed(&answer, |settings: &Settings| {
             ("updated the autopilot settings".to_owned(), vec![table(settings)])
         })

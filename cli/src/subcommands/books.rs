@@ -8,14 +8,13 @@ use shopnode_api_types::books::{
     BooksExportQuery, BooksFile, BooksReport, OneStopShopQuery, OneStopShopReport, RateType, Separator,
 };
 use shopnode_api_types::report::{Period, ReportFormat};
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::export::Destination;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{Format, Output};
 use crate::table::{Cell, Table};
-
-const EXPORT: [&str; 4] = ["admin", "v1", "exports", "books"];
 
 /// Export the books for your accountant, and report VAT for the EU's one-stop shop
 #[derive(Debug, clap::Subcommand)]
@@ -102,11 +101,12 @@ impl Books {
         let (output, is_csv) = (&context.output, context.output.format == Format::Csv);
         match self {
             Self::Summary { days, style } if is_csv => {
-                save(context, "-".into(), &EXPORT, &days.query(Some(BooksFile::Summary), &style)).await
+                let query = days.query(Some(BooksFile::Summary), &style);
+                save(context, "-".into(), &op::ExportBooks.at([]), &query).await
             }
             Self::Summary { days, style } => {
                 let query = days.query(None, &style).days();
-                let body = context.client.get(&["admin", "v1", "reports", "books"], &query).await?.body;
+                let body = context.client.get(&op::ReportBooks.at([]), &query).await?.body;
                 output.answer(&body, |report| summary(output, report))
             }
             Self::Export { file, only, days, style } => {
@@ -122,16 +122,15 @@ impl Books {
                     Part::Payments => BooksFile::Payments,
                     Part::GiftCards => BooksFile::GiftCards,
                 });
-                save(context, file, &EXPORT, &days.query(only, &style)).await
+                save(context, file, &op::ExportBooks.at([]), &days.query(only, &style)).await
             }
             Self::OneStopShop { quarter, style } => {
-                let (path, format) =
-                    (["admin", "v1", "reports", "one-stop-shop"], is_csv.then_some(ReportFormat::Csv));
+                let (target, format) = (op::ReportOneStopShop.at([]), is_csv.then_some(ReportFormat::Csv));
                 let query = OneStopShopQuery { quarter, format, separator: style.separator() };
                 if is_csv {
-                    return save(context, "-".into(), &path, &query).await;
+                    return save(context, "-".into(), &target, &query).await;
                 }
-                let body = context.client.get(&path, &query).await?.body;
+                let body = context.client.get(&target, &query).await?.body;
                 output.answer(&body, |report| one_stop_shop(output, report))
             }
         }
@@ -213,8 +212,8 @@ fn one_stop_shop(output: &Output, report: &OneStopShopReport) -> Vec<Table> {
 async fn save(
     context: &Context,
     file: PathBuf,
-    path: &[&str],
+    target: &Target,
     query: &impl serde::Serialize,
 ) -> Result<(), Failure> {
-    Destination { file }.download(context, path, query).await
+    Destination { file }.download(context, target, query).await
 }

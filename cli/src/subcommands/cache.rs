@@ -1,12 +1,12 @@
 //! `shopctl cache`: a node's response cache.
 
 use serde::Deserialize;
+use shopnode_operations::{self as op, Operation};
 
+use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
-
-const CACHE: [&str; 3] = ["admin", "v1", "cache"];
 
 /// Show and clear the response cache of one node
 #[derive(Debug, clap::Subcommand)]
@@ -41,11 +41,11 @@ impl Cache {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Show => {
-                let answer = context.client.get(&CACHE, &()).await?;
+                let answer = context.client.get(&op::GetCache.at([]), &()).await?;
                 context.output.answer(&answer.body, |view: &View| vec![table(view)])
             }
             Self::Empty => {
-                let answer = context.client.delete(&CACHE).await?;
+                let answer = context.client.change(&op::EmptyCache.at([]), Payload::Nothing).await?;
                 context.ended(&answer, "cleared the cache of this node")
             }
         }

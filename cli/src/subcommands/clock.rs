@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use shopnode_api_types::Reference;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -41,13 +42,11 @@ impl Clock {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List => {
-                let answer = context.client.get(&["admin", "v1", "cluster", "clocks"], &()).await?;
+                let answer = context.client.get(&op::ListClocks.at([]), &()).await?;
                 context.output.answer(&answer.body, tables)
             }
             Self::Confirm { node } => {
-                let id = node.to_string();
-                let path = ["admin", "v1", "cluster", "nodes", &id, "confirm-clock"];
-                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::ConfirmClock.at([&node]), Payload::Nothing).await?;
                 context.changed(&answer, |clocks: &Clocks| {
                     (format!("the shop now uses the clock of node {node}"), tables(clocks))
                 })

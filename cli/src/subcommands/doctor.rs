@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use shop::Timestamp;
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -15,7 +16,7 @@ use crate::table::{Cell, Table};
 #[derive(Debug, clap::Args)]
 pub struct Doctor {}
 
-/// The response to `GET /admin/v1/cluster/findings`.
+/// The response to [`op::ListFindings`].
 #[derive(Debug, Deserialize)]
 struct Findings {
     data: Vec<Finding>,
@@ -55,7 +56,7 @@ struct Finding {
 
 impl Doctor {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let answer = context.client.get(&["admin", "v1", "cluster", "findings"], &()).await?;
+        let answer = context.client.get(&op::ListFindings.at([]), &()).await?;
         let findings: Findings = output::read(&answer.body)?;
         if let Some(archive) = findings.archive.as_ref().filter(|_| !context.output.is_json()) {
             context.output.say(&archive.summary());

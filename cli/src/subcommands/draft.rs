@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use reqwest::Method;
 use shop::catalog::Slug;
 use shop::ids::{DraftId, OrderId};
 use shopnode_api_types::Reference;
@@ -11,6 +10,7 @@ use shopnode_api_types::order::{
     SavedDraft,
 };
 use shopnode_api_types::pricing::QuoteView;
+use shopnode_operations::{self as op, Operation};
 
 use super::input;
 use super::order::address_line;
@@ -20,8 +20,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const DRAFTS: [&str; 3] = ["admin", "v1", "drafts"];
 
 /// Prepare orders for buyers, and send payment links
 #[derive(Debug, clap::Subcommand)]
@@ -93,28 +91,26 @@ impl Draft {
         };
         match self {
             Self::List(paging) => {
-                paging::list(context, &DRAFTS, paging, |limit, cursor| DraftsQuery { limit, cursor }, list)
-                    .await
+                let query = |limit, cursor| DraftsQuery { limit, cursor };
+                paging::list(context, &op::ListDrafts.at([]), paging, query, list).await
             }
             Self::Get { id } => {
-                context.output.answer(&client.get(&of(&id.to_string(), &[]), &()).await?.body, one)
+                context.output.answer(&client.get(&op::GetDraft.at([&id]), &()).await?.body, one)
             }
             Self::Quote { file } => {
-                let answer = client.query(&["admin", "v1", "draft-quotes"], &input::json(&file)?).await?;
+                let answer = client.query(&op::QuoteDraft.at([]), &input::json(&file)?).await?;
                 context.output.answer(&answer.body, quote)
             }
-            Self::Create { file } => context
-                .changed(&client.post(&DRAFTS, &(), Payload::json(&input::json(&file)?)?).await?, saved),
+            Self::Create { file } => context.changed(
+                &client.change(&op::CreateDraft.at([]), Payload::json(&input::json(&file)?)?).await?,
+                saved,
+            ),
             Self::Replace { id, file } => {
                 let content = Payload::json(&input::json(&file)?)?;
-                context.changed(
-                    &client.change_if(Method::PUT, &of(&id.to_string(), &[]), content, None).await?,
-                    saved,
-                )
+                context.changed(&client.change_if(&op::ReplaceDraft.at([&id]), content, None).await?, saved)
             }
             Self::Delete { id } => {
-                let id = id.to_string();
-                let answer = client.change_if(Method::DELETE, &of(&id, &[]), Payload::Nothing, None).await?;
+                let answer = client.change_if(&op::DeleteDraft.at([&id]), Payload::Nothing, None).await?;
                 context.ended(&answer, &format!("deleted draft {id}"))
             }
             Self::Place { id, payment, days, email, method } => {
@@ -126,28 +122,23 @@ impl Draft {
                     send_email,
                     method,
                 })?;
-                context.changed(&client.post(&of(&id.to_string(), &["place"]), &(), body).await?, placed)
+                context.changed(&client.change(&op::PlaceDraft.at([&id]), body).await?, placed)
             }
             Self::Link { order, days, email } => {
-                let order = order.to_string();
-                let path = ["admin", "v1", "orders", &order, "payment-link"];
                 if days.is_none() && !email {
-                    return context.output.answer(&client.get(&path, &()).await?.body, link);
+                    let answer = client.get(&op::GetPaymentLink.at([&order]), &()).await?;
+                    return context.output.answer(&answer.body, link);
                 }
                 let body = PaymentLinkInput {
                     days: days.unwrap_or(PaymentLinkInput::default().days),
                     send_email: email,
                 };
                 let sentence = if email { "queued the email with the link" } else { "extended the link" };
-                let answer = client.post(&path, &(), Payload::json(&body)?).await?;
+                let answer = client.change(&op::RequestPayment.at([&order]), Payload::json(&body)?).await?;
                 context.changed(&answer, |found: &PaymentLink| (sentence.to_owned(), link(found)))
             }
         }
     }
-}
-
-fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
-    [&DRAFTS[..], &[id], rest].concat()
 }
 
 fn email(draft: &DraftView) -> Cell {

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_api_types::email_settings::{EMAIL_KINDS, EmailPreview, EmailSettingsView, TestEmailResult};
 use shopnode_api_types::providers::MailServerView;
+use shopnode_operations::{self as op, Operation};
 
 use super::input::{Patch, secret};
 use crate::client::Payload;
@@ -13,9 +13,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{self, clean};
 use crate::table::{Cell, Table};
-
-const EMAIL: [&str; 3] = ["admin", "v1", "email"];
-const SMTP: [&str; 4] = ["admin", "v1", "providers", "smtp"];
 
 /// Set the mail server, the sender and your own words in emails, and send a test email
 #[derive(Debug, clap::Subcommand)]
@@ -112,20 +109,26 @@ impl Email {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let (client, mut patch) = (&context.client, Patch::of(None)?);
         match self {
-            Self::Show => return context.output.answer(&client.get(&EMAIL, &()).await?.body, tables),
-            Self::Server => return context.output.answer(&client.get(&SMTP, &()).await?.body, server),
+            Self::Show => {
+                let answer = client.get(&op::GetEmailSettings.at([]), &()).await?;
+                return context.output.answer(&answer.body, tables);
+            }
+            Self::Server => {
+                let answer = client.get(&op::GetMailServer.at([]), &()).await?;
+                return context.output.answer(&answer.body, server);
+            }
             Self::Preview { sample, html } => return preview(context, sample, html).await,
             Self::Test { to, sample } => return test(context, to, sample).await,
             Self::Connect { host, port, security, user, password_file } => {
                 let file = user.as_ref().map(|_| password_file.unwrap_or_else(|| "-".into()));
                 let password = file.map(|file| secret(context, &file, "Password")).transpose()?;
                 let body = json!({"host": host, "port": port, "security": security, "user": user, "password": password});
-                let answer = client.change_if(Method::PUT, &SMTP, Payload::json(&body)?, None).await?;
+                let answer = client.change_if(&op::PutMailServer.at([]), Payload::json(&body)?, None).await?;
                 let sentence = "set the mail server: try it with `shopctl email test ADDRESS`";
                 return context.changed(&answer, |view: &MailServerView| (sentence.to_owned(), server(view)));
             }
             Self::Disconnect => {
-                client.change_if(Method::DELETE, &SMTP, Payload::Nothing, None).await?;
+                client.change_if(&op::DeleteMailServer.at([]), Payload::Nothing, None).await?;
                 context.output.say("removed the mail server");
                 return Ok(());
             }
@@ -140,13 +143,14 @@ impl Email {
                 }
             }
         }
-        let answer = client.patch(&EMAIL, Payload::json(&patch.finish()?)?).await?;
+        let answer =
+            client.change_if(&op::PatchEmailSettings.at([]), Payload::json(&patch.finish()?)?, None).await?;
         context.changed(&answer, |view: &EmailSettingsView| ("updated the emails".to_owned(), tables(view)))
     }
 }
 
 async fn preview(context: &Context, sample: Sample, html: bool) -> Result<(), Failure> {
-    let body = context.client.query(&["admin", "v1", "email", "preview"], &sample.json()).await?.body;
+    let body = context.client.query(&op::PreviewEmail.at([]), &sample.json()).await?.body;
     if context.output.is_json() {
         return context.output.line(&body);
     }
@@ -157,7 +161,7 @@ async fn preview(context: &Context, sample: Sample, html: bool) -> Result<(), Fa
 
 async fn test(context: &Context, to: String, sample: Sample) -> Result<(), Failure> {
     let payload = Payload::json(&json!({"to": to, "sample": sample.json()}))?;
-    let body = context.client.post(&["admin", "v1", "email", "test"], &(), payload).await?.body;
+    let body = context.client.change(&op::SendTestEmail.at([]), payload).await?.body;
     if context.output.is_json() {
         context.output.line(&body)?;
     }

@@ -1,6 +1,5 @@
 //! `shopctl gift-card`: issues, lists, disables and renews gift cards.
 
-use reqwest::Method;
 use shop::Private;
 use shop::ids::{CustomerId, GiftCardId};
 use shop::money::Money;
@@ -10,6 +9,7 @@ use shopnode_api_types::payment::gift_card::{
     RenewalInput,
 };
 use shopnode_api_types::pricing::read_time;
+use shopnode_operations::{self as op, Operation};
 
 use super::payment::amount;
 use crate::client::Payload;
@@ -18,8 +18,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table, format_money};
-
-const GIFT_CARDS: [&str; 3] = ["admin", "v1", "gift-cards"];
 
 /// Issue, list, disable, renew and resend gift cards
 #[derive(Debug, clap::Subcommand)]
@@ -130,25 +128,20 @@ impl GiftCard {
                     note: note.map(Private),
                     email: email.input(),
                 })?;
-                let answer = context.client.post(&GIFT_CARDS, &(), body).await?;
+                let answer = context.client.change(&op::IssueGiftCard.at([]), body).await?;
                 context
                     .changed(&answer, |view| ("issued; the code cannot be shown again".to_owned(), one(view)))
             }
             Self::Renew { id, expires, email } => {
-                let (id, body) = (
-                    id.to_string(),
-                    Payload::json(&RenewalInput { expires_at: expires, email: email.input() })?,
-                );
-                let answer =
-                    context.client.post(&[&GIFT_CARDS[..], &[&id, "renew"]].concat(), &(), body).await?;
+                let body = Payload::json(&RenewalInput { expires_at: expires, email: email.input() })?;
+                let answer = context.client.change(&op::RenewGiftCard.at([&id]), body).await?;
                 context.changed(&answer, |view| {
                     ("renewed; the old code is no longer valid".to_owned(), one(view))
                 })
             }
             Self::Resend { id, to } => {
-                let (id, body) = (id.to_string(), Payload::json(&GiftResendInput { to: to.map(Private) })?);
-                let answer =
-                    context.client.post(&[&GIFT_CARDS[..], &[&id, "resend"]].concat(), &(), body).await?;
+                let body = Payload::json(&GiftResendInput { to: to.map(Private) })?;
+                let answer = context.client.change(&op::ResendGiftCard.at([&id]), body).await?;
                 context.changed(&answer, |view| {
                     ("the email is on its way; the old code is no longer valid".to_owned(), one(view))
                 })
@@ -161,35 +154,29 @@ impl GiftCard {
                     ending: ending.clone(),
                     customer_id: customer,
                 };
-                paging::list(context, &GIFT_CARDS, paging, query, list).await
+                paging::list(context, &op::ListGiftCards.at([]), paging, query, list).await
             }
             Self::Set { id, customer, no_customer, note } => {
-                let id = id.to_string();
-                let path = [&GIFT_CARDS[..], &[&id, "details"]].concat();
                 let card: GiftCardView =
-                    output::read(&context.client.get(&path[..path.len() - 1], &()).await?.body)?;
+                    output::read(&context.client.get(&op::GetGiftCard.at([&id]), &()).await?.body)?;
                 let body = Payload::json(&GiftDetailsInput {
                     customer_id: customer.or(card.customer_id).filter(|_| !no_customer),
                     note: note.map(Private).or(card.note),
                 })?;
-                let answer =
-                    context.client.change_if(Method::PUT, &path, body, Some(card.details_revision)).await?;
+                let target = op::PutGiftCardDetails.at([&id]);
+                let answer = context.client.change_if(&target, body, Some(card.details_revision)).await?;
                 context.changed(&answer, |view| ("saved".to_owned(), one(view)))
             }
             Self::Get { id } => {
-                let answer = context.client.get(&[&GIFT_CARDS[..], &[&id.to_string()]].concat(), &()).await?;
+                let answer = context.client.get(&op::GetGiftCard.at([&id]), &()).await?;
                 context.output.answer(&answer.body, one)
             }
-            Self::Disable { id } => {
-                let id = id.to_string();
-                let path = [&GIFT_CARDS[..], &[&id, "disable"]].concat();
-                context.changed(
-                    &context.client.post(&path, &(), Payload::Nothing).await?,
-                    |view: &GiftCardView| {
-                        (format!("disabled with {} left", format_money(view.balance)), one(view))
-                    },
-                )
-            }
+            Self::Disable { id } => context.changed(
+                &context.client.change(&op::DisableGiftCard.at([&id]), Payload::Nothing).await?,
+                |view: &GiftCardView| {
+                    (format!("disabled with {} left", format_money(view.balance)), one(view))
+                },
+            ),
         }
     }
 }

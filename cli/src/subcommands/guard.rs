@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use shop::guard::{GuardAction, GuardHeader, GuardRule};
 use shopnode_api_types::guard::{GuardInput, GuardTestQuery, GuardTestView, GuardView, WaitingRoomInput};
+use shopnode_operations::{self as op, Operation};
 
 use super::words::word;
 use crate::client::Payload;
@@ -11,10 +12,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
-
-const RULES: [&str; 4] = ["admin", "v1", "guard", "rules"];
-const WAITING_ROOM: [&str; 4] = ["admin", "v1", "guard", "waiting-room"];
-const TEST: [&str; 4] = ["admin", "v1", "guard", "test"];
 
 /// Show, change and test the rules that block or rate-limit requests
 #[derive(Debug, clap::Subcommand)]
@@ -110,7 +107,7 @@ impl Guard {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List => {
-                let answer = context.client.get(&RULES, &()).await?;
+                let answer = context.client.get(&op::GetGuardRules.at([]), &()).await?;
                 context.output.answer(&answer.body, |view: &GuardView| {
                     let room =
                         view.admitted_per_minute.map(|count| ("admitted a minute", Cell::number(count)));
@@ -142,7 +139,7 @@ impl Guard {
             }
             Self::Admit { per_minute, all: _ } => {
                 let body = Payload::json(&WaitingRoomInput { admitted_per_minute: per_minute })?;
-                let answer = context.client.put(&WAITING_ROOM, body).await?;
+                let answer = context.client.change(&op::PutWaitingRoom.at([]), body).await?;
                 let sentence = match per_minute {
                     Some(count) => format!("the waiting room admits {count} visitors per minute"),
                     None => "the waiting room is closed: everyone is admitted".to_owned(),
@@ -151,7 +148,7 @@ impl Guard {
             }
             Self::Test { method, path, from, header } => {
                 let query = GuardTestQuery { method, path, address: from.to_string(), header };
-                let answer = context.client.get(&TEST, &query).await?;
+                let answer = context.client.get(&op::TestGuardRules.at([]), &query).await?;
                 context.output.answer(&answer.body, |view: &GuardTestView| vec![tested(view)])
             }
         }
@@ -165,12 +162,12 @@ async fn change(
     sentence: &str,
     edit: impl FnOnce(&mut Vec<GuardRule>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let answer = context.client.get(&RULES, &()).await?;
+    let answer = context.client.get(&op::GetGuardRules.at([]), &()).await?;
     let before: GuardView = output::read(&answer.body)?;
     let mut rules: Vec<GuardRule> = before.rules.into_iter().map(|seen| seen.rule).collect();
     edit(&mut rules)?;
     let body = GuardInput { rules, revision: Some(before.revision), confirmed };
-    let answer = context.client.put(&RULES, Payload::json(&body)?).await?;
+    let answer = context.client.change(&op::PutGuardRules.at([]), Payload::json(&body)?).await?;
     context.ended(&answer, sentence)
 }
 

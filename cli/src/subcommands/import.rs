@@ -9,6 +9,7 @@ use shop::job::{JobError, JobStatus};
 use shopnode_api_types::change::RecordChange;
 use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
 use shopnode_files::import::ImportView;
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::job::{view, watch};
 use crate::client::Payload;
@@ -62,27 +63,24 @@ impl Import {
         let query = |limit, cursor| JobsQuery { limit, cursor };
         match self {
             Self::List { paging } => {
-                paging::list(context, &["admin", "v1", "imports"], paging, query, list).await
+                paging::list(context, &op::ListImports.at([]), paging, query, list).await
             }
             Self::Changes { id, paging } => {
-                let path = ["admin", "v1", "imports", &id.to_string(), "changes"];
-                paging::list(context, &path, paging, query, changes).await
+                paging::list(context, &op::ListImportChanges.at([&id]), paging, query, changes).await
             }
             Self::Errors { id, paging } => {
-                let path = ["admin", "v1", "imports", &id.to_string(), "errors"];
                 let table = |errors: &[JobError]| view::places("WHAT IS WRONG", errors);
-                paging::list(context, &path, paging, query, table).await
+                paging::list(context, &op::ListImportErrors.at([&id]), paging, query, table).await
             }
-            Self::Start(follow) => follow.run(context, "start", "import").await,
-            Self::Undo(follow) => follow.run(context, "undo", "undo").await,
+            Self::Start(follow) => follow.run(context, &op::StartImport.at([&follow.id]), "import").await,
+            Self::Undo(follow) => follow.run(context, &op::UndoImport.at([&follow.id]), "undo").await,
         }
     }
 }
 
 impl Follow {
-    async fn run(self, context: &Context, verb: &str, what: &str) -> Result<(), Failure> {
-        let path = ["admin", "v1", "imports", &self.id.to_string(), verb];
-        let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+    async fn run(&self, context: &Context, target: &Target, what: &str) -> Result<(), Failure> {
+        let answer = context.client.change(target, Payload::Nothing).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
         if self.wait == 0 {
             return context

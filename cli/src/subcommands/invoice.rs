@@ -8,6 +8,7 @@ use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::Kind;
 use shopnode_api_types::invoice::{InvoiceSettingsView, InvoiceView, InvoicesQuery, IssueInvoiceInput};
 use shopnode_api_types::{Page, Reference};
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::export::Destination;
 use super::input::Patch;
@@ -18,9 +19,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table, format_money};
-
-const INVOICES: [&str; 3] = ["admin", "v1", "invoices"];
-const SETTINGS: [&str; 3] = ["admin", "v1", "invoice-settings"];
 
 /// List, download and issue invoices and credit notes, and set them up
 #[derive(Debug, clap::Subcommand)]
@@ -144,23 +142,26 @@ impl Invoice {
             Self::List { filters, paging } => {
                 let query = filters.query();
                 let query = |limit, cursor| InvoicesQuery { limit, cursor, ..query.clone() };
-                paging::list(context, &INVOICES, paging, query, list).await
+                paging::list(context, &op::ListInvoices.at([]), paging, query, list).await
             }
-            Self::Get { id } => context
-                .output
-                .answer(&client.get(&of(&in_path(context, &id).await?, &[]), &()).await?.body, one),
+            Self::Get { id } => context.output.answer(
+                &client.get(&op::GetInvoice.at([&in_path(context, &id).await?]), &()).await?.body,
+                one,
+            ),
             Self::Download { id, file, xml } => {
                 let format = if xml { "xml" } else { "pdf" };
                 let name = id.to_string().replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
                 let file = file.unwrap_or_else(|| format!("{name}.{format}").into());
-                save(context, file, &of(&in_path(context, &id).await?, &[format]), &()).await
+                let id = in_path(context, &id).await?;
+                let target = if xml { op::GetInvoiceXml.at([&id]) } else { op::GetInvoicePdf.at([&id]) };
+                save(context, file, &target, &()).await
             }
             Self::Export { file, filters } => {
-                save(context, file, &["admin", "v1", "exports", "invoices"], &filters.query()).await
+                save(context, file, &op::ExportInvoices.at([]), &filters.query()).await
             }
             Self::Issue { order, replace } => {
-                let (order, body) = (order.to_string(), Payload::json(&IssueInvoiceInput { replace })?);
-                let answer = client.post(&["admin", "v1", "orders", &order, "invoices"], &(), body).await?;
+                let body = Payload::json(&IssueInvoiceInput { replace })?;
+                let answer = client.change(&op::IssueInvoice.at([&order]), body).await?;
                 context.changed(&answer, |Page { data, .. }: &Page<InvoiceView>| {
                     let numbers = Vec::from_iter(data.iter().map(|view| view.number.as_str())).join(" and ");
                     let lack =
@@ -170,12 +171,12 @@ impl Invoice {
             }
             Self::Resend { id } => {
                 let answer = client
-                    .post(&of(&in_path(context, &id).await?, &["resend"]), &(), Payload::Nothing)
+                    .change(&op::ResendInvoice.at([&in_path(context, &id).await?]), Payload::Nothing)
                     .await?;
                 context.ended(&answer, &format!("queued the email with {id}"))
             }
             Self::Settings(options) => options.run(context).await,
-            Self::Sample { file } => save(context, file, &[&SETTINGS[..], &["sample"]].concat(), &()).await,
+            Self::Sample { file } => save(context, file, &op::GetSampleInvoice.at([]), &()).await,
         }
     }
 }
@@ -194,9 +195,11 @@ impl InvoiceOptions {
         patch.set(&["exemption_note"], self.exemption_note);
         patch.set(&["retention_years"], self.retention_years);
         if patch.is_empty() {
-            return context.output.answer(&context.client.get(&SETTINGS, &()).await?.body, settings);
+            let answer = context.client.get(&op::GetInvoiceSettings.at([]), &()).await?;
+            return context.output.answer(&answer.body, settings);
         }
-        let answer = context.client.patch(&SETTINGS, Payload::json(&patch.finish()?)?).await?;
+        let body = Payload::json(&patch.finish()?)?;
+        let answer = context.client.change_if(&op::PatchInvoiceSettings.at([]), body, None).await?;
         context.changed(&answer, |view| ("updated the invoice settings".to_owned(), settings(view)))
     }
 }
@@ -208,25 +211,25 @@ async fn in_path(context: &Context, given: &Reference<InvoiceId>) -> Result<Stri
         return Ok(given);
     }
     let query = InvoicesQuery { q: Some(given), ..InvoicesQuery::default() };
-    let found: Page<InvoiceView> = output::read(&context.client.get(&INVOICES, &query).await?.body)?;
+    let found: Page<InvoiceView> =
+        output::read(&context.client.get(&op::ListInvoices.at([]), &query).await?.body)?;
     let missing = || Failure::Failed("no invoice or credit note has this number".into());
     found.data.first().map(|view| view.id.to_string()).ok_or_else(missing)
-}
-
-fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
-    [&INVOICES[..], &[id], rest].concat()
 }
 
 async fn save(
     context: &Context,
     file: PathBuf,
-    path: &[&str],
+    target: &Target,
     query: &impl Serialize,
 ) -> Result<(), Failure> {
-    if file.as_os_str() == "-" && io::stdout().is_terminal() && path.last() != Some(&"xml") {
+    if file.as_os_str() == "-"
+        && io::stdout().is_terminal()
+        && target.segments.last().is_none_or(|last| last != "xml")
+    {
         return Err(Failure::Usage("this file cannot be shown in a terminal: name a file".into()));
     }
-    Destination { file }.download(context, path, query).await
+    Destination { file }.download(context, target, query).await
 }
 
 fn buyer(view: &InvoiceView) -> Option<&String> {

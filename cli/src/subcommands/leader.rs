@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use shopnode_api_types::Reference;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -38,12 +39,12 @@ impl Leader {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Show => {
-                let answer = context.client.get(&["admin", "v1", "cluster"], &()).await?;
+                let answer = context.client.get(&op::GetCluster.at([]), &()).await?;
                 context.output.answer(&answer.body, |lead: &Lead| vec![table(lead)])
             }
             Self::Transfer { to } => {
-                let path = ["admin", "v1", "cluster", "leader", "transfer"];
-                let answer = context.client.post(&path, &(), Payload::json(&Transfer { to })?).await?;
+                let body = Payload::json(&Transfer { to })?;
+                let answer = context.client.change(&op::TransferLeader.at([]), body).await?;
                 context.changed(&answer, |lead: &Lead| {
                     let who =
                         lead.leader.map_or_else(|| "another node".to_owned(), |id| format!("node {id}"));

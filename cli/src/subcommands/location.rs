@@ -4,14 +4,13 @@ use serde_json::json;
 use shop::ids::LocationId;
 use shopnode_api_types::inventory::LocationView;
 use shopnode_api_types::{Page, Reference};
+use shopnode_operations::{self as op, Operation};
 
 use super::input::{Patch, pair};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
-
-const LOCATIONS: [&str; 3] = ["admin", "v1", "locations"];
 
 /// List, create, change and close the locations that hold stock
 #[derive(Debug, clap::Subcommand)]
@@ -66,7 +65,7 @@ impl Location {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let (location, patch, verb) = match self {
             Self::List => {
-                let answer = context.client.get(&LOCATIONS, &()).await?;
+                let answer = context.client.get(&op::ListLocations.at([]), &()).await?;
                 return context
                     .output
                     .answer(&answer.body, |page: &Page<LocationView>| vec![table(&page.data)]);
@@ -81,9 +80,9 @@ impl Location {
         let body = Payload::json(&patch)?;
         let answer = match location {
             Some(location) => {
-                context.client.patch(&["admin", "v1", "locations", &location.to_string()], body).await?
+                context.client.change_if(&op::PatchLocation.at([&location]), body, None).await?
             }
-            None => context.client.post(&LOCATIONS, &(), body).await?,
+            None => context.client.change(&op::CreateLocation.at([]), body).await?,
         };
         context.changed(&answer, |location: &LocationView| {
             (format!("{verb} the location {}", location.name), vec![table(std::slice::from_ref(location))])

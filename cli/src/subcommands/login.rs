@@ -10,6 +10,7 @@ use reqwest::Url;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use shop::oauth::SHOPCTL;
+use shopnode_operations::{self as op, Operation};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -185,7 +186,7 @@ async fn by_browser(http: &reqwest::Client, servers: &[Url], output: &Output) ->
         ("redirect_uri", &redirect),
         ("code_verifier", &verifier),
     ];
-    ask(http, servers, "oauth/token", &form).await?.map_err(refused)
+    ask(http, servers, &op::Token.at([]), &form).await?.map_err(refused)
 }
 
 fn refused(refused: crate::login::Refused) -> Failure {
@@ -193,11 +194,12 @@ fn refused(refused: crate::login::Refused) -> Failure {
 }
 
 async fn metadata(http: &reqwest::Client, servers: &[Url]) -> Result<Metadata, Failure> {
+    let target = op::OauthMetadata.at([]);
     let mut last = Failure::Unreachable("no server specified".into());
     for server in servers {
-        let url = server.join(".well-known/oauth-authorization-server");
-        let url = url.map_err(|error| Failure::Usage(error.to_string()))?;
-        match http.get(url).send().await {
+        let url =
+            server.join(&target.segments.join("/")).map_err(|error| Failure::Usage(error.to_string()))?;
+        match http.request(target.method.clone(), url).send().await {
             Ok(response) => match response.json().await {
                 Ok(metadata) => return Ok(metadata),
                 Err(_) => last = Failure::Unreadable(format!("{server} returned no valid OAuth metadata")),
@@ -280,7 +282,7 @@ async fn reply(stream: &mut TcpStream, status: &str, text: &str) {
 }
 
 async fn by_device(http: &reqwest::Client, servers: &[Url], output: &Output) -> Result<Tokens, Failure> {
-    let codes = ask(http, servers, "oauth/device_authorization", &[("scope", SCOPE)]).await?;
+    let codes = ask(http, servers, &op::DeviceAuthorization.at([]), &[("scope", SCOPE)]).await?;
     let codes: DeviceCodes = codes.map_err(refused)?;
     output.say(&format!(
         "Open {} on any device, and enter the code {}",
@@ -291,7 +293,7 @@ async fn by_device(http: &reqwest::Client, servers: &[Url], output: &Output) -> 
     let form = [("grant_type", DEVICE_CODE), ("device_code", codes.device_code.as_str())];
     while Instant::now() < end {
         tokio::time::sleep(Duration::from_secs(pause)).await;
-        match ask(http, servers, "oauth/token", &form).await {
+        match ask(http, servers, &op::Token.at([]), &form).await {
             Ok(Ok(tokens)) => return Ok(tokens),
             Ok(Err(answer)) if answer.error == "authorization_pending" => {}
             Ok(Err(answer)) if answer.error == "slow_down" => pause += 5,

@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use shopnode_api_types::Reference;
+use shopnode_operations::{self as op, Operation, Target};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -30,7 +31,7 @@ pub enum Member {
     },
 }
 
-/// The part of `GET /admin/v1/cluster` that `member` shows.
+/// The part of the response to [`op::GetCluster`] that `member` shows.
 #[derive(Debug, Deserialize)]
 struct Cluster {
     leader: Option<u64>,
@@ -55,16 +56,19 @@ impl Member {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List => {
-                let answer = context.client.get(&["admin", "v1", "cluster"], &()).await?;
+                let answer = context.client.get(&op::GetCluster.at([]), &()).await?;
                 context
                     .output
                     .answer(&answer.body, |cluster: &Cluster| vec![table(&cluster.nodes, cluster.leader)])
             }
-            Self::Promote { node } => order(context, node, "promote", "is now a voter").await,
-            Self::Demote { node } => order(context, node, "demote", "is no longer a voter").await,
+            Self::Promote { node } => {
+                order(context, &op::PromoteNode.at([&node]), &node, "is now a voter").await
+            }
+            Self::Demote { node } => {
+                order(context, &op::DemoteNode.at([&node]), &node, "is no longer a voter").await
+            }
             Self::Remove { node } => {
-                let path = ["admin", "v1", "cluster", "nodes", &node.to_string()];
-                let answer = context.client.delete(&path).await?;
+                let answer = context.client.change(&op::RemoveNode.at([&node]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("removed node {node}"))
             }
         }
@@ -74,13 +78,11 @@ impl Member {
 /// Sends an order for one node, and shows the node afterwards.
 pub(super) async fn order(
     context: &Context,
-    node: Reference<u64>,
-    verb: &str,
+    target: &Target,
+    node: &Reference<u64>,
     then: &str,
 ) -> Result<(), Failure> {
-    let id = node.to_string();
-    let path = ["admin", "v1", "cluster", "nodes", &id, verb];
-    let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+    let answer = context.client.change(target, Payload::Nothing).await?;
     context.changed(&answer, |now: &Node| {
         (format!("node {node} {then}"), vec![table(std::slice::from_ref(now), None)])
     })

@@ -1,6 +1,7 @@
 //! `shopctl node`: takes a node out of service, and brings it back.
 
 use shopnode_api_types::Reference;
+use shopnode_operations::{self as op, Operation};
 
 use super::member::order;
 use crate::context::Context;
@@ -30,9 +31,13 @@ pub enum Node {
 impl Node {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Drain { node } => order(context, node, "drain", "is draining").await,
-            Self::Undrain { node } => order(context, node, "undrain", "is back in service").await,
-            Self::Compact { node } => order(context, node, "compact", "is scheduled for compaction").await,
+            Self::Drain { node } => order(context, &op::DrainNode.at([&node]), &node, "is draining").await,
+            Self::Undrain { node } => {
+                order(context, &op::UndrainNode.at([&node]), &node, "is back in service").await
+            }
+            Self::Compact { node } => {
+                order(context, &op::CompactNode.at([&node]), &node, "is scheduled for compaction").await
+            }
         }
     }
 }

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
 use shopnode_api_types::merge_patch;
 use shopnode_api_types::storefront::{ContentPageSummary, ContentPageView, ContentQuery};
 use shopnode_files::import::ContentKind;
+use shopnode_operations::{self as op, Operation};
 
 use super::input::{self, Patch};
 use super::product::ImportContent;
@@ -17,8 +17,6 @@ use crate::failure::Failure;
 use crate::output::{self, clean};
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const PAGES: [&str; 3] = ["admin", "v1", "pages"];
 
 /// Write the storefront's content pages and policies
 #[derive(Debug, clap::Subcommand)]
@@ -76,11 +74,11 @@ impl Page {
         match self {
             Self::Import(verb) => verb.run(context, ContentKind::Pages).await,
             Self::List(paging) => {
-                paging::list(context, &PAGES, paging, |limit, cursor| ContentQuery { limit, cursor }, list)
-                    .await
+                let query = |limit, cursor| ContentQuery { limit, cursor };
+                paging::list(context, &op::ListPages.at([]), paging, query, list).await
             }
             Self::Get { slug, body } => {
-                let answer = context.client.get(&of(&slug), &()).await?;
+                let answer = context.client.get(&op::GetPage.at([&slug]), &()).await?;
                 if body {
                     let page: ContentPageView = output::read(&answer.body)?;
                     return context
@@ -92,7 +90,7 @@ impl Page {
             Self::Set(set) => set.run(context).await,
             Self::Delete { slug } => {
                 let answer =
-                    context.client.change_if(Method::DELETE, &of(&slug), Payload::Nothing, None).await?;
+                    context.client.change_if(&op::DeletePage.at([&slug]), Payload::Nothing, None).await?;
                 context.ended(&answer, &format!("deleted the page {slug}"))
             }
         }
@@ -115,26 +113,23 @@ impl Set {
             patch.set(&[&within[..], &[name]].concat(), text);
         }
         patch.set(&["hidden"], self.hidden);
-        let (patch, path) = (patch.finish()?, of(&self.slug));
-        let (verb, answer) = match context.client.get(&path, &()).await {
+        let patch = patch.finish()?;
+        let (verb, answer) = match context.client.get(&op::GetPage.at([&self.slug]), &()).await {
             Ok(answer) => {
                 let page: ContentPageView = output::read(&answer.body)?;
                 let revision = Some(page.revision);
                 let content = Payload::json(&merge_patch(json!(page.content()), patch))?;
-                ("updated", context.client.change_if(Method::PUT, &path, content, revision).await?)
+                ("updated", context.client.change_if(&op::PutPage.at([&self.slug]), content, revision).await?)
             }
             Err(Failure::Refused(refusal)) if refusal.status == 404 => {
-                ("created", context.client.put(&path, Payload::json(&merge_patch(json!({}), patch))?).await?)
+                let content = Payload::json(&merge_patch(json!({}), patch))?;
+                ("created", context.client.change(&op::PutPage.at([&self.slug]), content).await?)
             }
             Err(failure) => return Err(failure),
         };
         context
             .changed(&answer, |page: &ContentPageView| (format!("{verb} the page {}", page.path), one(page)))
     }
-}
-
-fn of(slug: &Slug) -> Vec<&str> {
-    [&PAGES[..], &[slug.as_str()]].concat()
 }
 
 fn visibility(hidden: bool) -> Cell {

@@ -2,6 +2,7 @@
 
 use indicatif::{ProgressBar, ProgressStyle};
 use shopnode_api_types::read_model::{ReadModelCheckStatus, ReadModelCheckView, ReadModelRebuildView};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -26,8 +27,7 @@ impl Verb {
         match self {
             Self::Check => check(context).await,
             Self::Rebuild => {
-                let answer =
-                    context.client.post(&["admin", "v1", "sql", "rebuild"], &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::RebuildReadModel.at([]), Payload::Nothing).await?;
                 context.changed(&answer, |ReadModelRebuildView { node }: &ReadModelRebuildView| {
                     let sentence = format!(
                         "node {node} is rebuilding its read model: `shopctl status` shows the progress"
@@ -45,7 +45,8 @@ async fn check(context: &Context) -> Result<(), Failure> {
         bar.set_style(style);
     }
     let mut last = None;
-    let read = context.client.post_for_lines(&["admin", "v1", "sql", "check"], |line| {
+    let target = op::CheckReadModel.at([]);
+    let read = context.client.lines(&target, |line| {
         let view: ReadModelCheckView = output::read(line)?;
         bar.set_length(view.total);
         bar.set_position(view.records);

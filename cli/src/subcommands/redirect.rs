@@ -3,6 +3,7 @@
 use serde_json::json;
 use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsQuery};
 use shopnode_files::import::ContentKind;
+use shopnode_operations::{self as op, Operation};
 
 use super::product::ImportContent;
 use crate::client::Payload;
@@ -10,8 +11,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const REDIRECTS: [&str; 3] = ["admin", "v1", "redirects"];
 
 /// Send visitors from old URLs to new ones
 #[derive(Debug, clap::Subcommand)]
@@ -47,7 +46,7 @@ impl Redirect {
             Self::List { search, paging } => {
                 return paging::list(
                     context,
-                    &REDIRECTS,
+                    &op::ListRedirects.at([]),
                     paging,
                     |limit, cursor| RedirectsQuery { limit, cursor, q: search.clone() },
                     list,
@@ -57,7 +56,8 @@ impl Redirect {
             Self::Set { from, to } => json!({ from: to }),
             Self::Delete { from } => json!({ from: null }),
         };
-        let answer = context.client.patch(&REDIRECTS, Payload::json(&patch)?).await?;
+        let answer =
+            context.client.change_if(&op::PatchRedirects.at([]), Payload::json(&patch)?, None).await?;
         context.changed(&answer, |changes: &RedirectChanges| {
             let sentence = match (changes.set.first(), changes.deleted.first()) {
                 (Some(RedirectView { from, to }), _) => format!("{from} redirects to {to}"),

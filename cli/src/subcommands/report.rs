@@ -9,6 +9,7 @@ use shopnode_api_types::report::{
     Period, ReportFormat, SalesFigures, SalesGrouping, SalesReport, SalesReportQuery, StockReport,
     StockReportQuery, TaxFigures, TaxReport, TaxReportQuery,
 };
+use shopnode_operations::{self as op, Operation, Target};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -75,11 +76,11 @@ pub struct Rows {
 
 async fn print<T: DeserializeOwned>(
     context: &Context,
-    name: &str,
+    target: &Target,
     query: &impl Serialize,
     tables: fn(&Output, &T) -> Vec<Table>,
 ) -> Result<(), Failure> {
-    let body = context.client.get(&["admin", "v1", "reports", name], query).await?.body;
+    let body = context.client.get(target, query).await?.body;
     let (output, rows) = (&context.output, body.trim_start_matches('\u{feff}'));
     match output.format {
         Format::Csv if io::stdout().is_terminal() => output.line(&clean(&rows.replace("\r\n", "\n"))),
@@ -101,15 +102,15 @@ impl Report {
                     By::Promotion => SalesGrouping::Promotion,
                 });
                 let query = SalesReportQuery { by, from, to, month, limit: rows.limit, format };
-                print(context, "sales", &query, sales).await
+                print(context, &op::ReportSales.at([]), &query, sales).await
             }
             Self::Tax { dates: Dates { from, to, month }, rows } => {
                 let query = TaxReportQuery { from, to, month, limit: rows.limit, format };
-                print(context, "tax", &query, tax).await
+                print(context, &op::ReportTax.at([]), &query, tax).await
             }
             Self::Stock { currency, rows } => {
                 let query = StockReportQuery { currency, limit: rows.limit, format };
-                print(context, "stock", &query, stock).await
+                print(context, &op::ReportStock.at([]), &query, stock).await
             }
         }
     }

@@ -1,6 +1,5 @@
 //! `shopctl return`: enters, approves, receives, refunds and exchanges returns, and sets the return policy.
 
-use reqwest::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
 use shop::ids::{LocationId, OrderId, ReturnId};
@@ -15,6 +14,7 @@ use shopnode_api_types::returns::{
     ReceivedLineInput, RefundTarget, ReturnFilter, ReturnLineInput, ReturnMessageInput, ReturnPreview,
     ReturnRefundInput, ReturnSettingsView, ReturnView, ReturnsQuery,
 };
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::order::parse_line;
 use super::payment::amount;
@@ -24,9 +24,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const RETURNS: [&str; 3] = ["admin", "v1", "returns"];
-const SETTINGS: [&str; 3] = ["admin", "v1", "return-settings"];
 
 /// Take returns, refund or exchange them, and set the return policy
 #[derive(Debug, clap::Subcommand)]
@@ -175,17 +172,16 @@ impl Return {
         let client = &context.client;
         match self {
             Self::List { order: Some(order), .. } => {
-                let answer =
-                    client.get(&["admin", "v1", "orders", &order.to_string(), "returns"], &()).await?;
+                let answer = client.get(&op::ListOrderReturns.at([&order]), &()).await?;
                 context.output.answer(&answer.body, |found: &OrderReturns| vec![list(&found.data)])
             }
             Self::List { status, paging, .. } => {
                 let query = |limit, cursor| ReturnsQuery { status, limit, cursor };
-                paging::list(context, &RETURNS, paging, query, list).await
+                paging::list(context, &op::ListReturns.at([]), paging, query, list).await
             }
-            Self::Get { id } => context
-                .output
-                .answer(&client.get(&["admin", "v1", "returns", &id.to_string()], &()).await?.body, one),
+            Self::Get { id } => {
+                context.output.answer(&client.get(&op::GetReturn.at([&id]), &()).await?.body, one)
+            }
             Self::Create { order, lines, reason, receive, stock, refund } => {
                 let line = |FulfilmentLineInput { line, quantity }| ReturnLineInput {
                     line,
@@ -206,11 +202,15 @@ impl Return {
                     refund: refund.input(),
                     message: refund.message.map(Private),
                 };
-                send(context, &["orders", &order.to_string(), "returns"], &body, refund.dry_run).await
+                let target = match refund.dry_run {
+                    true => op::PreviewCreateReturn.at([&order]),
+                    false => op::CreateReturn.at([&order]),
+                };
+                send(context, &target, &body, refund.dry_run).await
             }
-            Self::Approve(decision) => decision.send(context, "approve").await,
-            Self::Reject(decision) => decision.send(context, "reject").await,
-            Self::Cancel(decision) => decision.send(context, "cancel").await,
+            Self::Approve(decision) => decision.send(context, &op::ApproveReturn.at([&decision.id])).await,
+            Self::Reject(decision) => decision.send(context, &op::RejectReturn.at([&decision.id])).await,
+            Self::Cancel(decision) => decision.send(context, &op::CancelReturn.at([&decision.id])).await,
             Self::Receive { id, lines, restock, stock, refund } => {
                 if let Some((line, _)) =
                     restock.iter().find(|(line, _)| lines.iter().all(|known| known.line != *line))
@@ -228,7 +228,11 @@ impl Return {
                     refund: refund.input(),
                     message: refund.message.map(Private),
                 };
-                send(context, &["returns", &id.to_string(), "receive"], &body, refund.dry_run).await
+                let target = match refund.dry_run {
+                    true => op::PreviewReceiveReturn.at([&id]),
+                    false => op::ReceiveReturn.at([&id]),
+                };
+                send(context, &target, &body, refund.dry_run).await
             }
             Self::Close { id, no_refund, refund } => {
                 if !no_refund && refund.input().is_none() {
@@ -236,10 +240,14 @@ impl Return {
                     return Err(Failure::Usage(advice.to_owned()));
                 }
                 let body = CloseReturnInput { refund: refund.input(), message: refund.message.map(Private) };
-                send(context, &["returns", &id.to_string(), "close"], &body, refund.dry_run).await
+                let target = match refund.dry_run {
+                    true => op::PreviewCloseReturn.at([&id]),
+                    false => op::CloseReturn.at([&id]),
+                };
+                send(context, &target, &body, refund.dry_run).await
             }
             Self::Settings { window_days: None, address: None, instructions: None } => {
-                context.output.answer(&client.get(&SETTINGS, &()).await?.body, policy)
+                context.output.answer(&client.get(&op::GetReturnSettings.at([]), &()).await?.body, policy)
             }
             Self::Settings { window_days, address, instructions } => {
                 let fields = [
@@ -249,7 +257,8 @@ impl Return {
                 ];
                 let patch =
                     Value::from_iter(fields.into_iter().filter_map(|(name, value)| Some((name, value?))));
-                let answer = client.change_if(Method::PATCH, &SETTINGS, Payload::json(&patch)?, None).await?;
+                let answer =
+                    client.change_if(&op::PatchReturnSettings.at([]), Payload::json(&patch)?, None).await?;
                 context.changed(&answer, |saved: &ReturnSettingsView| {
                     ("saved the return policy".to_owned(), policy(saved))
                 })
@@ -259,9 +268,9 @@ impl Return {
 }
 
 impl Decision {
-    async fn send(self, context: &Context, verb: &str) -> Result<(), Failure> {
-        let body = ReturnMessageInput { message: self.message.map(Private) };
-        send(context, &["returns", &self.id.to_string(), verb], &body, false).await
+    async fn send(&self, context: &Context, target: &Target) -> Result<(), Failure> {
+        let body = ReturnMessageInput { message: self.message.clone().map(Private) };
+        send(context, target, &body, false).await
     }
 }
 
@@ -281,13 +290,11 @@ impl Refund {
 
 async fn send(
     context: &Context,
-    path: &[&str],
+    target: &Target,
     body: &impl Serialize,
     is_preview: bool,
 ) -> Result<(), Failure> {
-    let mut path = [&RETURNS[..2], path].concat();
-    path.extend(is_preview.then_some("preview"));
-    let answer = context.client.post(&path, &(), Payload::json(body)?).await?;
+    let answer = context.client.change(target, Payload::json(body)?).await?;
     if is_preview {
         return context.output.answer(&answer.body, preview);
     }

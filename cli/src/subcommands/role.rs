@@ -2,14 +2,13 @@
 
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleScopes, RoleView};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::subcommands::client::Grant;
 use crate::table::{Cell, Table};
-
-const ROLES: [&str; 3] = ["admin", "v1", "roles"];
 
 /// Create, list and delete staff roles
 #[derive(Debug, clap::Subcommand)]
@@ -31,25 +30,20 @@ impl Role {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List => {
-                let answer = context.client.get(&ROLES, &()).await?;
+                let answer = context.client.get(&op::ListRoles.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<RoleView>| vec![table(&page.data)])
             }
             Self::Create { name, grant } => {
                 let body = Payload::json(&RoleScopes { scopes: grant.scopes()? })?;
-                let answer = context.client.put(&of(&name), body).await?;
+                let answer = context.client.change(&op::PutRole.at([&name]), body).await?;
                 context.ended(&answer, &format!("saved the role {name}"))
             }
             Self::Delete { name } => {
-                let answer = context.client.delete(&of(&name)).await?;
+                let answer = context.client.change(&op::DeleteRole.at([&name]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("deleted the role {name}"))
             }
         }
     }
-}
-
-fn of(name: &str) -> [&str; 4] {
-    let [admin, version, roles] = ROLES;
-    [admin, version, roles, name]
 }
 
 fn table(roles: &[RoleView]) -> Table {

@@ -2,13 +2,20 @@
 
 use shopnode_api_types::Page;
 use shopnode_api_types::views::{SavedView, SavedViewInput};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
 
-const LISTS: [&str; 4] = ["orders", "products", "customers", "sql"];
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub enum List {
+    Orders,
+    Products,
+    Customers,
+    Sql,
+}
 
 /// Manage the saved filters and SQL queries of the console
 #[derive(Debug, clap::Subcommand)]
@@ -16,14 +23,14 @@ pub enum View {
     /// List the saved views of a list
     List {
         /// The list
-        #[arg(value_parser = LISTS)]
-        list: String,
+        #[arg(value_enum)]
+        list: List,
     },
     /// Create or replace a view
     Save {
         /// The list
-        #[arg(value_parser = LISTS)]
-        list: String,
+        #[arg(value_enum)]
+        list: List,
         /// The name of its tab
         name: String,
         /// The query of the list's URL in the console, e.g. country=DE. For sql, the text of the query
@@ -32,8 +39,8 @@ pub enum View {
     /// Delete a view
     Delete {
         /// The list
-        #[arg(value_parser = LISTS)]
-        list: String,
+        #[arg(value_enum)]
+        list: List,
         /// The name of its tab
         name: String,
     },
@@ -43,7 +50,13 @@ impl View {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List { list } => {
-                let answer = context.client.get(&["admin", "v1", "views", &list], &()).await?;
+                let target = match list {
+                    List::Orders => op::ListOrdersViews.at([]),
+                    List::Products => op::ListProductsViews.at([]),
+                    List::Customers => op::ListCustomersViews.at([]),
+                    List::Sql => op::ListSqlViews.at([]),
+                };
+                let answer = context.client.get(&target, &()).await?;
                 context.output.answer(&answer.body, |page: &Page<SavedView>| {
                     let mut table = Table::new(&["NAME", "QUERY"]);
                     for view in &page.data {
@@ -54,11 +67,23 @@ impl View {
             }
             Self::Save { list, name, query } => {
                 let body = Payload::json(&SavedViewInput { query })?;
-                let answer = context.client.put(&["admin", "v1", "views", &list, &name], body).await?;
+                let target = match list {
+                    List::Orders => op::SaveOrdersView.at([&name]),
+                    List::Products => op::SaveProductsView.at([&name]),
+                    List::Customers => op::SaveCustomersView.at([&name]),
+                    List::Sql => op::SaveSqlView.at([&name]),
+                };
+                let answer = context.client.change(&target, body).await?;
                 context.ended(&answer, &format!("saved the view {name}"))
             }
             Self::Delete { list, name } => {
-                let answer = context.client.delete(&["admin", "v1", "views", &list, &name]).await?;
+                let target = match list {
+                    List::Orders => op::DeleteOrdersView.at([&name]),
+                    List::Products => op::DeleteProductsView.at([&name]),
+                    List::Customers => op::DeleteCustomersView.at([&name]),
+                    List::Sql => op::DeleteSqlView.at([&name]),
+                };
+                let answer = context.client.change(&target, Payload::Nothing).await?;
                 context.ended(&answer, &format!("deleted the view {name}"))
             }
         }

@@ -3,6 +3,7 @@
 use shop::private::Private;
 use shopnode_api_types::Limit;
 use shopnode_api_types::find::{FindQuery, Matches};
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -23,7 +24,7 @@ pub struct Search {
 impl Search {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let query = FindQuery { q: Private(self.words.join(" ")), limit: self.limit.and_then(Limit::new) };
-        let answer = context.client.get(&["admin", "v1", "search"], &query).await?;
+        let answer = context.client.get(&op::SearchEverything.at([]), &query).await?;
         let matches: Matches = output::read(&answer.body)?;
         if matches.is_incomplete {
             context.output.say("warning: the read model is unavailable, so results may be missing");

@@ -3,13 +3,12 @@
 use serde::{Deserialize, Serialize};
 use shop::Timestamp;
 use shopnode_api_types::Page;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table, format_time};
-
-const KEYS: [&str; 3] = ["admin", "v1", "signing-keys"];
 
 /// Rotate the keys that sign access tokens and ID tokens
 #[derive(Debug, clap::Subcommand)]
@@ -55,19 +54,19 @@ impl SigningKey {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List => {
-                let answer = context.client.get(&KEYS, &()).await?;
+                let answer = context.client.get(&op::ListSigningKeys.at([]), &()).await?;
                 context.output.answer(&answer.body, |keys: &Page<Key>| vec![table(&keys.data)])
             }
             Self::Rotate { kind } => {
                 let algorithm = if kind == Kind::AccessTokens { "EdDSA" } else { "RS256" };
-                let answer = context.client.post(&KEYS, &(), Payload::json(&Input { algorithm })?).await?;
+                let body = Payload::json(&Input { algorithm })?;
+                let answer = context.client.change(&op::RotateSigningKey.at([]), body).await?;
                 context.changed(&answer, |keys: &Page<Key>| {
                     ("created a new key".into(), vec![table(&keys.data)])
                 })
             }
             Self::Retire { id } => {
-                let [admin, version, keys] = KEYS;
-                let answer = context.client.delete(&[admin, version, keys, &id]).await?;
+                let answer = context.client.change(&op::RetireSigningKey.at([&id]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("retired key {id}"))
             }
         }

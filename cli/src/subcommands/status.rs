@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -15,7 +16,7 @@ use crate::table::{Cell, Table, Tone};
 #[derive(Debug, clap::Args)]
 pub struct Status {}
 
-/// The part of `GET /admin/v1/cluster` that `status` shows.
+/// The part of the response to [`op::GetCluster`] that `status` shows.
 #[derive(Debug, Deserialize)]
 struct Cluster {
     name: String,
@@ -63,7 +64,7 @@ struct Digest {
 
 impl Status {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let answer = context.client.get(&["admin", "v1", "cluster"], &()).await?;
+        let answer = context.client.get(&op::GetCluster.at([]), &()).await?;
         context.output.answer(&answer.body, |cluster: &Cluster| vec![summary(cluster), nodes(cluster)])?;
         let cluster: Cluster = output::read(&answer.body)?;
         for warning in low_disks(&cluster).into_iter().chain(cluster.nodes.iter().filter_map(read_model)) {

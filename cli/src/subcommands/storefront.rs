@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use shop::storefront::{Access, MenuItem};
 use shopnode_api_types::storefront::{StorefrontView, storefront_password};
 use shopnode_files::import::ContentKind;
+use shopnode_operations::{self as op, Operation};
 
 use super::input::{self, Patch, items};
 use super::product::{ImportContent, image_url};
@@ -13,8 +14,6 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
-
-const STOREFRONT: [&str; 3] = ["admin", "v1", "storefront"];
 
 /// Open or close the storefront, and change its logo, colour, menus and home page
 #[derive(Debug, clap::Subcommand)]
@@ -107,7 +106,8 @@ impl Storefront {
         let (patch, sentence) = match self {
             Self::ImportMenus(verb) => return verb.run(context, ContentKind::Menus).await,
             Self::Show => {
-                return context.output.answer(&context.client.get(&STOREFRONT, &()).await?.body, tables);
+                let answer = context.client.get(&op::GetStorefront.at([]), &()).await?;
+                return context.output.answer(&answer.body, tables);
             }
             Self::Set(set) => (set.patch(context).await?, "updated the storefront"),
             Self::Open => (json!({"access": "open"}), "opened the storefront"),
@@ -116,7 +116,7 @@ impl Storefront {
             Self::Password { generate: true, .. } => {
                 let password = storefront_password(rand::random());
                 let shown = json!({ "password": password });
-                context.client.patch(&STOREFRONT, Payload::json(&shown)?).await?;
+                context.client.change_if(&op::PatchStorefront.at([]), Payload::json(&shown)?, None).await?;
                 context.output.say("changed the storefront's password; it is shown only once");
                 return context.output.line(&if context.output.is_json() {
                     shown.to_string()
@@ -132,7 +132,8 @@ impl Storefront {
                 (json!({"password": password}), "changed the storefront's password")
             }
         };
-        let answer = context.client.patch(&STOREFRONT, Payload::json(&patch)?).await?;
+        let answer =
+            context.client.change_if(&op::PatchStorefront.at([]), Payload::json(&patch)?, None).await?;
         context.changed(&answer, |view: &StorefrontView| (sentence.to_owned(), tables(view)))
     }
 }

@@ -2,18 +2,16 @@
 
 use std::path::PathBuf;
 
-use reqwest::Method;
 use serde_json::json;
 use shop::providers::StripeAccount;
 use shopnode_api_types::providers::{StripeCheck, StripeView};
+use shopnode_operations::{self as op, Operation};
 
 use super::input::secret;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
-
-const STRIPE: [&str; 4] = ["admin", "v1", "providers", "stripe"];
 
 /// Connect the Stripe account that takes card payments
 #[derive(Debug, clap::Subcommand)]
@@ -43,7 +41,9 @@ pub enum Stripe {
 impl Stripe {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Show => context.output.answer(&context.client.get(&STRIPE, &()).await?.body, tables),
+            Self::Show => {
+                context.output.answer(&context.client.get(&op::GetStripe.at([]), &()).await?.body, tables)
+            }
             Self::Connect { key_file, webhook_secret_file, publishable_key } => {
                 let is_bare = webhook_secret_file.is_none() && publishable_key.is_none();
                 let key_file = key_file.or_else(|| is_bare.then(|| "-".into()));
@@ -54,19 +54,19 @@ impl Stripe {
                     "webhook_secret": read(webhook_secret_file, "Webhook signing secret")?,
                     "publishable_key": publishable_key,
                 });
-                let answer = context.client.patch(&STRIPE, Payload::json(&body)?).await?;
+                let answer =
+                    context.client.change_if(&op::ConnectStripe.at([]), Payload::json(&body)?, None).await?;
                 context.changed(&answer, |view: &StripeView| ("connected Stripe".to_owned(), tables(view)))
             }
             Self::Check => {
-                let path = [&STRIPE[..], &["check"]].concat();
-                let answer = context.client.query(&path, &json!({})).await?;
+                let answer = context.client.query(&op::CheckStripe.at([]), &json!({})).await?;
                 context.output.answer(&answer.body, |check: &StripeCheck| {
                     let charges = ("charges enabled", Cell::of(check.charges_enabled));
                     vec![Table::details([("account", account(Some(&check.account))), charges])]
                 })
             }
             Self::Disconnect => {
-                context.client.change_if(Method::DELETE, &STRIPE, Payload::Nothing, None).await?;
+                context.client.change_if(&op::DisconnectStripe.at([]), Payload::Nothing, None).await?;
                 context.output.say("disconnected Stripe");
                 Ok(())
             }

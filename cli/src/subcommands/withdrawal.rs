@@ -5,6 +5,7 @@ use shop::ids::{OrderId, WithdrawalId};
 use shop::withdrawal::Resolution;
 use shopnode_api_types::Reference;
 use shopnode_api_types::withdrawal::{WithdrawalView, WithdrawalsQuery, WithdrawnLine};
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::words::word;
 use crate::client::Payload;
@@ -12,8 +13,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const WITHDRAWALS: [&str; 3] = ["admin", "v1", "withdrawals"];
 
 /// Handle customers' withdrawals from their contracts
 #[derive(Debug, clap::Subcommand)]
@@ -75,39 +74,39 @@ impl Withdrawal {
                     open: open.then_some(true),
                     order_id: None,
                 };
-                paging::list(context, &WITHDRAWALS, paging, query, list).await
+                paging::list(context, &op::ListWithdrawals.at([]), paging, query, list).await
             }
             Self::Get { id } => {
-                let id = id.to_string();
-                let answer = context.client.get(&["admin", "v1", "withdrawals", &id], &()).await?;
+                let answer = context.client.get(&op::GetWithdrawal.at([&id]), &()).await?;
                 context.output.answer(&answer.body, one)
             }
             Self::Accept { id, order, line } => {
                 let body = json!({"order": order, "lines": (!line.is_empty()).then_some(line)});
-                post(context, id, "accept", body, "accepted withdrawal").await
+                send(context, &op::AcceptWithdrawal.at([&id]), id, body, "accepted withdrawal").await
             }
             Self::CancelItems { id } => {
-                post(context, id, "cancel-items", json!({}), "canceled the unshipped units of").await
+                let target = op::CancelWithdrawnItems.at([&id]);
+                send(context, &target, id, json!({}), "canceled the unshipped units of").await
             }
-            Self::ShipItems { id } => post(context, id, "ship-items", json!({}), "opened a return for").await,
+            Self::ShipItems { id } => {
+                send(context, &op::ShipWithdrawnItems.at([&id]), id, json!({}), "opened a return for").await
+            }
             Self::Resolve { id, resolution, note } => {
                 let body = json!({"resolution": resolution, "note": note});
-                post(context, id, "resolve", body, "resolved withdrawal").await
+                send(context, &op::ResolveWithdrawal.at([&id]), id, body, "resolved withdrawal").await
             }
         }
     }
 }
 
-async fn post(
+async fn send(
     context: &Context,
+    target: &Target,
     id: WithdrawalId,
-    step: &str,
     body: Value,
     done: &str,
 ) -> Result<(), Failure> {
-    let id = id.to_string();
-    let answer =
-        context.client.post(&["admin", "v1", "withdrawals", &id, step], &(), Payload::json(&body)?).await?;
+    let answer = context.client.change(target, Payload::json(&body)?).await?;
     context.ended(&answer, &format!("{done} {id}"))
 }
 

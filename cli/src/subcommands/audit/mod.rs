@@ -5,13 +5,12 @@ mod view;
 use shop::time::Timestamp;
 use shopnode_api_types::audit::{AuditEntryDetail, AuditQuery, AuditRetention};
 use shopnode_api_types::pricing::read_time;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
-
-const AUDIT: [&str; 3] = ["admin", "v1", "audit"];
 
 /// List changes made by staff and API clients, newest first
 #[derive(Debug, clap::Args)]
@@ -71,26 +70,23 @@ impl Audit {
         match self.verb {
             None => self.list.run(context).await,
             Some(Verb::Show { index }) => {
-                let [admin, version, audit] = AUDIT;
-                let answer = context.client.get(&[admin, version, audit, &index.to_string()], &()).await?;
+                let answer = context.client.get(&op::GetAuditEntry.at([&index]), &()).await?;
                 context.output.answer(&answer.body, |entry: &AuditEntryDetail| view::entry(entry))
             }
             Some(Verb::Undo { index }) => {
-                let [admin, version, audit] = AUDIT;
-                let path = [admin, version, audit, &index.to_string(), "undo"];
-                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                let answer =
+                    context.client.change(&op::UndoAuditEntry.at([&index]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("entry {index} is undone"))
             }
             Some(Verb::Retention { days }) => {
-                let [admin, version, audit] = AUDIT;
-                let path = [admin, version, audit, "retention"];
                 let Some(days) = days else {
-                    let answer = context.client.get(&path, &()).await?;
+                    let answer = context.client.get(&op::GetAuditRetention.at([]), &()).await?;
                     return context
                         .output
                         .answer(&answer.body, |kept: &AuditRetention| vec![view::retention(kept)]);
                 };
-                let answer = context.client.put(&path, Payload::json(&AuditRetention { days })?).await?;
+                let body = Payload::json(&AuditRetention { days })?;
+                let answer = context.client.change(&op::PutAuditRetention.at([]), body).await?;
                 context.changed(&answer, |kept: &AuditRetention| {
                     (format!("entries are retained for {} days", kept.days), vec![view::retention(kept)])
                 })
@@ -111,6 +107,6 @@ impl List {
             since,
             until,
         };
-        paging::list(context, &AUDIT, paging, query, view::list).await
+        paging::list(context, &op::ListAudit.at([]), paging, query, view::list).await
     }
 }

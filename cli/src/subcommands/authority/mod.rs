@@ -3,12 +3,11 @@
 mod view;
 
 use shopnode_api_types::cluster::{AuthoritiesView, AuthorityView, RetireAuthorityInput};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
-
-const AUTHORITIES: [&str; 4] = ["admin", "v1", "cluster", "authorities"];
 
 /// List, rotate and retire the cluster's certificate authorities (CAs)
 ///
@@ -33,14 +32,13 @@ pub enum Authority {
 
 impl Authority {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let [admin, version, cluster, authorities] = AUTHORITIES;
         match self {
             Self::List => {
-                let answer = context.client.get(&AUTHORITIES, &()).await?;
+                let answer = context.client.get(&op::ListAuthorities.at([]), &()).await?;
                 context.output.answer(&answer.body, |all: &AuthoritiesView| view::all(all))
             }
             Self::Rotate => {
-                let answer = context.client.post(&AUTHORITIES, &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::RotateAuthority.at([]), Payload::Nothing).await?;
                 context.changed(&answer, |made: &AuthorityView| {
                     (
                         format!("CA {} now signs new certificates", made.fingerprint),
@@ -49,9 +47,8 @@ impl Authority {
                 })
             }
             Self::Retire { fingerprint, ignore_silent } => {
-                let path = [admin, version, cluster, authorities, fingerprint.as_str(), "retire"];
                 let body = Payload::json(&RetireAuthorityInput { ignore_silent })?;
-                let answer = context.client.post(&path, &(), body).await?;
+                let answer = context.client.change(&op::RetireAuthority.at([&fingerprint]), body).await?;
                 context.changed(&answer, |gone: &AuthorityView| {
                     (format!("retired CA {}", gone.fingerprint), vec![view::list(std::slice::from_ref(gone))])
                 })

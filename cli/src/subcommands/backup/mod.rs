@@ -7,6 +7,7 @@ use std::time::Duration;
 use shop::job::JobStatus;
 use shopnode_api_types::backup::{BackupSpansView, BackupsQuery};
 use shopnode_api_types::job::{JobAccepted, JobView};
+use shopnode_operations::{self as op, Operation, Target};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -15,8 +16,6 @@ use crate::interrupt::Meaning;
 use crate::output;
 use crate::paging::{self, Paging};
 use crate::subcommands::job::{view as job_view, watch};
-
-const BACKUPS: [&str; 3] = ["admin", "v1", "backups"];
 
 /// Create, list and verify backups
 ///
@@ -56,17 +55,15 @@ pub struct Waiting {
 impl Backup {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Create { waiting } => waiting.begin(context, &BACKUPS, "the backup").await,
+            Self::Create { waiting } => waiting.begin(context, &op::CreateBackup.at([]), "the backup").await,
             Self::List { paging } => {
                 let query = |limit, cursor| BackupsQuery { limit, cursor };
-                paging::list(context, &BACKUPS, paging, query, view::list).await?;
+                paging::list(context, &op::ListBackups.at([]), paging, query, view::list).await?;
                 if context.output.is_json() { Ok(()) } else { spans(context, false).await }
             }
             Self::Spans => spans(context, true).await,
             Self::Verify { name, waiting } => {
-                let [admin, version, backups] = BACKUPS;
-                let path = [admin, version, backups, name.as_str(), "verify"];
-                waiting.begin(context, &path, "the verification").await
+                waiting.begin(context, &op::VerifyBackup.at([&name]), "the verification").await
             }
         }
     }
@@ -74,8 +71,7 @@ impl Backup {
 
 /// Prints the spans. Unless they are all that was asked for, it prints nothing for a node without any.
 async fn spans(context: &Context, is_alone: bool) -> Result<(), Failure> {
-    let [admin, version, backups] = BACKUPS;
-    let answer = match context.client.get(&[admin, version, backups, "spans"], &()).await {
+    let answer = match context.client.get(&op::ListBackupSpans.at([]), &()).await {
         // The node has an earlier release.
         Err(Failure::Refused(problem)) if !is_alone && problem.status == 404 => return Ok(()),
         answer => answer?,
@@ -91,8 +87,8 @@ async fn spans(context: &Context, is_alone: bool) -> Result<(), Failure> {
 
 impl Waiting {
     /// Starts a job and waits for its end.
-    async fn begin(self, context: &Context, path: &[&str], what: &str) -> Result<(), Failure> {
-        let answer = context.client.post(path, &(), Payload::Nothing).await?;
+    async fn begin(self, context: &Context, target: &Target, what: &str) -> Result<(), Failure> {
+        let answer = context.client.change(target, Payload::Nothing).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
         if self.wait == 0 {
             return context.changed(&answer, |job: &JobAccepted| {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use shop::ids::ProductId;
 use shopnode_api_types::catalog::ProductView;
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -96,7 +97,7 @@ pub async fn product_ids(context: &Context, names: &[String]) -> Result<Vec<Prod
             ids.push(id);
             continue;
         }
-        match context.client.get(&["admin", "v1", "products", name], &()).await {
+        match context.client.get(&op::GetProduct.at([&name]), &()).await {
             Err(Failure::Refused(refusal)) if refusal.status == 404 => {
                 return Err(Failure::Failed(format!(
                     "no product has the slug or SKU {name}; nothing was changed"

@@ -2,12 +2,12 @@
 
 mod details;
 
-use reqwest::Method;
 use serde_json::json;
 use shop::catalog::Slug;
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, html_text};
 use shopnode_api_types::merge_patch;
 use shopnode_files::import::ContentKind;
+use shopnode_operations::{self as op, Operation};
 
 use self::details::{Details, product_ids};
 use super::input::Patch;
@@ -18,8 +18,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const CATEGORIES: [&str; 3] = ["admin", "v1", "categories"];
 
 /// Manage product categories, which the storefront shows as collections
 #[derive(Debug, clap::Subcommand)]
@@ -83,34 +81,36 @@ impl Category {
             Self::Import(verb) => return verb.run(context, ContentKind::Collections).await,
             Self::List(paging) => {
                 let query = |limit, cursor| CategoriesQuery { limit, cursor };
-                return paging::list(context, &CATEGORIES, paging, query, list).await;
+                return paging::list(context, &op::ListCategories.at([]), paging, query, list).await;
             }
             Self::Get { slug } => {
-                return context.output.answer(&context.client.get(&of(&slug), &()).await?.body, one);
+                let answer = context.client.get(&op::GetCategory.at([&slug]), &()).await?;
+                return context.output.answer(&answer.body, one);
             }
             Self::Create { title, slug, details } => {
                 let mut body = json!({"title": title, "slug": slug});
                 if let Some(details) = details.patch(context).await? {
                     body["details"] = merge_patch(json!({}), details);
                 }
-                ("created", context.client.post(&CATEGORIES, &(), Payload::json(&body)?).await?)
+                ("created", context.client.change(&op::CreateCategory.at([]), Payload::json(&body)?).await?)
             }
             Self::Set { slug, details } => {
                 let mut patch = Patch::of(None)?;
                 patch.set(&["details"], details.patch(context).await?);
-                ("updated", context.client.patch(&of(&slug), Payload::json(&patch.finish()?)?).await?)
+                let body = Payload::json(&patch.finish()?)?;
+                ("updated", context.client.change_if(&op::PatchCategory.at([&slug]), body, None).await?)
             }
             Self::Add(picks) => ("updated", picks.change(context, true).await?),
             Self::Remove(picks) => ("updated", picks.change(context, false).await?),
             Self::Delete { slug } => {
                 let answer =
-                    context.client.change_if(Method::DELETE, &of(&slug), Payload::Nothing, None).await?;
+                    context.client.change_if(&op::DeleteCategory.at([&slug]), Payload::Nothing, None).await?;
                 return context.ended(&answer, &format!("deleted the category {slug}"));
             }
-            Self::Rename { slug, title } => (
-                "renamed",
-                context.client.patch(&of(&slug), Payload::json(&json!({ "title": title }))?).await?,
-            ),
+            Self::Rename { slug, title } => {
+                let body = Payload::json(&json!({ "title": title }))?;
+                ("renamed", context.client.change_if(&op::PatchCategory.at([&slug]), body, None).await?)
+            }
         };
         context
             .changed(&answer, |view: &CategoryView| (format!("{verb} the category {}", view.slug), one(view)))
@@ -119,8 +119,9 @@ impl Category {
 
 impl Picks {
     async fn change(self, context: &Context, adds: bool) -> Result<Answer, Failure> {
-        let (path, ids) = (of(&self.slug), product_ids(context, &self.products).await?);
-        let category: CategoryView = output::read(&context.client.get(&path, &()).await?.body)?;
+        let ids = product_ids(context, &self.products).await?;
+        let category: CategoryView =
+            output::read(&context.client.get(&op::GetCategory.at([&self.slug]), &()).await?.body)?;
         let mut products = category.details.products;
         if adds {
             products.extend(ids);
@@ -134,12 +135,8 @@ impl Picks {
             products.retain(|id| !ids.contains(id));
         }
         let patch = Payload::json(&json!({"details": {"products": products}}))?;
-        context.client.change_if(Method::PATCH, &path, patch, Some(category.revision)).await
+        context.client.change_if(&op::PatchCategory.at([&self.slug]), patch, Some(category.revision)).await
     }
-}
-
-fn of(slug: &Slug) -> Vec<&str> {
-    [&CATEGORIES[..], &[slug.as_str()]].concat()
 }
 
 fn list(categories: &[CategoryView]) -> Table {

@@ -12,13 +12,12 @@ use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::{
     ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery,
 };
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
-
-const CLIENTS: [&str; 3] = ["admin", "v1", "clients"];
 
 /// Create, list and revoke API clients and their keys
 #[derive(Debug, clap::Subcommand)]
@@ -135,7 +134,7 @@ impl Client {
             Self::Create { name, grant, app } => {
                 let app = app.settings();
                 let body = Payload::json(&ClientInput { name, scopes: grant.scopes()?, app })?;
-                let answer = context.client.post(&CLIENTS, &(), body).await?;
+                let answer = context.client.change(&op::CreateClient.at([]), body).await?;
                 context.changed(&answer, |made: &ClientCreated| {
                     (format!("created client {}", made.client_id), view::created(made))
                 })
@@ -144,45 +143,36 @@ impl Client {
                 let settings = app.settings();
                 let missing = || Failure::Usage("no app settings given: use --redirect URI".into());
                 let body = Payload::json(&settings.ok_or_else(missing)?)?;
-                let id = id.to_string();
-                let path = [of(&id).as_slice(), &["app"]].concat();
-                let answer = context.client.put(&path, body).await?;
+                let answer = context.client.change(&op::SetApp.at([&id]), body).await?;
                 context.changed(&answer, |client: &ClientView| {
                     (format!("configured sign-in for client {}", client.id), view::one(client))
                 })
             }
             Self::List { paging } => {
                 let query = |limit, cursor| ClientsQuery { limit, cursor };
-                paging::list(context, &CLIENTS, paging, query, view::list).await
+                paging::list(context, &op::ListClients.at([]), paging, query, view::list).await
             }
             Self::Get { id } => {
-                let answer = context.client.get(&of(&id.to_string()), &()).await?;
+                let answer = context.client.get(&op::GetClient.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |client: &ClientView| view::one(client))
             }
             Self::Revoke { id } => {
-                let answer = context.client.delete(&of(&id.to_string())).await?;
+                let answer = context.client.change(&op::RevokeClient.at([&id]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("revoked client {id}"))
             }
             Self::CreateKey { client, name, grant, expires_at } => {
                 let body = Payload::json(&ApiKeyInput { name, scopes: grant.scopes()?, expires_at })?;
-                let client = client.to_string();
-                let path = [of(&client).as_slice(), &["keys"]].concat();
-                let answer = context.client.post(&path, &(), body).await?;
+                let answer = context.client.change(&op::CreateApiKey.at([&client]), body).await?;
                 context.changed(&answer, |made: &ApiKeyCreated| {
                     (format!("created key {}", made.id), view::key_created(made))
                 })
             }
             Self::RevokeKey { id } => {
-                let answer = context.client.delete(&["admin", "v1", "keys", &id.to_string()]).await?;
+                let answer = context.client.change(&op::RevokeApiKey.at([&id]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("revoked key {id}"))
             }
         }
     }
-}
-
-fn of(id: &str) -> [&str; 4] {
-    let [admin, version, clients] = CLIENTS;
-    [admin, version, clients, id]
 }
 
 /// Reads scopes as tokens write them, separated by spaces or commas.

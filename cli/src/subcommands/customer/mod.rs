@@ -10,6 +10,8 @@ use shop::time::Timestamp;
 use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::{CustomerView, CustomersQuery, Erasure, GuestsQuery, PrivacyRequest};
 use shopnode_api_types::{Cursor, Limit, Reference, Sort, merge_patch};
+use shopnode_files::import::ContentKind;
+use shopnode_operations::{self as op, Operation};
 
 use super::product::ImportContent;
 use super::words::word;
@@ -18,9 +20,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Counting, Paging};
-use shopnode_files::import::ContentKind;
 
-const CUSTOMERS: [&str; 3] = ["admin", "v1", "customers"];
 /// The maximum number of pages of orders in an export.
 const MAX_PAGES: usize = 1_000;
 
@@ -142,34 +142,33 @@ impl Customer {
             Self::List { filters, counting, purchases } => {
                 let filters = CustomersQuery { purchases: purchases.then_some(true), ..filters.query() };
                 let query = |limit, cursor, count| CustomersQuery { limit, cursor, count, ..filters.clone() };
-                paging::list_or_count(context, &CUSTOMERS, counting, query, view::list).await
+                paging::list_or_count(context, &op::ListCustomers.at([]), counting, query, view::list).await
             }
             Self::Find { entry: (key, value), public, paging } => {
                 let query = |limit: Option<Limit>, cursor: Option<Cursor>| json!({"key": key, "value": value, "internal": !public, "limit": limit, "cursor": cursor});
-                paging::list(context, &["admin", "v1", "metadata", "customers"], paging, query, view::list)
-                    .await
+                paging::list(context, &op::FindCustomersByMetadata.at([]), paging, query, view::list).await
             }
             Self::Get { id } => {
-                let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;
+                let answer = context.client.get(&op::GetAnyCustomer.at([&id]), &()).await?;
                 context.output.answer(&answer.body, view::one)
             }
             Self::Set(verb) => verb.run(context).await,
             Self::Import(verb) => verb.run(context, ContentKind::Customers).await,
             Self::Guests { search } => {
                 let query = GuestsQuery { q: search.map(Private), email: None };
-                let answer = context.client.get(&["admin", "v1", "guests"], &query).await?;
+                let answer = context.client.get(&op::ListGuests.at([]), &query).await?;
                 context.output.answer(&answer.body, view::guests)
             }
             Self::Create { email, fields } => {
                 let body = merge_patch(json!({"email": email}), fields.patch()?.unwrap_or_else(|| json!({})));
-                let answer = context.client.post(&CUSTOMERS, &(), Payload::json(&body)?).await?;
+                let answer = context.client.change(&op::AddCustomer.at([]), Payload::json(&body)?).await?;
                 context.changed(&answer, |new: &CustomerView| {
                     (format!("created customer {}", new.id), view::one(new))
                 })
             }
             Self::Export { id, all: false } => export(context, &id.to_string()).await,
             Self::Export { id, all: true } => {
-                let answer = context.client.get(&["admin", "v1", "privacy", "export"], &person(&id)).await?;
+                let answer = context.client.get(&op::ExportPerson.at([]), &person(&id)).await?;
                 let document: Value = output::read(&answer.body)?;
                 context.output.line(&if context.output.is_json() {
                     document.to_string()
@@ -183,16 +182,12 @@ impl Customer {
     }
 }
 
-fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
-    [&CUSTOMERS[..], &[id], rest].concat()
-}
-
 /// Joins the pages of the API's export, which differ only in their orders.
 async fn export(context: &Context, id: &str) -> Result<(), Failure> {
     let (mut orders, mut cursor) = (Vec::new(), Value::Null);
     for _ in 0..MAX_PAGES {
-        let answer =
-            context.client.get(&of(id, &["export"]), &json!({"limit": 100, "cursor": cursor})).await?;
+        let query = json!({"limit": 100, "cursor": cursor});
+        let answer = context.client.get(&op::ExportCustomer.at([&id]), &query).await?;
         let mut document: Value = output::read(&answer.body)?;
         cursor = document["orders"]["next_cursor"].clone();
         let Some(Value::Array(page)) = document.pointer_mut("/orders/data") else {
@@ -212,7 +207,7 @@ async fn erase(context: &Context, given: Reference<CustomerId>, yes: bool) -> Re
     let mut id = given.to_string();
     // The erasure removes the email address, so only the id can repeat a request whose response was lost.
     if matches!(given, Reference::Name(_)) {
-        match context.client.get(&of(&id, &[]), &()).await {
+        match context.client.get(&op::GetAnyCustomer.at([&id]), &()).await {
             Ok(answer) => id = output::read::<CustomerView>(&answer.body)?.id.to_string(),
             // Some keys may only change customers.
             Err(Failure::Refused(refusal)) if refusal.status == 403 => {}
@@ -222,7 +217,7 @@ async fn erase(context: &Context, given: Reference<CustomerId>, yes: bool) -> Re
     if !yes {
         context.doubt(&format!("erasing customer {id} cannot be undone"), "Erase the customer?").await?;
     }
-    let answer = context.client.post(&of(&id, &["erase"]), &(), Payload::Nothing).await?;
+    let answer = context.client.change(&op::EraseCustomer.at([&id]), Payload::Nothing).await?;
     let kept = invoices_kept(answer.invoices_kept_until.as_deref());
     context.ended(&answer, &format!("erased the personal data of customer {id}{kept}"))
 }
@@ -241,8 +236,7 @@ async fn erase_all(context: &Context, given: &Reference<CustomerId>, yes: bool) 
     if !yes {
         context.doubt(&format!("erasing everything about {given} cannot be undone"), "Erase it?").await?;
     }
-    let path = ["admin", "v1", "privacy", "erase"];
-    let answer = context.client.post(&path, &(), Payload::json(&person(given))?).await?;
+    let answer = context.client.change(&op::ErasePerson.at([]), Payload::json(&person(given))?).await?;
     context.changed(&answer, |Erasure { customers, guest_orders, drafts, invoices_kept_until }: &Erasure| {
         let kept = invoices_kept(invoices_kept_until.as_deref());
         (

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use serde_json::{Value, json};
 use shop::ids::CustomerId;
 use shopnode_api_types::Reference;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -76,8 +77,8 @@ impl Set {
         if patch.is_null() {
             return Err(Failure::Usage("nothing to change: see `shopctl customer set --help`".into()));
         }
-        let answer =
-            context.client.patch(&super::of(&self.id.to_string(), &[]), Payload::json(&patch)?).await?;
+        let body = Payload::json(&patch)?;
+        let answer = context.client.change_if(&op::PatchAnyCustomer.at([&self.id]), body, None).await?;
         context.ended(&answer, &format!("updated customer {}", self.id))
     }
 }

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use indicatif::HumanBytes;
 use serde::Serialize;
 use shop::payment::State;
-use shopnode_files::export::PaymentsExportQuery;
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::customer::CustomerFilters;
 use super::order::OrderFilters;
@@ -19,6 +19,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::clean;
 use partial::PartialFile;
+use shopnode_files::export::PaymentsExportQuery;
 
 /// Export lists as CSV, or all SQL tables as an SQLite database
 #[derive(Debug, clap::Subcommand)]
@@ -87,32 +88,37 @@ impl Export {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Orders { to, lines, filters } => {
-                to.save(context, if lines { "order-lines" } else { "orders" }, &filters.query()?).await
+                let target = if lines { op::ExportOrderLines.at([]) } else { op::ExportOrders.at([]) };
+                to.download(context, &target, &filters.query()?).await
             }
-            Self::Customers { to, filters } => to.save(context, "customers", &filters.query()).await,
-            Self::Products { to, filters } => to.save(context, "products", &filters.query()).await,
-            Self::Stock { to, filters } => to.save(context, "stock", &filters.query()).await,
+            Self::Customers { to, filters } => {
+                to.download(context, &op::ExportCustomers.at([]), &filters.query()).await
+            }
+            Self::Products { to, filters } => {
+                to.download(context, &op::ExportProducts.at([]), &filters.query()).await
+            }
+            Self::Stock { to, filters } => {
+                to.download(context, &op::ExportStock.at([]), &filters.query()).await
+            }
             Self::Payments { to, status } => {
-                to.save(context, "payments", &PaymentsExportQuery { status }).await
+                to.download(context, &op::ExportPayments.at([]), &PaymentsExportQuery { status }).await
             }
-            Self::GiftCards { to } => to.save(context, "gift-cards", &()).await,
+            Self::GiftCards { to } => to.download(context, &op::ExportGiftCards.at([]), &()).await,
             Self::Sqlite { file } if file.as_os_str() == "-" && io::stdout().is_terminal() => {
                 Err(Failure::Usage("a database cannot be shown in a terminal: name a file".into()))
             }
-            Self::Sqlite { file } => Destination { file }.save(context, "sqlite", &()).await,
+            Self::Sqlite { file } => {
+                Destination { file }.download(context, &op::ExportSqlite.at([]), &()).await
+            }
         }
     }
 }
 
 impl Destination {
-    async fn save(self, context: &Context, export: &str, query: &impl Serialize) -> Result<(), Failure> {
-        self.download(context, &["admin", "v1", "exports", export], query).await
-    }
-
     pub(super) async fn download(
         self,
         context: &Context,
-        path: &[&str],
+        target: &Target,
         query: &impl Serialize,
     ) -> Result<(), Failure> {
         if self.file.as_os_str() == "-" {
@@ -120,7 +126,7 @@ impl Destination {
             let print = |part: &[u8]| {
                 if is_terminal { show(&mut pending, part) } else { Ok(io::stdout().write_all(part)?) }
             };
-            context.client.download(path, query, print).await?;
+            context.client.download(target, query, print).await?;
             return Ok(io::stdout().flush()?);
         }
         let cannot = |error: io::Error| format!("cannot write {}: {error}", self.file.display());
@@ -130,7 +136,7 @@ impl Destination {
             bytes += part.len() as u64;
             partial.file.write_all(part).map_err(|error| Failure::Failed(cannot(error)))
         };
-        context.client.download(path, query, write).await?;
+        context.client.download(target, query, write).await?;
         partial.finish().map_err(|error| Failure::Failed(cannot(error)))?;
         context.output.say(&format!("wrote {} ({})", self.file.display(), HumanBytes(bytes)));
         Ok(())

@@ -3,13 +3,12 @@
 mod view;
 
 use shopnode_api_types::broker::{EpochView, GroupView, GroupsQuery, PositionInput};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
-
-const GROUPS: [&str; 3] = ["admin", "v1", "groups"];
 
 /// Show consumer groups and reset their offsets
 #[derive(Debug, clap::Subcommand)]
@@ -43,21 +42,19 @@ pub enum Group {
 
 impl Group {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let [admin, version, groups] = GROUPS;
         match self {
             Self::List { paging } => {
                 let query = |limit, cursor| GroupsQuery { limit, cursor };
-                paging::list(context, &GROUPS, paging, query, view::list).await
+                paging::list(context, &op::ListGroups.at([]), paging, query, view::list).await
             }
             Self::Get { group } => {
-                let answer = context.client.get(&[admin, version, groups, &group], &()).await?;
+                let answer = context.client.get(&op::GetGroup.at([&group]), &()).await?;
                 context.output.answer(&answer.body, |group: &GroupView| view::one(group))
             }
             Self::Reset { group, topic, partition, to } => {
-                let path = [admin, version, groups, &group, "offsets", "reset"];
                 let sentence = format!("{group} resumes partition {partition} of {topic} after {to}");
                 let body = Payload::json(&PositionInput { topic, partition, seq: to })?;
-                let answer = context.client.post(&path, &(), body).await?;
+                let answer = context.client.change(&op::ResetOffset.at([&group]), body).await?;
                 context.changed(&answer, |now: &EpochView| {
                     (format!("{sentence}; epoch {}", now.epoch), Vec::new())
                 })

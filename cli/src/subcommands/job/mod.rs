@@ -7,6 +7,7 @@ pub use watch::watch;
 
 use shop::ids::JobId;
 use shopnode_api_types::job::{JobView, JobsQuery};
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -29,10 +30,10 @@ impl Job {
         match self {
             Self::List { paging } => {
                 let query = |limit, cursor| JobsQuery { limit, cursor };
-                paging::list(context, &["admin", "v1", "jobs"], paging, query, view::list).await
+                paging::list(context, &op::ListJobs.at([]), paging, query, view::list).await
             }
             Self::Get { id } => {
-                let answer = context.client.get(&["admin", "v1", "jobs", &id.to_string()], &()).await?;
+                let answer = context.client.get(&op::GetJob.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |job: &JobView| view::one(job))
             }
         }

@@ -6,6 +6,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use shop::ids::JobId;
 use shop::job::JobStatus;
 use shopnode_api_types::job::JobView;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Answer;
 use crate::context::Context;
@@ -31,7 +32,7 @@ pub async fn watch(
     }
     let mut pause = FIRST_LOOK;
     let seen = loop {
-        let answer = context.client.watch(&["admin", "v1", "jobs", &id.to_string()], &()).await?;
+        let answer = context.client.watch(&op::GetJob.at([&id]), &()).await?;
         let job: JobView = output::read(&answer.body)?;
         bar.set_length(job.progress.total.into());
         bar.set_position(job.progress.done.into());

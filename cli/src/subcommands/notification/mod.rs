@@ -4,6 +4,7 @@ mod view;
 
 use shop::email::Status;
 use shopnode_api_types::email::{NotificationText, NotificationsQuery};
+use shopnode_operations::{self as op, Operation};
 
 use super::words::word;
 use crate::client::Payload;
@@ -11,8 +12,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
-
-const NOTIFICATIONS: [&str; 3] = ["admin", "v1", "notifications"];
 
 /// List order emails, and retry failed ones
 #[derive(Debug, clap::Subcommand)]
@@ -42,14 +41,10 @@ impl Notification {
         match self {
             Self::List { status, paging } => {
                 let query = |limit, cursor| NotificationsQuery { limit, cursor, status };
-                paging::list(context, &NOTIFICATIONS, paging, query, view::list).await
+                paging::list(context, &op::ListNotifications.at([]), paging, query, view::list).await
             }
             Self::Get { seq } => {
-                let [admin, version, notifications] = NOTIFICATIONS;
-                let answer = context
-                    .client
-                    .get(&[admin, version, notifications, &seq.to_string(), "text"], &())
-                    .await?;
+                let answer = context.client.get(&op::GetNotificationText.at([&seq]), &()).await?;
                 if context.output.is_json() {
                     return context.output.line(&answer.body);
                 }
@@ -58,9 +53,8 @@ impl Notification {
                 whole.lines().try_for_each(|line| context.output.line(&output::clean(line)))
             }
             Self::Retry { seq } => {
-                let [admin, version, notifications] = NOTIFICATIONS;
-                let path = [admin, version, notifications, &seq.to_string(), "retry"];
-                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                let answer =
+                    context.client.change(&op::RetryNotification.at([&seq]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("notification {seq} is queued for retry"))
             }
         }

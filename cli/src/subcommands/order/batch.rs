@@ -6,6 +6,7 @@ use shop::ids::OrderId;
 use shopnode_api_types::order::{PackingList, PackingQuery, ShipmentInput, ShipmentResult, ShipmentsInput};
 use shopnode_api_types::{Page, Reference};
 use shopnode_files::tracking_list;
+use shopnode_operations::{self as op, Operation};
 
 use super::address_line;
 use crate::client::Payload;
@@ -46,7 +47,7 @@ impl ShipMany {
             }
         }
         let body = Payload::json(&ShipmentsInput { orders })?;
-        let answer = context.client.post(&["admin", "v1", "fulfilments"], &(), body).await?;
+        let answer = context.client.change(&op::FulfilOrders.at([]), body).await?;
         context.output.answer(&answer.body, |page: &Page<ShipmentResult>| {
             let mut table = Table::new(&["ORDER", "RESULT"]);
             for ShipmentResult { order, error } in &page.data {
@@ -74,7 +75,7 @@ pub struct Pack {
 impl Pack {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let orders = Vec::from_iter(self.ids.iter().map(ToString::to_string)).join(",");
-        let answer = context.client.get(&["admin", "v1", "packing-list"], &PackingQuery { orders }).await?;
+        let answer = context.client.get(&op::GetPackingList.at([]), &PackingQuery { orders }).await?;
         context.output.answer(&answer.body, |list: &PackingList| {
             let mut picks = Table::new(&["LOCATION", "SKU", "TITLE", "UNITS"]);
             for pick in &list.picks {

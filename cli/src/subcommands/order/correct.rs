@@ -6,8 +6,9 @@ use shop::ids::{FulfilmentId, OrderId};
 use shop::order::Tracking;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{OrderView, TrackingInput};
+use shopnode_operations::{self as op, Operation};
 
-use super::{of, view};
+use super::view;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -50,7 +51,7 @@ impl Correct {
         }
         patch.set(&["keep_amounts"], self.keep_amounts.then_some(true));
         let body = Payload::json(&patch.finish()?)?;
-        let answer = context.client.patch(&of(&self.id.to_string(), &["contact"]), body).await?;
+        let answer = context.client.change_if(&op::CorrectOrderContact.at([&self.id]), body, None).await?;
         context.ended(&answer, &format!("order {} is corrected", self.id))
     }
 }
@@ -82,10 +83,7 @@ impl Track {
         let given = self.carrier.zip(self.tracking_number).filter(|_| !self.remove);
         let tracking = given.map(|(carrier, number)| Tracking { carrier, number, url: self.tracking_url });
         let body = Payload::json(&TrackingInput { tracking, notify: self.notify })?;
-        let answer = context
-            .client
-            .put(&["admin", "v1", "fulfilments", &self.id.to_string(), "tracking"], body)
-            .await?;
+        let answer = context.client.change(&op::SetTracking.at([&self.id]), body).await?;
         context.changed(&answer, |order: &OrderView| {
             (format!("the tracking of order {} is updated", order.number), view::changed(order))
         })

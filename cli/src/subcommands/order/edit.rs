@@ -6,9 +6,10 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::order::{
     EditInput, EditPreview, FulfilmentLineInput, LineInput, OrderView, PriceExplanation,
 };
+use shopnode_operations::{self as op, Operation};
 
 use super::ship::parse_line;
-use super::{Confirm, of, view, with_open_refunds};
+use super::{Confirm, view, with_open_refunds};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -41,11 +42,11 @@ impl Edit {
         let id = self.id.to_string();
         let body = Payload::json(&EditInput { add: self.add, remove: self.remove, ..EditInput::default() })?;
         if self.dry_run {
-            let answer = context.client.post(&of(&id, &["edits", "preview"]), &(), body).await?;
+            let answer = context.client.change(&op::PreviewOrderEdit.at([&id]), body).await?;
             return context.output.answer(&answer.body, preview);
         }
         self.confirm.despite_disputes(context, &id, "Edit it anyway?").await?;
-        let answer = context.client.post(&of(&id, &["edits"]), &(), body).await?;
+        let answer = context.client.change(&op::EditOrder.at([&id]), body).await?;
         context.changed(&answer, |order: &OrderView| {
             let mut sentence =
                 format!("the total of order {} is now {}", order.number, format_money(order.total));
@@ -94,7 +95,7 @@ fn parse_item(text: &str) -> Result<LineInput, String> {
 }
 
 pub async fn explain_price(context: &Context, id: &str) -> Result<(), Failure> {
-    let answer = context.client.get(&of(id, &["price"]), &()).await?;
+    let answer = context.client.get(&op::ExplainOrderPrice.at([&id]), &()).await?;
     if context.output.is_json() {
         return context.output.line(&answer.body);
     }

@@ -24,6 +24,8 @@ use shopnode_api_types::order::{
     CancelInput, FulfilmentLineInput, MarkPaidInput, OrderView, OrdersQuery, TimelineStepView,
 };
 use shopnode_api_types::payment::{AttemptView, RefundView};
+use shopnode_files::import::ContentKind;
+use shopnode_operations::{self as op, Operation};
 
 pub use self::filters::OrderFilters;
 pub use self::ship::parse_line;
@@ -38,9 +40,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Counting};
 use crate::table::{format_money, word_of};
-use shopnode_files::import::ContentKind;
-
-const ORDERS: [&str; 3] = ["admin", "v1", "orders"];
 
 /// List, show, cancel, refund, ship and erase orders
 #[derive(Debug, clap::Subcommand)]
@@ -141,10 +140,10 @@ impl Order {
             Self::List { filters, counting } => {
                 let filters = filters.query()?;
                 let query = |limit, cursor, count| OrdersQuery { limit, cursor, count, ..filters.clone() };
-                paging::list_or_count(context, &ORDERS, counting, query, view::list).await
+                paging::list_or_count(context, &op::ListOrders.at([]), counting, query, view::list).await
             }
             Self::Get { id } => {
-                let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;
+                let answer = context.client.get(&op::GetOrder.at([&id]), &()).await?;
                 let mut to_do = Vec::new();
                 context.output.answer(&answer.body, |order: &OrderView| {
                     to_do = open_refunds(order);
@@ -160,7 +159,7 @@ impl Order {
                 let input = MarkPaidInput { reference: reference.map(Private), received_on };
                 let body =
                     if input == MarkPaidInput::default() { Payload::Nothing } else { Payload::json(&input)? };
-                let answer = context.client.post(&of(&id.to_string(), &["mark-paid"]), &(), body).await?;
+                let answer = context.client.change(&op::MarkOrderPaid.at([&id]), body).await?;
                 context.changed(&answer, |order: &OrderView| {
                     (format!("order {} is marked as paid", order.number), view::changed(order))
                 })
@@ -181,7 +180,7 @@ impl Order {
                 };
                 let body =
                     if input == CancelInput::default() { Payload::Nothing } else { Payload::json(&input)? };
-                let answer = context.client.post(&of(&id.to_string(), &["cancel"]), &(), body).await?;
+                let answer = context.client.change(&op::CancelOrder.at([&id]), body).await?;
                 context.changed(&answer, |order: &OrderView| {
                     if is_whole || order.status == Status::Canceled {
                         (canceled(order), view::changed(order))
@@ -198,13 +197,13 @@ impl Order {
             Self::Note(verb) => verb.run(context).await,
             Self::Resend { id, notification } => {
                 let body = Payload::json(&ResendInput { notification_id: notification })?;
-                let answer = context.client.post(&of(&id.to_string(), &["resend"]), &(), body).await?;
+                let answer = context.client.change(&op::ResendOrderEmail.at([&id]), body).await?;
                 context.ended(&answer, &format!("the email about order {id} is queued"))
             }
             Self::Import(verb) => verb.run(context, ContentKind::Orders).await,
             Self::Past(verb) => verb.run(context).await,
             Self::Timeline { id } => {
-                let answer = context.client.get(&of(&id.to_string(), &["timeline"]), &()).await?;
+                let answer = context.client.get(&op::GetOrderTimeline.at([&id]), &()).await?;
                 context
                     .output
                     .answer(&answer.body, |page: &shopnode_api_types::Page<TimelineStepView>| {
@@ -218,8 +217,7 @@ impl Order {
                 Ok(())
             }
             Self::Erase { id } => {
-                let answer =
-                    context.client.post(&of(&id.to_string(), &["erase"]), &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::EraseOrder.at([&id]), Payload::Nothing).await?;
                 let kept = super::customer::invoices_kept(answer.invoices_kept_until.as_deref());
                 context.ended(&answer, &format!("erased the personal data of order {id}{kept}"))
             }
@@ -227,14 +225,10 @@ impl Order {
     }
 }
 
-fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
-    [&ORDERS[..], &[id], rest].concat()
-}
-
 /// Reads the order beside a change. If that fails, the change is still made, because some keys may only
 /// change orders.
 pub async fn read_order(context: &Context, id: impl Display) -> Option<OrderView> {
-    let answer = context.client.get(&of(&id.to_string(), &[]), &()).await.ok()?;
+    let answer = context.client.get(&op::GetOrder.at([&id]), &()).await.ok()?;
     output::read(&answer.body).ok()
 }
 

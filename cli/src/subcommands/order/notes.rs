@@ -4,8 +4,8 @@ use shop::ids::OrderId;
 use shop::private::Private;
 use shopnode_api_types::order::{NoteInput, NoteView};
 use shopnode_api_types::{Page, Reference};
+use shopnode_operations::{self as op, Operation};
 
-use super::of;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -39,17 +39,17 @@ impl Note {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List { id } => {
-                let answer = context.client.get(&of(&id.to_string(), &["notes"]), &()).await?;
+                let answer = context.client.get(&op::ListOrderNotes.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<NoteView>| vec![list(&page.data)])
             }
             Self::Add { id, text } => {
                 let body = Payload::json(&NoteInput { text: Private(text) })?;
-                let answer = context.client.post(&of(&id.to_string(), &["notes"]), &(), body).await?;
+                let answer = context.client.change(&op::AddOrderNote.at([&id]), body).await?;
                 context.ended(&answer, &format!("added a note to order {id}"))
             }
             Self::Delete { id, note } => {
                 let answer =
-                    context.client.delete(&of(&id.to_string(), &["notes", &note.to_string()])).await?;
+                    context.client.change(&op::DeleteOrderNote.at([&id, &note]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("deleted note {note} of order {id}"))
             }
         }

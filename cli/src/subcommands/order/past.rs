@@ -3,6 +3,7 @@
 use shop::ids::CustomerId;
 use shop::past_order::PastOrder;
 use shopnode_api_types::past_order::PastOrdersQuery;
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -29,7 +30,7 @@ impl Past {
             customer_id: self.customer,
             number: self.number.clone(),
         };
-        paging::list(context, &["admin", "v1", "past-orders"], self.paging, query, list).await
+        paging::list(context, &op::ListPastOrders.at([]), self.paging, query, list).await
     }
 }
 

@@ -6,9 +6,10 @@ use shop::payment::RefundReason;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{FulfilmentLineInput, OrderView};
 use shopnode_api_types::payment::{OrderRefundInput, RefundPreview};
+use shopnode_operations::{self as op, Operation};
 
 use super::ship::parse_line;
-use super::{Confirm, of, with_open_refunds};
+use super::{Confirm, with_open_refunds};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -66,7 +67,7 @@ impl Refund {
             ..OrderRefundInput::default()
         })?;
         if self.dry_run {
-            let answer = context.client.post(&of(&id, &["refunds", "preview"]), &(), body).await?;
+            let answer = context.client.change(&op::PreviewOrderRefund.at([&id]), body).await?;
             return context.output.answer(&answer.body, |preview: &RefundPreview| {
                 vec![Table::details([
                     ("items", Cell::money(preview.items)),
@@ -78,7 +79,7 @@ impl Refund {
             });
         }
         self.confirm.despite_disputes(context, &id, "Refund it anyway?").await?;
-        let answer = context.client.post(&of(&id, &["refunds"]), &(), body).await?;
+        let answer = context.client.change(&op::RefundOrder.at([&id]), body).await?;
         context.changed(&answer, |order: &OrderView| {
             let sentence = format!("order {} now has these refunds", order.number);
             (with_open_refunds(sentence, order), vec![payment::view::refunds(&order.refunds)])

@@ -4,8 +4,9 @@ use shop::ids::OrderId;
 use shop::order::Tracking;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{FulfilmentInput, FulfilmentLineInput, OrderView};
+use shopnode_operations::{self as op, Operation};
 
-use super::{is_fully_refunded, of, view, warnings};
+use super::{is_fully_refunded, view, warnings};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -44,7 +45,7 @@ impl Ship {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let id = self.id.to_string();
         if !self.yes
-            && let Ok(order) = context.client.get(&of(&id, &[]), &()).await
+            && let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await
         {
             let mut doubts = warnings::sentences(&order.body, |_| true);
             let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
@@ -59,7 +60,7 @@ impl Ship {
             _ => None,
         };
         let body = FulfilmentInput { lines: (!lines.is_empty()).then_some(lines), tracking };
-        let answer = context.client.post(&of(&id, &["fulfilments"]), &(), Payload::json(&body)?).await?;
+        let answer = context.client.change(&op::FulfilOrder.at([&id]), Payload::json(&body)?).await?;
         context.changed(&answer, |order: &OrderView| {
             let sentence = format!("order {} is {}", order.number, word_of(&order.fulfilment_status));
             (sentence, view::changed(order))

@@ -3,8 +3,8 @@
 use serde::Deserialize;
 use shop::payment::Warning;
 use shopnode_api_types::payment::WarningView;
+use shopnode_operations::{self as op, Operation};
 
-use super::of;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
@@ -42,7 +42,7 @@ impl Confirm {
         if self.yes {
             return Ok(());
         }
-        let Ok(order) = context.client.get(&of(id, &[]), &()).await else { return Ok(()) };
+        let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await else { return Ok(()) };
         let disputes = sentences(&order.body, |warning| warning.code == Warning::DISPUTED);
         if disputes.is_empty() {
             return Ok(());

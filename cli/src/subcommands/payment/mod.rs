@@ -11,6 +11,7 @@ use shop::order::{FulfilmentStatus, Status};
 use shop::payment::State;
 use shopnode_api_types::payment::{AttemptView, CaptureInput, RefundInput, RefundView};
 use shopnode_api_types::{Cursor, Limit, Reference};
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::order::{Confirm, is_fully_refunded, read_order};
 use super::words::word;
@@ -20,8 +21,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Table, format_money, word_of};
-
-const PAYMENTS: [&str; 3] = ["admin", "v1", "payments"];
 
 /// List, show, capture, void and refund payments
 #[derive(Debug, clap::Subcommand)]
@@ -100,21 +99,21 @@ impl Payment {
         match self {
             Self::List { status, paging } => {
                 let query = |limit, cursor| ListQuery { limit, cursor, status };
-                paging::list(context, &PAYMENTS, paging, query, view::attempts).await
+                paging::list(context, &op::ListPayments.at([]), paging, query, view::attempts).await
             }
             Self::Unmatched { paging } => {
                 let query = |limit, cursor| ListQuery { limit, cursor, status: None };
-                paging::list(context, &of("unmatched", &[]), paging, query, view::unmatched).await
+                paging::list(context, &op::ListUnmatchedPayments.at([]), paging, query, view::unmatched).await
             }
             Self::Get { id } => {
-                let answer = context.client.get(&of(&id.to_string(), &[]), &()).await?;
+                let answer = context.client.get(&op::GetPayment.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |attempt: &AttemptView| view::one(attempt))
             }
             Self::Capture { id, part } => {
                 let body = Payload::json(&CaptureInput { amount: part.amount })?;
-                change(context, id, "capture", body).await
+                change(context, &op::CapturePayment.at([&id]), body).await
             }
-            Self::Void { id } => change(context, id, "void", Payload::Nothing).await,
+            Self::Void { id } => change(context, &op::VoidPayment.at([&id]), Payload::Nothing).await,
             Self::PayLater(verb) => verb.run(context).await,
             Self::Refund { id, part, confirm } => {
                 let order = match &id {
@@ -123,7 +122,7 @@ impl Payment {
                 };
                 confirm.despite_disputes(context, &order, "Refund it anyway?").await?;
                 let body = Payload::json(&RefundInput { amount: part.amount })?;
-                let answer = context.client.post(&of(&id.to_string(), &["refunds"]), &(), body).await?;
+                let answer = context.client.change(&op::RefundPayment.at([&id]), body).await?;
                 context.changed(&answer, refund_changed)?;
                 if let Ok(refund) = output::read::<RefundView>(&answer.body) {
                     say_what_is_held(context, refund.order_id).await;
@@ -131,8 +130,7 @@ impl Payment {
                 Ok(())
             }
             Self::MarkRefunded { id } => {
-                let path = ["admin", "v1", "refunds", &id.to_string(), "mark-sent"];
-                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::MarkRefundSent.at([&id]), Payload::Nothing).await?;
                 context.changed(&answer, |refund: &RefundView| {
                     let sentence = format!("refund of {} is recorded as sent", format_money(refund.amount));
                     (sentence, vec![view::refunds(std::slice::from_ref(refund))])
@@ -174,19 +172,10 @@ async fn say_what_is_held(context: &Context, id: OrderId) {
     }
 }
 
-async fn change(
-    context: &Context,
-    id: Reference<PaymentId>,
-    verb: &str,
-    body: Payload,
-) -> Result<(), Failure> {
-    let answer = context.client.post(&of(&id.to_string(), &[verb]), &(), body).await?;
+async fn change(context: &Context, target: &Target, body: Payload) -> Result<(), Failure> {
+    let answer = context.client.change(target, body).await?;
     context.changed(&answer, |attempt: &AttemptView| {
         let sentence = format!("payment {} is {}", attempt.id, word_of(&attempt.status));
         (sentence, vec![view::attempts(std::slice::from_ref(attempt))])
     })
-}
-
-fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
-    [&PAYMENTS[..], &[id], rest].concat()
 }

@@ -4,13 +4,12 @@ use serde_json::{Map, json};
 use shop::catalog::Slug;
 use shop::payment::ManualPayers;
 use shopnode_api_types::settings::SettingsView;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table, word_of};
-
-const SETTINGS: [&str; 3] = ["admin", "v1", "settings"];
 
 /// Show or set who may pay later (invoice, bank transfer, cash on delivery), and the payment deadline
 #[derive(Debug, clap::Args)]
@@ -49,10 +48,11 @@ impl PayLater {
             patch.insert("manual_payment_days".into(), json!(self.days));
         }
         if patch.is_empty() {
-            let response = context.client.get(&SETTINGS, &()).await?;
+            let response = context.client.get(&op::GetSettings.at([]), &()).await?;
             return context.output.answer(&response.body, table);
         }
-        let response = context.client.patch(&SETTINGS, Payload::json(&patch)?).await?;
+        let response =
+            context.client.change_if(&op::PatchSettings.at([]), Payload::json(&patch)?, None).await?;
         context
             .changed(&response, |settings| ("the settings apply to new orders".to_owned(), table(settings)))
     }

@@ -9,6 +9,7 @@ use shop::pricing::promotion::Promotion;
 use shop::pricing::shipping::{ShippingBasis, ShippingMethod};
 use shopnode_api_types::catalog::ProductView;
 use shopnode_files::rule_sheet::PriceRow;
+use shopnode_operations::{self as op, Operation};
 
 use super::file::some;
 use super::view::warn_of_impossible;
@@ -93,7 +94,7 @@ pub fn methods(context: &Context, rows: &[(u32, ShippingMethod)]) {
 }
 
 async fn products(context: &Context) -> Result<Option<Vec<ProductView>>, Failure> {
-    super::all_if_allowed(context, &["admin", "v1", "products"]).await
+    super::all_if_allowed(context, &op::ListProducts.at([])).await
 }
 
 fn unknown<T: Ord + Display>(what: &str, named: &BTreeSet<T>, known: &BTreeSet<&T>) -> Option<String> {

@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 use shop::Timestamp;
 use shopnode_api_types::pricing::RulesQuery;
 use shopnode_api_types::{Limit, Page};
+use shopnode_operations::Target;
 
 pub use self::price::Price;
 pub use self::promotion::Promotion;
@@ -35,11 +36,11 @@ fn time(context: &Context, flag: &str, text: Option<String>) -> Result<Option<Ti
 /// Reads a list that a verb can do without; `None` if the user may not read it.
 async fn all_if_allowed<T: DeserializeOwned>(
     context: &Context,
-    path: &[&str],
+    target: &Target,
 ) -> Result<Option<Vec<T>>, Failure> {
-    match all(context, path).await {
+    match all(context, target).await {
         Err(Failure::Refused(refusal)) if refusal.status == 403 => {
-            let list = path.last().unwrap_or(&"");
+            let list = target.segments.last().map_or("", String::as_str);
             context.output.say(&format!(
                 "warning: the file was not checked against the shop's {list}: you lack permission to read them"
             ));
@@ -50,10 +51,10 @@ async fn all_if_allowed<T: DeserializeOwned>(
 }
 
 /// Reads a list to its end.
-async fn all<T: DeserializeOwned>(context: &Context, path: &[&str]) -> Result<Vec<T>, Failure> {
+async fn all<T: DeserializeOwned>(context: &Context, target: &Target) -> Result<Vec<T>, Failure> {
     let (mut all, mut cursor) = (Vec::new(), None);
     for _ in 0..MAX_PAGES {
-        let answer = context.client.get(path, &RulesQuery { limit: Limit::new(100), cursor }).await?;
+        let answer = context.client.get(target, &RulesQuery { limit: Limit::new(100), cursor }).await?;
         let page: Page<T> = output::read(&answer.body)?;
         all.extend(page.data);
         cursor = page.next_cursor;

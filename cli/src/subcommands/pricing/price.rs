@@ -8,6 +8,7 @@ use shop::catalog::{Sku, Slug};
 use shop::pricing::{Area, PriceRule};
 use shopnode_api_types::pricing::{PricesInput, QuoteView, RulesQuery, VariantPrices};
 use shopnode_files::rule_sheet::PriceRow;
+use shopnode_operations::{self as op, Operation};
 
 use super::file::{Sheet, export};
 use super::{idle, view};
@@ -17,7 +18,6 @@ use crate::failure::Failure;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
 
-const PRICES: [&str; 3] = ["admin", "v1", "prices"];
 /// So many variants fit into one command, also with all the rules that they may have.
 const VARIANTS_PER_COMMAND: usize = 25;
 
@@ -66,16 +66,17 @@ impl Price {
             Self::List(paging) => {
                 paging::list(
                     context,
-                    &PRICES,
+                    &op::ListPrices.at([]),
                     paging,
                     |limit, cursor| RulesQuery { limit, cursor },
                     |found| view::rules(context, &rows(found)),
                 )
                 .await
             }
-            Self::Export => export(context, &rows(&super::all(context, &PRICES).await?)),
+            Self::Export => export(context, &rows(&super::all(context, &op::ListPrices.at([])).await?)),
             Self::Import(sheet) => {
-                let rules = sheet.numbered(context, &rows(&super::all(context, &PRICES).await?))?;
+                let rules =
+                    sheet.numbered(context, &rows(&super::all(context, &op::ListPrices.at([])).await?))?;
                 idle::prices(context, &rules).await?;
                 let mut lists = BTreeMap::<Slug, BTreeMap<Sku, Vec<PriceRule>>>::new();
                 for (_, PriceRow { sku, rule }) in rules {
@@ -87,7 +88,7 @@ impl Price {
                 Ok(())
             }
             Self::Delete { list, sku } => {
-                let mut found = rows(&super::all(context, &PRICES).await?);
+                let mut found = rows(&super::all(context, &op::ListPrices.at([])).await?);
                 found.retain(|row| row.rule.list == list && sku.as_ref().is_none_or(|sku| row.sku == *sku));
                 if found.is_empty() {
                     return Err(Failure::Failed(format!(
@@ -115,7 +116,7 @@ async fn replace(
     for (step, part) in variants.chunks(VARIANTS_PER_COMMAND).enumerate() {
         let body = Payload::json(&PricesInput { list: Some(list.clone()), variants: part.to_vec() })?;
         let done = step * VARIANTS_PER_COMMAND;
-        let put = context.client.put(&PRICES, body).await;
+        let put = context.client.change(&op::PutPrices.at([]), body).await;
         put.inspect_err(|_| {
             context
                 .output
@@ -136,7 +137,7 @@ impl Quote {
         let body = json!({
             "currency": self.currency, "lines": lines, "shipping_address": to, "codes": self.code, "shipping_method": self.method,
         });
-        let answer = context.client.post(&["store", "v1", "quotes"], &(), Payload::json(&body)?).await?;
+        let answer = context.client.change(&op::Quote.at([]), Payload::json(&body)?).await?;
         context.output.answer(&answer.body, |quote: &QuoteView| {
             let sums = [
                 ("subtotal", quote.subtotal),

@@ -7,6 +7,7 @@ use shopnode_api_types::pricing::{
     CodesInput, GeneratedCodes, PromotionState, PromotionView, PromotionsQuery, ShopZone, SimulationInput,
 };
 use shopnode_files::rule_sheet::{Row, cells};
+use shopnode_operations::{self as op, Operation};
 
 use super::file::{Sheet, export};
 use super::idle;
@@ -18,8 +19,6 @@ use crate::output;
 use crate::paging::{self, Paging};
 use crate::subcommands::words::word;
 use crate::table::{Cell, Table};
-
-const PROMOTIONS: [&str; 3] = ["admin", "v1", "promotions"];
 
 /// Manage discount codes and automatic discounts
 #[derive(Debug, clap::Subcommand)]
@@ -70,7 +69,7 @@ impl Promotion {
             Self::List { search, state, paging } => {
                 paging::list(
                     context,
-                    &PROMOTIONS,
+                    &op::ListPromotions.at([]),
                     paging,
                     |limit, cursor| PromotionsQuery { limit, cursor, q: search.clone(), state },
                     |views| list(views, &context.client.zone()),
@@ -78,14 +77,13 @@ impl Promotion {
                 .await
             }
             Self::Show { name } => {
-                context.output.answer(&context.client.get(&of(&name), &()).await?.body, |view| {
-                    one(view, &context.client.zone())
-                })
+                let answer = context.client.get(&op::GetPromotion.at([&name]), &()).await?;
+                context.output.answer(&answer.body, |view| one(view, &context.client.zone()))
             }
             Self::Import(sheet) => import(context, &sheet).await,
-            Self::Export => export(context, &rules(super::all(context, &PROMOTIONS).await?)),
+            Self::Export => export(context, &rules(super::all(context, &op::ListPromotions.at([])).await?)),
             Self::Simulate(simulate) => {
-                let stored = super::all_if_allowed(context, &PROMOTIONS).await?;
+                let stored = super::all_if_allowed(context, &op::ListPromotions.at([])).await?;
                 if stored.is_none() {
                     context.output.say("warning: dates are read as UTC, because the shop's time zone comes with its promotions");
                 }
@@ -95,34 +93,30 @@ impl Promotion {
             }
             Self::Pause { name } => pause(context, &name, true).await,
             Self::Resume { name } => pause(context, &name, false).await,
-            Self::Delete { name } => context
-                .ended(&context.client.delete(&of(&name)).await?, &format!("deleted the promotion {name}")),
+            Self::Delete { name } => {
+                let answer =
+                    context.client.change(&op::DeletePromotion.at([&name]), Payload::Nothing).await?;
+                context.ended(&answer, &format!("deleted the promotion {name}"))
+            }
             Self::GenerateCodes { name, count, prefix } => {
                 let body = Payload::json(&CodesInput { count, prefix })?;
-                let answer = context.client.post(&codes_of(&name), &(), body).await?;
+                let answer = context.client.change(&op::GeneratePromotionCodes.at([&name]), body).await?;
                 if context.output.is_json() {
                     return context.output.line(&answer.body);
                 }
                 context.output.line(&output::read::<GeneratedCodes>(&answer.body)?.codes.join("\n"))
             }
             Self::ExportCodes { name } => {
-                let answer = context.client.get(&codes_of(&name), &()).await?;
+                let answer = context.client.get(&op::ExportPromotionCodes.at([&name]), &()).await?;
                 answer.body.lines().try_for_each(|line| context.output.line(line))
             }
-            Self::DeleteCodes { name } => context.ended(
-                &context.client.delete(&codes_of(&name)).await?,
-                &format!("deleted the codes of {name}"),
-            ),
+            Self::DeleteCodes { name } => {
+                let answer =
+                    context.client.change(&op::DeletePromotionCodes.at([&name]), Payload::Nothing).await?;
+                context.ended(&answer, &format!("deleted the codes of {name}"))
+            }
         }
     }
-}
-
-fn of(name: &str) -> Vec<&str> {
-    [&PROMOTIONS[..], &[name]].concat()
-}
-
-fn codes_of(name: &str) -> Vec<&str> {
-    [&PROMOTIONS[..], &[name, "codes"]].concat()
 }
 
 fn rules(views: Vec<PromotionView>) -> Vec<Rule> {
@@ -130,7 +124,7 @@ fn rules(views: Vec<PromotionView>) -> Vec<Rule> {
 }
 
 async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
-    let stored = rules(super::all(context, &PROMOTIONS).await?);
+    let stored = rules(super::all(context, &op::ListPromotions.at([])).await?);
     let rules = sheet.numbered(context, &stored)?;
     let (mut names, mut codes) = (BTreeSet::new(), BTreeSet::new());
     if let Some((_, twice)) = rules.iter().find(|(_, rule)| {
@@ -157,7 +151,7 @@ async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
     }
     idle::promotions(context, &rules).await?;
     for (done, (_, rule)) in rules.iter().enumerate() {
-        let put = context.client.put(&of(rule.name.as_str()), Payload::json(rule)?).await;
+        let put = context.client.change(&op::PutPromotion.at([&rule.name]), Payload::json(rule)?).await;
         put.inspect_err(|_| {
             context
                 .output
@@ -169,8 +163,10 @@ async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
 }
 
 async fn pause(context: &Context, name: &str, paused: bool) -> Result<(), Failure> {
-    let view: PromotionView = output::read(&context.client.get(&of(name), &()).await?.body)?;
-    let answer = context.client.put(&of(name), Payload::json(&Rule { paused, ..view.promotion })?).await?;
+    let view: PromotionView =
+        output::read(&context.client.get(&op::GetPromotion.at([&name]), &()).await?.body)?;
+    let body = Payload::json(&Rule { paused, ..view.promotion })?;
+    let answer = context.client.change(&op::PutPromotion.at([&name]), body).await?;
     context.ended(&answer, &format!("the promotion {name} is {}", if paused { "paused" } else { "on" }))
 }
 

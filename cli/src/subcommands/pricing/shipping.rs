@@ -2,6 +2,7 @@
 
 use shop::pricing::shipping::ShippingTable;
 use shopnode_api_types::pricing::SimulationInput;
+use shopnode_operations::{self as op, Operation};
 
 use super::file::{Sheet, export};
 use super::simulate::Simulate;
@@ -11,8 +12,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
-
-const SHIPPING: [&str; 3] = ["admin", "v1", "shipping"];
 
 /// Manage shipping methods, zones and rates
 #[derive(Debug, clap::Subcommand)]
@@ -41,7 +40,7 @@ pub enum Shipping {
 
 impl Shipping {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let current = context.client.get(&SHIPPING, &()).await?;
+        let current = context.client.get(&op::GetShipping.at([]), &()).await?;
         let mut table: ShippingTable = output::read(&current.body)?;
         match self {
             Self::Show => return context.output.answer(&current.body, |table| show(context, table)),
@@ -70,7 +69,7 @@ impl Shipping {
                 table.thresholds_after_discounts = thresholds_after_discounts
             }
         }
-        let answer = context.client.put(&SHIPPING, Payload::json(&table)?).await?;
+        let answer = context.client.change(&op::PutShipping.at([]), Payload::json(&table)?).await?;
         view::warn_of_impossible(context, table.methods.iter().flat_map(|method| &method.zone));
         context.ended(&answer, &format!("updated shipping; methods: {}", table.methods.len()))
     }

@@ -3,6 +3,7 @@
 use shop::Money;
 use shop::pricing::simulation::Simulated;
 use shopnode_api_types::pricing::{SimulationInput, SimulationView};
+use shopnode_operations::{self as op, Operation};
 
 use super::file::Sheet;
 use super::{MAX_PAGES, time};
@@ -38,8 +39,7 @@ impl Simulate {
         };
         let mut sum = Simulated::default();
         for _ in 0..MAX_PAGES {
-            let answer =
-                context.client.post(&["admin", "v1", "simulations"], &(), Payload::json(&input)?).await?;
+            let answer = context.client.change(&op::Simulate.at([]), Payload::json(&input)?).await?;
             let part: SimulationView = output::read(&answer.body)?;
             sum.add(part.result);
             input.cursor = part.next_cursor;

@@ -7,6 +7,7 @@ use shop::pricing::Area;
 use shop::pricing::tax::{Correction, Registration, TaxProvider, TaxRate, TaxTable};
 use shopnode_api_types::pricing::SimulationInput;
 use shopnode_api_types::{from_value, merge_patch};
+use shopnode_operations::{self as op, Operation};
 
 use super::file::{Sheet, export};
 use super::simulate::Simulate;
@@ -17,8 +18,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::subcommands::words::word;
 use crate::table::{Cell, Table};
-
-const TAX: [&str; 3] = ["admin", "v1", "tax"];
 
 /// Manage tax settings, registrations and rates
 #[derive(Debug, clap::Subcommand)]
@@ -99,11 +98,12 @@ pub struct Settings {
 
 impl Tax {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let body = context.client.get(&TAX, &()).await?.body;
+        let body = context.client.get(&op::GetTax.at([]), &()).await?.body;
         let current: Option<TaxTable> = if body.is_empty() { None } else { Some(output::read(&body)?) };
         let table = match (self, current) {
             (Self::Delete, _) => {
-                return context.ended(&context.client.delete(&TAX).await?, "the shop charges no tax");
+                let answer = context.client.change(&op::DeleteTax.at([]), Payload::Nothing).await?;
+                return context.ended(&answer, "the shop charges no tax");
             }
             (Self::Set(settings), current) => settings.change(current)?,
             (Self::Import { rates, settings }, current) => {
@@ -152,7 +152,7 @@ impl Tax {
                 table
             }
         };
-        let answer = context.client.put(&TAX, Payload::json(&table)?).await?;
+        let answer = context.client.change(&op::PutTax.at([]), Payload::json(&table)?).await?;
         view::warn_of_impossible(context, table.rates.iter().map(|rate| &rate.area));
         if !table.urgent_corrections().is_empty() {
             context

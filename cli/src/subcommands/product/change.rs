@@ -6,6 +6,7 @@ use shop::pricing::Percent;
 use shop::{Currency, Money, Timestamp};
 use shopnode_api_types::catalog::{PriceChange, ProductChanged, ProductChanges, Sale, VariantChanges};
 use shopnode_api_types::{Page, Reference};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -69,8 +70,7 @@ impl Change {
             sale,
             end_sale,
         };
-        let answer =
-            context.client.post(&["admin", "v1", "product-changes"], &(), Payload::json(&body)?).await?;
+        let answer = context.client.change(&op::ChangeProducts.at([]), Payload::json(&body)?).await?;
         context.changed(&answer, |page: &Page<ProductChanged>| {
             let mut table = Table::new(&["PRODUCT", "TITLE", "RESULT"]);
             for ProductChanged { product, title, is_changed, error } in &page.data {
@@ -117,6 +117,6 @@ impl Reprice {
             prices.into_iter().map(change).collect::<Result<Vec<_>, String>>().map_err(Failure::Usage)?;
         let sentence = format!("changed {} prices", prices.len());
         let body = Payload::json(&VariantChanges { prices, stock: Vec::new() })?;
-        context.ended(&context.client.post(&["admin", "v1", "variant-changes"], &(), body).await?, &sentence)
+        context.ended(&context.client.change(&op::ChangeVariants.at([]), body).await?, &sentence)
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use shop::job::JobStatus;
 use shopnode_api_types::job::{JobAccepted, JobView};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -25,7 +26,7 @@ pub struct CopyImages {
 
 impl CopyImages {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let answer = context.client.post(&["admin", "v1", "image-copies"], &(), Payload::Nothing).await?;
+        let answer = context.client.change(&op::CopyImages.at([]), Payload::Nothing).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
         if self.wait == 0 {
             return context.changed(&answer, |_: &JobAccepted| {

@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use shop::Money;
 use shop::catalog::{Sku, Status};
 use shopnode_api_types::catalog::{ProductView, generated_sku};
+use shopnode_operations::{self as op, Operation};
 
 use super::{image_url, view};
 use crate::client::Payload;
@@ -66,7 +66,7 @@ impl Create {
         body.set(&["title"], self.title);
         body.set(&["description"], self.description.filter(|text| !text.is_empty()));
         body.set(&["status"], self.status.map(Status::as_str));
-        let answer = context.client.post(&["admin", "v1", "products"], &(), Payload::json(&body.0)?).await?;
+        let answer = context.client.change(&op::CreateProduct.at([]), Payload::json(&body.0)?).await?;
         context.changed(&answer, |product: &ProductView| {
             (format!("created the product {}", product.slug), view::one(product))
         })
@@ -111,7 +111,7 @@ pub struct Variant {
 impl Variant {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let mut patch = Patch::of(self.file.as_deref())?;
-        let answer = context.client.get(&["admin", "v1", "products", self.sku.as_str()], &()).await?;
+        let answer = context.client.get(&op::GetProduct.at([&self.sku]), &()).await?;
         let product: ProductView = output::read(&answer.body)?;
         let variant = product.variants.iter().find(|variant| variant.sku == self.sku);
         let variant =
@@ -124,10 +124,9 @@ impl Variant {
         patch.set(&["sku"], self.rename);
         patch.set(&["details", "barcode"], self.barcode);
         patch.set(&["details", "weight_grams"], self.weight);
-        let (id, variant, body) =
-            (product.id.to_string(), variant.id.to_string(), Payload::json(&patch.finish()?)?);
-        let path = ["admin", "v1", "products", &id, "variants", &variant];
-        let answer = context.client.change_if(Method::PATCH, &path, body, Some(product.revision)).await?;
+        let body = Payload::json(&patch.finish()?)?;
+        let target = op::PatchVariant.at([&product.id, &variant.id]);
+        let answer = context.client.change_if(&target, body, Some(product.revision)).await?;
         context.changed(&answer, |product: &ProductView| {
             (format!("updated the variant {}", self.sku), view::one(product))
         })

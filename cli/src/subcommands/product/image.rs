@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use shop::catalog::{ImageType, image_in};
 use shopnode_api_types::catalog::ImageView;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -13,7 +14,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
 
-const IMAGES: [&str; 3] = ["admin", "v1", "images"];
 /// The largest image that the shop accepts.
 const MAX_FILE_BYTES: u64 = 5 * 1024 * 1024;
 
@@ -28,7 +28,7 @@ pub struct Image {
 
 impl Image {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let answer = context.client.post(&IMAGES, &(), read(&self.file)?).await?;
+        let answer = context.client.change(&op::UploadImage.at([]), read(&self.file)?).await?;
         context.changed(&answer, |image: &ImageView| {
             let details = [("url", Cell::text(&image.url)), ("bytes", Cell::number(image.bytes))];
             (format!("uploaded {}", self.file.display()), vec![Table::details(details)])
@@ -41,7 +41,7 @@ pub async fn image_url(context: &Context, directory: &Path, named: &str) -> Resu
     if named.is_empty() || named.contains("://") || image_in(named).is_some() {
         return Ok(named.to_owned());
     }
-    let answer = context.client.post(&IMAGES, &(), read(&directory.join(named))?).await?;
+    let answer = context.client.change(&op::UploadImage.at([]), read(&directory.join(named))?).await?;
     Ok(output::read::<ImageView>(&answer.body)?.url)
 }
 

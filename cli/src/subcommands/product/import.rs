@@ -13,6 +13,7 @@ use shopnode_api_types::change::RecordChange;
 use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
 use shopnode_files::import::{ContentKind, Decimal, MAX_FILE_BYTES};
 use shopnode_files::spreadsheet::Encoding;
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
@@ -79,7 +80,7 @@ struct Options {
     wait: u64,
 }
 
-/// The query of `POST /admin/v1/imports`.
+/// The query of [`op::ImportProducts`].
 #[derive(Serialize)]
 struct ImportQuery {
     kind: Option<ContentKind>,
@@ -127,7 +128,7 @@ impl Options {
             // Older nodes reject this parameter.
             name: file.file_name().filter(|_| self.preview).map(|name| name.to_string_lossy().into_owned()),
         };
-        let answer = context.client.post(&["admin", "v1", "imports"], &query, payload).await?;
+        let answer = context.client.change_with(&op::ImportProducts.at([]), &query, payload).await?;
         let JobAccepted { id } = output::read(&answer.body)?;
         if self.wait == 0 {
             return context.changed(&answer, |job: &JobAccepted| {
@@ -156,8 +157,7 @@ impl Options {
 
 /// Prints the first changes of a dry run, and how to go on.
 async fn show_preview(context: &Context, id: JobId) -> Result<(), Failure> {
-    let path = ["admin", "v1", "imports", &id.to_string(), "changes"];
-    let answer = context.client.get(&path, &JobsQuery::default()).await?;
+    let answer = context.client.get(&op::ListImportChanges.at([&id]), &JobsQuery::default()).await?;
     let changes: Page<RecordChange> = output::read(&answer.body)?;
     if changes.data.is_empty() {
         return Ok(());

@@ -12,6 +12,7 @@ mod view;
 use shop::ids::ProductId;
 use shopnode_api_types::Reference;
 use shopnode_api_types::catalog::{ProductView, ProductsQuery};
+use shopnode_operations::{self as op, Operation};
 
 pub use self::filters::ProductFilters;
 pub use self::image::image_url;
@@ -59,11 +60,10 @@ impl Product {
             Self::List { filters, counting } => {
                 let filters = filters.query();
                 let query = |limit, cursor, count| ProductsQuery { limit, cursor, count, ..filters.clone() };
-                paging::list_or_count(context, &["admin", "v1", "products"], counting, query, view::list)
-                    .await
+                paging::list_or_count(context, &op::ListProducts.at([]), counting, query, view::list).await
             }
             Self::Get { id } => {
-                let answer = context.client.get(&["admin", "v1", "products", &id.to_string()], &()).await?;
+                let answer = context.client.get(&op::GetProduct.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |product: &ProductView| view::one(product))
             }
         }

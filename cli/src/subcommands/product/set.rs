@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use shop::catalog::{NetContent, Unit};
 use shop::ids::ProductId;
 use shopnode_api_types::Reference;
 use shopnode_api_types::catalog::ProductView;
+use shopnode_operations::{self as op, Operation};
 
 use super::{image_url, view};
 use crate::client::Payload;
@@ -51,7 +51,7 @@ pub struct Set {
 impl Set {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let mut patch = Patch::of(self.file.as_deref())?;
-        let answer = context.client.get(&["admin", "v1", "products", &self.id.to_string()], &()).await?;
+        let answer = context.client.get(&op::GetProduct.at([&self.id]), &()).await?;
         let product: ProductView = output::read(&answer.body)?;
         patch.set(&["details", "safety", "manufacturer"], self.manufacturer);
         patch.set(&["details", "safety", "responsible_person"], self.responsible_person);
@@ -71,9 +71,9 @@ impl Set {
             }
             patch.set(&["details", "swatches", &value], Some(swatch));
         }
-        let (id, body) = (product.id.to_string(), Payload::json(&patch.finish()?)?);
-        let path = ["admin", "v1", "products", &id];
-        let answer = context.client.change_if(Method::PATCH, &path, body, Some(product.revision)).await?;
+        let body = Payload::json(&patch.finish()?)?;
+        let target = op::PatchProduct.at([&product.id]);
+        let answer = context.client.change_if(&target, body, Some(product.revision)).await?;
         context.changed(&answer, |product: &ProductView| {
             (format!("updated the product {}", product.slug), view::one(product))
         })

@@ -4,6 +4,7 @@ mod key;
 
 use serde_json::{Map, Value, json};
 use shopnode_api_types::settings::SettingsView;
+use shopnode_operations::{self as op, Operation};
 
 use self::key::{Assignment, KEYS, Key, Operator};
 use crate::client::Payload;
@@ -11,8 +12,6 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{self, clean};
 use crate::table::{Cell, Table};
-
-const SETTINGS: [&str; 3] = ["admin", "v1", "settings"];
 
 /// Show and change the shop's settings, such as its name, currency and time zone
 #[derive(Debug, clap::Subcommand)]
@@ -44,7 +43,7 @@ impl Settings {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let patch = match self {
             Self::Show { key } => {
-                let body = context.client.get(&SETTINGS, &()).await?.body;
+                let body = context.client.get(&op::GetSettings.at([]), &()).await?.body;
                 return match key.filter(|_| !context.output.is_json()) {
                     Some(key) => context
                         .output
@@ -55,7 +54,7 @@ impl Settings {
             Self::Set { assignments } => {
                 let current = match assignments.iter().any(|assignment| assignment.operator != Operator::Set)
                 {
-                    true => output::read(&context.client.get(&SETTINGS, &()).await?.body)?,
+                    true => output::read(&context.client.get(&op::GetSettings.at([]), &()).await?.body)?,
                     false => Value::Null,
                 };
                 patch(assignments, &current).map_err(Failure::Usage)?
@@ -65,7 +64,8 @@ impl Settings {
                 keys.iter().map(|key| (key.name.to_owned(), defaults[key.name].clone())).collect()
             }
         };
-        let answer = context.client.patch(&SETTINGS, Payload::json(&patch)?).await?;
+        let answer =
+            context.client.change_if(&op::PatchSettings.at([]), Payload::json(&patch)?, None).await?;
         context.changed(&answer, |settings: &Value| {
             ("updated the settings".to_owned(), vec![table(settings, |name| patch.contains_key(name))])
         })

@@ -4,14 +4,13 @@ mod view;
 
 use shop::sms::Status;
 use shopnode_api_types::sms::SmsQuery;
+use shopnode_operations::{self as op, Operation};
 
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
-
-const SMS: [&str; 3] = ["admin", "v1", "sms"];
 
 /// List SMS messages about shipments, and retry failed ones
 #[derive(Debug, clap::Subcommand)]
@@ -36,12 +35,10 @@ impl Sms {
         match self {
             Self::List { status, paging } => {
                 let query = |limit, cursor| SmsQuery { limit, cursor, status };
-                paging::list(context, &SMS, paging, query, view::list).await
+                paging::list(context, &op::ListSms.at([]), paging, query, view::list).await
             }
             Self::Retry { seq } => {
-                let [admin, version, sms] = SMS;
-                let path = [admin, version, sms, &seq.to_string(), "retry"];
-                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::RetrySms.at([&seq]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("SMS {seq} is queued for retry"))
             }
         }

@@ -8,6 +8,7 @@ use std::io::{self, IsTerminal, Read};
 use serde_json::Value;
 use shop::Code;
 use shopnode_api_types::sql::{SqlQuery, SqlSchema};
+use shopnode_operations::{self as op, Operation};
 
 pub use self::prompt::prompt;
 use super::read_model::Verb;
@@ -98,7 +99,7 @@ async fn execute(context: &Context, input: &str, parameters: Vec<Value>) -> Resu
 }
 
 async fn query(context: &Context, body: SqlQuery) -> Result<(), Failure> {
-    let answer = context.client.query(&["admin", "v1", "sql"], &body).await.map_err(|mut failure| {
+    let answer = context.client.query(&op::RunSqlQuery.at([]), &body).await.map_err(|mut failure| {
         if let Failure::Refused(refusal) = &mut failure
             && matches!(refusal.code(), Some(Code::QueryInvalid | Code::Forbidden))
         {
@@ -116,7 +117,7 @@ async fn query(context: &Context, body: SqlQuery) -> Result<(), Failure> {
 }
 
 async fn schema(context: &Context, table: Option<&str>, show: view::Listing) -> Result<(), Failure> {
-    let answer = context.client.get(&["admin", "v1", "sql", "schema"], &()).await?;
+    let answer = context.client.get(&op::GetSqlSchema.at([]), &()).await?;
     let mut schema: SqlSchema = output::read(&answer.body)?;
     if let Some(name) = table {
         schema.tables.retain(|table| table.name.eq_ignore_ascii_case(name));

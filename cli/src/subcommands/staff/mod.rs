@@ -9,14 +9,13 @@ use shop::private::Private;
 use shop::user::normalize_email;
 use shopnode_api_types::Page;
 use shopnode_api_types::staff::{RoleInput, StaffInput, StaffInvited, StaffQuery, StaffView};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
-
-const STAFF: [&str; 3] = ["admin", "v1", "staff"];
 
 /// Invite, list and disable staff members
 #[derive(Debug, clap::Subcommand)]
@@ -104,7 +103,7 @@ impl Named {
             Member::Email(email) => email,
         };
         let query = StaffQuery { email: Some(Private(email.clone())), ..StaffQuery::default() };
-        let answer = context.client.get(&STAFF, &query).await?;
+        let answer = context.client.get(&op::ListStaff.at([]), &query).await?;
         let found = output::read::<Page<StaffView>>(&answer.body)?.data.into_iter().next();
         let nobody = || Failure::Failed(format!("no staff member has the email address {email}"));
         found.map(|member| member.id.to_string()).ok_or_else(nobody)
@@ -116,54 +115,49 @@ impl Staff {
         match self {
             Self::List { paging } => {
                 let query = |limit, cursor| StaffQuery { limit, cursor, email: None };
-                paging::list(context, &STAFF, paging, query, view::list).await
+                paging::list(context, &op::ListStaff.at([]), paging, query, view::list).await
             }
             Self::Invite { email, role, name } => {
                 let input = StaffInput { email: Private(email), name: name.map(Private), role };
-                let answer = context.client.post(&STAFF, &(), Payload::json(&input)?).await?;
+                let answer = context.client.change(&op::InviteStaff.at([]), Payload::json(&input)?).await?;
                 context.changed(&answer, |made: &StaffInvited| {
                     (format!("invited {}; send them the link", made.id), view::invited(made))
                 })
             }
             Self::Show { member } => {
                 let id = member.id(context).await?;
-                let answer = context.client.get(&of(&id), &()).await?;
+                let answer = context.client.get(&op::GetStaff.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |member: &StaffView| view::one(member))
             }
             Self::Role { member, role } => {
                 let id = member.id(context).await?;
                 let sentence = format!("{id} has the role {role}");
-                let path = [of(&id).as_slice(), &["role"]].concat();
-                let answer = context.client.put(&path, Payload::json(&RoleInput { role })?).await?;
+                let body = Payload::json(&RoleInput { role })?;
+                let answer = context.client.change(&op::AssignStaffRole.at([&id]), body).await?;
                 context.ended(&answer, &sentence)
             }
-            Self::Disable { member } => change(context, &member, "disable", "disabled").await,
-            Self::Enable { member } => change(context, &member, "enable", "enabled").await,
+            Self::Disable { member } => {
+                let id = member.id(context).await?;
+                let answer = context.client.change(&op::DisableStaff.at([&id]), Payload::Nothing).await?;
+                context.ended(&answer, &format!("disabled {id}"))
+            }
+            Self::Enable { member } => {
+                let id = member.id(context).await?;
+                let answer = context.client.change(&op::EnableStaff.at([&id]), Payload::Nothing).await?;
+                context.ended(&answer, &format!("enabled {id}"))
+            }
             Self::Reset { member } => {
                 let id = member.id(context).await?;
-                let path = [of(&id).as_slice(), &["reset"]].concat();
-                let answer = context.client.post(&path, &(), Payload::Nothing).await?;
+                let answer = context.client.change(&op::ResetStaff.at([&id]), Payload::Nothing).await?;
                 context.changed(&answer, |made: &StaffInvited| {
                     (format!("invited {} again; send them the link", made.id), view::invited(made))
                 })
             }
             Self::Remove { member } => {
                 let id = member.id(context).await?;
-                let answer = context.client.delete(&of(&id)).await?;
+                let answer = context.client.change(&op::RemoveStaff.at([&id]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("removed {id}"))
             }
         }
     }
-}
-
-async fn change(context: &Context, member: &Named, verb: &str, done: &str) -> Result<(), Failure> {
-    let id = member.id(context).await?;
-    let path = [of(&id).as_slice(), &[verb]].concat();
-    let answer = context.client.post(&path, &(), Payload::Nothing).await?;
-    context.ended(&answer, &format!("{done} {id}"))
-}
-
-fn of(id: &str) -> [&str; 4] {
-    let [admin, version, staff] = STAFF;
-    [admin, version, staff, id]
 }

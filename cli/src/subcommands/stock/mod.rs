@@ -6,9 +6,10 @@ use shop::catalog::Sku;
 use shop::ids::LocationId;
 use shopnode_api_types::Reference;
 use shopnode_api_types::inventory::{
-    AdjustStockInput, MovementView, MovementsQuery, SetStockInput, StockChangeInput, StockChanges,
-    StockQuery, StockView, ThresholdsInput, TransferStockInput,
+    AdjustStockInput, MovementsQuery, SetStockInput, StockChangeInput, StockChanges, StockQuery, StockView,
+    ThresholdsInput, TransferStockInput,
 };
+use shopnode_operations::{self as op, Operation, Target};
 
 use super::input::pair;
 use super::words::word;
@@ -16,8 +17,6 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Counting, Paging};
-
-const STOCK: [&str; 3] = ["admin", "v1", "stock"];
 
 /// Show and change stock
 #[derive(Debug, clap::Subcommand)]
@@ -131,15 +130,15 @@ impl Stock {
             Self::List { filters, counting } => {
                 let filters = filters.query();
                 let query = |limit, cursor, count| StockQuery { limit, cursor, count, ..filters.clone() };
-                paging::list_or_count(context, &STOCK, counting, query, view::levels).await
+                paging::list_or_count(context, &op::ListStock.at([]), counting, query, view::levels).await
             }
             Self::Adjust { sku, by, reason, place } => {
                 let body = AdjustStockInput { sku, location_id: place.location, by, reason };
-                change(context, "adjust", Payload::json(&body)?).await
+                change(context, &op::AdjustStock.at([]), Payload::json(&body)?).await
             }
             Self::Set { sku, on_hand, if_on_hand, place } => {
                 let body = SetStockInput { sku, location_id: place.location, on_hand, if_on_hand };
-                change(context, "set", Payload::json(&body)?).await
+                change(context, &op::SetStock.at([]), Payload::json(&body)?).await
             }
             Self::Receive { lines, place } => {
                 let line = |(sku, units): (Sku, u32)| {
@@ -147,25 +146,26 @@ impl Stock {
                     StockChangeInput::Adjust(AdjustStockInput { sku, location_id, by: units.into(), reason })
                 };
                 let body = StockChanges { changes: lines.into_iter().map(line).collect() };
-                change_several(context, "changes", Payload::json(&body)?, "booked the delivery").await
+                change_several(context, &op::ChangeStock.at([]), Payload::json(&body)?, "booked the delivery")
+                    .await
             }
             Self::Move { sku, quantity, from, to } => {
                 let body = TransferStockInput { sku, from_location_id: from, to_location_id: to, quantity };
-                change_several(context, "transfer", Payload::json(&body)?, "moved the stock").await
+                change_several(context, &op::TransferStock.at([]), Payload::json(&body)?, "moved the stock")
+                    .await
             }
             Self::Thresholds { sku, low_at, safety, place } => {
                 let body = ThresholdsInput { sku, location_id: place.location, safety, low_at };
-                change(context, "thresholds", Payload::json(&body)?).await
+                change(context, &op::SetStockThresholds.at([]), Payload::json(&body)?).await
             }
             Self::Movements { sku, place, paging } => {
-                let path = [&STOCK[..], &["movements"]].concat();
                 let query = |limit, cursor| MovementsQuery {
                     sku: sku.clone(),
                     location_id: place.location.clone(),
                     limit,
                     cursor,
                 };
-                paging::list::<MovementView, _>(context, &path, paging, query, view::movements).await
+                paging::list(context, &op::ListMovements.at([]), paging, query, view::movements).await
             }
         }
     }
@@ -174,7 +174,7 @@ impl Stock {
 async fn get(context: &Context, sku: Sku) -> Result<(), Failure> {
     let shown = sku.to_string();
     let query = StockQuery { sku: Some(sku), ..StockQuery::default() };
-    let answer = context.client.get(&STOCK, &query).await?;
+    let answer = context.client.get(&op::ListStock.at([]), &query).await?;
     let page: shopnode_api_types::Page<StockView> = crate::output::read(&answer.body)?;
     if context.output.is_json() {
         context.output.line(&answer.body)?;
@@ -187,9 +187,8 @@ async fn get(context: &Context, sku: Sku) -> Result<(), Failure> {
     Ok(())
 }
 
-async fn change(context: &Context, verb: &str, body: Payload) -> Result<(), Failure> {
-    let path = [&STOCK[..], &[verb]].concat();
-    let answer = context.client.post(&path, &(), body).await?;
+async fn change(context: &Context, target: &Target, body: Payload) -> Result<(), Failure> {
+    let answer = context.client.change(target, body).await?;
     context.changed(&answer, |level: &StockView| {
         let sentence = format!(
             "{}: {} on hand, {} available at {}",
@@ -199,8 +198,13 @@ async fn change(context: &Context, verb: &str, body: Payload) -> Result<(), Fail
     })
 }
 
-async fn change_several(context: &Context, verb: &str, body: Payload, sentence: &str) -> Result<(), Failure> {
-    let answer = context.client.post(&[&STOCK[..], &[verb]].concat(), &(), body).await?;
+async fn change_several(
+    context: &Context,
+    target: &Target,
+    body: Payload,
+    sentence: &str,
+) -> Result<(), Failure> {
+    let answer = context.client.change(target, body).await?;
     context.changed(&answer, |page: &shopnode_api_types::Page<StockView>| {
         (sentence.to_owned(), vec![view::levels(&page.data)])
     })

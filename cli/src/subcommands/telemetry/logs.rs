@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use shop::Timestamp;
+use shopnode_operations::{self as op, Operation};
 
 use super::{Missing, Search, warn};
 use crate::context::Context;
@@ -13,7 +14,6 @@ use crate::failure::Failure;
 use crate::interrupt::Meaning;
 use crate::output::{self, clean};
 
-const LOGS: [&str; 3] = ["admin", "v1", "logs"];
 const LONGEST_SEARCH: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(500);
 /// A line of one node may become visible after a later line of another. So each look begins this much earlier.
@@ -67,7 +67,7 @@ type Printed = BTreeSet<(u64, String)>;
 impl Logs {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let began = Instant::now();
-        let page: Page = output::read(&context.client.get(&LOGS, &self).await?.body)?;
+        let page: Page = output::read(&context.client.get(&op::SearchLogs.at([]), &self).await?.body)?;
         let mut printed = Printed::new();
         page.data.iter().rev().try_for_each(|line| print(context, line, &mut printed))?;
         warn(context, &page.missing);
@@ -109,7 +109,7 @@ impl Logs {
                     if printed.is_empty() { began.elapsed() + Duration::from_secs(2) } else { Duration::MAX };
                 self.search.since = Some(format!("{}s", back.min(unseen + LONGEST_SEARCH).as_secs()));
             }
-            let page: Page = output::read(&context.client.watch(&LOGS, &self).await?.body)?;
+            let page: Page = output::read(&context.client.watch(&op::SearchLogs.at([]), &self).await?.body)?;
             page.data.iter().try_for_each(|line| print(context, line, &mut printed))?;
             warn(
                 context,

@@ -4,6 +4,7 @@ use std::time::Duration;
 use console::Term;
 use serde::Deserialize;
 use shop::Timestamp;
+use shopnode_operations::{self as op, Operation};
 
 use super::{Missing, warn};
 use crate::context::Context;
@@ -59,7 +60,7 @@ impl Top {
         loop {
             // After a second every node has written its sample.
             let recent = BTreeMap::from([("since", "25s"), ("until", "1s")]);
-            let answer = context.client.watch(&["admin", "v1", "metrics", "range"], &recent).await?;
+            let answer = context.client.watch(&op::GetMetricsRange.at([]), &recent).await?;
             if is_live {
                 let _ = Term::stdout().clear_screen();
             }

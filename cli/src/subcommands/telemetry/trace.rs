@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use shop::Timestamp;
+use shopnode_operations::{self as op, Operation};
 
 use super::{Missing, Search, warn};
 use crate::context::Context;
@@ -50,8 +51,8 @@ struct Span {
 impl Trace {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let answer = match &self.id {
-            Some(id) => context.client.get(&["admin", "v1", "traces", id], &()).await?,
-            None => context.client.get(&["admin", "v1", "traces"], &self).await?,
+            Some(id) => context.client.get(&op::GetTrace.at([&id]), &()).await?,
+            None => context.client.get(&op::SearchTraces.at([]), &self).await?,
         };
         let tables = if self.id.is_some() { tree } else { list };
         context.output.answer(&answer.body, |found: &Spans| tables(&found.spans))?;

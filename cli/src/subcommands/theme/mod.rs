@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use shopnode_api_types::Page;
 use shopnode_api_types::theme::{ThemeFilesView, ThemeInput, ThemePreview, ThemeView};
+use shopnode_operations::{self as op, Operation, Target};
 
 use self::directory::{Directory, Files};
 use crate::client::{Answer, Payload};
@@ -16,7 +17,6 @@ use crate::interrupt::Meaning;
 use crate::output::{clean, read};
 use crate::table::{Cell, Table};
 
-const THEMES: [&str; 3] = ["admin", "v1", "themes"];
 const BUILT_IN: &str = "built-in";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -62,7 +62,9 @@ pub enum Theme {
 impl Theme {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List => context.output.answer(&context.client.get(&THEMES, &()).await?.body, table),
+            Self::List => {
+                context.output.answer(&context.client.get(&op::ListThemes.at([]), &()).await?.body, table)
+            }
             Self::Pull { directory, theme, force } => {
                 pull(context, &Directory(directory), theme, force).await
             }
@@ -70,15 +72,15 @@ impl Theme {
             Self::Push { directory, publish } => {
                 let (answer, number) = push(context, Directory(directory).read()?).await?;
                 if publish {
-                    return change_live(context, number, "publish").await;
+                    return change_live(context, &op::PublishTheme.at([&number])).await;
                 }
                 context.output.say(&format!("to publish it, run `shopctl theme publish {number}`"));
                 print_preview(context, &number.to_string(), &answer).await
             }
-            Self::Publish { number } => change_live(context, number, "publish").await,
+            Self::Publish { number } => change_live(context, &op::PublishTheme.at([&number])).await,
             Self::Rollback => {
                 let number = live(context).await?;
-                change_live(context, number, "rollback").await
+                change_live(context, &op::RollBackTheme.at([&number])).await
             }
         }
     }
@@ -141,7 +143,7 @@ async fn develop(context: &Context, directory: &Directory) -> Result<(), Failure
 }
 
 async fn push(context: &Context, files: Files) -> Result<(Answer, u32), Failure> {
-    let answer = context.client.post(&THEMES, &(), Payload::json(&ThemeInput { files })?).await?;
+    let answer = context.client.change(&op::PushTheme.at([]), Payload::json(&ThemeInput { files })?).await?;
     let view: ThemeView = read(&answer.body)?;
     context.output.say(&format!("pushed {}; its own files: {}", name(view.number), view.paths.len()));
     Ok((answer, view.number))
@@ -149,7 +151,8 @@ async fn push(context: &Context, files: Files) -> Result<(Answer, u32), Failure>
 
 /// Prints the link, or for scripts the pushed theme with the link as `preview`.
 async fn print_preview(context: &Context, theme: &str, pushed: &Answer) -> Result<(), Failure> {
-    let link: ThemePreview = match act(context, theme, "preview").await {
+    let target = op::PreviewTheme.at([&theme]);
+    let link: ThemePreview = match context.client.change(&target, Payload::Nothing).await {
         // The theme is stored, and a shop with pages of its own still uses its emails.
         Err(Failure::Refused(refusal)) if refusal.status == 409 => {
             context.output.say(&format!("warning: {refusal}"));
@@ -165,21 +168,17 @@ async fn print_preview(context: &Context, theme: &str, pushed: &Answer) -> Resul
     context.output.line(&serde_json::Value::Object(both).to_string())
 }
 
-async fn change_live(context: &Context, number: u32, action: &str) -> Result<(), Failure> {
-    let answer = act(context, &number.to_string(), action).await?;
+async fn change_live(context: &Context, target: &Target) -> Result<(), Failure> {
+    let answer = context.client.change(target, Payload::Nothing).await?;
     context.changed(&answer, |view: &ThemeView| (format!("{} is live", name(view.number)), Vec::new()))
 }
 
-async fn act(context: &Context, theme: &str, action: &str) -> Result<Answer, Failure> {
-    context.client.post(&[&THEMES[..], &[theme, action]].concat(), &(), Payload::Nothing).await
-}
-
 async fn files(context: &Context, number: u32) -> Result<ThemeFilesView, Failure> {
-    read(&context.client.get(&[&THEMES[..], &[number.to_string().as_str()]].concat(), &()).await?.body)
+    read(&context.client.get(&op::GetTheme.at([&number]), &()).await?.body)
 }
 
 async fn live(context: &Context) -> Result<u32, Failure> {
-    let themes: Page<ThemeView> = read(&context.client.get(&THEMES, &()).await?.body)?;
+    let themes: Page<ThemeView> = read(&context.client.get(&op::ListThemes.at([]), &()).await?.body)?;
     Ok(themes.data.iter().find(|theme| theme.live).map_or(0, |theme| theme.number))
 }
 

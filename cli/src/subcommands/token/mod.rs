@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use shop::ids::JoinTokenId;
 use shopnode_api_types::cluster::{JoinTokenCreated, JoinTokenInput, JoinTokensQuery};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
-
-const TOKENS: [&str; 4] = ["admin", "v1", "cluster", "tokens"];
 
 /// Create, list and revoke cluster join tokens
 #[derive(Debug, clap::Subcommand)]
@@ -38,19 +37,17 @@ impl Token {
             Self::Create { expires_in } => {
                 let expires_in_seconds = expires_in.map(|lifetime| lifetime.as_secs());
                 let body = Payload::json(&JoinTokenInput { expires_in_seconds })?;
-                let answer = context.client.post(&TOKENS, &(), body).await?;
+                let answer = context.client.change(&op::CreateJoinToken.at([]), body).await?;
                 context.changed(&answer, |made: &JoinTokenCreated| {
                     (format!("created token {}", made.id), view::created(made))
                 })
             }
             Self::List { paging } => {
                 let query = |limit, cursor| JoinTokensQuery { limit, cursor };
-                paging::list(context, &TOKENS, paging, query, view::list).await
+                paging::list(context, &op::ListJoinTokens.at([]), paging, query, view::list).await
             }
             Self::Revoke { id } => {
-                let [admin, version, cluster, tokens] = TOKENS;
-                let answer =
-                    context.client.delete(&[admin, version, cluster, tokens, &id.to_string()]).await?;
+                let answer = context.client.change(&op::RevokeJoinToken.at([&id]), Payload::Nothing).await?;
                 context.ended(&answer, &format!("revoked token {id}"))
             }
         }

@@ -4,6 +4,7 @@ pub(super) mod tail;
 
 use shopnode_api_types::Page;
 use shopnode_api_types::broker::TopicView;
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -21,7 +22,7 @@ impl Topic {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::List => {
-                let answer = context.client.get(&["admin", "v1", "topics"], &()).await?;
+                let answer = context.client.get(&op::ListTopics.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<TopicView>| vec![list(&page.data)])
             }
             Self::Tail(verb) => verb.run(context).await,

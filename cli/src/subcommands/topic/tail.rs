@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use shopnode_api_types::broker::{FeedQuery, FeedView};
 use shopnode_api_types::{CloudEvent, Limit};
+use shopnode_operations::{self as op, Operation, Target};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -49,17 +50,17 @@ struct RawPage<'a> {
 impl Tail {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         context.interrupt.means(Meaning::End);
-        let path = match &self.topic {
-            Some(topic) => vec!["admin", "v1", "topics", topic, "events"],
-            None => vec!["admin", "v1", "events"],
+        let target = match &self.topic {
+            Some(topic) => op::ListTopicEvents.at([topic]),
+            None => op::ListEvents.at([]),
         };
         let mut after = match self.after {
             Some(after) => after,
-            None => end_of_feed(context, &path).await?,
+            None => end_of_feed(context, &target).await?,
         };
         loop {
             let query = FeedQuery { after: Some(after), limit: Limit::new(BATCH), partition: self.partition };
-            let answer = context.client.watch(&path, &query).await?;
+            let answer = context.client.watch(&target, &query).await?;
             let page: FeedView = output::read(&answer.body)?;
             if context.output.is_json() {
                 for event in output::read_borrowed::<RawPage<'_>>(&answer.body)?.data {
@@ -83,9 +84,9 @@ impl Tail {
 }
 
 /// Returns the last sequence number of the feed.
-pub async fn end_of_feed(context: &Context, path: &[&str]) -> Result<u64, Failure> {
+pub async fn end_of_feed(context: &Context, target: &Target) -> Result<u64, Failure> {
     let query = FeedQuery { limit: Limit::new(1), ..FeedQuery::default() };
-    let answer = context.client.get(path, &query).await?;
+    let answer = context.client.get(target, &query).await?;
     Ok(output::read::<FeedView>(&answer.body)?.last_seq)
 }
 

@@ -7,6 +7,7 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 
+use shopnode_operations::{self as op, Operation};
 use view::Upgrade as View;
 
 /// Upgrade the nodes one at a time while the shop stays online
@@ -31,8 +32,6 @@ pub enum Upgrade {
     Finalize,
 }
 
-const PATH: [&str; 4] = ["admin", "v1", "cluster", "upgrade"];
-
 impl Upgrade {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
@@ -43,8 +42,8 @@ impl Upgrade {
             Self::Node(node) => node.run(context).await,
             Self::All(all) => all.run(context).await,
             Self::Finalize => {
-                let path = [PATH.as_slice(), &["finalize"]].concat();
-                let answer = context.client.post(&path, &(), Payload::Nothing).await.map_err(too_old)?;
+                let target = op::FinalizeUpgrade.at([]);
+                let answer = context.client.change(&target, Payload::Nothing).await.map_err(too_old)?;
                 context.changed(&answer, |view: &View| {
                     (format!("the active version is {}", view.active_version), view.tables())
                 })
@@ -54,7 +53,7 @@ impl Upgrade {
 }
 
 async fn read(context: &Context) -> Result<crate::client::Answer, Failure> {
-    context.client.get(&PATH, &()).await.map_err(too_old)
+    context.client.get(&op::GetUpgrade.at([]), &()).await.map_err(too_old)
 }
 
 /// Rewrites the error of a node that is too old to know the route.

@@ -4,6 +4,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use shopnode_api_types::Reference;
+use shopnode_operations::{self as op, Operation};
 
 use super::view::{Node as NodeView, Upgrade};
 use crate::client::Payload;
@@ -108,7 +109,7 @@ impl Step<'_> {
         let view = others_serve(context, id).await?;
         let before = view.node(id).cloned().ok_or_else(|| missing(id))?;
 
-        order(context, id, "drain").await?;
+        context.client.change(&op::DrainNode.at([&id]), Payload::Nothing).await?;
         say(format!("node {id} is draining; if interrupted, retry or run `shopctl node undrain {id}`"));
         let handed_over = |node: &NodeView| !node.leads && node.state == "draining";
         self.until(context, "another node to become leader", handed_over).await?;
@@ -131,7 +132,7 @@ impl Step<'_> {
         self.until(context, "the node to catch up", |node| node.answers() && node.applied_index >= reach)
             .await?;
 
-        order(context, id, "undrain").await?;
+        context.client.change(&op::UndrainNode.at([&id]), Payload::Nothing).await?;
         self.until(context, "the node to return to service", NodeView::is_in_service).await?;
         say(format!("node {id} is back in service"));
         Ok(())
@@ -215,12 +216,6 @@ fn install(command: &str, node: &NodeView) -> Result<(), Failure> {
 async fn read_upgrade(context: &Context) -> Result<Upgrade, Failure> {
     let answer = super::read(context).await?;
     output::read(&answer.body)
-}
-
-async fn order(context: &Context, id: u64, verb: &str) -> Result<(), Failure> {
-    let id = id.to_string();
-    let path = ["admin", "v1", "cluster", "nodes", &id, verb];
-    context.client.post(&path, &(), Payload::Nothing).await.map(drop)
 }
 
 fn missing(id: u64) -> Failure {

@@ -1,4 +1,4 @@
-//! The progress of an upgrade, as `GET /admin/v1/cluster/upgrade` returns it.
+//! The progress of an upgrade, as `GetUpgrade` returns it.
 
 use serde::Deserialize;
 

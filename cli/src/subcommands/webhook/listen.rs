@@ -9,6 +9,7 @@ use shop::webhook::matches;
 use shopnode_api_types::broker::{FeedQuery, FeedView};
 use shopnode_api_types::webhook::{Message, read_patterns, secret_text};
 use shopnode_api_types::{Checks, CloudEvent, Limit};
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::{cause, http_client};
 use crate::context::Context;
@@ -20,7 +21,6 @@ use crate::subcommands::topic::tail::end_of_feed;
 use crate::table::format_time;
 use crate::target::Environment;
 
-const FEED: [&str; 3] = ["admin", "v1", "events"];
 const PAUSE: Duration = Duration::from_millis(250);
 const TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -52,7 +52,7 @@ impl Listen {
         checks.finish().map_err(|wrong| Failure::Usage(format!("--events: {}", wrong.errors[0].detail)))?;
         let http =
             http_client(std::slice::from_ref(&self.forward), |builder| builder.no_proxy().timeout(TIMEOUT))?;
-        let (key, mut after) = (key()?, end_of_feed(context, &FEED).await?);
+        let (key, mut after) = (key()?, end_of_feed(context, &op::ListEvents.at([])).await?);
         context.interrupt.means(Meaning::End);
         context.output.say(&format!(
             "forwarding to {}; the signing secret is {}",
@@ -61,7 +61,8 @@ impl Listen {
         ));
         loop {
             let query = FeedQuery { after: Some(after), limit: Limit::new(100), partition: None };
-            let page: FeedView = output::read(&context.client.watch(&FEED, &query).await?.body)?;
+            let page: FeedView =
+                output::read(&context.client.watch(&op::ListEvents.at([]), &query).await?.body)?;
             for event in page.data.iter().filter(|event| matches(&patterns, &event.topic, &event.kind)) {
                 let Message { headers, body } = Message::of(event, &[&key], now());
                 let request = http.post(self.forward.clone()).body(body);

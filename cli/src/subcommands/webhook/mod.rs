@@ -11,14 +11,13 @@ use shopnode_api_types::webhook::{
     DeliveriesQuery, EVENT_TYPES, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch, WebhookReplay,
     WebhookResend, WebhookRotation, WebhookSecret, WebhookView,
 };
+use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
-
-const WEBHOOKS: [&str; 3] = ["admin", "v1", "webhooks"];
 
 /// Send events to other systems
 #[derive(Debug, clap::Subcommand)]
@@ -97,11 +96,11 @@ impl Webhook {
         let client = &context.client;
         match self {
             Self::List => {
-                let answer = client.get(&WEBHOOKS, &()).await?;
+                let answer = client.get(&op::ListWebhooks.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<WebhookView>| vec![list(&page.data)])
             }
             Self::Get { id } => {
-                context.output.answer(&client.get(&of(&id.to_string(), &[]), &()).await?.body, one)
+                context.output.answer(&client.get(&op::GetWebhook.at([&id]), &()).await?.body, one)
             }
             Self::Events => {
                 let names = EVENT_TYPES
@@ -117,7 +116,7 @@ impl Webhook {
             Self::Create { url, events, description } => {
                 let input = WebhookInput { url, events, description: description.unwrap_or_default() };
                 context.changed(
-                    &client.post(&WEBHOOKS, &(), Payload::json(&input)?).await?,
+                    &client.change(&op::CreateWebhook.at([]), Payload::json(&input)?).await?,
                     |new: &WebhookCreated| {
                         let details = Table::details([
                             ("id", Cell::of(new.id)),
@@ -129,31 +128,29 @@ impl Webhook {
             }
             Self::Set { id, url, events, description, enabled } => {
                 let patch = Payload::json(&WebhookPatch { url, events, description, enabled })?;
-                let answer = client.patch(&of(&id.to_string(), &[]), patch).await?;
+                let answer = client.change_if(&op::UpdateWebhook.at([&id]), patch, None).await?;
                 context.changed(&answer, |view| ("updated the endpoint".to_owned(), one(view)))
             }
             Self::Delete { id } => {
-                context.ended(&client.delete(&of(&id.to_string(), &[])).await?, "deleted the endpoint")
+                let answer = client.change(&op::DeleteWebhook.at([&id]), Payload::Nothing).await?;
+                context.ended(&answer, "deleted the endpoint")
             }
             Self::Deliveries { id, failed, paging } => {
                 let query = |limit, cursor| DeliveriesQuery { failed, limit, cursor };
-                paging::list(context, &of(&id.to_string(), &["deliveries"]), paging, query, deliveries).await
+                paging::list(context, &op::ListWebhookDeliveries.at([&id]), paging, query, deliveries).await
             }
             Self::Resend { id, event } => {
                 let body = Payload::json(&WebhookResend { event_id: event })?;
-                context.ended(
-                    &client.post(&of(&id.to_string(), &["resend"]), &(), body).await?,
-                    "queued the event",
-                )
+                context.ended(&client.change(&op::ResendWebhook.at([&id]), body).await?, "queued the event")
             }
             Self::Replay { id, since } => {
                 let body = Payload::json(&WebhookReplay { since })?;
-                let answer = client.post(&of(&id.to_string(), &["replay"]), &(), body).await?;
+                let answer = client.change(&op::ReplayWebhook.at([&id]), body).await?;
                 context.ended(&answer, &format!("queued the events since {since}"))
             }
             Self::Rotate { id, overlap } => {
                 let body = Payload::json(&WebhookRotation { overlap_seconds: overlap })?;
-                let answer = client.post(&of(&id.to_string(), &["secret", "rotate"]), &(), body).await?;
+                let answer = client.change(&op::RotateWebhookSecret.at([&id]), body).await?;
                 context.changed(&answer, |new: &WebhookSecret| {
                     let until = ("previous secret expires", Cell::time(new.previous_secret_expires_at));
                     let details = Table::details([("secret", Cell::text(new.secret.reveal())), until]);
@@ -163,10 +160,6 @@ impl Webhook {
             Self::Listen(verb) => verb.run(context).await,
         }
     }
-}
-
-fn of<'a>(id: &'a str, rest: &[&'a str]) -> Vec<&'a str> {
-    [&WEBHOOKS[..], &[id], rest].concat()
 }
 
 fn list(endpoints: &[WebhookView]) -> Table {
