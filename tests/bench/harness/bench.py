@@ -81,7 +81,7 @@ class Bench:
 
 @dataclass
 class Row:
-    #: Measures this row. Its docstring explains the row in docs/benchmarks.md.
+    #: Measures this row. Its docstring explains the row in tests/bench/results.md.
     run: Callable[[Bench], list[Figure]]
     #: The Debian packages that the row needs, by the program that each brings.
     packages: dict[str, str] = field(default_factory=dict)

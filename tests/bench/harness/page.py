@@ -1,7 +1,7 @@
-"""docs/benchmarks.md. Each row has a section, and a run replaces the sections of the rows that it has measured.
+"""tests/bench/results.md. Each row has a section, and a run replaces the sections of the rows that it has measured.
 
 A section has the docstring of the row's function and the row's figures. The section "sources" records the run that they come
-from. Sections without a row are written by hand and keep their text; "capacity" comes first, and the others last.
+from. Sections without a row are written by hand and keep their text, and come last.
 """
 
 import inspect
@@ -15,10 +15,12 @@ from .bench import Row
 from .figures import Result
 
 BEGINNING = """\
-# Benchmarks
+# Benchmark tables
 
-This page contains all performance figures for shopnode. [Sources](#sources) has their commit, machine and command. `tests/bench/run --page`
-runs the benchmarks and updates this page. To add one, see [tests/bench](../tests/bench/README.md).
+This page has the method, the figures and the goals of each benchmark. [Sources](#sources) has their commit, machine and command. For a summary
+and advice on sizing, see [Benchmarks](../../docs/benchmarks.md) in the manual. `tests/bench/run --page` [updates this page](README.md).
+
+A line that begins with `FAILED` is a goal that the run missed. Each goal is in its section's text or in [`promised.py`](harness/promised.py).
 
 Compare figures only within one table, because a machine's speed varies by 15 to 40 percent from hour to hour. Only ratios carry over to other
 machines.
@@ -27,7 +29,8 @@ machines.
 - In each round, every subject is put under load in turn for a few seconds, after the others have come to rest. Work that a subject defers, such as
   that of the read model, is therefore left out. A figure is the median of the rounds, with the range in brackets.
 - Each client has one connection and one request in flight. Latency is measured from the first byte sent to the last byte received.
-- *Compared* is the factor by which a subject outperforms its baseline.
+- *Compared* is the factor by which a subject outperforms its baseline. It divides their medians. A note below a table can differ from it,
+  because it has the median of each round's ratio.
 - *Bytes written* counts dirtied pages, so a synced append of 300 bytes counts as 4,096. *Memory* is resident; shared pages count once.
 - Every response must have the expected status. Any other status aborts the run.
 """
@@ -48,7 +51,7 @@ def written(page: str, result: Result, rows: Mapping[str, Row]) -> str:
             measured.append(heading)
     if measured:
         sections["sources"] = _sources(sections.get("sources", ""), list(headings), measured, result)
-    order = [heading for heading in dict.fromkeys(["capacity", *headings, *sections]) if heading in sections]
+    order = [heading for heading in dict.fromkeys([*headings, *sections]) if heading in sections]
     return BEGINNING + "".join(f"\n## {heading}\n\n{sections[heading].strip()}\n" for heading in order)
 
 

@@ -55,7 +55,7 @@ def missed(figures: list[Figure], ratios: Mapping[str, float]) -> Iterator[str]:
     """Yields a note for each promise that the figures of a run miss."""
     for name, least in LEAST.items():
         if name in ratios and ratios[name] < least:
-            yield f"FAILED: {name}: {ratios[name]:.2f} times what stands beside it, promised are {least:g}"
+            yield f"FAILED: {name}: {ratios[name]:.2f} times the baseline; the goal is at least {least:g}"
     by_key = {key(figure): figure for figure in figures}
     for name, what, relation, bound in BOUNDS:
         if name not in by_key:
@@ -64,13 +64,13 @@ def missed(figures: list[Figure], ratios: Mapping[str, float]) -> Iterator[str]:
         if what == "disk bytes per order" and known(values["orders"]) < FULL_SIZE:
             continue
         if not RELATIONS[relation](known(values[what]), bound):
-            yield f"FAILED: {name}: {what} is {known(values[what]):,.2f}, promised is {relation} {bound:,g}"
+            yield f"FAILED: {name}: {what} is {known(values[what]):,.2f}; the goal is {relation} {bound:,g}"
     for name, most in LONGEST_GAP_MS.items():
         if name in by_key and by_key[name]["gap_ms"] >= most:
-            yield f"FAILED: {name}: nobody is served for {by_key[name]['gap_ms']:.0f} ms, promised are less than {most:g}"
+            yield f"FAILED: {name}: nobody is served for {by_key[name]['gap_ms']:.0f} ms; the goal is less than {most:g}"
     for name in NO_LATER:
         ours = by_key.get(name)
         theirs = by_key.get(key({**ours, "subject": ours["beside"]})) if ours and ours["beside"] else None
         # pgbench may not have finished an operation in a short round.
         if ours and theirs and ours["p99_ms"] and theirs["p99_ms"] and ours["p99_ms"] > theirs["p99_ms"]:
-            yield f"FAILED: {name}: p99 is {ours['p99_ms']:.1f} ms, that of what stands beside it {theirs['p99_ms']:.1f} ms"
+            yield f"FAILED: {name}: p99 is {ours['p99_ms']:.1f} ms; the goal is at most the baseline's {theirs['p99_ms']:.1f} ms"

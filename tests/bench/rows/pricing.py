@@ -58,5 +58,5 @@ def large_cart(bench: Bench) -> list[Figure]:
     out = subprocess.run([load.TARGET / "examples" / "price"], capture_output=True, text=True, check=True, timeout=600).stdout
     micros = {name: float(value) for name, value in map(str.split, out.splitlines())}
     slowest = max(micros.values())
-    bench.notes.append(f"{'FAILED: ' if slowest >= MAX_MICROS else ''}large cart: at most {slowest:.0f} µs, promised are less than {MAX_MICROS}")
+    bench.notes.append(f"{'FAILED: ' if slowest >= MAX_MICROS else ''}large cart: at most {slowest:.0f} µs; the goal is less than {MAX_MICROS}")
     return [cost.figure(f"{name} combine", value, None, row="large cart") for name, value in micros.items()]
