@@ -90,9 +90,7 @@ pub fn header(file: &[u8]) -> Option<Header> {
         (u16::from_be_bytes([width_high, width_low]), u16::from_be_bytes([height_high, height_low]));
     // The decoder holds all coefficients of an image with several scans, two bytes each.
     let has_coefficients = marker == SOF2 || scans > 1;
-    let decoded_bytes = u64::from(channels) * if has_coefficients { 3 } else { 1 };
-    // Grey is resized as colour, which needs both forms for a moment.
-    let pixel_bytes = if channels == 1 { 4 } else { decoded_bytes };
+    let pixel_bytes = u64::from(channels) * if has_coefficients { 3 } else { 1 };
     Some(Header {
         width: width.into(),
         height: height.into(),

@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use fast_image_resize::pixels::{U8x3, U8x4};
+use fast_image_resize::pixels::{U8, U8x3, U8x4};
 use fast_image_resize::{IntoImageView, IntoImageViewMut, PixelTrait, ResizeError, Resizer};
 use image::codecs::jpeg::{JpegDecoder, JpegEncoder};
 use image::codecs::png::{CompressionType, FilterType, PngDecoder, PngEncoder};
@@ -95,18 +95,14 @@ fn scaled_size(stored: (u32, u32), orientation: Orientation, width: u32) -> Opti
     Some(if is_on_its_side { (other, width) } else { (width, other) })
 }
 
-/// Returns the image in another size, with 8 bits for each channel. Grey is resized as colour, because the library's
-/// code for each type of pixel takes half a minute to compile.
+/// Returns the image in another size, with 8 bits for each channel. Transparent grey is resized as colour, because the
+/// library's code for each type of pixel takes long to compile.
 fn resize(image: DynamicImage, size: (u32, u32)) -> Result<DynamicImage, ResizeError> {
-    let color = image.color();
-    let scaled = match color.has_alpha() {
-        true => resize_pixels::<U8x4>(&image.into_rgba8().into(), size)?,
-        false => resize_pixels::<U8x3>(&image.into_rgb8().into(), size)?,
-    };
-    Ok(match (color.has_color(), color.has_alpha()) {
-        (true, _) => scaled,
-        (false, true) => scaled.into_luma_alpha8().into(),
-        (false, false) => scaled.into_luma8().into(),
+    Ok(match (image.color().has_color(), image.color().has_alpha()) {
+        (true, true) => resize_pixels::<U8x4>(&image.into_rgba8().into(), size)?,
+        (true, false) => resize_pixels::<U8x3>(&image.into_rgb8().into(), size)?,
+        (false, true) => resize_pixels::<U8x4>(&image.into_rgba8().into(), size)?.into_luma_alpha8().into(),
+        (false, false) => resize_pixels::<U8>(&image.into_luma8().into(), size)?,
     })
 }
 
