@@ -1,6 +1,6 @@
 """Buys in the storefront of three nodes with Chromium: with scripts, without them, and by keyboard alone.
 
-Usage: storefront_check.py SHOP_URL CATCHER_URL ADMIN_TOKEN
+Usage: storefront_check.py SHOP_URL CATCHER_URL ADMIN_TOKEN SANDBOX_URL
 """
 
 import email
@@ -17,7 +17,7 @@ from typing import Any
 from browser import ARGUMENTS, SHOP, Visitor, fetch, kill_the_leader, launch
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
-(TOKEN,) = ARGUMENTS
+TOKEN, SANDBOX = ARGUMENTS
 ORDER_BUTTON = "Order with obligation to pay"
 # With the code, a shopper types six fields.
 ADDRESS = {"Full name": "Ada Lovelace", "Street and number": "Weg 1", "Postal code": "10115", "City": "Berlin"}
@@ -30,6 +30,11 @@ def admin(method: str, path: str, body: Any = None, media: str = "application/js
     data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
     with urllib.request.urlopen(urllib.request.Request(f"{SHOP}/admin/v1/{path}", data, headers, method=method), timeout=30) as response:
         return json.loads(response.read() or "null")
+
+
+def control_sandbox(settings: dict[str, Any]) -> None:
+    request = urllib.request.Request(f"{SANDBOX}/sandbox/control", json.dumps(settings).encode(), {"Content-Type": "application/json"})
+    urllib.request.urlopen(request, timeout=30).close()
 
 
 def upload(colour: str) -> str:
@@ -177,6 +182,9 @@ class Shopper(Visitor):
         text = mailed(self.email, "confirmed")
         link = re.search(r"http\S+/orders/\S+", text)
         assert link, text
+        # An order's page that waited for the payment reloads itself, which would interrupt the next navigation.
+        if self.with_scripts:
+            expect(self.page.get_by_role("heading", level=1)).to_have_text("Thank you for your order")
         self.context.clear_cookies()
         self.page.goto(link[0])
         self.arrive("Thank you for your order")
@@ -261,8 +269,10 @@ def stumble(shopper: Shopper) -> None:
     shopper.arrive("Your order is waiting for payment")
     shopper.button("Choose another payment method").click()
     shopper.button("Pay €63.00").click()
+    control_sandbox({"clearing": {"settle_after_s": None}})
     shopper.leave_for_provider("fail_later")
     shopper.arrive("Thank you. Your payment is on its way")
+    control_sandbox({"settle_clearing": True})
     until_reloaded(page, "Your payment did not go through")
     shopper.button("Pay €63.00").click()
     shopper.leave_for_provider("pay")

@@ -6,8 +6,8 @@ use shopnode_tests::browser::{Content, Site, visit};
 #[tokio::test]
 async fn shoppers_find_a_product_and_pay_for_it() -> Result<()> {
     let mut site = Site::start(&[]).await?;
-    let token = site.dev.file.admin_token.clone();
-    site.visit("storefront_check.py", &[&token]).await
+    let file = site.dev.file.clone();
+    site.visit("storefront_check.py", &[&file.admin_token, &file.sandbox]).await
 }
 
 #[tokio::test]
