@@ -23,9 +23,9 @@ pub struct Ledger {
     /// The settings at the first invoice hold for the order.
     pub by_shipment: bool,
     pub is_test: bool,
-    /// So many of the order's lines are invoiced whether they have shipped or not.
+    /// The number of the order's lines that are invoiced whether they have shipped or not.
     pub whole_lines: u8,
-    /// So many of the order's refunds were there at the last document.
+    /// The number of refunds that the order had at the last document.
     pub refunds: u8,
     /// Invoices minus credit notes.
     pub entries: Vec<Entry>,
