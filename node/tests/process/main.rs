@@ -311,7 +311,7 @@ fn everything_in_the_directory_is_private() {
 }
 
 #[test]
-fn a_request_under_way_is_not_waited_for_forever() {
+fn a_request_in_flight_is_not_waited_for_forever() {
     let home = tempfile::tempdir().unwrap();
     init(home.path());
     let mut run = command(&["run", "--data", home.path().to_str().unwrap()]);

@@ -249,7 +249,7 @@ async fn a_header_list_that_is_too_large_is_told_so() {
 }
 
 #[tokio::test]
-async fn a_request_under_way_is_answered_before_the_end() {
+async fn a_request_in_flight_is_answered_before_the_end() {
     let mut server = Server::start(|_| {}).await;
     let closed = server.harness.core.gate.clone().write_owned().await;
     let mut stream = server.connect().await;

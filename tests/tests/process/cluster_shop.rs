@@ -13,7 +13,7 @@ use shopnode_tests::{Api, Dev, api, orders, wait};
 
 const BUYERS: usize = 100;
 const WITHIN: Duration = Duration::from_secs(30);
-/// The number of orders under way when the working node is killed.
+/// The number of orders in flight when the working node is killed.
 const IN_FLIGHT: usize = 20;
 /// A new node takes its leases over after two seconds. After this time no lease moves any more.
 const LEASES_REST_FOR: Duration = Duration::from_secs(3);

@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn orders_under_way_leave_a_low_limit_to_the_others() {
+    async fn orders_in_flight_leave_a_low_limit_to_the_others() {
         let mut node = Node::new();
         node.serve(400, 200);
         let _orders =

@@ -94,7 +94,7 @@ pub async fn observe(
         span.record("proxy_request_id", given);
     }
     adopt(&span, trace_of_caller(request.headers()).as_ref());
-    let _under_way = InFlightRequest::begin(app);
+    let _in_flight = InFlightRequest::begin(app);
     // The future of all inner steps is large. Unpinned, each wrapper would copy it.
     let inner = pin!(next(request));
     let answer = AssertUnwindSafe(inner).catch_unwind().instrument(span.clone()).await;

@@ -13,11 +13,11 @@ impl Order {
         let captured = self.captured();
         // What gift cards or a return have paid does not hide the payment of the rest.
         let by_credit = self.attempts.iter().filter(|attempt| attempt.is_store_credit());
-        let is_rest_under_way =
+        let is_rest_pending =
             self.open_attempt().is_some_and(|(_, attempt)| attempt.provider != Provider::Manual)
                 && by_credit.map(|attempt| attempt.captured).sum::<i64>() == captured
                 && self.refunds.is_empty();
-        if captured > 0 && !is_rest_under_way {
+        if captured > 0 && !is_rest_pending {
             let succeeded = self.refunds.iter().filter(|refund| refund.state == RefundState::Succeeded);
             let refunded: i64 = succeeded.map(|refund| refund.amount).sum();
             return if self.balance_due().is_some() {

@@ -140,7 +140,7 @@ fn retries_and_the_log_are_bounded() {
 }
 
 #[test]
-fn a_replay_goes_back_only_and_outranks_a_round_under_way() {
+fn a_replay_goes_back_only_and_outranks_a_round_in_flight() {
     let mut hook = Hook::new("*");
     hook.publish(2);
     hook.shop.pass_millis(HOUR);

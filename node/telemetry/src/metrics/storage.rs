@@ -114,8 +114,8 @@ impl StorageMetrics {
         self.live.set(bytes as i64);
     }
 
-    pub fn compacting(&self, is_under_way: bool) {
-        self.compacting.set(i64::from(is_under_way));
+    pub fn compacting(&self, is_running: bool) {
+        self.compacting.set(i64::from(is_running));
     }
 
     pub fn compaction_lacks_space(&self, lacks: bool) {

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_under_way_counts_as_load() {
+    fn what_is_in_flight_counts_as_load() {
         let mut outliers = Outliers::new(1, SECOND);
         (0..512).for_each(|_| outliers.asked(1));
         assert_eq!((outliers.asked_per_mille(1), outliers.asked_per_mille(2)), (500, 0));

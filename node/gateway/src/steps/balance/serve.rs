@@ -75,7 +75,7 @@ impl ForPeers {
         let app = &self.app;
         let busy = |_| "this node has reached its limit of concurrent requests".to_owned();
         let _slot = app.admission.clone().try_acquire_owned().map_err(busy)?;
-        let _under_way = InFlightRequest::begin(app);
+        let _in_flight = InFlightRequest::begin(app);
         // The barrier comes before authentication. So a revocation that the other node has applied holds here too.
         let fresh = app.core.barrier(Consistency::Local, Some(question.least_index), deadline);
         fresh.await.map_err(|error| format!("this node is behind the forwarding node: {error}"))?;

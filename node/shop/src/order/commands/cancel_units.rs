@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn of_an_authorised_payment_less_is_taken_and_one_under_way_is_waited_for() {
+    fn of_an_authorised_payment_less_is_taken_and_one_in_flight_is_waited_for() {
         let mut desk = desk();
         let mut command = lines(&[("TEA-1", 3)]);
         command.payment = Some(card(CaptureMode::Manual));

@@ -122,10 +122,10 @@ impl Provider {
                 self.late.push((now.plus_millis(millis * factor), step.clone()));
                 (true, Response::Error(false))
             }
-            Fault::ErrorAfter => (self.carry_out(step, false), Response::Error(false)),
-            Fault::AnswerLost => (self.carry_out(step, false), Response::Nothing),
-            Fault::Nothing => (self.carry_out(step, false), Response::Done),
-            Fault::Declined => (self.carry_out(step, true), Response::Done),
+            Fault::ErrorAfter => (self.execute(step, false), Response::Error(false)),
+            Fault::AnswerLost => (self.execute(step, false), Response::Nothing),
+            Fault::Nothing => (self.execute(step, false), Response::Done),
+            Fault::Declined => (self.execute(step, true), Response::Done),
         };
         if !done {
             return Response::Refused;
@@ -138,7 +138,7 @@ impl Provider {
         let (due, late) = std::mem::take(&mut self.late).into_iter().partition(|(at, _)| *at <= now);
         self.late = late;
         due.iter().for_each(|(_, step): &(Timestamp, Step)| {
-            self.carry_out(step, false);
+            self.execute(step, false);
         });
     }
 
@@ -151,7 +151,7 @@ impl Provider {
     }
 
     /// Executes a step. Returns whether that succeeded.
-    fn carry_out(&mut self, step: &Step, declined: bool) -> bool {
+    fn execute(&mut self, step: &Step, declined: bool) -> bool {
         use PaymentStatus::{Authorized, Canceled, Captured, RequiresAction};
         self.make(step);
         match (step, &mut self.payment) {
