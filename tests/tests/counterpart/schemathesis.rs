@@ -23,7 +23,9 @@ async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
 
     let alive = dev.guest().get("/readyz").await?;
     assert_eq!(alive.status, 200, "{}", dev.output());
-    assert!(!dev.output().contains("panic: "), "{}", dev.output());
+    // The first is the node's own message, and the second that of Rust's default hook.
+    let output = dev.output();
+    assert!(!output.contains("panic: ") && !output.contains("panicked"), "{output}");
     Ok(())
 }
 
