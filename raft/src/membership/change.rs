@@ -9,7 +9,7 @@ use net::NodeId;
 use openraft::{
     ChangeMembers, Instant as _,
     async_runtime::WatchReceiver,
-    errors::{ClientWriteError, RaftError},
+    errors::{ChangeMembershipError, ClientWriteError, RaftError},
 };
 use tokio::{
     sync::MutexGuard,
@@ -31,7 +31,7 @@ use crate::{
 /// silent.
 const FIRST_ANSWER_LIMIT: Duration = Duration::from_millis(500);
 
-/// The interval of the checks during that wait.
+/// The interval of the checks while a new leader waits.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A member is reachable if it answered within this time, or within twice the longest election timeout if
@@ -252,7 +252,16 @@ impl Inner {
 
     async fn change(&self, change: Change, retain: bool, deadline: Instant) -> Result<(), MembershipError> {
         self.wait_until_leading(deadline).await?;
-        finish(timeout_at(deadline, self.raft.change_membership(change, retain)).await)
+        loop {
+            match timeout_at(deadline, self.raft.change_membership(change.clone(), retain)).await {
+                // A new leader must commit its first entry before it changes members. The refusal writes nothing
+                // (openraft, "Dynamic Membership").
+                Ok(Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
+                    ChangeMembershipError::UncommittedLeaderLog(_),
+                )))) if Instant::now() + CHECK_INTERVAL < deadline => sleep(CHECK_INTERVAL).await,
+                changed => return finish(changed),
+            }
+        }
     }
 }
 

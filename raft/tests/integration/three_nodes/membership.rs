@@ -281,3 +281,19 @@ fn changes_at_the_same_moment_take_turns() {
         cluster.shutdown().await;
     });
 }
+
+#[test]
+fn a_new_leader_removes_the_old_one_before_its_first_commit() {
+    simulate(30, async {
+        let mut random = Random::new(30);
+        let cluster = Cluster::start(&mut random).await;
+        let (leader, follower) = roles(&cluster).await;
+        // Members then respond to heartbeats well before they have stored the new leader's first entry.
+        NODES.into_iter().for_each(|id| cluster.set_sync_time(id, Duration::from_millis(60)));
+        cluster.host(leader).unwrap().transfer_leader(follower, seconds(5)).await.unwrap();
+        let host = cluster.host(follower).unwrap();
+        host.remove(leader, seconds(5)).await.unwrap();
+        assert_eq!(members(&host), NODES.into_iter().filter(|id| *id != leader).collect());
+        cluster.shutdown().await;
+    });
+}
