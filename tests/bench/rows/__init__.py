@@ -16,6 +16,7 @@ from rows import (
     learners,
     orders,
     overload,
+    previous,
     pricing,
     read_model,
     search_quality,
@@ -50,6 +51,7 @@ ROWS = {
     "search": Row(telemetry.search, heading="log search"),
     "read-model": Row(read_model.run, heading="read model"),
     "priced": Row(pricing.orders, programs=(EARLIER,)),
+    "previous": Row(previous.run, programs=(EARLIER,), heading=previous.ROW),
     "large-cart": Row(pricing.large_cart, programs=("price",), heading="large cart"),
     "search-quality": Row(search_quality.run, heading=search_quality.ROW),
 }
