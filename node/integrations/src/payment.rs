@@ -93,6 +93,11 @@ impl IdempotencyKey {
         IdempotencyKey(call.to_string())
     }
 
+    /// Returns the key of a refund whose id so many lost refunds have had. Under their key, it would get their response.
+    pub fn of_refund(call: &shop::payment::Call, namesakes: usize) -> Self {
+        if namesakes == 0 { Self::of(call) } else { IdempotencyKey(format!("{call}:{namesakes}")) }
+    }
+
     /// Returns the key of the `time`-th confirmation of the payment that a call created.
     pub fn of_confirmation(call: &shop::payment::Call, time: u16) -> Self {
         IdempotencyKey(format!("{call}:confirm:{time}"))
@@ -264,7 +269,7 @@ pub struct Observed {
     pub captured_minor: i64,
     /// Refunded so far, pending refunds included, as far as this message proves it.
     pub refunded_minor: i64,
-    /// The refunds that the message shows.
+    /// The refunds that the message shows, newest first.
     pub refunds: Vec<ObservedRefund>,
     /// Whether `refunds` is complete. Webhooks and declined payments do not show all refunds.
     pub refunds_complete: bool,
@@ -273,6 +278,17 @@ pub struct Observed {
     /// When the provider created the payment, in seconds since 1970.
     pub created_s: i64,
     pub source: Source,
+}
+
+impl Observed {
+    /// Returns the refunds, oldest first. Each names this payment and its attempt, even one without metadata.
+    pub fn refunds_in_order(&self) -> impl Iterator<Item = ObservedRefund> {
+        self.refunds.iter().rev().map(|refund| ObservedRefund {
+            provider_id: Some(self.provider_id.clone()),
+            attempt_id: self.attempt_id.clone(),
+            ..refund.clone()
+        })
+    }
 }
 
 /// The state of a payment.

@@ -92,6 +92,11 @@ pub const TAX_TRANSACTIONS_SINCE: u32 = 9;
 /// An unverified email address reveals no account, and reserves none.
 pub const UNVERIFIED_ACCOUNTS_SINCE: u32 = 9;
 
+/// A provider's object leaves the list of unmatched ones when an order takes it.
+pub const LATE_MATCH_SINCE: u32 = 10;
+/// An order records the refunds that were made at the provider, or by a shop that was lost.
+pub const OUTSIDE_REFUNDS_SINCE: u32 = 10;
+
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
 #[schema(as = SupportedLevels)]

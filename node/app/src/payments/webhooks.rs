@@ -5,7 +5,9 @@ use std::time::Duration;
 use shop::payment::{Observe, ObserveDispute, Provider};
 use shop::{Actor, Code, apply};
 use shopnode_gateway::{Call, Problem};
-use shopnode_integrations::payment::{self, CallError, ObservedDispute, PaymentProvider, Retrieve, Source};
+use shopnode_integrations::payment::{
+    self, CallError, Observed, ObservedDispute, ObservedRefund, PaymentProvider, Retrieve, Source,
+};
 use shopnode_integrations::stripe::webhook::{Notice, SigningSecrets, WebhookError, receive};
 use shopnode_telemetry::{current_trace, format_traceparent};
 use shopnode_workers::payments::translate::{refund, reports, session};
@@ -26,9 +28,16 @@ pub async fn process_event(
 ) -> Result<(), Problem> {
     let now_s = i64::try_from(call.app.clock.now_ms() / 1_000).unwrap_or(i64::MAX);
     let event = receive(signature, body, now_s, secrets).map_err(refused)?;
+    let version = call.app.health.active_version();
     let reported = match event.notice {
-        Notice::Payment(observed) => reports(&observed, call.app.health.active_version()),
-        Notice::Refund(observed) => refund(&observed).into_iter().collect(),
+        Notice::Payment(observed) => reports(&observed, version),
+        Notice::Refund(observed) => match payment_of(call, provider, &observed).await? {
+            Some(payment) => reports(&payment, version)
+                .into_iter()
+                .map(|(_, report)| (shop::payment::Source::Webhook, report))
+                .collect(),
+            None => refund(&observed, version).into_iter().collect(),
+        },
         Notice::Dispute(observed) => {
             record_dispute(call, provider, observed).await?;
             Vec::new()
@@ -46,6 +55,17 @@ pub async fn process_event(
         call.execute_further_as(Actor::Provider, command).await?;
     }
     Ok(())
+}
+
+/// Returns the shop's payment, with its refunds, for a refund from the provider's dashboard. That has no metadata.
+async fn payment_of(
+    call: &Call,
+    provider: Provider,
+    refund: &ObservedRefund,
+) -> Result<Option<Observed>, Problem> {
+    let Some(id) = refund.provider_id.clone().filter(|_| refund.refund_id.is_none()) else { return Ok(None) };
+    let payment = look_up(call, provider, id, |adapter, request| adapter.retrieve(request)).await?;
+    Ok(payment.filter(|payment| payment.attempt_id.is_some()))
 }
 
 /// Records a dispute. After an error, the provider sends the event again.

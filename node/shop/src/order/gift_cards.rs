@@ -140,8 +140,10 @@ impl Before {
     /// Returns whether somebody has just asked for money to go back. What a provider reports cannot be refused.
     fn is_request(self, order: &Order) -> bool {
         let mut causes = order.refunds.iter().skip(self.refunds).map(|refund| refund.cause);
+        let is_adopted = order.refunds.get(self.refunds).is_some_and(|refund| refund.object.is_some());
         (order.cancel_wanted && !self.cancel_wanted)
-            || causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled))
+            || (!is_adopted
+                && causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled)))
     }
 }
 

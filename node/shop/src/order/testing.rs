@@ -239,6 +239,7 @@ pub fn session(
 /// Makes the sandbox's report about a refund.
 pub fn refund_report(refund: crate::ids::RefundId, status: RefundStatus, amount: i64) -> Report {
     Report::Refund(RefundReport {
+        payment: None,
         refund: Some(refund),
         object: format!("obj_{refund}"),
         status,

@@ -4,6 +4,7 @@
 //! makes a call. A worker asks [`next_step`], commits [`MarkSending`], calls the provider, and reports the
 //! response.
 
+mod adopt;
 pub(crate) mod by_state;
 mod call;
 mod card_limits;
@@ -37,6 +38,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::Order;
 
+pub use adopt::REPLACED;
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use commands::*;

@@ -83,6 +83,9 @@ pub struct RefundReport {
     pub amount: Money,
     /// The provider's failure code, at most 64 bytes of ASCII.
     pub failure: Option<String>,
+    /// The refunded attempt, and the provider's id of its payment. With them, an order can adopt the refund.
+    #[serde(with = "Since::<10>")]
+    pub payment: Option<(PaymentId, String)>,
 }
 
 /// The status of a provider's refund. Append-only.

@@ -110,7 +110,14 @@ fn payment_report(status: PaymentStatus) -> Report {
 
 fn refund_report(status: RefundStatus) -> Report {
     let refund = Some(RefundId::of(ORDER, 1));
-    Report::Refund(RefundReport { refund, object: "re_1".into(), status, amount: money(), failure: None })
+    Report::Refund(RefundReport {
+        payment: None,
+        refund,
+        object: "re_1".into(),
+        status,
+        amount: money(),
+        failure: None,
+    })
 }
 
 fn observe(source: Source, report: Report) -> Observe {

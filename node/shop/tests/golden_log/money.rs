@@ -105,7 +105,14 @@ pub(crate) fn hear(
 pub(crate) fn hear_refund(player: &mut Player, refund: RefundId, status: RefundStatus) {
     let amount = Money::new(2 * PRICE, Currency::EUR);
     let object = format!("re_{refund}");
-    let report = Report::Refund(RefundReport { refund: Some(refund), object, status, amount, failure: None });
+    let report = Report::Refund(RefundReport {
+        payment: None,
+        refund: Some(refund),
+        object,
+        status,
+        amount,
+        failure: None,
+    });
     player.ok(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
 }
 

@@ -93,6 +93,7 @@ impl Shop {
     pub(super) async fn refund_is(&self, order: &str, position: usize, status: RefundStatus) {
         let refund = self.get(order).await["refunds"][position].take();
         self.hear(Report::Refund(RefundReport {
+            payment: None,
             refund: Some(id(&refund).parse().unwrap()),
             object: format!("re_{}", id(&refund)),
             status,

@@ -80,6 +80,9 @@ fn failed_refund(event: &Event) -> Option<FailedRefund> {
     else {
         return None;
     };
+    if code == payment::REPLACED {
+        return None;
+    }
     let (order, payment, refund) = (*order_id, *payment_id, *refund_id);
     Some(FailedRefund { order, payment, refund, amount: *amount, code: code.clone() })
 }

@@ -289,6 +289,7 @@ async fn a_failed_refund_is_logged_once_for_the_operator() {
     let order = payment.order();
     harness.run(CancelOrder { order, caller: Caller::Staff }).await;
     let failed = RefundReport {
+        payment: None,
         refund: Some(RefundId::of(order, 1)),
         object: "re_1".into(),
         status: RefundStatus::Failed,

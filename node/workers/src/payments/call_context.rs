@@ -15,6 +15,8 @@ pub(super) struct CallContext {
     pub window: (i64, i64),
     /// The provider's id of the payment.
     pub payment: Option<String>,
+    /// The provider's ids of the order's refunds.
+    pub refunds: Vec<String>,
     /// Set while the attempt's calls go to its Checkout Session.
     pub hosted: Option<Hosted>,
     /// Whether any call was made for the attempt, under any key.
@@ -40,6 +42,7 @@ impl CallContext {
         CallContext {
             window: window(order, call, restored),
             payment: attempt.and_then(|attempt| attempt.object.clone()),
+            refunds: order.refunds.iter().filter_map(|refund| refund.object.clone()).collect(),
             hosted: attempt.and_then(|attempt| attempt.in_session().cloned()),
             was_sent: attempt.is_some_and(|attempt| attempt.sent.is_some()),
             wanted: is_wanted(order),

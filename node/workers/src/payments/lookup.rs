@@ -3,7 +3,8 @@
 use shop::ids::RefundId;
 use shop::payment::{Call, MarkSending, Provider, ReportAbsent, ReportNoAnswer, Step};
 use shopnode_integrations::payment::{
-    CallError, Cancel, Confirm, Find, IdempotencyKey, Observed, PaymentProvider, PaymentStatus, Retrieve,
+    CallError, Cancel, Confirm, Find, IdempotencyKey, Observed, ObservedRefund, PaymentProvider,
+    PaymentStatus, RefundStatus, Retrieve,
 };
 use shopnode_telemetry::format_traceparent;
 use tracing::{error, info};
@@ -18,9 +19,9 @@ const CONFIRMED_FOR_MS: u64 = 60 * 60 * 1_000;
 
 /// What the provider shows about a call that another cluster may have made, or that may have created a session.
 pub(super) enum EarlierCall {
-    /// The call was not made.
-    NotMade,
-    /// The call was made, and its result is now committed.
+    /// The call was not made. `namesakes` counts the lost refunds that had the same id as this one.
+    NotMade { namesakes: usize },
+    /// This call or another one was made, and its result is now committed.
     Recorded,
     /// The provider's response does not decide it.
     Unknown,
@@ -39,8 +40,18 @@ impl Work<'_> {
         call: Call,
         provider: Provider,
     ) -> Result<EarlierCall, WorkerError> {
+        let mut namesakes = 0;
         let seen = match (step, &self.call_context.hosted) {
-            (Step::Refund { object, .. }, _) => self.find_refund(adapter, call, object.as_deref()).await,
+            (Step::Refund { .. }, _) => match self.refunds(adapter, call).await {
+                Ok(refunds) if self.adopt(provider, &refunds).await? => return Ok(EarlierCall::Recorded),
+                Ok(mut refunds) => {
+                    refunds.retain(|refund| self.is_named(refund, call));
+                    namesakes = refunds.len();
+                    refunds.retain(|refund| !matches!(refund.status, RefundStatus::Failed { .. }));
+                    Ok(self.unknown_among(&refunds))
+                }
+                Err(error) => Err(error),
+            },
             (_, Some(hosted)) => self.look_up_session(adapter, hosted, call).await,
             (_, None) => {
                 let found = self.find(adapter, call).await;
@@ -56,7 +67,7 @@ impl Work<'_> {
             }
         };
         match seen {
-            Ok(answers) if answers.is_empty() => return Ok(EarlierCall::NotMade),
+            Ok(answers) if answers.is_empty() => return Ok(EarlierCall::NotMade { namesakes }),
             Ok(answers) if self.observe_all(provider, &answers).await? => return Ok(EarlierCall::Recorded),
             Ok(_) => {
                 error!(%call, "the provider's record does not match this call: look it up at the provider")
@@ -171,9 +182,10 @@ impl Work<'_> {
                 self.count("refund.retrieve", &seen);
                 seen.map(|observed| vec![Answer::Refund(observed)])
             }
-            (true, None, _) => {
-                self.find_refund(adapter.as_ref(), call, self.call_context.payment.as_deref()).await
-            }
+            (true, None, _) => self.refunds(adapter.as_ref(), call).await.map(|mut refunds| {
+                refunds.retain(|refund| self.is_named(refund, call));
+                self.unknown_among(&refunds)
+            }),
         };
         match looked {
             Ok(answers) if answers.is_empty() => {
@@ -223,16 +235,32 @@ impl Work<'_> {
         Ok(seen.into_iter().map(Answer::Payment).collect())
     }
 
-    /// Finds a refund whose response was lost, by its payment. `payment` is the provider's id of the payment, if
-    /// known.
-    async fn find_refund(
+    /// Reports the refunds that the order does not have. Returns whether it has taken any.
+    pub(super) async fn adopt(
+        &self,
+        provider: Provider,
+        refunds: &[ObservedRefund],
+    ) -> Result<bool, WorkerError> {
+        self.observe_all(provider, &self.unknown_among(refunds)).await
+    }
+
+    fn unknown_among(&self, refunds: &[ObservedRefund]) -> Vec<Answer> {
+        let is_unknown =
+            |refund: &&ObservedRefund| !self.call_context.refunds.contains(&refund.provider_refund_id);
+        refunds.iter().filter(is_unknown).cloned().map(Answer::Refund).collect()
+    }
+
+    fn is_named(&self, refund: &ObservedRefund, call: Call) -> bool {
+        refund.refund_id == Some(RefundId::of(self.order, call.refund_ordinal()).to_string())
+    }
+
+    /// Returns all refunds of the call's payment, oldest first.
+    pub(super) async fn refunds(
         &self,
         provider: &dyn PaymentProvider,
         call: Call,
-        payment: Option<&str>,
-    ) -> Result<Vec<Answer>, CallError> {
-        let wanted = RefundId::of(self.order, call.refund_ordinal()).to_string();
-        let payments = match payment {
+    ) -> Result<Vec<ObservedRefund>, CallError> {
+        let payments = match &self.call_context.payment {
             Some(payment) => {
                 let traceparent = self.trace.as_ref().map(format_traceparent);
                 let seen =
@@ -246,18 +274,14 @@ impl Work<'_> {
             // The payment was captured, so a search that does not find it proves nothing about its refunds.
             return Err(unknown("no payment found yet"));
         }
-        for payment in payments {
-            let shown =
-                payment.refunds.into_iter().find(|refund| refund.refund_id.as_deref() == Some(&wanted));
-            match shown {
-                Some(refund) => return Ok(vec![Answer::Refund(refund)]),
-                None if !payment.refunds_complete => {
-                    return Err(unknown("the provider did not list all refunds"));
-                }
-                None => {}
-            }
+        let refunds = Vec::from_iter(payments.iter().flat_map(Observed::refunds_in_order));
+        let is_sought = |refund: &ObservedRefund| {
+            self.is_named(refund, call) && !self.call_context.refunds.contains(&refund.provider_refund_id)
+        };
+        if payments.iter().all(|payment| payment.refunds_complete) || refunds.iter().any(is_sought) {
+            return Ok(refunds);
         }
-        Ok(Vec::new())
+        Err(unknown("the provider did not list all refunds"))
     }
 }
 

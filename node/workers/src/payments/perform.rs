@@ -156,9 +156,10 @@ impl Work<'_> {
                 // once.
                 let hosted = self.call_context.hosted.as_ref();
                 let may_exist = self.is_restored || (hosted.is_some() && self.call_context.was_sent);
+                let mut namesakes = 0;
                 if may_exist && matches!(step, Step::Authorize { .. } | Step::Refund { .. }) {
                     match self.find_earlier_call(adapter.as_ref(), &step, call, provider).await? {
-                        EarlierCall::NotMade => {}
+                        EarlierCall::NotMade { namesakes: found } => namesakes = found,
                         EarlierCall::Recorded => return Ok(Progress::Continue),
                         EarlierCall::Unknown => return Ok(Progress::Wait),
                     }
@@ -168,7 +169,7 @@ impl Work<'_> {
                     None => {
                         let sending = MarkSending { fence: self.fence.clone(), call };
                         self.recorder.record(RecordedStep::Sending(sending), self.trace).await?;
-                        self.send(adapter.as_ref(), &step, call).await
+                        self.send(adapter.as_ref(), &step, call, namesakes).await
                     }
                 };
                 return self.report(call, provider, answer).await;
@@ -190,6 +191,7 @@ impl Work<'_> {
         provider: &dyn PaymentProvider,
         step: &Step,
         call: Call,
+        namesakes: usize,
     ) -> Result<Answer, CallError> {
         let mut call = call;
         if match step {
@@ -228,6 +230,7 @@ impl Work<'_> {
             Step::Refund { refund, object, amount, .. } => {
                 let provider_id = self.object(provider, call, object).await?;
                 let (refund_id, amount) = (refund.to_string(), *amount);
+                let key = IdempotencyKey::of_refund(&call, namesakes);
                 let request =
                     Refund { key, provider_id, refund_id, attempt_id, order_id, amount, traceparent };
                 ("refund.create", provider.refund(&request).await.map(Answer::Refund))
@@ -289,7 +292,15 @@ impl Work<'_> {
                     Failure::Shown(observed) => {
                         self.observe(provider, &Answer::Payment(*observed)).await?;
                     }
-                    Failure::Refused(code) => self.submit(ReportRefused { fence, call, code }).await?,
+                    Failure::Refused(code) => {
+                        // A refund that the order does not know may be the cause.
+                        if call.operation == shop::payment::Operation::Refund
+                            && let Ok(refunds) = self.refunds(self.provider(provider)?.as_ref(), call).await
+                        {
+                            self.adopt(provider, &refunds).await?;
+                        }
+                        self.submit(ReportRefused { fence, call, code }).await?;
+                    }
                     Failure::Retry => {
                         self.submit(ReportNoAnswer { fence, call }).await?;
                         return Ok(Progress::Wait);
@@ -327,7 +338,7 @@ impl Work<'_> {
         let (fence, version) = (Some(self.fence.clone()), self.context.active_version());
         let reports = match answer {
             Answer::Payment(observed) => translate::reports(observed, version),
-            Answer::Refund(observed) => translate::refund(observed).into_iter().collect(),
+            Answer::Refund(observed) => translate::refund(observed, version).into_iter().collect(),
             Answer::Session(observed) => {
                 let command = translate::session(observed, provider, fence, version);
                 return Ok(is_taken(&self.context.submit_and_see(command, self.trace).await?));

@@ -7,7 +7,7 @@ use shop::payment::{
     RefundStatus, Report, Source,
 };
 use shop::private::Private;
-use shop::version::AUTHORIZATION_EXPIRY_SINCE;
+use shop::version::{AUTHORIZATION_EXPIRY_SINCE, OUTSIDE_REFUNDS_SINCE};
 use shopnode_integrations::payment;
 
 /// The longest provider id that the domain stores, in bytes.
@@ -23,7 +23,7 @@ pub fn reports(observed: &payment::Observed, active_version: u32) -> Vec<(Source
     if observed.provider_id.len() <= MAX_OBJECT_BYTES && !is_blank {
         reports.push((source(&observed.source), Report::Payment(report(observed, active_version))));
     }
-    reports.extend(observed.refunds.iter().filter_map(refund));
+    reports.extend(observed.refunds_in_order().filter_map(|shown| refund(&shown, active_version)));
     reports
 }
 
@@ -68,13 +68,17 @@ fn report(observed: &payment::Observed, active_version: u32) -> PaymentReport {
 }
 
 /// Returns what a message about a refund proves; `None` if the provider's id is too long.
-pub fn refund(observed: &payment::ObservedRefund) -> Option<(Source, Report)> {
+pub fn refund(observed: &payment::ObservedRefund, active_version: u32) -> Option<(Source, Report)> {
     let (status, failure) = match &observed.status {
         payment::RefundStatus::Pending => (RefundStatus::Pending, None),
         payment::RefundStatus::Succeeded => (RefundStatus::Succeeded, None),
         payment::RefundStatus::Failed { code } => (RefundStatus::Failed, Some(code.clone())),
     };
+    let attempt = observed.attempt_id.as_deref().and_then(|id| id.parse().ok());
     let report = RefundReport {
+        payment: attempt
+            .zip(observed.provider_id.clone())
+            .filter(|_| active_version >= OUTSIDE_REFUNDS_SINCE),
         refund: observed.refund_id.as_deref().and_then(|id| id.parse().ok()),
         object: observed.provider_refund_id.clone(),
         status,

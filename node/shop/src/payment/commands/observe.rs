@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::of_call::touch;
-use super::quarantine::{Stranger, quarantine};
+use super::quarantine::{Stranger, quarantine, release};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -10,12 +10,13 @@ use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
+use crate::payment::adopt::adopt;
 use crate::payment::hosted;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
 use crate::payment::{
     self, Answer, Attempt, CaptureMode, Intent, Mismatch, Operation, PaymentReport, PaymentStatus, Provider,
-    RefundReport, RefundState, Report, Sent, Source, State,
+    Refund, RefundReport, RefundState, RefundStatus, Report, Sent, Source, State, queries,
 };
 use crate::rejection::Halt;
 use crate::settings::settings;
@@ -117,6 +118,7 @@ impl Observer {
         change(attempt, next, gained, report, ctx.now, act_until);
         emit_change(ctx, payment, currency, attempt, gained);
         settle(ctx, &mut draft, position, gained)?;
+        release(ctx, self.provider, &report.object)?;
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(payment.order())))
     }
@@ -162,18 +164,23 @@ impl Observer {
         let stranger = Stranger {
             provider: self.provider,
             object: &report.object,
-            payment: None,
+            payment: report.payment.as_ref().map(|(payment, _)| *payment),
             status: report.status.as_str(),
             amount: report.amount,
         };
-        let Some(refund_id) = report.refund else {
+        let Some(order) =
+            stranger.payment.map(|payment| payment.order()).or(report.refund.map(|refund| refund.order()))
+        else {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
-        let position = usize::from(refund_id.ordinal()).wrapping_sub(1);
-        let found = Draft::find(ctx, refund_id.order())?;
-        let Some(mut draft) = found.filter(|draft| draft.order.refunds.get(position).is_some()) else {
+        let Some(mut draft) = Draft::find(ctx, order)? else {
             return quarantine(ctx, Mismatch::NoSuchPayment, &stranger);
         };
+        let position = match self.place_refund(ctx, &mut draft, report)? {
+            Ok(position) => position,
+            Err(why) => return quarantine(ctx, why, &stranger),
+        };
+        let refund_id = RefundId::of(order, position as u8 + 1);
         let currency = draft.order.currency;
         let refund = &mut draft.order.refunds[position];
         if refund.object.as_ref().is_some_and(|object| *object != report.object) {
@@ -200,9 +207,48 @@ impl Observer {
         }
         touch(&mut refund.sent, ctx.now, |sent| sent.answer = Answer::Pending);
         let payment = refund.payment;
+        release(ctx, self.provider, &report.object)?;
         emit_refund_change(ctx, payment, refund_id, report, next);
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(refund_id.order())))
+    }
+
+    /// Returns the position of the reported refund in its order, which adopts one that it does not know.
+    fn place_refund(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        draft: &mut Draft,
+        report: &RefundReport,
+    ) -> Result<Result<usize, Mismatch>, Halt> {
+        let refunds = &draft.order.refunds;
+        let named = report
+            .refund
+            .map(|id| usize::from(id.ordinal()).wrapping_sub(1))
+            .filter(|at| *at < refunds.len());
+        let Some((payment, object)) = &report.payment else {
+            return Ok(named.ok_or(Mismatch::NoSuchPayment));
+        };
+        // A restored order gives the ids of its lost refunds to new ones, so the id alone proves nothing.
+        let fits = |refund: &Refund| {
+            refund.object.is_none()
+                && !refund.state.is_final()
+                && refund.payment == *payment
+                && refund.amount == report.amount.amount
+        };
+        let known = refunds.iter().position(|refund| refund.object.as_ref() == Some(&report.object));
+        if let Some(position) = known.or(named.filter(|at| fits(&refunds[*at]))) {
+            return Ok(Ok(position));
+        }
+        Ok(match queries::attempt(&draft.order, *payment) {
+            None => Err(Mismatch::NoSuchPayment),
+            Some(attempt)
+                if attempt.provider != self.provider || attempt.payment_object() != Some(object) =>
+            {
+                Err(Mismatch::OtherObject)
+            }
+            Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),
+            Some(_) => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
+        })
     }
 }
 

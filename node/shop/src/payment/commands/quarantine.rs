@@ -10,6 +10,7 @@ use crate::money::Money;
 use crate::outcome::Outcome;
 use crate::payment::{self, Mismatch, Provider, Unmatched, UnmatchedObjects};
 use crate::rejection::Halt;
+use crate::version::LATE_MATCH_SINCE;
 
 /// A provider's object, as it was reported.
 pub(super) struct Stranger<'a> {
@@ -45,6 +46,15 @@ pub(super) fn quarantine(
         ctx.emit(Event::Payment(payment::Event::Unmatched { unmatched_id, why, amount }));
     }
     Ok(Outcome::Payment(payment::Outcome::Quarantined(id)))
+}
+
+/// Removes an object from the list because an order has taken it. Staff would otherwise refund it.
+pub(super) fn release(ctx: &mut Ctx<'_, '_>, provider: Provider, object: &str) -> Result<(), Halt> {
+    let id = id_of(provider, object);
+    if ctx.active_version >= LATE_MATCH_SINCE && ctx.tx.contains::<UnmatchedObjects>(&id)? {
+        ctx.tx.delete::<UnmatchedObjects>(&id)?;
+    }
+    Ok(())
 }
 
 /// Returns an id that is derived from the object, so that a repeated report needs no index to find it.

@@ -1,5 +1,6 @@
 //! Tests of payments, with success and with each failure in the API's table.
 
+mod adopt;
 mod by_state;
 mod cancel;
 mod deadline;
