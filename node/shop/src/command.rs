@@ -126,11 +126,23 @@ pub struct Properties {
     /// Whether the audit trail records the command when staff or an API client sends it. It is `false` for what shoppers,
     /// consumers, workers and nodes send. The trail is replicated, so a change needs a new active version.
     pub audited: bool,
+    pub restore: AfterRestore,
     /// Whether the command erases personal data. Each node then purges the copies in its log and files.
     pub erases: bool,
     /// The lowest active version at which the command may be in the log. Older releases cannot decode it, so no node
     /// proposes it earlier, and apply rejects it on every node alike.
     pub since: u32,
+}
+
+/// What becomes of a command when the shop is restored to a moment before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AfterRestore {
+    /// It is undone. Right only for a command that takes no right away and erases no personal data.
+    Discard,
+    /// It is submitted again. If it can grant rights too, `restore/narrow.rs` in the node leaves those out.
+    Repeat,
+    /// It cannot be submitted again. `restore/access.rs` in the node finds what it took away by comparing the two states.
+    Compare,
 }
 
 macro_rules! slices {
@@ -207,7 +219,7 @@ impl Command {
 /// Declares a slice's commands in stored order, each with its [`Properties`]:
 ///
 /// ```text
-/// "set_waiting_room" => set_waiting_room::SetWaitingRoom { adds_data: false, audited: true, since: 8 },
+/// "set_waiting_room" => set_waiting_room::SetWaitingRoom { adds_data: false, audited: true, restore: Discard, since: 8 },
 /// ```
 ///
 /// Declare the modules outside the macro, because `cargo fmt` does not expand it.
@@ -215,10 +227,16 @@ impl Command {
 macro_rules! commands {
     ($slice:literal: $(
         $name:literal => $module:ident::$command:ident {
-            adds_data: $adds_data:literal, audited: $audited:literal $(, erases: $erases:literal)? $(, since: $since:literal)?
+            adds_data: $adds_data:literal, audited: $audited:literal, restore: $restore:ident
+            $(, erases: $erases:literal)? $(, since: $since:literal)?
         },
     )*) => {
         $($(const _: () = assert!($since <= $crate::VERSIONS.most, "this release does not support the command's version");)?)*
+
+        $($(const _: () = assert!(
+            !$erases || matches!($crate::command::AfterRestore::$restore, $crate::command::AfterRestore::Repeat),
+            "a restore must repeat an erasure"
+        );)?)*
 
         $(pub use $module::$command;)*
 
@@ -243,6 +261,7 @@ macro_rules! commands {
                         name: concat!($slice, ".", $name),
                         adds_data: $adds_data,
                         audited: $audited,
+                        restore: $crate::command::AfterRestore::$restore,
                         erases: false $(|| $erases)?,
                         since: $crate::version::declared(&[$($since)?]),
                     },)*

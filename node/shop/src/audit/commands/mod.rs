@@ -7,10 +7,10 @@ mod undo_change;
 
 crate::commands! {
     "audit":
-    "set_retention" => set_retention::SetRetention { adds_data: false, audited: true, since: 8 },
-    "trim" => trim::TrimTrail { adds_data: false, audited: false, since: 8 },
-    "tell_operation" => tell_operation::TellOperation { adds_data: false, audited: true, since: 8 },
-    "undo" => undo_change::UndoChange { adds_data: true, audited: true, since: 9 },
+    "set_retention" => set_retention::SetRetention { adds_data: false, audited: true, restore: Discard, since: 8 },
+    "trim" => trim::TrimTrail { adds_data: false, audited: false, restore: Discard, since: 8 },
+    "tell_operation" => tell_operation::TellOperation { adds_data: false, audited: true, restore: Discard, since: 8 },
+    "undo" => undo_change::UndoChange { adds_data: true, audited: true, restore: Discard, since: 9 },
 }
 
 pub use tell_operation::Operation;

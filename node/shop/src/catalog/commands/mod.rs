@@ -19,14 +19,14 @@ pub use edit_variants::PriceEdit;
 
 crate::commands! {
     "catalog":
-    "create_product" => create_product::CreateProduct { adds_data: true, audited: true },
-    "update_product" => update_product::UpdateProduct { adds_data: true, audited: true },
-    "delete_product" => delete_product::DeleteProduct { adds_data: false, audited: true },
-    "upsert_products" => upsert_products::UpsertProducts { adds_data: true, audited: true },
-    "create_category" => create_category::CreateCategory { adds_data: true, audited: true },
-    "update_category" => update_category::UpdateCategory { adds_data: true, audited: true },
-    "delete_category" => delete_category::DeleteCategory { adds_data: false, audited: true, since: 9 },
-    "record_image_size" => record_image_size::RecordImageSize { adds_data: true, audited: false, since: 9 },
-    "save_product" => save_product::SaveProduct { adds_data: true, audited: true, since: 9 },
-    "edit_variants" => edit_variants::EditVariants { adds_data: true, audited: true, since: 9 },
+    "create_product" => create_product::CreateProduct { adds_data: true, audited: true, restore: Discard },
+    "update_product" => update_product::UpdateProduct { adds_data: true, audited: true, restore: Discard },
+    "delete_product" => delete_product::DeleteProduct { adds_data: false, audited: true, restore: Discard },
+    "upsert_products" => upsert_products::UpsertProducts { adds_data: true, audited: true, restore: Discard },
+    "create_category" => create_category::CreateCategory { adds_data: true, audited: true, restore: Discard },
+    "update_category" => update_category::UpdateCategory { adds_data: true, audited: true, restore: Discard },
+    "delete_category" => delete_category::DeleteCategory { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "record_image_size" => record_image_size::RecordImageSize { adds_data: true, audited: false, restore: Discard, since: 9 },
+    "save_product" => save_product::SaveProduct { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "edit_variants" => edit_variants::EditVariants { adds_data: true, audited: true, restore: Discard, since: 9 },
 }

@@ -10,9 +10,9 @@ mod save_certificate;
 
 crate::commands! {
     "certificate":
-    "begin_order" => begin_order::BeginOrder { adds_data: false, audited: false, since: 8 },
-    "save_account" => save_account::SaveAccount { adds_data: false, audited: false, since: 8 },
-    "open_challenges" => open_challenges::OpenChallenges { adds_data: false, audited: false, since: 8 },
-    "save_certificate" => save_certificate::SaveCertificate { adds_data: false, audited: false, since: 8 },
-    "keep_request" => keep_request::KeepRequest { adds_data: false, audited: false, since: 8 },
+    "begin_order" => begin_order::BeginOrder { adds_data: false, audited: false, restore: Discard, since: 8 },
+    "save_account" => save_account::SaveAccount { adds_data: false, audited: false, restore: Discard, since: 8 },
+    "open_challenges" => open_challenges::OpenChallenges { adds_data: false, audited: false, restore: Discard, since: 8 },
+    "save_certificate" => save_certificate::SaveCertificate { adds_data: false, audited: false, restore: Discard, since: 8 },
+    "keep_request" => keep_request::KeepRequest { adds_data: false, audited: false, restore: Discard, since: 8 },
 }

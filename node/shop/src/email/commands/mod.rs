@@ -9,14 +9,14 @@ mod update_settings;
 
 crate::commands! {
     "notification":
-    "enqueue" => enqueue::Enqueue { adds_data: false, audited: false },
-    "report" => report::Report { adds_data: false, audited: false },
-    "trim" => trim::TrimNotifications { adds_data: false, audited: false },
-    "retry" => retry::RetryNotification { adds_data: false, audited: true },
-    "index_statuses" => index_statuses::IndexStatuses { adds_data: false, audited: false },
-    "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, since: 8 },
-    "queue_reminders" => queue_reminders::QueueReminders { adds_data: false, audited: false, since: 9 },
-    "update_settings" => update_settings::UpdateEmailSettings { adds_data: false, audited: true, since: 9 },
+    "enqueue" => enqueue::Enqueue { adds_data: false, audited: false, restore: Discard },
+    "report" => report::Report { adds_data: false, audited: false, restore: Discard },
+    "trim" => trim::TrimNotifications { adds_data: false, audited: false, restore: Discard },
+    "retry" => retry::RetryNotification { adds_data: false, audited: true, restore: Discard },
+    "index_statuses" => index_statuses::IndexStatuses { adds_data: false, audited: false, restore: Discard },
+    "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, restore: Discard, since: 8 },
+    "queue_reminders" => queue_reminders::QueueReminders { adds_data: false, audited: false, restore: Discard, since: 9 },
+    "update_settings" => update_settings::UpdateEmailSettings { adds_data: false, audited: true, restore: Discard, since: 9 },
 }
 
 pub use enqueue::Item;

@@ -8,11 +8,11 @@ mod undo_step;
 
 crate::commands! {
     "import":
-    "create" => create::CreateImport { adds_data: true, audited: true, since: 9 },
-    "add_items" => add_items::AddItems { adds_data: true, audited: false, since: 9 },
-    "step" => step::Step { adds_data: true, audited: true, since: 9 },
-    "undo" => undo_step::UndoStep { adds_data: true, audited: true, since: 9 },
-    "trim" => trim::TrimImports { adds_data: false, audited: false, since: 9 },
+    "create" => create::CreateImport { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "add_items" => add_items::AddItems { adds_data: true, audited: false, restore: Discard, since: 9 },
+    "step" => step::Step { adds_data: true, audited: true, restore: Compare, since: 9 },
+    "undo" => undo_step::UndoStep { adds_data: true, audited: true, restore: Compare, since: 9 },
+    "trim" => trim::TrimImports { adds_data: false, audited: false, restore: Discard, since: 9 },
 }
 
 use crate::ids::JobId;

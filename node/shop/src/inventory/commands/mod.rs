@@ -13,11 +13,11 @@ pub use change_stock::StockEdit;
 
 crate::commands! {
     "inventory":
-    "create_location" => create_location::CreateLocation { adds_data: true, audited: true },
-    "set_stock" => set_stock::SetStock { adds_data: true, audited: true },
-    "adjust_stock" => adjust_stock::AdjustStock { adds_data: true, audited: true },
-    "transfer_stock" => transfer_stock::TransferStock { adds_data: true, audited: true },
-    "set_thresholds" => set_thresholds::SetThresholds { adds_data: true, audited: true },
-    "change_stock" => change_stock::ChangeStock { adds_data: true, audited: true, since: 9 },
-    "update_location" => update_location::UpdateLocation { adds_data: true, audited: true, since: 9 },
+    "create_location" => create_location::CreateLocation { adds_data: true, audited: true, restore: Discard },
+    "set_stock" => set_stock::SetStock { adds_data: true, audited: true, restore: Discard },
+    "adjust_stock" => adjust_stock::AdjustStock { adds_data: true, audited: true, restore: Discard },
+    "transfer_stock" => transfer_stock::TransferStock { adds_data: true, audited: true, restore: Discard },
+    "set_thresholds" => set_thresholds::SetThresholds { adds_data: true, audited: true, restore: Discard },
+    "change_stock" => change_stock::ChangeStock { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "update_location" => update_location::UpdateLocation { adds_data: true, audited: true, restore: Discard, since: 9 },
 }

@@ -7,10 +7,10 @@ mod sign_in;
 
 crate::commands! {
     "passkey":
-    "add" => add::AddPasskey { adds_data: true, audited: true, since: 8 },
-    "rename" => rename::RenamePasskey { adds_data: false, audited: true, since: 8 },
-    "remove" => remove::RemovePasskey { adds_data: false, audited: true, since: 8 },
-    "sign_in" => sign_in::SignInWithPasskey { adds_data: true, audited: false, since: 8 },
+    "add" => add::AddPasskey { adds_data: true, audited: true, restore: Discard, since: 8 },
+    "rename" => rename::RenamePasskey { adds_data: false, audited: true, restore: Discard, since: 8 },
+    "remove" => remove::RemovePasskey { adds_data: false, audited: true, restore: Repeat, since: 8 },
+    "sign_in" => sign_in::SignInWithPasskey { adds_data: true, audited: false, restore: Discard, since: 8 },
 }
 
 #[cfg(test)]

@@ -12,8 +12,8 @@ use storage::Read;
 
 crate::commands! {
     "past_order":
-    "put" => put::PutPastOrders { adds_data: true, audited: false, since: 9 },
-    "delete" => delete::DeletePastOrder { adds_data: false, audited: false, since: 9 },
+    "put" => put::PutPastOrders { adds_data: true, audited: false, restore: Discard, since: 9 },
+    "delete" => delete::DeletePastOrder { adds_data: false, audited: false, restore: Discard, since: 9 },
 }
 
 fn remove(ctx: &mut Ctx<'_, '_>, id: PastOrderId) -> Result<(), Halt> {

@@ -6,11 +6,11 @@ mod trim;
 
 crate::commands! {
     "sms":
-    "enqueue" => enqueue::EnqueueMessages { adds_data: false, audited: false },
-    "begin" => begin::BeginMessages { adds_data: false, audited: false },
-    "report" => report::ReportMessages { adds_data: false, audited: false },
-    "retry" => retry::RetryMessage { adds_data: false, audited: true },
-    "trim" => trim::TrimMessages { adds_data: false, audited: false },
+    "enqueue" => enqueue::EnqueueMessages { adds_data: false, audited: false, restore: Discard },
+    "begin" => begin::BeginMessages { adds_data: false, audited: false, restore: Discard },
+    "report" => report::ReportMessages { adds_data: false, audited: false, restore: Discard },
+    "retry" => retry::RetryMessage { adds_data: false, audited: true, restore: Discard },
+    "trim" => trim::TrimMessages { adds_data: false, audited: false, restore: Discard },
 }
 
 pub use begin::MAX_BEGUN;

@@ -13,12 +13,12 @@ pub use set_redirects::MAX_REDIRECTS_PER_COMMAND;
 
 crate::commands! {
     "storefront":
-    "update" => update_storefront::UpdateStorefront { adds_data: false, audited: true, since: 9 },
-    "put_page" => put_page::PutPage { adds_data: true, audited: true, since: 9 },
-    "delete_page" => delete_page::DeletePage { adds_data: false, audited: true, since: 9 },
-    "set_redirects" => set_redirects::SetRedirects { adds_data: true, audited: true, since: 9 },
-    "add_theme_file" => add_theme_file::AddThemeFile { adds_data: true, audited: false, since: 9 },
-    "add_theme" => add_theme::AddTheme { adds_data: true, audited: true, since: 9 },
-    "publish_theme" => publish_theme::PublishTheme { adds_data: false, audited: true, since: 9 },
-    "roll_back_theme" => roll_back_theme::RollBackTheme { adds_data: false, audited: true, since: 9 },
+    "update" => update_storefront::UpdateStorefront { adds_data: false, audited: true, restore: Repeat, since: 9 },
+    "put_page" => put_page::PutPage { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "delete_page" => delete_page::DeletePage { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "set_redirects" => set_redirects::SetRedirects { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "add_theme_file" => add_theme_file::AddThemeFile { adds_data: true, audited: false, restore: Discard, since: 9 },
+    "add_theme" => add_theme::AddTheme { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "publish_theme" => publish_theme::PublishTheme { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "roll_back_theme" => roll_back_theme::RollBackTheme { adds_data: false, audited: true, restore: Discard, since: 9 },
 }
