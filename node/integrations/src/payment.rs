@@ -34,6 +34,10 @@ pub trait PaymentProvider: Send + Sync + 'static {
     /// Returns every payment that carries the attempt's id. It serves attempts whose response, and with it the
     /// provider's id, was lost.
     fn find<'a>(&'a self, request: &'a Find) -> Call<'a, Found>;
+    /// Returns a page of the account's payments, newest first, without their refunds.
+    fn list_payments<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<Observed>>;
+    /// Returns a page of the account's refunds, newest first.
+    fn list_refunds<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedRefund>>;
     /// Refunds captured money.
     fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund>;
     /// Returns the refund as it is now.
@@ -232,6 +236,22 @@ pub struct Find {
     /// This node's time. The provider's clock may differ, and the window counts by the provider's.
     pub now_s: i64,
     pub traceparent: Option<String>,
+}
+
+/// Lists what was created since a time.
+#[derive(Debug, Clone)]
+pub struct ListSince {
+    /// Seconds since 1970, inclusive.
+    pub created_from_s: i64,
+    /// [`Listed::next`] of the page before.
+    pub after: Option<String>,
+}
+
+#[derive(Debug, Clone)]
+pub struct Listed<T> {
+    pub items: Vec<T>,
+    /// `None` on the last page.
+    pub next: Option<String>,
 }
 
 /// Refunds money.

@@ -207,6 +207,7 @@ slices! {
     Withdrawal: withdrawal,
     Webhook: webhook,
     PastOrder: past_order,
+    Restore: restore,
 }
 
 impl Command {

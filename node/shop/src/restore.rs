@@ -1,5 +1,7 @@
-//! Prepares a restored state for its new cluster. These changes are no commands: they are made once, before the cluster
-//! has a log, and every other node receives them in its copy of the state.
+//! Prepares a restored state for its new cluster, and records the restore. The functions here are no commands: they run once,
+//! before the cluster has a log, and every other node receives their changes in its copy of the state.
+
+mod record;
 
 use storage::{Fault, Read, Span, Table, Txn};
 
@@ -10,6 +12,14 @@ use crate::event::{Batch, Counters, Event};
 use crate::ids::RequestId;
 use crate::time::Timestamp;
 use crate::{certificate, cluster, oauth, providers, staff, user, webhook};
+
+pub use record::{LastRestore, PROCESSORS, Reconciliation, Reconciliations, Restore};
+
+crate::commands! {
+    "restore":
+    "record" => record::RecordRestore { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "report_reconciled" => record::ReportReconciled { adds_data: false, audited: false, restore: Discard, since: 10 },
+}
 
 /// Returns whether a table belongs to the shop, and not to the machines of the old cluster.
 pub fn is_kept(prefix: u8) -> bool {

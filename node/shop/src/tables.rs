@@ -237,6 +237,9 @@ prefixes! {
     PAST_ORDERS = 0x52;
     PAST_ORDERS_BY_NUMBER = 0x53;
     PAST_ORDERS_BY_CUSTOMER = 0x54;
+    // restore
+    LAST_RESTORE = 0x85;
+    RECONCILIATIONS = 0x86;
 }
 
 /// The value of an index whose keys hold everything.

@@ -5,7 +5,7 @@ mod pay_later;
 pub mod view;
 
 use serde::Serialize;
-use shop::ids::{OrderId, PaymentId, RefundId};
+use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::money::Money;
 use shop::order::{FulfilmentStatus, Status};
 use shop::payment::State;
@@ -38,6 +38,11 @@ pub enum Payment {
     Unmatched {
         #[command(flatten)]
         paging: Paging,
+    },
+    /// Remove an unmatched payment from the list, after you have dealt with it at the provider
+    Resolve {
+        /// Id, as shown by `unmatched`
+        id: UnmatchedId,
     },
     /// Show one payment
     Get {
@@ -104,6 +109,11 @@ impl Payment {
             Self::Unmatched { paging } => {
                 let query = |limit, cursor| ListQuery { limit, cursor, status: None };
                 paging::list(context, &op::ListUnmatchedPayments.at([]), paging, query, view::unmatched).await
+            }
+            Self::Resolve { id } => {
+                let answer =
+                    context.client.change(&op::ResolveUnmatchedPayment.at([&id]), Payload::Nothing).await?;
+                context.ended(&answer, "removed the payment from the list")
             }
             Self::Get { id } => {
                 let answer = context.client.get(&op::GetPayment.at([&id]), &()).await?;

@@ -75,6 +75,16 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "The card processor is not responding, or no node has both workers.enabled and [payments] configured. See the nodes' logs for details.",
     ),
     page(
+        "payments_unreconciled",
+        "The card processor may have payments that the restored shop does not know",
+        "The shop is reading the processor's payments and refunds. If this finding stays, the log has the cause. A restricted key must be able to list both.",
+    ),
+    page(
+        "payment_unmatched",
+        "The card processor has a payment or refund that is on no order",
+        "Look it up at the processor. For an order that a restore has lost, refund the payment there or enter the order again. Then run `shopctl payment resolve ID`.",
+    ),
+    page(
         "refund_failed",
         "A refund failed, so the shop still has the money",
         "`shopctl order list --refund-failed` lists the orders. Retry a refund with `shopctl payment refund`.",

@@ -3,6 +3,7 @@
 mod pricing;
 mod rules;
 mod tax;
+mod unmatched;
 mod webhooks;
 
 use shop::email::{self, NotificationsDue};
@@ -30,6 +31,9 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
+    let mut processors = shop::restore::PROCESSORS.to_vec();
+    processors.retain(|processor| app.payment_provider(processor.as_str()).is_some());
+    findings.extend(app.read_local(move |view| Ok(unmatched::find(view, &processors, now)?)).await?.value);
     let active_version = cluster.active_version;
     findings.extend(app.read_local(move |view| Ok(pricing::find(view, now, active_version)?)).await?.value);
     Ok(findings)

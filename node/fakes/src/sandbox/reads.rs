@@ -167,7 +167,7 @@ pub(super) async fn refund(
     .await
 }
 
-/// Lists the refunds of one payment.
+/// Lists the refunds of one payment, or all.
 pub(super) async fn refunds(
     State(app): State<App>,
     Extension(disconnect): Extension<Disconnect>,
@@ -176,19 +176,23 @@ pub(super) async fn refunds(
 ) -> Response {
     answer_read(&app, &disconnect, &headers, query, |store, mut form| {
         let id = form.take("payment_intent");
-        let id = id.ok_or_else(|| Refusal::parameter("payment_intent", "parameter_missing"))?;
+        let from_s = form.take_i64("created[gte]")?.unwrap_or(i64::MIN);
         let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
         form.finish()?;
-        let charge = store.intent(&id)?.charge.as_ref();
-        let ids: &[String] = charge.map_or(&[], |charge| &charge.refunds);
+        let mut ids: Vec<&String> = match id {
+            Some(id) => store.intent(&id)?.charge.iter().flat_map(|charge| &charge.refunds).collect(),
+            None => store.refunds.keys().collect(),
+        };
+        ids.retain(|id| store.refunds.get(*id).is_some_and(|refund| refund.created_s >= from_s));
+        ids.sort();
         let ids = match after {
-            None => ids,
+            None => &ids[..],
             Some(after) => {
-                let place = ids.iter().position(|id| *id == after);
+                let place = ids.iter().position(|id| **id == after);
                 &ids[..place.ok_or_else(|| Refusal::missing("refund", &after))?]
             }
         };
-        let newest = ids.iter().rev().take(limit).filter_map(|id| store.refunds.get(id));
+        let newest = ids.iter().rev().take(limit).filter_map(|id| store.refunds.get(*id));
         Ok(objects::list("/v1/refunds", newest.map(objects::refund).collect(), ids.len() > limit))
     })
     .await

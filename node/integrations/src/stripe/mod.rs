@@ -30,8 +30,8 @@ pub mod testing;
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::payment::{
-    Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, Observed, ObservedRefund,
-    ObservedSession, PaymentProvider, Refund, Retrieve,
+    Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, ListSince, Listed, Observed,
+    ObservedRefund, ObservedSession, PaymentProvider, Refund, Retrieve,
 };
 
 pub(super) use config::is_loopback;
@@ -90,6 +90,14 @@ impl PaymentProvider for Stripe {
 
     fn find<'a>(&'a self, request: &'a Find) -> Call<'a, Found> {
         Box::pin(find::find(&self.client, request))
+    }
+
+    fn list_payments<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<Observed>> {
+        Box::pin(pages::since(&self.client, "/v1/payment_intents", request, objects::Intent::observed))
+    }
+
+    fn list_refunds<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedRefund>> {
+        Box::pin(pages::since(&self.client, "/v1/refunds", request, objects::RefundObject::observed))
     }
 
     fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund> {

@@ -3,8 +3,13 @@
 //!
 //! Source: <https://docs.stripe.com/api/pagination>.
 
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
 use super::client::{Answer, Client, Fields, too_large};
-use crate::payment::CallError;
+use super::failure::{malformed, read_answer};
+use super::objects::{List, Malformed};
+use crate::payment::{CallError, ListSince, Listed, Source};
 
 /// The most objects that the provider puts on one page.
 const LONGEST_PAGE: u32 = 100;
@@ -37,4 +42,26 @@ impl<'a> Pages<'a> {
             }
         }
     }
+}
+
+/// Returns one page of a list. Sources: `/api/payment_intents/list`, `/api/refunds/list`.
+pub(super) async fn since<O: DeserializeOwned, T>(
+    client: &Client,
+    path: &'static str,
+    request: &ListSince,
+    observed: fn(O, Source) -> Result<T, Malformed>,
+) -> Result<Listed<T>, CallError> {
+    let window: Fields = vec![("created[gte]", request.created_from_s.to_string())];
+    let answer = Pages::new(client, path, None).next(&window, request.after.as_deref()).await?;
+    let page: List<Value> = read_answer(answer, &Source::Poll)?.or_not_done()?;
+    let next =
+        page.data.last().filter(|_| page.has_more).and_then(|last| last["id"].as_str()).map(str::to_owned);
+    let read = |object| {
+        observed(
+            O::deserialize(object).map_err(|error: serde_json::Error| Malformed(error.to_string()))?,
+            Source::Poll,
+        )
+    };
+    let items = page.data.into_iter().map(read).collect::<Result<_, _>>();
+    Ok(Listed { items: items.map_err(|error| malformed(&error))?, next })
 }

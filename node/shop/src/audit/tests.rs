@@ -275,6 +275,8 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::PAYMENT_DEADLINES,
         tables::PAYMENT_REMINDERS,
         tables::SENT_BEFORE_RESTORE,
+        tables::LAST_RESTORE,
+        tables::RECONCILIATIONS,
         tables::OPEN_DISPUTES,
         tables::DISPUTE_LOSSES,
         tables::GIFT_CARD_HISTORY,

@@ -197,6 +197,8 @@ fn every_table_s_value_has_golden_bytes() {
         email::MailedFindingsTable,
         email::PaymentReminders,
         email::SentBeforeRestore,
+        shop::restore::LastRestore,
+        shop::restore::Reconciliations,
         pricing::RulesChanged,
         pricing::promotion::Promotions,
         pricing::promotion::PromotionsByCode,

@@ -239,6 +239,8 @@ fn payments() {
         part("outcome quarantined", &answer(Outcome::Quarantined(UnmatchedId(sixteen(2))))),
         part("refund", &refund()),
         value("Unmatched", &unmatched),
+        value("Restore", &shop::restore::Restore { at: AT.plus_millis(1), moment: AT, report: "r".into() }),
+        value("Reconciliation", &shop::restore::Reconciliation { since: AT, due_at: AT.plus_millis(1) }),
         value("IndexProgress up_to", &IndexProgress::UpTo(ORDER)),
         value("IndexProgress complete", &IndexProgress::Complete),
         part("providers", &[Provider::Sandbox, Provider::Stripe, Provider::Manual]),

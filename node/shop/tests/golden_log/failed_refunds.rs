@@ -42,6 +42,12 @@ pub fn play() -> Vec<Entry> {
 
 /// Pays and cancels an order whose refund then fails.
 fn fail(player: &mut Player) -> OrderId {
+    let id = pay_and_cancel(player);
+    hear_refund(player, RefundId::of(id, 1), RefundStatus::Failed);
+    id
+}
+
+pub(crate) fn pay_and_cancel(player: &mut Player) -> OrderId {
     let capture = Some(CaptureMode::Automatic);
     let choice = Choice { provider: Provider::Sandbox, method: "card_ok".into(), capture };
     let place = PlaceOrder { payment: Some(choice), ..order(lines(&[("rooibos-1", 2)]), None) };
@@ -50,6 +56,5 @@ fn fail(player: &mut Player) -> OrderId {
     send(player, payment, Operation::Authorize, 1);
     hear(player, payment, PaymentStatus::Captured, Source::Answer);
     player.ok(CancelOrder { order: id, caller: Caller::Staff });
-    hear_refund(player, RefundId::of(id, 1), RefundStatus::Failed);
     id
 }

@@ -38,6 +38,7 @@ mod payments;
 mod places;
 mod pricing;
 mod providers;
+mod restore;
 mod retry;
 mod returns;
 mod script;
@@ -74,10 +75,11 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 42] = [
+const LOGS: [(&str, Script); 43] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
+    ("from7_restore", restore::play),
     ("from7_sms", sms::play),
     ("from7_indexes", indexes::play),
     ("from7_void", void::play),

@@ -15,6 +15,7 @@ mod hosted;
 mod lookup;
 mod partition;
 mod perform;
+mod reconcile;
 mod recorder;
 pub(super) mod restored;
 #[cfg(test)]
@@ -29,6 +30,7 @@ use futures::future::BoxFuture;
 use shop::ids::OrderId;
 use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::payment::PaymentProvider;
+use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
 use super::context::{WorkerContext, WorkerError};
@@ -78,6 +80,8 @@ pub struct Payments {
     running: Option<(Jobs, Arc<Performer>)>,
     /// Orders whose work failed: how often in a row, and until when they rest.
     resting: BTreeMap<OrderId, (u32, Instant)>,
+    /// The comparison after a restore. It runs on the node with the first queue.
+    reconciling: Option<AbortOnDropHandle<()>>,
 }
 
 type Jobs = Pipeline<OrderId, Result<(), WorkerError>>;
@@ -92,6 +96,7 @@ impl Payments {
             fences: Fences::default(),
             running: None,
             resting: BTreeMap::new(),
+            reconciling: None,
         }
     }
 
@@ -208,6 +213,14 @@ impl Reconciler for Payments {
             if self.fences != *fences {
                 pipeline.drop_waiting();
                 (self.fences, self.scanned_at) = (fences.clone(), None);
+                let start = || {
+                    AbortOnDropHandle::new(tokio::spawn(reconcile::run(
+                        context.clone(),
+                        self.providers.clone(),
+                    )))
+                };
+                self.reconciling =
+                    fences.of(&partition::name(0)).map(|_| self.reconciling.take().unwrap_or_else(start));
             }
             pipeline.renew();
             self.collect(context)?;

@@ -21,7 +21,7 @@ pub fn queue_of(order: OrderId) -> String {
     name((hash % u32::from(PARTITIONS)) as u8)
 }
 
-fn name(partition: u8) -> String {
+pub fn name(partition: u8) -> String {
     format!("payments-{partition}")
 }
 

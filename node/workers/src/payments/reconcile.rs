@@ -1,0 +1,160 @@
+//! After a restore, reads what the card processor has done since the restored moment. Orders take what is theirs, and the
+//! rest is listed as unmatched.
+
+use shop::Timestamp;
+use shop::payment::{Observe, Provider, Source, State, queries};
+use shop::restore::{LastRestore, PROCESSORS, Reconciliations, ReportReconciled};
+use shopnode_integrations::payment::{
+    CallError, ListSince, Observed, PaymentProvider, PaymentStatus, Retrieve,
+};
+use storage::Read;
+use tracing::{info, warn};
+
+use super::call_context::seconds;
+use super::{FindProvider, translate};
+use crate::context::{WorkerContext, WorkerError};
+
+/// The lists begin this much earlier, because clocks differ.
+const SLACK_MILLIS: u64 = 5 * 60 * 1_000;
+const ORDERS_PER_READ: usize = 100;
+
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error(transparent)]
+    Call(#[from] CallError),
+    #[error(transparent)]
+    Worker(#[from] WorkerError),
+}
+
+/// Makes each comparison when it is due, and ends when none is left. Only a restore adds one.
+pub(super) async fn run(context: WorkerContext, providers: FindProvider) {
+    let mut rounds = 0;
+    loop {
+        let mut is_over = true;
+        for processor in PROCESSORS {
+            let result = run_if_due(&context, &providers, processor).await;
+            is_over &= matches!(result, Ok(true));
+            if let Err(error) = result {
+                warn!(processor = processor.as_str(), %error, "cannot reconcile the payments since the restore");
+            }
+        }
+        if is_over {
+            return;
+        }
+        rounds = u32::saturating_add(rounds, 1);
+        tokio::time::sleep(context.backoff(rounds)).await;
+    }
+}
+
+/// Returns whether the processor needs no further comparison.
+async fn run_if_due(
+    context: &WorkerContext,
+    providers: &FindProvider,
+    processor: Provider,
+) -> Result<bool, Failure> {
+    let (name, began_at) = (processor.as_str(), context.now());
+    let Some(open) = context.read(move |view| view.get::<Reconciliations>(&name.to_owned())).await? else {
+        return Ok(true);
+    };
+    // The admin may configure the processor later.
+    if let Some(adapter) = providers(name).filter(|_| open.due_at <= began_at) {
+        // The second comparison is only for late payments. It must not list again what staff have resolved since the first.
+        let restore = context.read(|view| view.get::<LastRestore>(&())).await?;
+        let is_first = restore.is_none_or(|restore| open.due_at <= restore.at);
+        let slack = if is_first { SLACK_MILLIS } else { 0 };
+        // The shop's time is ahead of the processor's after a wrong clock.
+        let since = open.since.minus_millis(slack + began_at.since(context.wall_time()));
+        let comparison = Comparison { context, adapter: adapter.as_ref(), processor };
+        if !storage::planted!("lost-charge-not-reported") {
+            comparison.payments(since).await?;
+        }
+        if is_first {
+            comparison.authorizations().await?;
+            comparison.refunds(since).await?;
+        }
+        context.submit_and_see(ReportReconciled { processor, began_at }, None).await?;
+        info!(processor = name, %since, "the payments since the restore are reconciled");
+    }
+    Ok(false)
+}
+
+struct Comparison<'a> {
+    context: &'a WorkerContext,
+    adapter: &'a dyn PaymentProvider,
+    processor: Provider,
+}
+
+impl Comparison<'_> {
+    async fn payments(&self, since: Timestamp) -> Result<(), Failure> {
+        let mut request = ListSince { created_from_s: seconds(since), after: None };
+        loop {
+            let page = self.adapter.list_payments(&request).await?;
+            for payment in page.items {
+                let has_failed =
+                    payment.status.is_idle() || matches!(payment.status, PaymentStatus::Declined { .. });
+                if !has_failed && !self.is_recorded(&payment).await? {
+                    self.report(&payment).await?;
+                }
+            }
+            let Some(next) = page.next else { return Ok(()) };
+            request.after = Some(next);
+        }
+    }
+
+    /// Staff may have captured or released an older payment, which no list since the restored moment has.
+    async fn authorizations(&self) -> Result<(), Failure> {
+        let mut after = None;
+        loop {
+            let page = self
+                .context
+                .read(move |view| queries::orders_with(view, State::Authorized, after, ORDERS_PER_READ))
+                .await?;
+            for (_, order) in page.items {
+                let attempt = order.open_attempt().filter(|(_, attempt)| attempt.provider == self.processor);
+                self.look_up(attempt.and_then(|(_, attempt)| attempt.object.clone())).await?;
+            }
+            let Some(next) = page.next else { return Ok(()) };
+            after = Some(next);
+        }
+    }
+
+    async fn refunds(&self, since: Timestamp) -> Result<(), Failure> {
+        let mut request = ListSince { created_from_s: seconds(since), after: None };
+        loop {
+            let page = self.adapter.list_refunds(&request).await?;
+            for refund in page.items {
+                self.look_up(refund.provider_id).await?;
+            }
+            let Some(next) = page.next else { return Ok(()) };
+            request.after = Some(next);
+        }
+    }
+
+    async fn is_recorded(&self, payment: &Observed) -> Result<bool, WorkerError> {
+        let Some(id) = payment.attempt_id.as_deref().and_then(|id| id.parse().ok()) else { return Ok(false) };
+        let order = self.context.read(move |view| queries::get(view, id)).await?;
+        let attempt = order.as_ref().and_then(|order| queries::attempt(order, id));
+        Ok(attempt.is_some_and(|attempt| {
+            attempt.state == State::Captured && attempt.object.as_ref() == Some(&payment.provider_id)
+        }))
+    }
+
+    /// Reports a payment with all its refunds.
+    async fn look_up(&self, provider_id: Option<String>) -> Result<(), Failure> {
+        let Some(provider_id) = provider_id else { return Ok(()) };
+        match self.adapter.retrieve(&Retrieve { provider_id, traceparent: None }).await {
+            // It was made with another account, such as one for tests.
+            Err(error) if error.code() == "resource_missing" => Ok(()),
+            payment => Ok(self.report(&payment?).await?),
+        }
+    }
+
+    async fn report(&self, payment: &Observed) -> Result<(), WorkerError> {
+        for (_, report) in translate::reports(payment, self.context.active_version()) {
+            // Like a webhook, this may overlap with a call of the order's own worker.
+            let observe = Observe { fence: None, provider: self.processor, source: Source::Webhook, report };
+            self.context.submit(observe, None).await?;
+        }
+        Ok(())
+    }
+}
