@@ -3,8 +3,12 @@
 use std::time::Duration;
 
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService, ReqwestConnector,
+};
 use object_store::{BackoffConfig, Certificate, ClientOptions, RetryConfig};
-use reqwest::Url;
+use reqwest::header::CONTENT_RANGE;
+use reqwest::{StatusCode, Url};
 use shopnode_base::config::{BucketUrl, S3};
 use shopnode_base::{http_client, pem};
 
@@ -81,6 +85,7 @@ pub(super) fn make(
         options = options.with_root_certificate(certificate);
     }
     let mut builder = AmazonS3Builder::new()
+        .with_http_connector(Connector)
         .with_bucket_name(&url.bucket)
         .with_region(&settings.region)
         .with_virtual_hosted_style_request(!settings.path_style)
@@ -106,6 +111,30 @@ pub(super) fn make(
     }
     let made = builder.with_client_options(options).build();
     Ok(made.map_err(|error| BucketError::new("call", url, Reason::of(&error)))?)
+}
+
+#[derive(Debug)]
+struct Connector;
+
+impl HttpConnector for Connector {
+    fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(LenientRanges(ReqwestConnector::default().connect(options)?)))
+    }
+}
+
+/// `rclone serve s3` sends a range with the status 200 instead of 206. The client still checks that it is the right range.
+#[derive(Debug)]
+struct LenientRanges(HttpClient);
+
+#[async_trait::async_trait]
+impl HttpService for LenientRanges {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let mut response = self.0.execute(request).await?;
+        if response.status() == StatusCode::OK && response.headers().contains_key(CONTENT_RANGE) {
+            *response.status_mut() = StatusCode::PARTIAL_CONTENT;
+        }
+        Ok(response)
+    }
 }
 
 /// Returns the endpoint, with the bucket in its host name unless the path style is configured.

@@ -99,6 +99,20 @@ async fn an_object_appears_whole_and_is_read_back_in_ranges() {
 }
 
 #[tokio::test]
+async fn a_range_may_come_with_the_status_200() {
+    let (server, port) = Server::start().await;
+    let (_home, bucket) = at(port);
+    server.stored().is_rclone = true;
+    off(move || {
+        let (wanted, mut read) = (bytes(MIB), Vec::new());
+        add(&bucket, &name(7), &wanted).unwrap();
+        bucket.find(&name(7)).unwrap().download().unwrap().read_to_end(&mut read).unwrap();
+        assert!(read == wanted);
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn lists_have_pages_and_old_backups_go() {
     let (server, port) = Server::start().await;
     let (_home, bucket) = at(port);

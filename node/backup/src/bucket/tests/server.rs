@@ -28,6 +28,8 @@ pub struct Stored {
     pub calls: Vec<String>,
     /// Whether the bucket has Object Lock with a default retention period.
     pub is_locked: bool,
+    /// Whether it sends ranges with the status 200.
+    pub is_rclone: bool,
     begun: u32,
 }
 
@@ -219,7 +221,8 @@ impl Stored {
         let last = last.min(object.len() - 1);
         let told = ("content-range", format!("bytes {first}-{last}/{}", object.len()));
         let part = object.slice(first..=last);
-        (StatusCode::PARTIAL_CONTENT, [("etag", etag), modified, told], part).into_response()
+        let status = if self.is_rclone { StatusCode::OK } else { StatusCode::PARTIAL_CONTENT };
+        (status, [("etag", etag), modified, told], part).into_response()
     }
 }
 
