@@ -4,6 +4,7 @@ use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, BufWriter, ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use shopnode_base::clock::random;
 use shopnode_base::data_dir::make_directory;
@@ -18,6 +19,8 @@ const SYNC_EVERY_BYTES: usize = 16 << 20;
 /// The extension of a file that is still being written. A crash leaves the file, and the next backup removes
 /// it.
 const UNFINISHED: &str = "unfinished";
+/// Shops may share the top folder. An unfinished file there counts as left behind after this time without a write.
+const ABANDONED_AFTER: Duration = Duration::from_secs(3_600);
 
 /// A directory with backups.
 #[derive(Debug, Clone)]
@@ -140,7 +143,10 @@ impl Directory {
     pub(super) fn tidy(&self, folder: &str) -> Result<(), BackupError> {
         for (name, _) in self.list(folder)?.files {
             let path = self.path(folder).join(name);
-            if path.extension().is_some_and(|extension| extension == UNFINISHED) {
+            let age = || fs::metadata(&path).ok()?.modified().ok()?.elapsed().ok();
+            if path.extension().is_some_and(|extension| extension == UNFINISHED)
+                && (!folder.is_empty() || age() > Some(ABANDONED_AFTER))
+            {
                 fs::remove_file(&path).map_err(BackupError::io("remove", path.display()))?;
             }
         }

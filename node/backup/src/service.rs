@@ -1,5 +1,6 @@
 //! Creates backups with this node's configuration.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use shop::Timestamp;
@@ -13,8 +14,9 @@ use super::directory::Directory;
 use super::error::BackupError;
 use super::manifest::Manifest;
 use super::name::Name;
+use super::open::OpenBackup;
 use super::passphrase::{Passphrase, Strength};
-use super::store::BackupStore;
+use super::store::{BackupStore, Source, StoredBackup};
 use super::verify::verify;
 
 /// Creates, lists and verifies the backups of one node.
@@ -69,7 +71,8 @@ impl BackupService {
         self.open_store()?.check()
     }
 
-    /// Writes a backup of the current state and the images, then removes backups beyond those to keep.
+    /// Writes a backup of the current state and the images, then removes this shop's backups beyond those to keep.
+    /// Also returns the number of backups that it has left because they may be another shop's.
     ///
     /// `images` is called once the state is captured, so every image that the state names exists by then.
     /// `progress` gets the number of records written and the total; it stops the backup by returning false. The
@@ -85,7 +88,7 @@ impl BackupService {
         active_version: u32,
         now: Timestamp,
         mut progress: impl FnMut(u64, u64) -> bool,
-    ) -> Result<(Name, Manifest), BackupError> {
+    ) -> Result<(Name, Manifest, usize), BackupError> {
         let (backups, passphrase) = (self.open_store_with(RetryPolicy::Job)?, self.passphrase()?);
         backups.tidy("")?;
         let captured = CapturedState::of(store, index)?.with(&images());
@@ -95,12 +98,27 @@ impl BackupService {
             let each = |records| progress(records, captured.records());
             create(&captured, &origin, &self.seal, &passphrase, Strength::DEFAULT, out, what, each)
         })?;
+        // A restored shop has another cluster id, but the same seal key.
+        let mut clusters = BTreeMap::from([(self.cluster_id.clone(), true)]);
+        let is_own = |stored: &StoredBackup| {
+            let is_own = || self.is_own(&backups.source(&stored.name.file()));
+            stored
+                .manifest
+                .as_ref()
+                .is_some_and(|manifest| *clusters.entry(manifest.cluster_id.clone()).or_insert_with(is_own))
+        };
         // Only logged, because the new backup is complete. Credentials without the right to delete are a good
         // idea.
-        if let Err(error) = backups.prune(self.settings.keep as usize) {
+        let others = backups.prune(self.settings.keep as usize, is_own).inspect_err(|error| {
             tracing::warn!(code = error.code(), %error, "older backups were not removed");
-        }
-        Ok((name, manifest))
+        });
+        Ok((name, manifest, others.unwrap_or(0)))
+    }
+
+    /// Returns whether a backup opens with this node's passphrase, and has this shop's seal key.
+    pub(crate) fn is_own(&self, backup: &Source) -> bool {
+        let opened = self.passphrase().and_then(|passphrase| OpenBackup::open(backup, &passphrase));
+        opened.is_ok_and(|opened| *opened.seal_key == *self.seal.bytes())
     }
 
     /// Reads a whole backup and recomputes its digests. The call blocks.

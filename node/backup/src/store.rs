@@ -152,18 +152,22 @@ impl BackupStore {
         }
     }
 
-    /// Removes all but the newest `keep` backups (0: removes none). Returns how many it removed.
+    /// Removes all but the newest `keep` of the backups that `is_own` selects (0: removes none). Returns how many others
+    /// there are.
     ///
     /// # Errors
     /// When the place cannot be read or a backup not be removed.
-    pub fn prune(&self, keep: usize) -> Result<usize, BackupError> {
+    pub fn prune(
+        &self,
+        keep: usize,
+        is_own: impl FnMut(&StoredBackup) -> bool,
+    ) -> Result<usize, BackupError> {
         if keep == 0 {
             return Ok(0);
         }
-        let all = self.all()?;
-        let old = &all[..all.len().saturating_sub(keep)];
-        self.remove(&old.iter().map(|(name, _)| name.file()).collect::<Vec<_>>())?;
-        Ok(old.len())
+        let (own, others): (Vec<_>, Vec<_>) = self.list(None, usize::MAX)?.into_iter().partition(is_own);
+        self.remove(&own.iter().skip(keep).map(|old| old.name.file()).collect::<Vec<_>>())?;
+        Ok(others.len())
     }
 
     /// Returns all backups with their sizes, oldest first.
@@ -256,8 +260,14 @@ mod tests {
         assert_eq!(backups.find(&name(0)).unwrap_err().code(), "backup_unknown");
         std::fs::remove_file(directory.path(&name(0).file())).unwrap();
         backups.tidy("").unwrap();
-        assert_eq!(backups.prune(0).unwrap(), 0);
-        assert_eq!(backups.prune(2).unwrap(), 2);
+        // Another shop may still be writing it.
+        let half = std::fs::File::open(home.path().join("backups/x.unfinished")).unwrap();
+        half.set_modified(std::time::UNIX_EPOCH).unwrap();
+        backups.tidy("").unwrap();
+        backups.prune(0, |_| true).unwrap();
+        assert_eq!(backups.prune(2, |stored| stored.name != name(1)).unwrap(), 1);
+        assert!(backups.find(&name(1)).is_ok() && backups.find(&name(2)).is_err());
+        backups.prune(2, |_| true).unwrap();
         let left: Vec<_> = backups.list(None, 10).unwrap().into_iter().map(|stored| stored.name).collect();
         assert_eq!(left, [name(4), name(3)]);
         assert_eq!(backups.list(Some(&name(4)), 10).unwrap().len(), 1);

@@ -116,11 +116,13 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
                 app.images.blobs().clone()
             };
             let now = app.clock.now();
-            let (name, manifest) =
+            let (name, manifest, others) =
                 app.backups.create(app.core.store(), images, index, version, now, report)?;
             tracing::info!(%name, index = manifest.index, records = manifest.records, "backup created");
             let (index, digest) = (manifest.index, manifest.digest);
-            Ok(format!("backup {name} created at index {index}, digest {digest}"))
+            let left = (others > 0)
+                .then(|| format!("; kept because they are unreadable or another shop's: {others}"));
+            Ok(format!("backup {name} created at index {index}, digest {digest}{}", left.unwrap_or_default()))
         }
         Work::Verify(name) => {
             let manifest = app.backups.verify(name, report)?;
