@@ -21,8 +21,10 @@ pub struct Backup {
     /// The number of backups to keep. After a new backup, the node removes older ones beyond this number. 0: it removes
     /// none.
     pub keep: u32,
-    /// Whether the log is archived about once a second.
+    /// Whether the log is archived.
     pub continuous: bool,
+    /// The time between two uploads of the log.
+    pub upload_every_s: u64,
     /// The time between two scheduled backups. 0: only those that the archived log needs.
     pub every_hours: u32,
     /// The time for which all scheduled backups and the archived log are kept. 0: forever.
@@ -67,6 +69,7 @@ impl Default for Backup {
             passphrase_file: None,
             keep: 14,
             continuous: true,
+            upload_every_s: 1,
             every_hours: 24,
             keep_days: 7,
             keep_weeks: 4,
@@ -113,6 +116,7 @@ impl Config {
 impl Backup {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
         problems.range("backup.keep", self.keep, 0..=10_000);
+        problems.range("backup.upload_every_s", self.upload_every_s, 1..=3_600);
         problems.range("backup.every_hours", self.every_hours, 0..=8_760);
         problems.range("backup.keep_days", self.keep_days, 0..=3_650);
         problems.range("backup.keep_weeks", self.keep_weeks, 0..=520);

@@ -1,6 +1,6 @@
 //! Archives the log.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use shop::Timestamp;
 use shopnode_backup::archive::{ArchiveWriter, MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};
@@ -13,24 +13,30 @@ use crate::supervisor::Pass;
 
 pub(super) fn run(holder: &Holder, timeline: &str) {
     let mut writer = None;
-    let mut archive = || {
-        let pass = holder.step(&mut writer, timeline, RetryPolicy::Request, |writer| archive(holder, writer));
+    let mut archive = |is_due| {
+        let pass = holder
+            .step(&mut writer, timeline, RetryPolicy::Request, |writer| archive(holder, writer, is_due));
         holder.note(Part::Log, pass)
     };
+    let mut due = Instant::now();
     loop {
         let began = Instant::now();
-        let rest =
-            if archive() == Some(Pass::More) { EVERY / 100 } else { EVERY.saturating_sub(began.elapsed()) };
+        let (is_due, before) = (began >= due, holder.progress.place().0.map(|cursor| cursor.archived));
+        let pass = archive(is_due);
+        if pass == Some(Pass::Idle) && before != holder.progress.place().0.map(|cursor| cursor.archived) {
+            due = began + Duration::from_secs(holder.node.service.settings.upload_every_s) - EVERY / 2;
+        }
+        let rest = if pass == Some(Pass::More) { EVERY / 100 } else { EVERY.saturating_sub(began.elapsed()) };
         if !holder.pause(rest) {
             // A node that stops leaves nothing behind that it has applied.
-            archive();
+            archive(true);
             return;
         }
     }
 }
 
-/// Archives one segment, if the log has new commands.
-fn archive(holder: &Holder, writer: &ArchiveWriter) -> Result<Pass, BackupError> {
+/// Archives one segment, if the log has new commands. Before an upload is due, it archives only a full one.
+fn archive(holder: &Holder, writer: &ArchiveWriter, is_due: bool) -> Result<Pass, BackupError> {
     let (host, position) = (&holder.node.replica.host, holder.position()?);
     let (cursor, backup) = holder.progress.place();
     let Some(Cursor { run, archived }) = cursor else {
@@ -56,6 +62,9 @@ fn archive(holder: &Holder, writer: &ArchiveWriter) -> Result<Pass, BackupError>
         return Ok(Pass::Idle);
     }
     holder.progress.set_waiting(first_command.map(Timestamp::from_millis));
+    if is_all && !is_due {
+        return Ok(Pass::Idle);
+    }
     let (end, named) = writer.add_segment(run, entries, position, &holder.progress.new_images())?;
     holder.progress.archived(end.index, named);
     holder.progress.set_waiting((!is_all).then_some(end.at));

@@ -150,7 +150,7 @@ impl Progress {
         let has_start = known.backup.is_some() && !known.needs_backup(settings.continuous);
         let unsaved_since = if has_start { known.waiting_since } else { Some(known.restorable_until) };
         let allowed = match settings.continuous {
-            true => MAX_LAG_MILLIS,
+            true => MAX_LAG_MILLIS + settings.upload_every_s * 1_000,
             false => 2 * u64::from(settings.every_hours) * 3_600_000,
         };
         let mut failures = known.errors.iter().filter(|(part, _)| **part != Part::Proof);
