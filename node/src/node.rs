@@ -230,6 +230,7 @@ impl Node {
             },
             read_model: self.read_model_condition(),
             backup: self.config.archives().then(|| self.archive.condition(&self.config.backup)),
+            backup_destination: self.config.archives().then(|| self.archive.destination()),
             kafka: self.config.kafka.advertised(),
             mirror: self.mirror_condition(),
         }

@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use shop::Timestamp;
+use shopnode_api_types::cluster::DestinationCondition;
 use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
@@ -16,11 +17,16 @@ use crate::table::{Cell, Table};
 #[derive(Debug, clap::Args)]
 pub struct Doctor {}
 
+/// No finding, because the shop does not read the bucket's rules.
+const VERSIONED: &str = "The bucket keeps versions. Expired backups, with erased personal data, remain in it unless a lifecycle \
+    rule expires noncurrent versions.";
+
 /// The response to [`op::ListFindings`].
 #[derive(Debug, Deserialize)]
 struct Findings {
     data: Vec<Finding>,
     archive: Option<Archive>,
+    backup_destination: Option<DestinationCondition>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -28,10 +34,18 @@ struct Archive {
     unsaved_since: Option<Timestamp>,
     proven_at: Option<Timestamp>,
     proof_error: Option<String>,
+    backup_at: Option<Timestamp>,
+    error: Option<String>,
 }
 
 impl Archive {
     fn summary(&self) -> String {
+        if self.error.is_some() {
+            return "The archive has a fault, so it is unknown what a restore would lose.".to_owned();
+        }
+        if self.backup_at.is_none() {
+            return "No backup is known to be restorable yet.".to_owned();
+        }
         if self.proof_error.is_some() {
             return "The last test restore failed, so it is unknown what a restore would lose.".to_owned();
         }
@@ -60,6 +74,9 @@ impl Doctor {
         let findings: Findings = output::read(&answer.body)?;
         if let Some(archive) = findings.archive.as_ref().filter(|_| !context.output.is_json()) {
             context.output.say(&archive.summary());
+            if findings.backup_destination.as_ref().is_some_and(|destination| destination.is_versioned) {
+                context.output.say(VERSIONED);
+            }
         }
         if findings.data.is_empty() && context.output.lively && !context.output.is_json() {
             return context.output.line("Nothing needs attention.");

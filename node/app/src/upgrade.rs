@@ -186,6 +186,7 @@ mod tests {
             kafka: None,
             mirror: None,
             backup: None,
+            backup_destination: None,
             digest: None,
         };
         let nodes = most.iter().enumerate().map(node).collect();

@@ -2,8 +2,9 @@
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, BufWriter, ErrorKind, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use shopnode_base::clock::random;
@@ -11,7 +12,7 @@ use shopnode_base::data_dir::make_directory;
 
 use super::error::BackupError;
 use super::name::Name;
-use super::store::Listing;
+use super::store::{FILES_PER_PAGE, Listing, Page, Stamp};
 
 /// The bytes between two syncs. One large sync at the end would delay the syncs of the log on the same disk.
 const SYNC_EVERY_BYTES: usize = 16 << 20;
@@ -21,6 +22,32 @@ const SYNC_EVERY_BYTES: usize = 16 << 20;
 const UNFINISHED: &str = "unfinished";
 /// Shops may share the top folder. An unfinished file there counts as left behind after this time without a write.
 const ABANDONED_AFTER: Duration = Duration::from_secs(3_600);
+
+/// The place at which the directory's file system was last mounted.
+#[derive(Debug, Default)]
+pub(crate) struct MountPoint(Mutex<PathBuf>);
+
+impl MountPoint {
+    /// Fails if that file system is no longer mounted. Backups would then go to the disk below it, and be lost with the machine.
+    pub(crate) fn check(&self, directory: &Path) -> Result<(), BackupError> {
+        let Some(existing) = directory.ancestors().find_map(|path| path.canonicalize().ok()) else {
+            return Ok(());
+        };
+        let device = |path: &Path| fs::metadata(path).ok().map(|metadata| metadata.dev());
+        let now = existing
+            .ancestors()
+            .take_while(|path| device(path) == device(&existing))
+            .last()
+            .unwrap_or(&existing);
+        let mut before = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if *before != now && before.starts_with(now) {
+            let cause = format!("{} is no longer mounted: mount it again", before.display());
+            return Err(BackupError::io("use", directory.display())(io::Error::other(cause)));
+        }
+        *before = now.to_owned();
+        Ok(())
+    }
+}
 
 /// A directory with backups.
 #[derive(Debug, Clone)]
@@ -125,6 +152,35 @@ impl Directory {
             }
         }
         Ok(listing)
+    }
+
+    /// Adds the files below a folder to the page, from the path `from` on.
+    pub(super) fn walk(&self, folder: &str, from: &str, page: &mut Page) -> Result<(), BackupError> {
+        let path = self.path(folder);
+        let mut entries = match fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+            entries => entries.map_err(BackupError::io("list", path.display()))?,
+        };
+        entries.sort_by_cached_key(fs::DirEntry::file_name);
+        for entry in entries {
+            let file = format!("{folder}/{}", entry.file_name().to_string_lossy());
+            if page.files.len() == FILES_PER_PAGE {
+                page.has_more = true;
+                break;
+            }
+            if *file < *from && !from.starts_with(&file) {
+                continue;
+            }
+            match entry.metadata() {
+                Ok(found) if found.is_dir() => self.walk(&file, from, page)?,
+                Ok(found) => {
+                    _ = page.files.insert(file, Stamp { bytes: found.len(), modified_s: found.mtime() })
+                }
+                // It was removed meanwhile.
+                Err(_) => {}
+            }
+        }
+        Ok(())
     }
 
     /// Removes a file, and the folders that this leaves empty, as in a bucket.

@@ -99,9 +99,18 @@ impl BackupError {
         }
     }
 
-    /// Returns whether the file is at fault, so that another backup may work.
-    pub(crate) fn is_damage(&self) -> bool {
-        matches!(self, BackupError::NotABackup(_) | BackupError::Damaged { .. } | BackupError::Truncated(_))
+    /// Returns whether a file is at fault, so that another backup may work.
+    pub fn is_damage(&self) -> bool {
+        matches!(
+            self,
+            BackupError::NotABackup(_)
+                | BackupError::Damaged { .. }
+                | BackupError::Truncated(_)
+                | BackupError::Passphrase(_)
+                | BackupError::Piece(_)
+                | BackupError::Unproven(_)
+                | BackupError::Incomplete { .. }
+        )
     }
 
     /// Returns the error for a `what` that could not be opened, read or written. An error of a bucket keeps its

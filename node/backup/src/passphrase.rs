@@ -3,6 +3,7 @@
 use argon2::{Algorithm, Argon2, Params, Version};
 use aws_lc_rs::hmac;
 use shopnode_base::config::SecretFile;
+use shopnode_base::secrets::{Purpose, SealKey};
 use zeroize::Zeroizing;
 
 use super::error::BackupError;
@@ -52,6 +53,12 @@ impl Passphrase {
             return Err(BackupError::Weak { found: text.len(), least: MIN_BYTES });
         }
         Ok(Passphrase(text))
+    }
+
+    /// Returns a text by which the nodes of a shop compare passphrases. Without the seal key, it is of no use for guessing.
+    pub(crate) fn fingerprint(&self, seal: &SealKey) -> Result<String, BackupError> {
+        let key = seal.derive(Purpose::Passphrase).map_err(|_| BackupError::Crypto)?;
+        Ok(key.sign(self.0.as_bytes())[..4].iter().map(|byte| format!("{byte:02x}")).collect())
     }
 
     /// Returns the passphrase as earlier versions read it from a file with a byte-order mark: they included the

@@ -1,16 +1,18 @@
 //! Creates backups with this node's configuration.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
 use shop::Timestamp;
-use shopnode_base::config::Backup as Settings;
+use shopnode_base::config::{Backup as Settings, Config, ConfigError, Storage};
+use shopnode_base::data_dir::SCRATCH;
 use shopnode_base::secrets::SealKey;
 use storage::{BlobStore, Fault, Store, View};
 
 use super::bucket::{Bucket, RetryPolicy};
 use super::create::{BackupOrigin, CapturedState, create};
-use super::directory::Directory;
+use super::directory::{Directory, MountPoint};
 use super::error::BackupError;
 use super::manifest::Manifest;
 use super::name::Name;
@@ -28,9 +30,42 @@ pub struct BackupService {
     pub cluster: String,
     pub cluster_id: String,
     pub node: u64,
+    /// The directory for test restores, which take turns, and the settings of their state.
+    pub scratch: Mutex<(PathBuf, Storage)>,
+    /// The node's settings, for the archive.
+    pub(crate) configuration: String,
+    mount_point: MountPoint,
 }
 
 impl BackupService {
+    /// `data` is the node's data directory.
+    ///
+    /// # Errors
+    /// As [`Config::changed_settings`].
+    pub fn new(
+        config: &Config,
+        data: &Path,
+        seal: Arc<SealKey>,
+        cluster_id: String,
+        node: u64,
+    ) -> Result<BackupService, ConfigError> {
+        Ok(BackupService {
+            settings: config.backup.clone(),
+            seal,
+            cluster: config.cluster.name.clone(),
+            cluster_id,
+            node,
+            scratch: Mutex::new((data.join(SCRATCH), config.storage.clone())),
+            configuration: config.changed_settings()?,
+            mount_point: MountPoint::default(),
+        })
+    }
+
+    /// Returns a text that is equal on all nodes with the same passphrase; `None` if the passphrase cannot be read.
+    pub fn passphrase_fingerprint(&self) -> Option<String> {
+        self.passphrase().ok()?.fingerprint(&self.seal).ok()
+    }
+
     /// Returns the backup store, with short deadlines for a client that waits.
     ///
     /// # Errors
@@ -41,7 +76,10 @@ impl BackupService {
 
     pub(crate) fn open_store_with(&self, retry_policy: RetryPolicy) -> Result<BackupStore, BackupError> {
         match (&self.settings.directory, &self.settings.s3.url) {
-            (Some(directory), _) => Ok(BackupStore::directory(Directory::open(directory.as_ref())?)),
+            (Some(directory), _) => {
+                self.mount_point.check(directory.as_ref())?;
+                Ok(BackupStore::directory(Directory::open(directory.as_ref())?))
+            }
             (None, Some(url)) => Ok(BackupStore::bucket(Bucket::open(url, &self.settings.s3, retry_policy)?)),
             (None, None) => Err(BackupError::NotConfigured("neither backup.directory nor backup.s3.url")),
         }

@@ -1,6 +1,7 @@
 //! The place where a node keeps its backups: a directory or a bucket. HTTP clients name a backup, never a
 //! place.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::File;
 use std::io::{Read, Write};
@@ -28,6 +29,23 @@ pub(crate) struct Listing {
     pub folders: Vec<String>,
     /// With their sizes in bytes.
     pub files: Vec<(String, u64)>,
+}
+
+/// The most that S3 lists in one response.
+pub(crate) const FILES_PER_PAGE: usize = 1_000;
+
+/// Consecutive files of a folder and the folders below it, by their paths.
+#[derive(Debug, Default)]
+pub(crate) struct Page {
+    pub files: BTreeMap<String, Stamp>,
+    pub has_more: bool,
+}
+
+/// What changes when a file is written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Stamp {
+    pub bytes: u64,
+    pub modified_s: i64,
 }
 
 /// All backups of a node. Every call blocks.
@@ -200,6 +218,26 @@ impl BackupStore {
         Ok(listing)
     }
 
+    /// Lists the files below a folder from the path `from` on. In a bucket, this is one request.
+    pub(crate) fn page(&self, folder: &str, from: &str) -> Result<Page, BackupError> {
+        match &self.0 {
+            Place::Directory(directory) => {
+                let mut page = Page::default();
+                directory.walk(folder, from, &mut page).map(|()| page)
+            }
+            Place::Bucket(bucket) => bucket.page(folder, from),
+        }
+    }
+
+    pub(crate) fn has(&self, file: &str) -> Result<bool, BackupError> {
+        Ok(self.read(&[file.to_owned()], 0)?.pop().flatten().is_some())
+    }
+
+    /// Returns whether each request may cost money.
+    pub(crate) fn is_bucket(&self) -> bool {
+        matches!(self.0, Place::Bucket(_))
+    }
+
     /// Writes a file of any size, as [`BackupStore::add`] does.
     pub(crate) fn write<T>(
         &self,
@@ -212,11 +250,13 @@ impl BackupStore {
         }
     }
 
-    /// Writes a small file.
-    pub(crate) fn put(&self, file: &str, bytes: Vec<u8>) -> Result<(), BackupError> {
+    /// Writes a small file. Returns whether the place keeps versions, so that removing the file will only hide it.
+    pub(crate) fn put(&self, file: &str, bytes: Vec<u8>) -> Result<bool, BackupError> {
         match &self.0 {
             Place::Directory(directory) => {
-                directory.add(file, |out, what| out.write_all(&bytes).map_err(BackupError::io("write", what)))
+                directory
+                    .add(file, |out, what| out.write_all(&bytes).map_err(BackupError::io("write", what)))?;
+                Ok(false)
             }
             Place::Bucket(bucket) => bucket.put(file, bytes),
         }

@@ -375,6 +375,8 @@ impl<S: Site> Harness<S> {
         let countries = Countries::load(config.http.countries_file.as_deref()).unwrap();
         let outside_provider = shopnode_integrations::configured::open_id(&config).unwrap();
         let staff_provider = shopnode_integrations::configured::staff_open_id(&config).unwrap();
+        let backups =
+            BackupService::new(&config, "/nonexistent".as_ref(), seal.clone(), String::new(), 1).unwrap();
         let tax = shopnode_integrations::configured::tax(&config).unwrap();
         let connections =
             shopnode_integrations::connections::Connections::new(&config, seal.clone()).unwrap();
@@ -408,13 +410,7 @@ impl<S: Site> Harness<S> {
             cache: config.cache,
             configured_providers: Providers { sandbox: true, stripe: has_stripe },
             configured_payments: payments,
-            backups: Arc::new(BackupService {
-                settings: config.backup,
-                seal: seal.clone(),
-                cluster: "shop".to_owned(),
-                cluster_id: String::new(),
-                node: 1,
-            }),
+            backups: Arc::new(backups),
             outside_provider,
             staff_provider,
             staff_passwords: !config.staff_sign_in.only,

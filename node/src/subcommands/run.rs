@@ -12,7 +12,7 @@ use net::{GossipConfig, ProbeTimings};
 use shopnode_auth::Keys;
 use shopnode_backup::BackupService;
 use shopnode_base::config::{Config, ConfigError, RaftProfile};
-use shopnode_base::data_dir::{REHEARSAL, SCRATCH};
+use shopnode_base::data_dir::REHEARSAL;
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::node_info::node_name;
 use shopnode_base::quarantine::Reason;
@@ -221,7 +221,7 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
             &node.config,
         )?)),
         connections: shopnode_integrations::connections::Connections::new(&node.config, node.seal.clone())?,
-        backups: Arc::new(backup_service(node)),
+        backups: Arc::new(backup_service(node)?),
         outside_provider: configured::open_id(&node.config)?,
         staff_provider: configured::staff_open_id(&node.config)?,
         staff_passwords: !node.config.staff_sign_in.only,
@@ -250,14 +250,9 @@ fn guard(config: &Config) -> Result<shopnode_gateway::Guard, ConfigError> {
     Ok(shopnode_gateway::Guard::new(countries, config.rate_limit.enabled))
 }
 
-fn backup_service(node: &Node) -> BackupService {
-    BackupService {
-        settings: node.config.backup.clone(),
-        seal: node.seal.clone(),
-        cluster: node.config.cluster.name.clone(),
-        cluster_id: node.identity.cluster.map(|cluster| cluster.to_string()).unwrap_or_default(),
-        node: node.identity.node,
-    }
+fn backup_service(node: &Node) -> Result<BackupService, ConfigError> {
+    let cluster_id = node.identity.cluster.map(|cluster| cluster.to_string()).unwrap_or_default();
+    BackupService::new(&node.config, node.directory.root(), node.seal.clone(), cluster_id, node.identity.node)
 }
 
 fn archiving(node: &Node, app: &App) -> Option<Archiving> {
@@ -265,8 +260,6 @@ fn archiving(node: &Node, app: &App) -> Option<Archiving> {
         service: app.backups.clone(),
         replica: node.replica.clone(),
         blobs: node.blobs.clone(),
-        storage: node.config.storage.clone(),
-        scratch: node.directory.root().join(SCRATCH),
         status: node.archive.clone(),
     })
 }

@@ -22,6 +22,20 @@ pub struct BackupCondition {
     pub archive: Option<ArchiveCondition>,
 }
 
+/// What a node knows of its destination for backups. All but the fingerprint come from the node that writes the archive.
+/// Peers send it by position.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DestinationCondition {
+    /// Equal on nodes with the same passphrase; null if the node cannot read its own.
+    pub passphrase_fingerprint: Option<String>,
+    /// Whether the bucket keeps the files that the shop removes, unless a lifecycle rule expires them.
+    pub is_versioned: bool,
+    /// A timeline of another shop in the destination.
+    pub other_shop: Option<String>,
+    /// A timeline to which another cluster of this shop has written in the last hour.
+    pub other_cluster: Option<String>,
+}
+
 /// The progress of the archive. Peers send it by position.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ArchiveCondition {
@@ -31,11 +45,11 @@ pub struct ArchiveCondition {
     pub unsaved_since: Option<Timestamp>,
     /// Whether that is longer ago than the configuration intends.
     pub is_behind: bool,
-    /// The moment that the last scheduled backup contains.
+    /// The moment that the last scheduled backup contains; null if none can be restored.
     pub backup_at: Option<Timestamp>,
     /// When a test restore last had the cluster's digest.
     pub proven_at: Option<Timestamp>,
-    /// Why the node cannot write to the destination now.
+    /// Why the node cannot use the destination, or what it is repairing there. What a restore would lose is then unknown.
     pub error: Option<String>,
     /// Why the last test restore failed.
     pub proof_error: Option<String>,

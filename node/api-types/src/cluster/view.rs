@@ -7,7 +7,10 @@ use shop::cluster::{DiskSpace, Standing};
 use shop::{Timestamp, VersionRange};
 use utoipa::ToSchema;
 
-use super::{ArchiveCondition, BackupCondition, CertificateExpiry, MirrorCondition, ReadModelCondition};
+use super::{
+    ArchiveCondition, BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition,
+    ReadModelCondition,
+};
 
 /// The cluster, as this node sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -28,6 +31,12 @@ impl ClusterView {
         let all =
             self.nodes.iter().filter_map(|node| Some((node.id, node.backup.as_ref()?.archive.as_ref()?)));
         all.max_by_key(|(_, archive)| archive.archived_index)
+    }
+
+    /// Returns what that node knows of the destination.
+    pub fn backup_destination(&self) -> Option<&DestinationCondition> {
+        let (id, _) = self.archive()?;
+        self.nodes.iter().find(|node| node.id == id)?.backup_destination.as_ref()
     }
 }
 
@@ -66,6 +75,8 @@ pub struct NodeView {
     pub read_model: Option<ReadModelCondition>,
     /// Null when the node makes no backups by itself, or does not respond.
     pub backup: Option<BackupCondition>,
+    /// Null like `backup`, and for other nodes below active version 10.
+    pub backup_destination: Option<DestinationCondition>,
     /// Its address for Kafka consumers; null when that port is closed, or the node does not respond.
     pub kafka: Option<String>,
     /// Null when the node is not configured for a copy in PostgreSQL, or does not respond.
@@ -158,4 +169,7 @@ pub struct FindingsView {
     /// What a restore would lose now, and when one was last proven. Absent if no node is archiving.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archive: Option<ArchiveCondition>,
+    /// What the node that is archiving knows of the destination.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_destination: Option<DestinationCondition>,
 }

@@ -62,12 +62,27 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "restore_unproven",
         "A test restore failed",
-        "Run `shopctl backup create` now, so that an intact backup exists. Then fix the reported cause. After damage to the archived log, the next scheduled backup makes the archive whole again. Remove a damaged image from the archive and restart the node, which then copies it again.",
+        "After damage, the shop backs up anew and repeats the test. If this finding stays, fix the reported cause and run `shopctl backup test`. Remove a damaged image from the archive, so that the shop copies it again.",
     ),
     page(
         "backup_directories_differ",
         "The nodes back up to different places",
         "The nodes take turns writing the archive, so all need the same destination. Use a bucket or a shared mount, or remove the destination from all nodes but one. If the paths are equal, check that the disk is mounted on each node.",
+    ),
+    page(
+        "backup_passphrases_differ",
+        "The nodes encrypt backups with different passphrases",
+        "Compare backup.passphrase_file on each node with the copy that you keep elsewhere, and correct it. Restart a node that gets it as a systemd credential. If the newest backup needs another passphrase, the shop then backs up anew.",
+    ),
+    page(
+        "backup_destination_shared",
+        "Another shop has backups in this destination",
+        "Give each shop its own directory or prefix, and move the other shop's timeline there. If this machine was initialised instead of restored, the other shop is the real one: `shopnode archive list` shows both.",
+    ),
+    page(
+        "shop_runs_twice",
+        "The shop was restored, but its old cluster has kept running",
+        "Both clusters charge cards and send email. Stop all nodes of one with `systemctl disable --now shopnode`, and check its latest orders. The finding ends an hour after its last change.",
     ),
     page(
         "payments_wait",

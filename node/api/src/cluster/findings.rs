@@ -12,6 +12,10 @@ pub fn routes(api: &mut Api) {
     api.add(op::ListFindings, async |call, ()| {
         let (data, cluster) = tokio::join!(find(&call.app), call.app.cluster.view());
         let archive = cluster.archive().map(|(_, archive)| archive.clone());
-        json(StatusCode::OK, &FindingsView { data: data?, archive }, None)
+        json(
+            StatusCode::OK,
+            &FindingsView { data: data?, archive, backup_destination: cluster.backup_destination().cloned() },
+            None,
+        )
     });
 }

@@ -12,6 +12,9 @@ use shopnode_gateway::{Call, Problem};
 
 use crate::jobs::{StartedJob, start_job};
 
+/// The requests with which a timeline is searched for gaps while a client waits.
+const MAX_LISTINGS: usize = 50;
+
 /// Returns a page of this node's backups, newest first.
 ///
 /// # Errors
@@ -61,13 +64,15 @@ pub async fn list_spans(call: &Call) -> Result<BackupSpansView, Problem> {
         };
         let mut data = Vec::new();
         for timeline in timelines {
-            data.extend(timeline.spans()?.into_iter().map(|Span { from, to, backups }| BackupSpanView {
-                timeline: timeline.name.clone(),
-                from: from.at,
-                from_index: from.index,
-                to: to.at,
-                to_index: to.index,
-                backups,
+            data.extend(timeline.spans(MAX_LISTINGS)?.into_iter().map(|Span { from, to, backups }| {
+                BackupSpanView {
+                    timeline: timeline.name.clone(),
+                    from: from.at,
+                    from_index: from.index,
+                    to: to.at,
+                    to_index: to.index,
+                    backups,
+                }
             }));
         }
         data.sort_by_key(|span| std::cmp::Reverse(span.to));

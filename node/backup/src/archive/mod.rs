@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! archive/id                                              tells directories apart
+//! archive/CLUSTER.node-N                                  a piece with the settings of a node, as TOML
 //! archive/TIMELINE/backups/INDEX-TIME.shopbackup          a backup without images
 //! archive/TIMELINE/images/HASH                            a piece with one image
 //! archive/TIMELINE/log/RUN/FOLDER/FIRST-INDEX-TIME.shoplog  a piece with a segment: the entries FIRST to INDEX
@@ -14,11 +15,15 @@
 //! Files are only added and removed, as Object Lock requires. Only committed entries are archived, so two nodes that
 //! write at once produce segments that overlap and agree. The end of the archive is found by listing it.
 
+mod check;
+mod inventory;
 mod piece;
 mod plan;
 mod replay;
 mod retention;
 mod segment;
+#[cfg(test)]
+mod tests;
 mod timeline;
 mod writer;
 
@@ -26,6 +31,8 @@ use std::fmt;
 
 use shop::Timestamp;
 
+pub use check::{Checker, OtherTimeline};
+pub use inventory::{Inventory, Survey};
 pub use plan::{Plan, Until};
 pub use replay::{Discarded, Restored, Step, Witness};
 pub use segment::{MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};

@@ -1,18 +1,19 @@
 //! Names, lists and reads the files of one timeline.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use shopnode_base::secrets::SealKey;
 use storage::BlobHash;
 
 use super::Point;
 use super::piece::{MAX_PIECE_BYTES, PieceKey};
 use super::segment::{MAX_SEGMENT_ENTRIES, Segment};
 use crate::error::BackupError;
-use crate::store::BackupStore;
+use crate::store::{BackupStore, FILES_PER_PAGE};
 
 pub(super) const ROOT: &str = "archive";
-const BACKUP: &str = ".shopbackup";
-const SEGMENT: &str = ".shoplog";
+pub(super) const BACKUP: &str = ".shopbackup";
+pub(super) const SEGMENT: &str = ".shoplog";
 /// Folders keep listings short. A segment is in the folder of its first index, and ends in the next at the latest.
 const INDEXES_PER_FOLDER: u64 = MAX_SEGMENT_ENTRIES;
 
@@ -58,6 +59,18 @@ pub struct Span {
     pub backups: u32,
 }
 
+/// Returns those of the sorted segments that continue from a backup without a gap.
+pub(super) fn chain(backup: Point, segments: &[SegmentName]) -> Vec<SegmentName> {
+    let (mut chain, mut reached) = (Vec::new(), backup.index);
+    for segment in segments {
+        if (segment.first..=segment.end.index).contains(&(reached + 1)) {
+            reached = segment.end.index;
+            chain.push(*segment);
+        }
+    }
+    chain
+}
+
 impl Timeline {
     /// Returns the timelines of a destination.
     ///
@@ -70,7 +83,33 @@ impl Timeline {
 
     /// Returns whether this is a history of the cluster with this id.
     pub(super) fn is_of(&self, cluster_id: &str) -> bool {
-        self.name.split('-').next() == Some(cluster_id)
+        self.cluster_id() == cluster_id
+    }
+
+    pub(super) fn cluster_id(&self) -> &str {
+        self.name.split('-').next().unwrap_or_default()
+    }
+
+    /// Returns whether this is a history of the shop with this seal key, as far as its pieces show. A restore keeps that key.
+    pub(super) fn opens_with(&self, seal: &SealKey) -> Result<bool, BackupError> {
+        if !self.configurations(seal)?.is_empty() {
+            return Ok(true);
+        }
+        let last: Vec<SegmentName> = self.runs()?.last().map(|run| run.last).into_iter().collect();
+        Ok(self.read_segments(&PieceKey::of(seal)?, &last)?.iter().any(Result::is_ok))
+    }
+
+    /// Returns the settings of each node that has archived them.
+    ///
+    /// # Errors
+    /// As [`Timeline::all`].
+    pub fn configurations(&self, seal: &SealKey) -> Result<BTreeMap<u64, String>, BackupError> {
+        let node = |name: &str| name.strip_prefix(self.cluster_id())?.strip_prefix(".node-")?.parse().ok();
+        let nodes: Vec<u64> =
+            self.store.folder(ROOT)?.files.iter().filter_map(|(name, _)| node(name)).collect();
+        let paths: Vec<String> = nodes.iter().map(|node| self.configuration_path(*node)).collect();
+        let pieces = nodes.into_iter().zip(self.read_pieces(&PieceKey::of(seal)?, &paths)?);
+        Ok(pieces.filter_map(|(node, text)| Some((node, String::from_utf8(text.ok()?).ok()?))).collect())
     }
 
     /// Returns the scheduled backups, oldest first.
@@ -121,17 +160,29 @@ impl Timeline {
         Ok(runs)
     }
 
-    /// Returns the spans that can be restored, oldest first. It trusts the names of files, and does not look for
-    /// pieces that are missing inside a run.
+    /// Returns the spans that can be restored, oldest first. It trusts the names of files. It looks for missing ones from the
+    /// newest back, with about `max_requests`.
     ///
     /// # Errors
     /// As [`Timeline::all`].
-    pub fn spans(&self) -> Result<Vec<Span>, BackupError> {
-        let (runs, mut spans) = (self.runs()?, Vec::<Span>::new());
+    pub fn spans(&self, mut max_requests: usize) -> Result<Vec<Span>, BackupError> {
+        let (mut segments, mut spans) = (Vec::<SegmentName>::new(), Vec::<Span>::new());
+        for run in self.runs()?.into_iter().rev() {
+            let mut oldest = run.last;
+            for folder in self.numbers(&format!("log/{:012}", run.name()))?.into_iter().rev() {
+                if max_requests == 0 {
+                    segments.push(SegmentName { first: run.first, ..oldest });
+                    break;
+                }
+                let listed = self.segments_in(run.name(), folder)?;
+                max_requests = max_requests.saturating_sub(1 + listed.len() / FILES_PER_PAGE);
+                oldest = listed.first().copied().unwrap_or(oldest);
+                segments.extend(listed);
+            }
+        }
+        segments.sort();
         for backup in self.backups()? {
-            let follow =
-                |to: Point, run: &Run| if run.first <= to.index + 1 { to.max(run.end()) } else { to };
-            let to = runs.iter().fold(backup, follow);
+            let to = chain(backup, &segments).last().map_or(backup, |last| last.end);
             match spans.last_mut() {
                 Some(span) if backup.index <= span.to.index => {
                     (span.to, span.backups) = (span.to.max(to), span.backups + 1);
@@ -215,6 +266,10 @@ impl Timeline {
 
     pub(super) fn path(&self, rest: &str) -> String {
         format!("{ROOT}/{}/{rest}", self.name)
+    }
+
+    pub(super) fn configuration_path(&self, node: u64) -> String {
+        format!("{ROOT}/{}.node-{node}", self.cluster_id())
     }
 
     pub(super) fn backup_path(&self, point: Point) -> String {

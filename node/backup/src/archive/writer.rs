@@ -1,5 +1,6 @@
 //! Adds to the timeline of a running cluster, and removes what has expired.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raft::{ArchivedEntry, Position};
@@ -7,6 +8,7 @@ use shop::Timestamp;
 use shopnode_base::clock::random;
 use storage::{BlobHash, Store};
 
+use super::inventory::Inventory;
 use super::piece::PieceKey;
 use super::plan::{Plan, Until};
 use super::replay::Step;
@@ -22,8 +24,9 @@ use crate::service::BackupService;
 /// A connection to the cluster's timeline. Every call blocks, and fails when the destination does.
 #[derive(Debug)]
 pub struct ArchiveWriter {
-    service: Arc<BackupService>,
-    key: PieceKey,
+    pub(super) service: Arc<BackupService>,
+    pub(super) key: PieceKey,
+    pub(super) inventory: Inventory,
     pub timeline: Timeline,
 }
 
@@ -65,9 +68,32 @@ impl ArchiveWriter {
         service: &Arc<BackupService>,
         timeline: &str,
         retry_policy: RetryPolicy,
+        inventory: Inventory,
     ) -> Result<ArchiveWriter, BackupError> {
         let timeline = Timeline { store: service.open_store_with(retry_policy)?, name: timeline.to_owned() };
-        Ok(ArchiveWriter { key: PieceKey::of(&service.seal)?, service: service.clone(), timeline })
+        Ok(ArchiveWriter { key: PieceKey::of(&service.seal)?, service: service.clone(), inventory, timeline })
+    }
+
+    /// Stores this node's settings. Returns whether the destination keeps versions of removed files.
+    pub fn add_configuration(&self) -> Result<bool, BackupError> {
+        let path = self.timeline.configuration_path(self.service.node);
+        self.timeline.store.put(&path, self.key.seal(&path, self.service.configuration.clone().into_bytes())?)
+    }
+
+    /// Returns the archived images, without those that are known to be damaged.
+    pub fn images(&self) -> Result<BTreeSet<BlobHash>, BackupError> {
+        let mut images = self.timeline.images()?;
+        images.retain(|hash| !self.inventory.is_damaged(&self.timeline.image_path(*hash)));
+        Ok(images)
+    }
+
+    /// `needed_until` is the index of the first backup that makes the piece unnecessary.
+    fn add_piece(&self, path: String, content: Vec<u8>, needed_until: u64) -> Result<(), BackupError> {
+        let piece = self.key.seal(&path, content)?;
+        let bytes = piece.len() as u64;
+        self.timeline.store.put(&path, piece)?;
+        self.inventory.add(path, needed_until, Some(bytes));
+        Ok(())
     }
 
     /// Returns the last entry of a run; `None` if its segment is damaged.
@@ -95,13 +121,12 @@ impl ArchiveWriter {
         let images = &images[..images.len().min(MAX_SEGMENT_IMAGES)];
         let segment =
             Segment { digest: is_whole.then_some(position.digest), images: images.to_vec(), entries };
-        self.timeline.store.put(&path, self.key.seal(&path, segment.encode())?)?;
+        self.add_piece(path, segment.encode(), end.index)?;
         Ok((end, images.len()))
     }
 
     pub fn add_image(&self, hash: BlobHash, bytes: Vec<u8>) -> Result<(), BackupError> {
-        let path = self.timeline.image_path(hash);
-        self.timeline.store.put(&path, self.key.seal(&path, bytes)?)
+        self.add_piece(self.timeline.image_path(hash), bytes, u64::MAX)
     }
 
     /// Backs up the current state. `images` are those that the archive has. `go_on` stops by returning false.
@@ -115,13 +140,18 @@ impl ArchiveWriter {
         let (service, passphrase) = (&self.service, self.service.passphrase()?);
         self.timeline.store.tidy(&self.timeline.path("backups"))?;
         let view = store.view();
-        let (point, version) = (Point::from(Position::of(&view)?), raft::active_version(&view)?);
+        let (mut point, version) = (Point::from(Position::of(&view)?), raft::active_version(&view)?);
         let captured = CapturedState::of_view(&view, point.index)?.in_archive(images);
         drop(view);
+        // A backup of the same state may be the only one that opens with the right passphrase.
+        while self.timeline.store.has(&self.timeline.backup_path(point))? {
+            point.at = point.at.plus_millis(1);
+        }
         let origin = service.origin(version, now);
         self.timeline.store.write(&self.timeline.backup_path(point), |out, what| {
             create(&captured, &origin, &service.seal, &passphrase, Strength::DEFAULT, out, what, |_| go_on())
         })?;
+        self.inventory.start_at(self.timeline.backup_path(point), point.index);
         Ok(point)
     }
 

@@ -11,7 +11,7 @@ mod credentials;
 mod download;
 mod error;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod upload;
 
 use std::fmt;
@@ -31,7 +31,7 @@ use super::head::MAX_HEAD_BYTES;
 use super::manifest::Manifest;
 use super::name::Name;
 use super::open::manifest_in;
-use super::store::Listing;
+use super::store::{Listing, Page, Stamp};
 
 pub use client::RetryPolicy;
 pub use error::BucketError;
@@ -145,11 +145,30 @@ impl Bucket {
         }
     }
 
-    /// Writes a small object in one request.
-    pub(crate) fn put(&self, file: &str, bytes: Vec<u8>) -> Result<(), BackupError> {
+    /// Writes a small object in one request. Returns whether it got a version (Amazon S3 API Reference, "PutObject").
+    pub(crate) fn put(&self, file: &str, bytes: Vec<u8>) -> Result<bool, BackupError> {
         let object = self.object_of(file);
-        self.wait("write", &object.url, self.store.put(&object.path, bytes.into()))?;
-        Ok(())
+        let written = self.wait("write", &object.url, self.store.put(&object.path, bytes.into()))?;
+        Ok(written.version.is_some_and(|version| !matches!(version.as_str(), "" | "null")))
+    }
+
+    pub(crate) fn page(&self, folder: &str, from: &str) -> Result<Page, BackupError> {
+        let (url, mut before) = (self.url.below(folder), self.url.below(from).key);
+        // The list begins after this key.
+        before.pop();
+        let (prefix, options) = (
+            format!("{}/", url.key),
+            PaginatedListOptions { offset: Some(before), ..PaginatedListOptions::default() },
+        );
+        let page = self.wait("list", &url, self.store.list_paginated(Some(&prefix), options))?;
+        let files = page.result.objects.iter().filter_map(|object| {
+            let rest = object.location.as_ref().strip_prefix(&prefix)?;
+            Some((
+                format!("{folder}/{rest}"),
+                Stamp { bytes: object.size, modified_s: object.last_modified.timestamp() },
+            ))
+        });
+        Ok(Page { files: files.collect(), has_more: page.page_token.is_some() })
     }
 
     /// Returns the content of small objects; `None` for one that is missing. It stops reading an object after

@@ -21,6 +21,21 @@ pub(super) fn known_keys() -> Result<BTreeMap<String, Value>, ConfigError> {
     Ok(keys)
 }
 
+impl Config {
+    /// Returns the settings that differ from their defaults, as TOML. It has no secret: those are in files of their own.
+    ///
+    /// # Errors
+    /// When a value cannot be written as TOML.
+    pub fn changed_settings(&self) -> Result<String, ConfigError> {
+        let (mut shown, defaults, mut keys) = (self.clone(), known_keys()?, BTreeMap::new());
+        // The only URL in which a password is ignored and not refused.
+        shown.mail.smtp_url.iter_mut().for_each(|url| _ = url.set_password(None));
+        flatten("", &Table::try_from(shown)?, &mut keys);
+        keys.retain(|key, value| defaults.get(key) != Some(value));
+        Ok(keys.iter().map(|(key, value)| format!("{key} = {value}\n")).collect())
+    }
+}
+
 fn flatten(prefix: &str, table: &Table, keys: &mut BTreeMap<String, Value>) {
     for (name, value) in table {
         let key = join(prefix, name);

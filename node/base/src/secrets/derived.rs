@@ -42,6 +42,8 @@ pub enum Purpose {
     Storefront,
     /// The keys of the pieces of an archive.
     Archive,
+    /// The fingerprint by which nodes compare their passphrases for backups.
+    Passphrase,
 }
 
 impl Purpose {
@@ -62,6 +64,7 @@ impl Purpose {
             Purpose::Ticket => "ticket",
             Purpose::Storefront => "storefront",
             Purpose::Archive => "archive",
+            Purpose::Passphrase => "passphrase",
         }
     }
 }

@@ -95,6 +95,7 @@ impl Membership {
             certificates: report.map(|report| report.condition.certificates).unwrap_or_default(),
             read_model: report.and_then(|report| report.condition.read_model),
             backup: report.and_then(|report| report.condition.backup.clone()),
+            backup_destination: report.and_then(|report| report.condition.backup_destination.clone()),
             kafka: report.and_then(|report| report.condition.kafka.clone()),
             mirror: report.and_then(|report| report.condition.mirror.clone()),
             digest: None,

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 7: answers of versions 2 to 8 are understood)
+//!           version u8 = 2 | with digests u8 | the newest version of an answer that is understood (from active version 10)
 //! answer    version u8 = 2 | the report, as the state's values are written (bincode, positional)
 //!                          | of the program: least level, most level, when it was started
 //!           version u8 = 3 | as version 2 | whether it charges cards, sends mails, sends text messages, orders certificates
@@ -10,6 +11,7 @@
 //!           version u8 = 6 | as version 5 | the condition of its read model
 //!           version u8 = 7 | as version 6 | the condition of its backups
 //!           version u8 = 8 | as version 7 | its address for Kafka consumers | the condition of its copy in PostgreSQL
+//!           version u8 = 9 | as version 8 | the condition of its destination for backups
 //! ```
 //!
 //! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
@@ -24,13 +26,17 @@ use net::{GroupId, NodeId, QuicTransport};
 use raft::Host;
 use serde::{Deserialize, Serialize};
 use shop::cluster::DiskSpace;
+use shop::version::NUMBERED_STATUS_SINCE;
 use shop::{VERSIONS, VersionRange};
-use shopnode_api_types::cluster::{BackupCondition, CertificateExpiry, MirrorCondition, ReadModelCondition};
+use shopnode_api_types::cluster::{
+    BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition, ReadModelCondition,
+};
 use tokio::time::Instant;
 
 use super::{Peers, kind};
 
 const VERSION: u8 = 1;
+const NUMBERED: u8 = 2;
 const WITH_PROGRAM: u8 = 2;
 const WITH_SERVICES: u8 = 3;
 const WITH_DISK: u8 = 4;
@@ -38,6 +44,7 @@ const WITH_CERTIFICATES: u8 = 5;
 const WITH_READ_MODEL: u8 = 6;
 const WITH_BACKUP: u8 = 7;
 const WITH_MIRROR: u8 = 8;
+const WITH_DESTINATION: u8 = 9;
 const DIGESTS_FLAG: u8 = 1;
 const PROGRAM_FLAG: u8 = 2;
 const SERVICES_FLAG: u8 = 4;
@@ -89,6 +96,9 @@ pub struct Condition {
     /// Reported since version 8. `None` if the node is not configured for it.
     #[serde(skip)]
     pub mirror: Option<MirrorCondition>,
+    /// Reported since version 9.
+    #[serde(skip)]
+    pub backup_destination: Option<DestinationCondition>,
 }
 
 /// The outside services that a node is configured for. Other nodes do the work that needs a service which this node
@@ -152,6 +162,7 @@ impl Condition {
             certificates: CertificateExpiry::default(),
             read_model: None,
             backup: None,
+            backup_destination: None,
             kafka: None,
             mirror: None,
         }
@@ -231,9 +242,18 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
-        let Condition { services, disk, certificates, read_model, backup, kafka, mirror, .. } =
-            &self.condition;
-        let version = asked.newest.clamp(WITH_PROGRAM, WITH_MIRROR);
+        let Condition {
+            services,
+            disk,
+            certificates,
+            read_model,
+            backup,
+            kafka,
+            mirror,
+            backup_destination,
+            ..
+        } = &self.condition;
+        let version = asked.newest.clamp(WITH_PROGRAM, WITH_DESTINATION);
         let parts = [
             storage::encode(&(self, self.program)),
             storage::encode(services),
@@ -242,6 +262,7 @@ impl Report {
             storage::encode(read_model),
             storage::encode(backup),
             storage::encode(&(kafka, mirror)),
+            storage::encode(&backup_destination),
         ];
         let mut bytes = vec![version];
         for (_, part) in (WITH_PROGRAM..=version).zip(parts) {
@@ -252,11 +273,21 @@ impl Report {
 
     fn decode(body: &[u8]) -> Result<Report, String> {
         type Newest = (Report, Release, ExternalServices, Option<DiskSpace>, CertificateExpiry);
-        let known = body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_MIRROR).contains(version));
+        let known =
+            body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_DESTINATION).contains(version));
         let (version, report) = known.ok_or("unknown version of a status report")?;
         // An older report gets the parts that it lacks from a node that has reported nothing.
-        let Condition { services, disk, certificates, read_model, backup, kafka, mirror, .. } =
-            Condition::starting();
+        let Condition {
+            services,
+            disk,
+            certificates,
+            read_model,
+            backup,
+            kafka,
+            mirror,
+            backup_destination,
+            ..
+        } = Condition::starting();
         let defaults = [
             storage::encode(&services),
             storage::encode(&disk),
@@ -264,20 +295,31 @@ impl Report {
             storage::encode(&read_model),
             storage::encode(&backup),
             storage::encode(&(kafka, mirror)),
+            storage::encode(&backup_destination),
         ];
         let mut whole = report.to_vec();
         for part in defaults.into_iter().skip(usize::from(version - WITH_PROGRAM)) {
             whole.extend(part.map_err(|fault| fault.to_string())?);
         }
-        let ((report, program, services, disk, certificates), read_model, backup, kafka, mirror): (
-            Newest,
-            _,
-            _,
-            _,
-            _,
-        ) = storage::decode(&whole).map_err(|fault| fault.to_string())?;
-        let condition =
-            Condition { services, disk, certificates, read_model, backup, kafka, mirror, ..report.condition };
+        let (
+            (report, program, services, disk, certificates),
+            read_model,
+            backup,
+            kafka,
+            mirror,
+            backup_destination,
+        ): (Newest, _, _, _, _, _) = storage::decode(&whole).map_err(|fault| fault.to_string())?;
+        let condition = Condition {
+            services,
+            disk,
+            certificates,
+            read_model,
+            backup,
+            kafka,
+            mirror,
+            backup_destination,
+            ..report.condition
+        };
         Ok(Report { program, condition, ..report })
     }
 }
@@ -310,12 +352,15 @@ pub(super) struct StatusRequest {
 }
 
 impl StatusRequest {
-    /// Returns a request of this program.
+    /// Returns a request that every release understands.
     pub(super) fn new(with_digests: bool) -> StatusRequest {
         StatusRequest { with_digests, newest: WITH_MIRROR }
     }
 
     fn encode(self) -> Bytes {
+        if self.newest > WITH_MIRROR {
+            return Bytes::copy_from_slice(&[NUMBERED, self.with_digests.into(), self.newest]);
+        }
         let flag = |set: bool, flag: u8| if set { flag } else { 0 };
         let flags = flag(self.with_digests, DIGESTS_FLAG)
             | PROGRAM_FLAG
@@ -330,6 +375,9 @@ impl StatusRequest {
 
     pub(super) fn decode(body: &[u8]) -> Result<StatusRequest, String> {
         match body {
+            [NUMBERED, with_digests, newest] => {
+                Ok(StatusRequest { with_digests: *with_digests != 0, newest: *newest })
+            }
             [VERSION, flags] => {
                 let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG | READ_MODEL_FLAG) {
                     0 => WITH_PROGRAM,
@@ -343,7 +391,7 @@ impl StatusRequest {
                 Ok(StatusRequest { with_digests: flags & DIGESTS_FLAG != 0, newest })
             }
             _ => Err(format!(
-                "unsupported status request version {}: this node supports {VERSION}",
+                "unsupported status request version {}: this node supports {NUMBERED}",
                 body.first().unwrap_or(&0)
             )),
         }
@@ -384,7 +432,10 @@ impl Peers {
     /// # Errors
     /// [`Unanswered`] when the node does not answer. That too is reused for a second.
     pub async fn status(&self, node: NodeId) -> Result<Report, Unanswered> {
-        let asked = StatusRequest::new(true);
+        let mut asked = StatusRequest::new(true);
+        if self.0.host.active_version() >= NUMBERED_STATUS_SINCE {
+            asked.newest = WITH_DESTINATION;
+        }
         if node == self.node() {
             return Ok(self.0.report(asked));
         }
@@ -423,8 +474,8 @@ mod tests {
     use shop::cluster::{DiskSpace, Room};
     use shop::{Timestamp, VersionRange};
     use shopnode_api_types::cluster::{
-        ArchiveCondition, BackupCondition, CertificateExpiry, MirrorCondition, ReadModelCondition,
-        ReadModelState,
+        ArchiveCondition, BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition,
+        ReadModelCondition, ReadModelState,
     };
 
     use super::{Condition, DigestAt, ExternalServices, Release, Report, StatusRequest};
@@ -461,6 +512,7 @@ mod tests {
                 certificates: CertificateExpiry::default(),
                 read_model: None,
                 backup: None,
+                backup_destination: None,
                 kafka: None,
                 mirror: None,
             },
@@ -527,6 +579,19 @@ mod tests {
         report.condition.mirror = Some(MirrorCondition { log_index: Some(20), failing_since, error });
         let expect = [&[8][..], &bytes[1..], &[1, 1, b'k', 1, 1, 20, 1, 21, 1, 1, b'e']].concat();
         let bytes = report.encode(StatusRequest::new(true)).unwrap();
+        assert_eq!(bytes.as_ref(), expect);
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        let asked = StatusRequest { with_digests: true, newest: 9 };
+        assert_eq!((asked.encode().as_ref(), StatusRequest::decode(&[2, 1, 9])), (&[2, 1, 9][..], Ok(asked)));
+        report.condition.backup_destination = Some(DestinationCondition {
+            passphrase_fingerprint: Some("p".into()),
+            is_versioned: true,
+            other_shop: None,
+            other_cluster: Some("c".into()),
+        });
+        let expect = [&[9][..], &bytes[1..], &[1, 1, 1, b'p', 1, 0, 1, 1, b'c']].concat();
+        let bytes = report.encode(asked).unwrap();
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));
         shopnode_fuzz::fuzz(&[bytes], |bytes| Report::decode(bytes).is_ok());

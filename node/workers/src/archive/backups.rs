@@ -1,16 +1,17 @@
 //! Makes the scheduled backups, removes those that have expired, and tests a restore.
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use shop::Timestamp;
-use shopnode_backup::archive::ArchiveWriter;
-use shopnode_backup::{BackupError, RetryPolicy};
+use shopnode_backup::archive::{ArchiveWriter, Inventory, Point};
+use shopnode_backup::{BackupError, BackupService, RetryPolicy};
 use shopnode_base::backoff;
 use shopnode_base::config::Storage;
 use shopnode_base::throttle::rest_after;
 use shopnode_cluster::replica::compaction::segments::open_state;
 use shopnode_cluster::replica::compaction::space::has_room;
+use storage::Store;
 use tracing::{info, warn};
 
 use super::status::Part;
@@ -39,7 +40,10 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
     let [mut backups, mut proofs] = [(); 2].map(|()| Attempts { failures: 0, next: Instant::now() });
     let open = || holder.open(timeline, RetryPolicy::Job);
     // A crash may have left one.
-    let _ = std::fs::remove_dir_all(&holder.node.scratch);
+    if let Ok(scratch) = holder.node.service.scratch.try_lock() {
+        let _ = std::fs::remove_dir_all(&scratch.0);
+    }
+    let (mut is_damaged, mut replacement) = (false, None);
     while holder.pause(EVERY / 4) {
         let (Ok(position), now) = (holder.position(), holder.context.now()) else { continue };
         let is_older =
@@ -49,20 +53,32 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
         if !settings.continuous {
             holder.progress.set_waiting(changed.map(|backup| backup.at));
         }
-        let is_due = holder.progress.needs_backup(settings.continuous)
+        let is_due = is_damaged
+            || holder.progress.needs_backup(settings.continuous)
+            || (!settings.continuous && holder.progress.has_shrunk(false))
             || changed.is_some_and(|backup| is_older(backup.at, settings.every_hours));
         if is_due && Instant::now() >= backups.next {
             let done = holder.note(Part::Backup, open().and_then(|writer| back_up(holder, &writer)));
             backups.note(done.is_some(), EVERY * 2);
+            if is_damaged && done.is_some() {
+                (is_damaged, replacement, proofs.next) = (false, holder.progress.place().1, Instant::now());
+            }
         } else if !is_due
             && newest.is_some()
             && Instant::now() >= proofs.next
-            && is_older(
-                holder.progress.proven_at().unwrap_or(Timestamp::from_millis(0)),
-                settings.prove_every_hours,
-            )
+            && (holder.progress.has_failed(Part::Proof)
+                || is_older(
+                    holder.progress.proven_at().unwrap_or(Timestamp::from_millis(0)),
+                    settings.prove_every_hours,
+                ))
         {
-            let done = holder.note(Part::Proof, open().and_then(|writer| prove(holder, &writer)));
+            let proven = test_restore(&holder.node.service, &holder.node.replica.store, now, |rest| {
+                holder.pause(rest)
+            });
+            // If the test fails again after a new backup, further ones would not help.
+            is_damaged = replacement != newest && proven.as_ref().is_err_and(BackupError::is_damage);
+            let done = holder.note(Part::Proof, proven).map(|_| holder.progress.proven(now));
+            replacement = replacement.filter(|_| done.is_none());
             proofs.note(done.is_some(), HOUR / 12);
         }
     }
@@ -70,7 +86,7 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
 
 fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     let (now, goes_on) = (holder.context.now(), || holder.goes_on());
-    let mut archived = writer.timeline.images()?;
+    let mut archived = writer.images()?;
     if !holder.node.service.settings.continuous {
         archived = images::copy_missing(holder, writer, archived)?;
     }
@@ -85,29 +101,40 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     Ok(())
 }
 
-fn prove(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
-    let (node, now) = (&holder.node, holder.context.now());
-    if !has_room(node.scratch.parent().unwrap_or(&node.scratch), node.replica.store.size_bytes()?) {
+/// Restores the end of the cluster's archive beside the node's `state`, and returns the point whose digest was the cluster's.
+/// `pause` waits, and stops the test by returning false. The call blocks.
+///
+/// # Errors
+/// Why the archive cannot be restored, or not here.
+pub fn test_restore(
+    service: &Arc<BackupService>,
+    state: &Store,
+    now: Timestamp,
+    pause: impl Fn(Duration) -> bool,
+) -> Result<Point, BackupError> {
+    let (directory, storage) = &*service.scratch.lock().unwrap_or_else(PoisonError::into_inner);
+    let writer =
+        ArchiveWriter::open(service, &service.timeline_names()?.0, RetryPolicy::Job, Inventory::default())?;
+    let _ = std::fs::remove_dir_all(directory);
+    if !has_room(directory.parent().unwrap_or(directory), state.size_bytes()?) {
         let source = std::io::Error::other("the disk needs free space for twice the size of the state");
         return Err(BackupError::Io {
             action: "test a restore in",
-            what: node.scratch.display().to_string(),
+            what: directory.display().to_string(),
             source,
         });
     }
-    let settings = Storage { cache_mb: node.storage.cache_mb.min(SCRATCH_CACHE_MB), ..node.storage.clone() };
+    let settings = Storage { cache_mb: storage.cache_mb.min(SCRATCH_CACHE_MB), ..storage.clone() };
     let mut began = Instant::now();
     let rests = || {
-        let goes_on = holder.pause(rest_after(began.elapsed()));
+        let goes_on = pause(rest_after(began.elapsed()));
         began = Instant::now();
         goes_on
     };
-    let scratch = open_state(&node.scratch, &settings).map_err(BackupError::from);
+    let scratch = open_state(directory, &settings).map_err(BackupError::from);
     let proven = scratch.and_then(|scratch| writer.prove(Arc::new(scratch), now, rests));
-    if let Err(error) = std::fs::remove_dir_all(&node.scratch) {
-        warn!(%error, directory = %node.scratch.display(), "the files of a test restore were not removed");
+    if let Err(error) = std::fs::remove_dir_all(directory) {
+        warn!(%error, directory = %directory.display(), "the files of a test restore were not removed");
     }
-    info!(index = proven?.index, "a test restore has the cluster's digest");
-    holder.progress.proven(now);
-    Ok(())
+    proven.inspect(|point| info!(index = point.index, "a test restore has the cluster's digest"))
 }

@@ -26,11 +26,12 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
         let state = Some((catalogue, holder.node.blobs.store.count()));
         if state != seen {
             let copied = holder.step(&mut writer, timeline, RetryPolicy::Job, |writer| {
-                let known = archived.take().map_or_else(|| writer.timeline.images(), Ok)?;
+                let known = archived.take().map_or_else(|| writer.images(), Ok)?;
                 copy_missing(holder, writer, known)
             });
             archived = holder.note(Part::Images, copied);
             seen = state.filter(|_| archived.is_some());
+            holder.progress.set_has_images(archived.is_some());
         }
         if !holder.pause(EVERY) {
             return;

@@ -2,22 +2,21 @@
 //!
 //! The holder of the lease runs one thread for each, so that a long backup never delays the log. The threads only read
 //! the state and the log, so a slow destination never delays an order. They write nothing to the log either: the next
-//! holder finds its place in the archive itself.
+//! holder finds its place in the archive itself. So does this one, whenever a check finds that the destination has lost a file.
 
 mod backups;
+mod check;
 mod images;
 mod log;
 mod status;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join_all};
 use raft::{Consistency, Position};
-use shopnode_backup::archive::ArchiveWriter;
+use shopnode_backup::archive::{ArchiveWriter, Inventory};
 use shopnode_backup::{BackupError, BackupService, RetryPolicy};
-use shopnode_base::config::Storage;
 use shopnode_cluster::peers::ExternalService;
 use shopnode_cluster::replica::Replica;
 use shopnode_cluster::replica::images::Blobs;
@@ -26,6 +25,7 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::{info, warn};
 
+pub use self::backups::test_restore;
 pub use self::status::{ArchiveStatus, follow};
 use self::status::{Part, Progress};
 use crate::context::{WorkerContext, WorkerError};
@@ -42,9 +42,6 @@ pub struct Archiving {
     pub service: Arc<BackupService>,
     pub replica: Replica,
     pub blobs: Blobs,
-    pub storage: Storage,
-    /// The directory for test restores. It is removed after each.
-    pub scratch: PathBuf,
     pub status: ArchiveStatus,
 }
 
@@ -91,7 +88,15 @@ impl Reconciler for Archive {
                 let (guard, runtime) = (stop.clone().drop_guard(), Handle::current());
                 let (node, context, progress) =
                     (archiving.clone(), context.clone(), archiving.status.begin());
-                let holder = Arc::new(Holder { node, context, epoch: fence.epoch, progress, stop, runtime });
+                let holder = Holder {
+                    node,
+                    context,
+                    epoch: fence.epoch,
+                    progress,
+                    inventory: Inventory::default(),
+                    stop,
+                    runtime,
+                };
                 self.running = Some((guard, spawn_blocking(move || holder.run())));
             }
             (None, _) => self.ending = self.running.take().map(|(_, task)| task).or(self.ending.take()),
@@ -102,46 +107,65 @@ impl Reconciler for Archive {
 }
 
 /// What the threads of one lease share.
+#[derive(Clone)]
 struct Holder {
     node: Archiving,
     context: WorkerContext,
     epoch: u64,
     progress: Arc<Progress>,
+    inventory: Inventory,
     stop: CancellationToken,
     runtime: Handle,
 }
 
 impl Holder {
-    fn run(self: Arc<Holder>) {
-        let timeline = loop {
-            match self.note(Part::Log, self.find_place()) {
-                Some(timeline) => break timeline,
-                None if self.pause(EVERY) => {}
-                None => return,
+    fn run(self) {
+        loop {
+            let passphrase = self.node.service.passphrase_fingerprint();
+            if let Some(timeline) = self.note(Part::Log, self.find_place()) {
+                info!(timeline, "archiving");
+                let threads =
+                    Holder { stop: self.stop.child_token(), ..self.clone() }.archive(&timeline, passphrase);
+                self.runtime.block_on(self.stop.run_until_cancelled(join_all(threads)));
             }
-        };
-        info!(timeline, "archiving");
-        let is_continuous = self.node.service.settings.continuous;
-        let (holder, name) = (self.clone(), timeline.clone());
-        spawn_blocking(move || backups::run(&holder, &name));
-        if is_continuous {
-            let (holder, name) = (self.clone(), timeline.clone());
-            spawn_blocking(move || images::run(&holder, &name));
-            log::run(&self, &timeline);
+            if !self.pause(EVERY) {
+                return;
+            }
         }
     }
 
-    /// Reads the end of the archive into the progress, and returns the timeline to continue.
+    /// Archives until the lease ends or a check fails. Returns the other threads, which are then ending.
+    fn archive(&self, timeline: &str, passphrase: Option<String>) -> Vec<JoinHandle<()>> {
+        let mut threads = vec![
+            self.spawn(timeline, backups::run),
+            self.spawn(timeline, move |holder, timeline| check::run(holder, timeline, passphrase.as_deref())),
+        ];
+        if self.node.service.settings.continuous {
+            threads.push(self.spawn(timeline, images::run));
+            log::run(self, timeline);
+        }
+        self.runtime.block_on(self.stop.cancelled());
+        threads
+    }
+
+    fn spawn(&self, timeline: &str, run: impl FnOnce(&Holder, &str) + Send + 'static) -> JoinHandle<()> {
+        let (holder, timeline) = (self.clone(), timeline.to_owned());
+        spawn_blocking(move || run(&holder, &timeline))
+    }
+
+    /// Reads what the archive holds into the progress, and returns the timeline to continue.
     fn find_place(&self) -> Result<String, BackupError> {
         let (host, (mut name, next)) = (&self.node.replica.host, self.node.service.timeline_names()?);
         let writer = self.open(&name, RetryPolicy::Request)?;
-        let (mut run, mut backup) = (writer.timeline.runs()?.pop(), writer.timeline.backups()?.pop());
-        let mut proof = writer.timeline.proofs()?.into_iter().map(|proof| proof.at).max();
+        let is_versioned = writer.add_configuration()?;
+        let mut survey = writer.survey()?;
+        let run = survey.run;
         // After this, the node has applied all that any earlier holder had archived.
         let read = host.read(Consistency::Linearizable, None, (Instant::now() + BARRIER_LIMIT).into());
         self.runtime.block_on(read).map_err(|_| BackupError::Stopped)?;
         let applied = self.position()?.index;
-        let mut has_forked = run.map(|run| run.end()).max(backup).is_some_and(|end| end.index > applied);
+        let mut has_forked =
+            run.map(|run| run.end()).max(survey.reach).is_some_and(|end| end.index > applied);
         if let Some(run) = run.filter(|_| !has_forked) {
             let own = host.read_log(run.end().index..=run.end().index, 1)?.and_then(|mut own| own.pop());
             has_forked = own.zip(writer.last_entry(&run)?).is_some_and(|(own, archived)| own != archived);
@@ -152,14 +176,17 @@ impl Holder {
                 timeline = name,
                 "the archive has another history than this cluster: starting a new timeline"
             );
-            (name, run, backup, proof) = (next, None, None, None);
+            (survey, name) = (self.open(&next, RetryPolicy::Request)?.survey()?, next);
         }
-        self.progress.found(run, backup, proof);
+        if let Some(fault) = &survey.fault {
+            warn!(fault, "repairing the archive");
+        }
+        self.progress.found(survey, is_versioned);
         Ok(name)
     }
 
     fn open(&self, timeline: &str, retry_policy: RetryPolicy) -> Result<ArchiveWriter, BackupError> {
-        ArchiveWriter::open(&self.node.service, timeline, retry_policy)
+        ArchiveWriter::open(&self.node.service, timeline, retry_policy, self.inventory.clone())
     }
 
     /// Runs a step with the connection in `writer`. After a failure the next step connects anew, and so reads the
@@ -181,7 +208,7 @@ impl Holder {
     fn note<T>(&self, part: Part, result: Result<T, BackupError>) -> Option<T> {
         match &result {
             Err(BackupError::Stopped) => {}
-            Err(error) if self.progress.fail(part, error) => {
+            Err(error) if self.progress.fail(part, &format!("{error} [{}]", error.code())) => {
                 warn!(?part, code = error.code(), %error, "archiving failed")
             }
             Ok(_) if self.progress.succeed(part) => info!(?part, "archiving works again"),

@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use shop::Timestamp;
 use shop::cluster::Room;
-use shopnode_api_types::cluster::{ArchiveCondition, BackupCondition};
-use shopnode_backup::BackupError;
-use shopnode_backup::archive::{Point, Run};
+use shopnode_api_types::cluster::{ArchiveCondition, BackupCondition, DestinationCondition};
+use shopnode_backup::RetryPolicy;
+use shopnode_backup::archive::{ArchiveWriter, Inventory, Point, Survey};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Backup as Settings;
 use shopnode_telemetry::Metrics;
 use storage::BlobHash;
+use tokio::sync::watch;
 
 use super::Archiving;
 
@@ -29,6 +30,7 @@ pub(super) enum Part {
     Log,
     Backup,
     Images,
+    Check,
     Proof,
 }
 
@@ -55,9 +57,22 @@ struct Known {
     /// The images that no segment names yet.
     new_images: Vec<BlobHash>,
     errors: BTreeMap<Part, String>,
+    /// Whether the images were copied since the last survey.
+    has_images: bool,
+    /// What is wrong with the archive, and the index that it must reach again.
+    loss: Option<(String, u64)>,
+    /// When the destination last passed a check.
+    checked_at: Timestamp,
+    destination: DestinationCondition,
 }
 
 impl Known {
+    /// Returns the index that a restore reaches; `None` if no backup leads to the log that is being written.
+    fn reach(&self, is_continuous: bool) -> Option<u64> {
+        let backup = self.backup.filter(|_| !self.needs_backup(is_continuous))?;
+        Some(self.cursor.map_or(backup.index, |cursor| cursor.archived.max(backup.index)))
+    }
+
     fn needs_backup(&self, is_continuous: bool) -> bool {
         match (self.cursor, self.backup) {
             (Some(cursor), Some(backup)) => is_continuous && backup.index + 1 < cursor.run,
@@ -74,13 +89,54 @@ impl Progress {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn found(&self, run: Option<Run>, backup: Option<Point>, proven_at: Option<Timestamp>) {
+    pub(super) fn found(&self, survey: Survey, is_versioned: bool) {
+        let Survey { backup, reach, run, proven_at, fault } = survey;
         let mut known = self.lock();
-        known.cursor = run.map(|run| Cursor { run: run.name(), archived: run.end().index });
-        (known.backup, known.proven_at) = (backup, proven_at);
-        let followed = run.filter(|run| backup.is_some_and(|backup| backup.index + 1 >= run.name()));
-        if let Some(end) = followed.map(|run| run.end()).max(backup) {
-            known.restorable_until = end.at;
+        // After a gap, the log is archived again from there.
+        known.cursor = run.map(|run| {
+            let archived = reach.map_or(run.end(), |reach| reach.min(run.end())).index;
+            Cursor { run: run.name().min(archived + 1), archived }
+        });
+        (known.backup, known.proven_at, known.has_images) = (backup, proven_at, false);
+        known.destination.is_versioned = is_versioned;
+        known.errors.retain(|part, _| matches!(part, Part::Log | Part::Proof));
+        if let Some(reach) = reach {
+            (known.restorable_until, known.waiting_since) = (reach.at, Some(reach.at));
+        }
+        known.loss = known.loss.take().or(fault.map(|fault| (fault, run.map_or(0, |run| run.end().index))));
+    }
+
+    /// Records that the destination lacks something that was written to it.
+    pub(super) fn lose(&self, cause: String) {
+        let mut known = self.lock();
+        let written = known.cursor.map(|cursor| cursor.archived).max(known.backup.map(|backup| backup.index));
+        known.loss = Some((cause, written.unwrap_or(0)));
+    }
+
+    /// Returns whether the archive reaches less far than before a loss.
+    pub(super) fn has_shrunk(&self, is_continuous: bool) -> bool {
+        let known = self.lock();
+        known.loss.as_ref().is_some_and(|(_, index)| known.reach(is_continuous) < Some(*index))
+    }
+
+    /// Forgets a loss that is made up for, and returns whether there was one.
+    pub(super) fn is_repaired(&self, is_continuous: bool) -> bool {
+        let mut known = self.lock();
+        let reach = known.reach(is_continuous).filter(|_| known.has_images || !is_continuous);
+        // Entries without a command are not archived again.
+        let is_current = reach.is_some() && known.waiting_since.is_none();
+        known.loss.take_if(|(_, index)| is_current || reach >= Some(*index)).is_some()
+    }
+
+    pub(super) fn set_has_images(&self, has_images: bool) {
+        self.lock().has_images = has_images;
+    }
+
+    pub(super) fn checked(&self, at: Timestamp, other_shop: Option<String>, other_cluster: Option<String>) {
+        let mut known = self.lock();
+        (known.destination.other_shop, known.destination.other_cluster) = (other_shop, other_cluster);
+        if known.loss.is_none() {
+            known.checked_at = at;
         }
     }
 
@@ -135,9 +191,12 @@ impl Progress {
     }
 
     /// Returns whether the part worked before.
-    pub(super) fn fail(&self, part: Part, error: &BackupError) -> bool {
-        let text: String = error.to_string().chars().take(MAX_ERROR_CHARS).collect();
-        self.lock().errors.insert(part, format!("{text} [{}]", error.code())).is_none()
+    pub(super) fn fail(&self, part: Part, error: &str) -> bool {
+        self.lock().errors.insert(part, error.chars().take(MAX_ERROR_CHARS).collect()).is_none()
+    }
+
+    pub(super) fn has_failed(&self, part: Part) -> bool {
+        self.lock().errors.contains_key(&part)
     }
 
     /// Returns whether the part failed before.
@@ -147,8 +206,14 @@ impl Progress {
 
     fn condition(&self, settings: &Settings, now: Timestamp) -> ArchiveCondition {
         let known = self.lock();
-        let has_start = known.backup.is_some() && !known.needs_backup(settings.continuous);
+        let has_start = known.reach(settings.continuous).is_some();
         let unsaved_since = if has_start { known.waiting_since } else { Some(known.restorable_until) };
+        let is_in_doubt = known.loss.is_some() || known.errors.contains_key(&Part::Check);
+        let unsaved_since = unsaved_since.into_iter().chain(is_in_doubt.then_some(known.checked_at)).min();
+        let loss = known
+            .loss
+            .as_ref()
+            .map(|(cause, _)| format!("the archive is being repaired: {cause:.MAX_ERROR_CHARS$}"));
         let allowed = match settings.continuous {
             true => MAX_LAG_MILLIS + settings.upload_every_s * 1_000,
             false => 2 * u64::from(settings.every_hours) * 3_600_000,
@@ -160,7 +225,7 @@ impl Progress {
             is_behind: unsaved_since.is_some_and(|since| now.since(since) > allowed),
             backup_at: known.backup.map(|backup| backup.at),
             proven_at: known.proven_at,
-            error: failures.next().map(|(_, error)| error.clone()),
+            error: failures.next().map(|(_, error)| error.clone()).or(loss),
             proof_error: known.errors.get(&Part::Proof).cloned(),
         }
     }
@@ -176,6 +241,7 @@ pub struct ArchiveStatus {
 #[derive(Debug, Default)]
 struct Own {
     destination: Option<String>,
+    passphrase: Option<String>,
     /// The progress while this node holds the lease. Only its threads keep it alive.
     progress: Weak<Progress>,
 }
@@ -198,6 +264,10 @@ impl ArchiveStatus {
             restorable_until: self.clock.now(),
             new_images: Vec::new(),
             errors: BTreeMap::new(),
+            has_images: false,
+            loss: None,
+            checked_at: self.clock.now(),
+            destination: DestinationCondition::default(),
         })));
         self.lock().progress = Arc::downgrade(&progress);
         progress
@@ -209,19 +279,43 @@ impl ArchiveStatus {
         let archive = own.progress.upgrade().map(|progress| progress.condition(settings, self.clock.now()));
         BackupCondition { destination: own.destination.clone(), archive }
     }
+
+    pub fn destination(&self) -> DestinationCondition {
+        let own = self.lock();
+        let found = own.progress.upgrade().map(|progress| progress.lock().destination.clone());
+        DestinationCondition { passphrase_fingerprint: own.passphrase.clone(), ..found.unwrap_or_default() }
+    }
 }
 
 /// Follows the holder of the lease until dropped: releases the log that it has archived, and shows its progress in this
 /// node's metrics.
 pub async fn follow(node: Archiving, metrics: Metrics) {
     let Archiving { replica, status, service, .. } = node;
+    // The time of the newest backup, while another node writes the archive.
+    let newest_backup = watch::Sender::new(None);
     let identifying = async {
+        let mut described = None;
         loop {
-            let service = service.clone();
+            let (service, status, newest) = (service.clone(), status.clone(), *newest_backup.borrow());
+            let identify = move || {
+                let passphrase = service.passphrase_fingerprint();
+                status.lock().passphrase = passphrase;
+                let destination = service.destination_id().ok()?;
+                status.lock().destination = Some(destination);
+                // Again after each backup, because the destination may have been emptied.
+                if newest.is_some() && newest != described {
+                    let writer = ArchiveWriter::open(
+                        &service,
+                        &service.cluster_id,
+                        RetryPolicy::Request,
+                        Inventory::default(),
+                    );
+                    writer.ok()?.add_configuration().ok()?;
+                }
+                newest
+            };
             // An error shows in the status of the node that archives.
-            if let Ok(Ok(id)) = tokio::task::spawn_blocking(move || service.destination_id()).await {
-                status.lock().destination = Some(id);
-            }
+            described = tokio::task::spawn_blocking(identify).await.ok().flatten().or(described);
             tokio::time::sleep(FOLLOW_EVERY * 5).await;
         }
     };
@@ -238,6 +332,8 @@ pub async fn follow(node: Archiving, metrics: Metrics) {
             metrics.backup.unsaved(unsaved_since.map_or(0, |since| now.since(since)));
             if let Some(archive) = archive {
                 replica.host.release_log(archive.archived_index);
+                newest_backup
+                    .send_replace(archive.backup_at.filter(|_| status.lock().progress.strong_count() == 0));
                 let millis = |at: Option<Timestamp>| at.map_or(0, Timestamp::millis);
                 metrics.backup.succeeded(millis(archive.backup_at), millis(archive.proven_at));
             }

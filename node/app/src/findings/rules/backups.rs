@@ -1,6 +1,6 @@
 //! The rules for backups and the archive.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use shop::Timestamp;
 use shopnode_api_types::cluster::{ClusterView, FindingView, NodeView};
@@ -35,7 +35,8 @@ pub fn apply(cluster: &ClusterView, backups: &Backups, now: Timestamp) -> Vec<Fi
         [] => [off(backups, now), old(backups, now), None],
         _ => [behind(cluster, &configured, now), unproven(cluster), directories_differ(&configured)],
     };
-    failed(backups).into_iter().chain(found.into_iter().flatten()).collect()
+    let of_destination = [passphrases_differ(&configured), other_shop(cluster), other_cluster(cluster)];
+    failed(backups).into_iter().chain(found.into_iter().chain(of_destination).flatten()).collect()
 }
 
 fn failed(backups: &Backups) -> Option<FindingView> {
@@ -72,7 +73,9 @@ fn behind(cluster: &ClusterView, configured: &[&NodeView], now: Timestamp) -> Op
             .then(|| finding("archive_behind", None, cause, "shopctl status"));
     };
     let loss = archive.unsaved_since.map(|since| format!("a restore would lose all changes since {since}"));
-    let cause = loss.into_iter().chain(archive.error.clone()).collect::<Vec<_>>().join(": ");
+    let loss =
+        if archive.backup_at.is_some() { loss } else { Some("the first backup is not finished".to_owned()) };
+    let cause = archive.error.clone().or(loss).unwrap_or_default();
     let found = finding("archive_behind", Some(node), cause, in_log("archiv"));
     (archive.is_behind || archive.error.is_some())
         .then_some(FindingView { since: archive.unsaved_since, ..found })
@@ -90,6 +93,45 @@ fn directories_differ(configured: &[&NodeView]) -> Option<FindingView> {
     let count = known.iter().map(|(_, destination)| destination).collect::<BTreeSet<_>>().len();
     let nodes = known.iter().map(|(node, _)| node.to_string()).collect::<Vec<_>>().join(", ");
     let cause = format!("nodes {nodes} back up to {count} different places, so none has the whole archive");
-    let code = "backup_directories_differ";
-    (count > 1).then(|| finding(code, None, cause, format!("shopctl explain {code}")))
+    (count > 1).then(|| explained("backup_directories_differ", cause))
+}
+
+fn passphrases_differ(configured: &[&NodeView]) -> Option<FindingView> {
+    let mut nodes = BTreeMap::<Option<&str>, Vec<String>>::new();
+    // A node reads its passphrase before its destination.
+    for node in
+        configured.iter().filter(|node| node.backup.as_ref().is_some_and(|it| it.destination.is_some()))
+    {
+        if let Some(destination) = &node.backup_destination {
+            nodes.entry(destination.passphrase_fingerprint.as_deref()).or_default().push(node.id.to_string());
+        }
+    }
+    let groups = nodes.iter().map(|(fingerprint, ids)| {
+        format!("{} on node {}", fingerprint.unwrap_or("unreadable"), ids.join(" and "))
+    });
+    let cause = format!(
+        "the passphrases for backups have different fingerprints: {}",
+        Vec::from_iter(groups).join(", ")
+    );
+    (nodes.len() > 1).then(|| explained("backup_passphrases_differ", cause))
+}
+
+fn other_shop(cluster: &ClusterView) -> Option<FindingView> {
+    let timeline = cluster.backup_destination()?.other_shop.as_ref()?;
+    Some(explained(
+        "backup_destination_shared",
+        format!("the destination also holds another shop, in archive/{timeline}"),
+    ))
+}
+
+fn other_cluster(cluster: &ClusterView) -> Option<FindingView> {
+    let timeline = cluster.backup_destination()?.other_cluster.as_ref()?;
+    Some(explained(
+        "shop_runs_twice",
+        format!("another cluster of this shop has written to archive/{timeline} in the last hour"),
+    ))
+}
+
+fn explained(code: &str, cause: String) -> FindingView {
+    finding(code, None, cause, format!("shopctl explain {code}"))
 }

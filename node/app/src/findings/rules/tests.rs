@@ -41,6 +41,7 @@ fn node(id: u64) -> NodeView {
         kafka: None,
         mirror: None,
         backup: None,
+        backup_destination: None,
         digest: None,
     }
 }

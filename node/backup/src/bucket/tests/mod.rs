@@ -1,6 +1,6 @@
 //! Tests of backups in a bucket, with a server and a connection that fail.
 
-mod server;
+pub mod server;
 mod wire;
 
 use std::io::Read;
@@ -18,7 +18,7 @@ use server::{Fault, Server};
 const CREDENTIALS: &str = "aws_access_key_id = AKIA1\naws_secret_access_key = canary\n";
 const MIB: usize = 1024 * 1024;
 
-fn settings(home: &Path, endpoint: &str) -> S3 {
+pub fn settings(home: &Path, endpoint: &str) -> S3 {
     let file = home.join("credentials");
     if !file.exists() {
         let mut options = std::fs::OpenOptions::new();
@@ -67,7 +67,7 @@ fn add(bucket: &Bucket, name: &Name, bytes: &[u8]) -> Result<(), BackupError> {
     })
 }
 
-async fn off<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub async fn off<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     tokio::task::spawn_blocking(work).await.unwrap()
 }
 

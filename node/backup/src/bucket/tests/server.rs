@@ -150,7 +150,15 @@ impl Stored {
                     Some(parts) => parts.insert(query["partNumber"].parse().unwrap(), body),
                     None => return refusal(404, "NoSuchUpload"),
                 };
-                ([("etag", etag)], "").into_response()
+                // Object Lock needs versioning.
+                (
+                    [
+                        ("etag", etag),
+                        ("x-amz-version-id", if self.is_locked { "1" } else { "null" }.to_owned()),
+                    ],
+                    "",
+                )
+                    .into_response()
             }
             "complete" => {
                 let Some(parts) = self.uploads.remove(&upload) else { return refusal(404, "NoSuchUpload") };
@@ -176,7 +184,7 @@ impl Stored {
 
     fn list(&self, query: &HashMap<String, String>) -> Response {
         let prefix = query.get("prefix").map_or("", String::as_str);
-        let after = query.get("continuation-token").cloned().unwrap_or_default();
+        let after = query.get("continuation-token").or(query.get("start-after")).cloned().unwrap_or_default();
         // With a delimiter, all keys of a folder are one item that ends with it.
         let items = self.objects.iter().filter_map(|(key, bytes)| {
             let slash = key.strip_prefix(prefix)?.find('/').filter(|_| query.contains_key("delimiter"));

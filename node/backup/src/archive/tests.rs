@@ -1,0 +1,135 @@
+//! Tests that a writer notices what happens to its files in a bucket. The simulation does so for a directory.
+
+use std::sync::Arc;
+
+use raft::{ArchivedEntry, Position};
+use shop::Timestamp;
+use shopnode_base::config::{Config, SecretFile};
+use shopnode_base::data_dir::write_private;
+use shopnode_base::secrets::SealKey;
+use storage::{MemoryEngine, Store};
+use zeroize::Zeroizing;
+
+use super::{ArchiveWriter, Checker, Inventory};
+use crate::bucket::tests::server::Server;
+use crate::bucket::tests::{off, settings};
+use crate::{BackupService, RetryPolicy};
+
+/// A cluster with a backup at index 0, and one segment for each index from 1 to 5.
+struct Cluster {
+    writer: ArchiveWriter,
+    checker: Checker,
+    home: tempfile::TempDir,
+}
+
+impl Cluster {
+    fn new(port: u16, id: &str, seal: u8) -> Cluster {
+        let (home, mut config) = (tempfile::tempdir().unwrap(), Config::default());
+        let passphrase = home.path().join("passphrase");
+        write_private(&passphrase, b"correct horse battery").unwrap();
+        config.backup.passphrase_file = Some(SecretFile::new(passphrase.to_string_lossy()));
+        config.backup.s3 = settings(home.path(), &format!("http://127.0.0.1:{port}"));
+        let seal = Arc::new(SealKey::from_bytes(Zeroizing::new([seal; 32])));
+        let service = Arc::new(BackupService::new(&config, home.path(), seal, id.to_owned(), 1).unwrap());
+        let writer = ArchiveWriter::open(&service, id, RetryPolicy::Request, Inventory::default()).unwrap();
+        assert!(!writer.add_configuration().unwrap());
+        let cluster = Cluster { writer, checker: Checker::default(), home };
+        cluster.back_up();
+        (1..=5).for_each(|index| cluster.add(index));
+        cluster
+    }
+
+    fn back_up(&self) {
+        let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
+        self.writer.add_backup(&store, Vec::new(), Timestamp::from_millis(0), || true).unwrap();
+    }
+
+    fn add(&self, index: u64) {
+        let blank = [&[0; 16][..], &index.to_be_bytes(), &[0, 0, 0, 2, 1, 0]].concat();
+        let (entries, position) =
+            (ArchivedEntry::decode_all(blank.into()).unwrap(), Position { index, now_ms: index, digest: 0 });
+        self.writer.add_segment(1, entries, position, &[]).unwrap();
+    }
+
+    /// Returns the first error of so many checks.
+    fn check(&mut self, times: usize) -> Option<String> {
+        (0..times)
+            .find_map(|_| self.checker.check(&self.writer, &|| true).err())
+            .map(|error| error.to_string())
+    }
+}
+
+#[tokio::test]
+async fn a_check_is_one_request_and_any_of_them_finds_an_emptied_bucket() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let mut cluster = Cluster::new(port, "a", 1);
+        server.stored().calls.clear();
+        assert_eq!(cluster.check(12), None);
+        assert_eq!(server.stored().calls, ["list"; 12]);
+        server.stored().objects.clear();
+        assert!((0..4).all(|_| cluster.check(1).is_some()));
+        assert_eq!(cluster.writer.survey().unwrap().backup, None);
+        server.stored().is_locked = true;
+        assert!(cluster.writer.add_configuration().unwrap(), "the bucket keeps versions");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_lost_or_cut_segment_ends_what_is_claimed_until_it_is_written_again() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let mut cluster = Cluster::new(port, "a", 1);
+        let key = server.stored().objects.keys().find(|key| key.ends_with("-4.shoplog")).unwrap().clone();
+        let reach = |cluster: &Cluster| cluster.writer.survey().unwrap().reach.unwrap().index;
+        for is_lost in [false, true] {
+            server.stored().objects.insert(key.clone(), "cut".into());
+            if is_lost {
+                server.stored().objects.remove(&key);
+                assert_eq!(cluster.writer.timeline.spans(9).unwrap()[0].to.index, 3);
+            }
+            assert!(cluster.check(6).unwrap().contains(&key));
+            assert_eq!(reach(&cluster), 3);
+            cluster.add(4);
+            assert_eq!((reach(&cluster), cluster.check(6)), (5, None));
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_backup_under_another_passphrase_does_not_count_and_is_not_overwritten() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let before = cluster.writer.service.passphrase_fingerprint();
+        write_private(&cluster.home.path().join("passphrase"), b"correct horse batery").unwrap();
+        assert_ne!(cluster.writer.service.passphrase_fingerprint(), before);
+        let survey = cluster.writer.survey().unwrap();
+        assert!(survey.backup.is_none() && survey.fault.unwrap().contains("wrong passphrase"));
+        cluster.back_up();
+        assert!(cluster.writer.survey().unwrap().backup.is_some());
+        assert_eq!(cluster.writer.timeline.backups().unwrap().len(), 2);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn other_shops_and_other_clusters_of_this_shop_are_told_apart() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let [mut own, old, _staging] =
+            [("a", 1), ("b", 1), ("c", 2)].map(|(id, seal)| Cluster::new(port, id, seal));
+        assert_eq!(own.check(1), None);
+        old.add(6);
+        assert_eq!(own.check(4), None);
+        let seen = own
+            .checker
+            .others
+            .values()
+            .map(|other| (other.is_same_shop, other.changed_at().unwrap().millis()));
+        assert_eq!(Vec::from_iter(seen), [(true, 6), (false, 5)]);
+    })
+    .await;
+}

@@ -1,0 +1,56 @@
+//! Watches the destination and the passphrase. When either has changed, it stops the other threads, so that the holder finds
+//! its place anew.
+
+use std::time::Instant;
+
+use shopnode_backup::archive::Checker;
+use shopnode_backup::{BackupError, RetryPolicy};
+use tracing::warn;
+
+use super::status::Part;
+use super::{EVERY, Holder};
+use crate::payments::restored::cluster_created_at;
+
+/// Another cluster of this shop counts as running for this long after its last change.
+const RUNNING_MILLIS: u64 = 60 * 60 * 1_000;
+
+/// `passphrase` is the fingerprint of the one with which the newest backup was tried.
+pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
+    let (service, mut writer, mut checker, mut due) =
+        (&holder.node.service, None, Checker::default(), Instant::now());
+    let cause = loop {
+        if service.passphrase_fingerprint().as_deref() != passphrase {
+            break "the passphrase has changed".to_owned();
+        }
+        if Instant::now() >= due && !storage::planted!("archive-not-checked") {
+            due = Instant::now() + Checker::interval(service.settings.s3.url.is_some());
+            match holder.step(&mut writer, timeline, RetryPolicy::Request, |writer| {
+                checker.check(writer, &|| holder.goes_on())
+            }) {
+                Err(error @ BackupError::Piece(_)) => break error.to_string(),
+                checked => {
+                    holder.note(Part::Check, checked).into_iter().for_each(|()| report(holder, &checker))
+                }
+            }
+        }
+        if holder.progress.is_repaired(service.settings.continuous) {
+            tracing::info!("the archive is repaired");
+        }
+        if !holder.pause(EVERY) {
+            return;
+        }
+    };
+    warn!(cause, "repairing the archive");
+    holder.progress.lose(cause);
+    holder.stop.cancel();
+}
+
+fn report(holder: &Holder, checker: &Checker) {
+    let (now, created_at) =
+        (holder.context.now(), holder.context.read_blocking(|view| cluster_created_at(view)));
+    let since = created_at.ok().flatten().max(Some(now.minus_millis(RUNNING_MILLIS)));
+    let shop = checker.others.iter().find(|(_, other)| !other.is_same_shop);
+    let cluster = checker.others.iter().find(|(_, other)| other.is_same_shop && other.changed_at() > since);
+    let [shop, cluster] = [shop, cluster].map(|other| other.map(|(name, _)| name.clone()));
+    holder.progress.checked(now, shop, cluster);
+}
