@@ -1,7 +1,7 @@
 //! Routes to create, list and verify this node's backups. A request specifies a backup by name, never by path.
 
 use http::StatusCode;
-use shopnode_app::backups::{list_backups, list_spans, start_backup, start_verification};
+use shopnode_app::backups::{list_backups, list_spans, start_backup, start_test_restore, start_verification};
 use shopnode_backup::Name;
 use shopnode_gateway::{json, parse_id};
 use shopnode_operations as op;
@@ -15,6 +15,9 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::ListBackupSpans, async |call, ()| json(StatusCode::OK, &list_spans(&call).await?, None));
     api.add(op::CreateBackup, async |call, body| job_accepted(start_backup(&call, body.fingerprint).await?));
+    api.add(op::TestRestore, async |call, body| {
+        job_accepted(start_test_restore(&call, body.fingerprint).await?)
+    });
     api.add(op::VerifyBackup, async |call, (id, body)| {
         let name: Name = parse_id(Some(&id))?;
         job_accepted(start_verification(&call, name, body.fingerprint).await?)

@@ -29,6 +29,12 @@ operations! { "backups":
     CreateBackup: POST "/admin/v1/backups", Policy::staff(BackupsWrite),
         (MaybeJson<Empty>) -> 202 "The job": JobAccepted;
 
+    /// Starts a test restore of the archive on this node. Requires active version 10.
+    ///
+    /// The job completes if the restored state has the cluster's digest. The shop is not changed.
+    TestRestore: POST "/admin/v1/backups/test", Policy::staff(BackupsWrite),
+        (MaybeJson<Empty>) -> 202 "The job": JobAccepted;
+
     /// Starts a full verification of a backup: every chunk, checksum and record, and the digest of each table.
     VerifyBackup: POST "/admin/v1/backups/{name}/verify", Policy::staff(BackupsWrite),
         (Id<String> = "The backup's name, from the list", MaybeJson<Empty>) -> 202 "The job": JobAccepted;

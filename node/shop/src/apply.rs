@@ -326,6 +326,11 @@ fn version_of_fields(command: &Command) -> u32 {
     let choice = match command {
         Command::Order(order::Command::PlaceOrder(place)) => place.payment.as_ref(),
         Command::Payment(payment::Command::OpenAttempt(open)) => Some(&open.choice),
+        Command::Broker(crate::broker::Command::CreateJob(job))
+            if job.kind == crate::job::JobKind::TestRestore =>
+        {
+            return crate::version::TEST_RESTORE_SINCE;
+        }
         _ => None,
     };
     let has_gift_card = choice.is_some_and(|choice| choice.provider == Provider::GiftCard);

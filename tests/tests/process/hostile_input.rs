@@ -866,6 +866,7 @@ const WANT_NONE: &[&str] = &[
     // Equal bytes are the same image.
     "upload_image",
     "verify_backup",
+    "test_restore",
     "userinfo_by_post",
     "add_my_passkey",
     "create_passkey_options",

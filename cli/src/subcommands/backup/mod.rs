@@ -35,6 +35,11 @@ pub enum Backup {
     },
     /// List only the spans of time that the archive can restore
     Spans,
+    /// Restore the archive beside the running shop, to prove that it works
+    Test {
+        #[command(flatten)]
+        waiting: Waiting,
+    },
     /// Read a whole backup and recompute the digest of every table
     Verify {
         /// Name of the backup, as shown by `list`
@@ -60,6 +65,9 @@ impl Backup {
                 let query = |limit, cursor| BackupsQuery { limit, cursor };
                 paging::list(context, &op::ListBackups.at([]), paging, query, view::list).await?;
                 if context.output.is_json() { Ok(()) } else { spans(context, false).await }
+            }
+            Self::Test { waiting } => {
+                waiting.begin(context, &op::TestRestore.at([]), "the test restore").await
             }
             Self::Spans => spans(context, true).await,
             Self::Verify { name, waiting } => {

@@ -48,6 +48,7 @@ pub fn one(job: &JobView) -> Vec<Table> {
             ("restored", Cell::number(progress.updated)),
             ("skipped", error_count(progress.failed)),
         ]),
+        JobKind::TestRestore => {}
         JobKind::Backup | JobKind::BackupVerification => lines.push(("done", counted("records"))),
     }
     let detail = if job.status == JobStatus::Completed { "result" } else { "why" };

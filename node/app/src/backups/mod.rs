@@ -107,6 +107,17 @@ pub async fn start_verification(
     start(call, fingerprint, JobKind::BackupVerification, run::Work::Verify(name)).await
 }
 
+/// Starts a job that restores the archive on this node, as a test.
+///
+/// # Errors
+/// `backup_not_configured`, `backup_unusable`, and as [`Call::execute`].
+pub async fn start_test_restore(call: &Call, fingerprint: [u8; 32]) -> Result<StartedJob, Problem> {
+    let service = call.app.backups.clone();
+    let checked = tokio::task::spawn_blocking(move || service.check()).await;
+    checked.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
+    start(call, fingerprint, JobKind::TestRestore, run::Work::TestRestore).await
+}
+
 async fn start(
     call: &Call,
     fingerprint: [u8; 32],

@@ -9,6 +9,7 @@ use shop::broker::Outcome;
 use shop::job::{CreateJob, FinishJob, JobKind, JobStatus, Progress};
 use shopnode_backup::{BackupError, Name};
 use shopnode_gateway::{App, Problem, unexpected};
+use shopnode_workers::archive::test_restore;
 use tokio::runtime::Handle;
 
 use crate::jobs::{JobResult, RunningJob};
@@ -23,6 +24,7 @@ const RECORD_WITHIN: Duration = Duration::from_secs(10);
 pub(super) enum Work {
     Create,
     Verify(Name),
+    TestRestore,
 }
 
 /// State that the working thread shares with the task that reports progress. Both numbers count records.
@@ -123,6 +125,14 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
             let left = (others > 0)
                 .then(|| format!("; kept because they are unreadable or another shop's: {others}"));
             Ok(format!("backup {name} created at index {index}, digest {digest}{}", left.unwrap_or_default()))
+        }
+        Work::TestRestore => {
+            let pause = |rest| {
+                std::thread::sleep(rest);
+                report(0, 0)
+            };
+            let point = test_restore(&app.backups, app.core.store(), app.clock.now(), pause)?;
+            Ok(format!("the archive was restored up to {point}, with the cluster's digest"))
         }
         Work::Verify(name) => {
             let manifest = app.backups.verify(name, report)?;

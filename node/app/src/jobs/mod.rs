@@ -13,13 +13,11 @@ pub use resume::resume_jobs;
 pub use run::StartedJob;
 pub(crate) use run::{JobResult, RunningJob, start_job};
 
-use shop::job::{Job, JobKind};
+use shop::job::Job;
 use shop::user::Scope;
 use shopnode_auth::Principal;
 
 /// Returns whether the caller may see a job. Backup jobs reveal directories, buckets and their errors.
 pub fn may_see_job(principal: &Principal, job: &Job) -> bool {
-    !matches!(job.kind, JobKind::Backup | JobKind::BackupVerification)
-        || principal.has(Scope::BackupsWrite)
-        || principal.has(Scope::ClusterRead)
+    !job.kind.is_of_backups() || principal.has(Scope::BackupsWrite) || principal.has(Scope::ClusterRead)
 }

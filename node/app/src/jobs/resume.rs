@@ -96,9 +96,11 @@ fn resume(app: &App, id: JobId, job: &Job) -> Result<bool, Problem> {
 fn advice(kind: JobKind) -> &'static str {
     match kind {
         JobKind::ProductImport => SEND_AGAIN,
-        JobKind::Backup | JobKind::BackupVerification | JobKind::ImageCopy | JobKind::ImportUndo => {
-            BEGIN_AGAIN
-        }
+        JobKind::Backup
+        | JobKind::BackupVerification
+        | JobKind::TestRestore
+        | JobKind::ImageCopy
+        | JobKind::ImportUndo => BEGIN_AGAIN,
     }
 }
 

@@ -75,8 +75,7 @@ impl Jobs {
 
     /// Returns whether all slots for this kind are free. A job has one from before its creation until its result is stored.
     pub fn is_idle(&self, kind: JobKind) -> bool {
-        let is_backup = matches!(kind, JobKind::Backup | JobKind::BackupVerification);
-        let slots = if is_backup { &self.backups } else { &self.imports };
+        let slots = if kind.is_of_backups() { &self.backups } else { &self.imports };
         slots.available_permits() == MAX_CONCURRENT_JOBS
     }
 

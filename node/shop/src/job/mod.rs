@@ -39,6 +39,14 @@ pub enum JobKind {
     ImageCopy,
     /// Undoes an import. `updated` counts the restored records, and `failed` the skipped ones. Requires active version 9.
     ImportUndo,
+    /// A test restore of the archive. Requires active version 10.
+    TestRestore,
+}
+
+impl JobKind {
+    pub fn is_of_backups(self) -> bool {
+        matches!(self, Self::Backup | Self::BackupVerification | Self::TestRestore)
+    }
 }
 
 /// The status of a job. Stored by position: append only.

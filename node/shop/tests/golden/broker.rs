@@ -104,6 +104,7 @@ fn broker() {
         command(TrimEvents { fence: fence(), below: 70_000 }),
         part("job kind backup", &JobKind::Backup),
         part("job kind backup verification", &JobKind::BackupVerification),
+        part("job kind test restore", &JobKind::TestRestore),
         command(TakeLease { queue: "payments-3".into(), holder: 2, after_epoch: 300 }),
         command(TrimRepliesByEpoch { fence: fence(), keys: vec![(300, [2; 32])] }),
         part("job running", &JobStatus::Running),

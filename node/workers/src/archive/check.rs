@@ -1,8 +1,10 @@
 //! Watches the destination and the passphrase. When either has changed, it stops the other threads, so that the holder finds
 //! its place anew.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use shop::Timestamp;
+use shop::job::{self, JobKind, JobStatus};
 use shopnode_backup::archive::Checker;
 use shopnode_backup::{BackupError, RetryPolicy};
 use tracing::warn;
@@ -11,14 +13,20 @@ use super::status::Part;
 use super::{EVERY, Holder};
 use crate::payments::restored::cluster_created_at;
 
+/// The finding about a failed check should end soon after its cause.
+const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// Another cluster of this shop counts as running for this long after its last change.
 const RUNNING_MILLIS: u64 = 60 * 60 * 1_000;
+/// The newest jobs, among which a test restore is looked for.
+const MAX_JOBS: usize = 10;
 
 /// `passphrase` is the fingerprint of the one with which the newest backup was tried.
 pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
     let (service, mut writer, mut checker, mut due) =
         (&holder.node.service, None, Checker::default(), Instant::now());
+    let mut tested_at = holder.progress.proven_at().unwrap_or_default();
     let cause = loop {
+        tested_at = adopt_test(holder, tested_at).unwrap_or(tested_at);
         if service.passphrase_fingerprint().as_deref() != passphrase {
             break "the passphrase has changed".to_owned();
         }
@@ -28,9 +36,10 @@ pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
                 checker.check(writer, &|| holder.goes_on())
             }) {
                 Err(error @ BackupError::Piece(_)) => break error.to_string(),
-                checked => {
-                    holder.note(Part::Check, checked).into_iter().for_each(|()| report(holder, &checker))
-                }
+                checked => match holder.note(Part::Check, checked) {
+                    Some(()) => report(holder, &checker),
+                    None => due = Instant::now() + RETRY_AFTER,
+                },
             }
         }
         if holder.progress.is_repaired(service.settings.continuous) {
@@ -53,4 +62,19 @@ fn report(holder: &Holder, checker: &Checker) {
     let cluster = checker.others.iter().find(|(_, other)| other.is_same_shop && other.changed_at() > since);
     let [shop, cluster] = [shop, cluster].map(|other| other.map(|(name, _)| name.clone()));
     holder.progress.checked(now, shop, cluster);
+}
+
+/// Takes the result of a test restore that an admin has started on any node, if it ended after `since`. Returns when it ended.
+fn adopt_test(holder: &Holder, since: Timestamp) -> Option<Timestamp> {
+    let jobs = holder.context.read_blocking(|view| job::jobs(view, None, MAX_JOBS)).ok()?.items;
+    let (_, job) = jobs
+        .into_iter()
+        .find(|(_, job)| job.kind == JobKind::TestRestore && job.finished_at > Some(since))?;
+    if job.status == JobStatus::Completed {
+        holder.progress.proven(job.created_at);
+        holder.progress.succeed(Part::Proof);
+    } else {
+        holder.progress.fail(Part::Proof, &job.detail.unwrap_or_default());
+    }
+    job.finished_at
 }
