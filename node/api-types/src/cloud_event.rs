@@ -30,7 +30,7 @@ pub struct CloudEvent {
     /// Any JSON value (section 3.1 of the JSON Event Format for CloudEvents 1.0). For built-in topics it is
     /// an object. For other topics it is the value that the publisher sent.
     pub data: Value,
-    /// The event's sequence number in the feed. Numbers start at 1 and have no gaps.
+    /// The event's sequence number in the feed. Numbers start at 1 and have no gaps, except at a restore.
     pub seq: u64,
     /// The index of the log entry that caused the event.
     pub index: u64,

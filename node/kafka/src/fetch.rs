@@ -164,7 +164,9 @@ impl Fetch {
                     _ => 1,
                 };
                 (end, self.time) = (seq + 1, batch.at.millis() as i64);
-                if self.readers.iter().any(|reader| reader.topic.as_str() == event.describe().topic()) {
+                if event.is_restore()
+                    || self.readers.iter().any(|reader| reader.topic.as_str() == event.describe().topic())
+                {
                     events.push(Recorded::of(&batch, seq, event));
                 }
             }
@@ -172,16 +174,26 @@ impl Fetch {
         Ok((events, end))
     }
 
-    /// Gives an event to the reader of its partition, if that has come along since `from`.
+    /// Gives an event to the reader of its partition, and a restore to all readers.
     fn add(&mut self, recorded: &Recorded, from: u64) -> Result<()> {
+        if recorded.event.is_restore() {
+            return (0..self.readers.len()).try_for_each(|at| self.give(at, recorded, from));
+        }
         let event = recorded.event.describe();
-        let mut readers =
-            self.readers.iter_mut().filter(|reader| reader.topic.as_str() == event.topic()).peekable();
-        let partition = readers.peek().map(|reader| i32::from(partition_of(&event.key(), reader.of)));
-        let is_due = |reader: &&mut Reader| reader.is_open() && (from..=recorded.seq).contains(&reader.next);
-        let Some(reader) = readers.find(|reader| Some(reader.partition) == partition).filter(is_due) else {
+        let has_topic = |reader: &Reader| reader.topic.as_str() == event.topic();
+        let first = self.readers.iter().find(|reader| has_topic(reader));
+        let partition = first.map(|reader| i32::from(partition_of(&event.key(), reader.of)));
+        let found =
+            self.readers.iter().position(|reader| has_topic(reader) && Some(reader.partition) == partition);
+        found.map_or(Ok(()), |at| self.give(at, recorded, from))
+    }
+
+    /// Gives an event to a reader, if that has come along since `from`.
+    fn give(&mut self, at: usize, recorded: &Recorded, from: u64) -> Result<()> {
+        let (reader, event) = (&mut self.readers[at], recorded.event.describe());
+        if !reader.is_open() || !(from..=recorded.seq).contains(&reader.next) {
             return Ok(());
-        };
+        }
         let value = serde_json::to_vec(&CloudEvent::of(STORE.0, recorded))?;
         (self.bytes, reader.room) = (self.bytes + value.len(), reader.room.saturating_sub(value.len()));
         let base = reader.records.first().map_or(recorded.seq, |first| first.offset as u64);
@@ -237,5 +249,38 @@ fn record(seq: u64, timestamp: i64, key: Bytes, value: Bytes) -> Record {
         key: Some(key),
         value: Some(value),
         headers: Default::default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::broker::CreateTopic;
+    use shop::testing::Harness;
+
+    use super::{Fetch, MAX_BYTES, Reader, TopicName};
+
+    #[test]
+    fn every_partition_has_a_restore() {
+        let mut shop = Harness::new();
+        shop.ok(CreateTopic { name: "erp".into(), partitions: 2, retention_days: None });
+        shop.restore_at(1_000);
+        let reader = |partition, offset| Reader {
+            topic: TopicName("erp".into()),
+            partition,
+            of: 2,
+            offset,
+            next: offset,
+            room: MAX_BYTES,
+            scans: 0,
+            records: Vec::new(),
+            error: None,
+        };
+        // The second one has read events that the restore discarded.
+        let readers = vec![reader(0, 1), reader(1, 500)];
+        let mut fetch = Fetch { readers, bytes: 0, max_bytes: MAX_BYTES, first: 1, last: 0, time: 0 };
+        fetch.read(&shop.store).unwrap();
+        for reader in fetch.readers {
+            assert_eq!(Vec::from_iter(reader.records.iter().map(|record| record.offset)), [1_000]);
+        }
     }
 }

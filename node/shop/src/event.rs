@@ -46,6 +46,11 @@ pub trait Describe {
 }
 
 impl Event {
+    /// Returns whether this announces a restore. It belongs to every topic and partition, because any may have lost events.
+    pub fn is_restore(&self) -> bool {
+        matches!(self, Self::Broker(broker::Event::Restored { .. }))
+    }
+
     pub fn describe(&self) -> &dyn Describe {
         match self {
             Self::User(event) => event,

@@ -163,6 +163,21 @@ impl Harness {
         self.shop.forget();
     }
 
+    /// Announces a restore, as the event with this number.
+    pub fn restore_at(&mut self, next_seq: u64) {
+        let last = self.view().scan::<Events>(Span::all().reversed()).next();
+        let (_, batch) = last.expect("an event").expect("a batch");
+        let (next, stamp) =
+            (crate::event::Counters { next_seq, ..batch.counters }, (batch.request, self.now()));
+        let mut tx = self.store.begin();
+        tx.set_scope(Scope(STORE));
+        tx.set_savepoint();
+        crate::restore::continue_at(&mut tx, next, batch.index, batch.index, stamp).expect("a restore");
+        tx.release_savepoint();
+        self.store.commit(tx).expect("a commit");
+        self.shop.forget();
+    }
+
     /// Returns the current state.
     pub fn view(&self) -> View<'_> {
         self.store.view().in_scope(Scope(STORE))

@@ -51,9 +51,12 @@ impl Endpoint {
     }
 }
 
-/// Returns whether one of the patterns chooses an event.
+/// Returns whether one of the patterns chooses an event. All choose a restore, which may have discarded any event.
 pub fn matches(patterns: &[String], topic: &str, kind: &str) -> bool {
     let name = short_type(kind);
+    if name == Some("shop.restored") {
+        return true;
+    }
     patterns.iter().any(|pattern| match (pattern.strip_prefix("topic:"), pattern.strip_suffix('*')) {
         (Some(wanted), _) => wanted == topic,
         (_, Some(start)) => start.is_empty() || name.is_some_and(|name| name.starts_with(start)),

@@ -175,3 +175,12 @@ fn expired_events_are_logged() {
     assert!(log.len() == 3 && log[1].1.1.error.as_ref().unwrap().contains("3 to 3 expired"), "{log:?}");
     assert!(hook.stored().1.retries.is_empty());
 }
+
+#[test]
+fn every_endpoint_learns_of_a_restore() {
+    for pattern in ["order.placed", "refund.*", "topic:erp"] {
+        let mut hook = Hook::new(pattern);
+        hook.shop.restore_at(1_000);
+        assert_eq!(hook.send(|_| 200), [1_000]);
+    }
+}

@@ -47,6 +47,9 @@ pub struct FeedFilter {
 
 impl FeedFilter {
     fn wants(&self, event: &Event) -> bool {
+        if event.is_restore() {
+            return true;
+        }
         let described = event.describe();
         self.topic.as_deref().is_none_or(|topic| described.topic() == topic)
             && self.partition.is_none_or(|(wanted, of)| partition_of(&described.key(), of) == wanted)
@@ -194,6 +197,16 @@ mod tests {
         fn any_position_can_be_asked_for(after in any::<u64>()) {
             let harness = filled(&[2]);
             assert!(feed(&harness.view(), &FeedFilter::default(), after, 10).unwrap().events.len() <= 6);
+        }
+    }
+
+    #[test]
+    fn every_partition_has_a_restore() {
+        let mut harness = filled(&[]);
+        harness.restore_at(1_000);
+        for partition in 0..4 {
+            let filter = FeedFilter { topic: Some("acme".into()), partition: Some((partition, 4)) };
+            assert_eq!(in_pages(&harness, &filter, 10), [1_000]);
         }
     }
 
