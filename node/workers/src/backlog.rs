@@ -208,11 +208,10 @@ fn lag(view: &View<'_>, offsets: Vec<((String, u16), Offset)>) -> Result<u64, Fa
         let (partitions, least) = read.entry(topic).or_insert((0, u64::MAX));
         (*partitions, *least) = (*partitions + 1, (*least).min(offset.seq));
     }
-    let last = queries::last_seq(view)?;
     let mut lag = 0;
     for (topic, (partitions, least)) in read {
         let all = queries::topic(view, &topic)?.map_or(0, |topic| topic.partitions);
-        lag = lag.max(if partitions < all { last } else { last.saturating_sub(least) });
+        lag = lag.max(queries::lag(view, if partitions < all { 0 } else { least })?);
     }
     Ok(lag)
 }

@@ -78,7 +78,7 @@ impl<T> Derived<T> {
                 found.items.extend(derive(cause)?);
             }
         }
-        found.lag = broker::queries::last_seq(view)?.saturating_sub(found.up_to);
+        found.lag = broker::queries::lag(view, found.up_to)?;
         Ok(found)
     }
 

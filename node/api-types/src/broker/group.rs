@@ -1,8 +1,9 @@
 use serde::{Deserialize, Serialize};
-use shop::broker::{CommitOffsets, Group, JoinGroup, MAX_NAME_BYTES, Offset, Position, ResetOffset};
+use shop::broker::{CommitOffsets, Group, JoinGroup, MAX_NAME_BYTES, Offset, Position, ResetOffset, queries};
 use shop::codes::Code;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
+use storage::{Fault, ReadBytes};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Checks, Cursor, Limit};
@@ -40,16 +41,16 @@ pub struct PositionView {
 }
 
 impl GroupView {
-    /// Makes the view of a group. `last_seq` is the feed's end.
-    pub fn of(name: String, group: Group, offsets: Vec<((String, u16), Offset)>, last_seq: u64) -> Self {
+    /// Makes the view of a group.
+    pub fn of(read: &dyn ReadBytes, name: String, group: Group) -> Result<Self, Fault> {
         let position = |((topic, partition), offset): ((String, u16), Offset)| {
             let Offset { seq, updated_at } = offset;
             let member = group.member_of(partition).map(str::to_owned);
-            PositionView { topic, partition, member, seq, lag: last_seq.saturating_sub(seq), updated_at }
+            queries::lag(read, seq).map(|lag| PositionView { topic, partition, member, seq, lag, updated_at })
         };
-        let positions = offsets.into_iter().map(position).collect();
+        let positions = queries::offsets(read, &name)?.into_iter().map(position).collect::<Result<_, _>>()?;
         let Group { epoch, members, created_at, updated_at } = group;
-        Self { name, epoch, members, positions, created_at, updated_at }
+        Ok(Self { name, epoch, members, positions, created_at, updated_at })
     }
 }
 

@@ -4,7 +4,7 @@ mod message;
 mod patterns;
 
 use serde::{Deserialize, Serialize};
-use shop::broker::queries::{event_at, last_seq};
+use shop::broker::queries::{event_at, lag};
 use shop::ids::{EventId, WebhookId};
 use shop::webhook::{Delivery, Endpoint, Progress};
 use shop::{Private, Timestamp};
@@ -104,7 +104,7 @@ impl WebhookView {
                 (true, Some(_)) => WebhookStatus::Failing,
                 (true, None) => WebhookStatus::Active,
             },
-            lag: last_seq(read)?.saturating_sub(progress.after),
+            lag: lag(read, progress.after)?,
             retrying: progress.retries.len(),
             failing_since,
             error,

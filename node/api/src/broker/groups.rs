@@ -21,8 +21,7 @@ pub fn routes(api: &mut Api) {
     api.add(op::GetGroup, async |call, name| {
         let seen = call.read(move |view| {
             let group = queries::group(view, &name)?.ok_or_else(missing)?;
-            let offsets = queries::offsets(view, &name)?;
-            Ok(GroupView::of(name, group, offsets, queries::last_seq(view)?))
+            Ok(GroupView::of(view, name, group)?)
         });
         seen.await?.answer()
     });
@@ -53,11 +52,8 @@ fn missing() -> Problem {
 async fn list(call: Call, query: GroupsQuery) -> Result<Response, Problem> {
     let (after, limit) = query.read()?;
     let seen = call.read(move |view| {
-        let last = queries::last_seq(view)?;
-        let found = queries::groups(view, after, limit)?.try_map(|(name, group)| {
-            let offsets = queries::offsets(view, &name)?;
-            Ok(GroupView::of(name, group, offsets, last))
-        })?;
+        let found =
+            queries::groups(view, after, limit)?.try_map(|(name, group)| GroupView::of(view, name, group))?;
         Ok(Page::of(found, |view| view))
     });
     seen.await?.answer()

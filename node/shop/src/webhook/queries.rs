@@ -58,7 +58,14 @@ pub fn deliveries(
 /// Returns the time of the oldest retained event that an endpoint may still lack.
 pub fn oldest_undelivered(read: &dyn ReadBytes, progress: &Progress) -> Result<Option<Timestamp>, Fault> {
     let next = progress.retries.keys().next().map_or(u64::MAX, |seq| *seq).min(progress.after + 1);
-    Ok(event_at(read, next.max(first_seq(read)?))?.map(|recorded| recorded.at))
+    // That number may have expired, or a restore may have skipped it.
+    for entry in batches_after(read, next.saturating_sub(1))? {
+        let (_, batch) = entry?;
+        if batch.counters.next_seq > next {
+            return Ok(Some(batch.at));
+        }
+    }
+    Ok(None)
 }
 
 /// What an endpoint gets next.

@@ -181,6 +181,9 @@ fn every_endpoint_learns_of_a_restore() {
     for pattern in ["order.placed", "refund.*", "topic:erp"] {
         let mut hook = Hook::new(pattern);
         hook.shop.restore_at(1_000);
+        let oldest = |hook: &Hook| super::oldest_undelivered(&hook.shop.view(), &hook.stored().1).unwrap();
+        assert_eq!(oldest(&hook), Some(hook.shop.now()));
         assert_eq!(hook.send(|_| 200), [1_000]);
+        assert_eq!(oldest(&hook), None);
     }
 }

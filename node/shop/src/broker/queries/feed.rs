@@ -4,7 +4,7 @@ use storage::{Fault, Read, ReadBytes, Span};
 
 use super::{batches_after, last_seq};
 use crate::actor::Actor;
-use crate::broker::{Events, partition_of};
+use crate::broker::{self, Events, partition_of};
 use crate::command::Trace;
 use crate::event::{Batch, Event};
 use crate::ids::RequestId;
@@ -13,6 +13,8 @@ use crate::time::Timestamp;
 
 /// The maximum number of events that one page reads to find those of its topic.
 pub const MAX_EXAMINED: usize = 1_000;
+/// The number of places at which [`lag`] looks for a restore.
+const PROBES: u64 = 16;
 
 /// One event, with the request that caused it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -127,11 +129,35 @@ pub fn first_seq(read: &dyn ReadBytes) -> Result<u64, Fault> {
     Ok(first.map_or(1, |(first, _)| first))
 }
 
+/// Returns the number of retained events after `seq`, without the numbers that restores have skipped.
+///
+/// Reading them all would take too long, so it looks for jumps at even distances. It can miss only a jump that is less
+/// than a sixteenth of the result.
+pub fn lag(read: &dyn ReadBytes, seq: u64) -> Result<u64, Fault> {
+    let last = last_seq(read)?;
+    if seq >= last {
+        return Ok(0);
+    }
+    count_between(read, seq.max(first_seq(read)? - 1), last)
+}
+
+fn count_between(read: &dyn ReadBytes, after: u64, last: u64) -> Result<u64, Fault> {
+    let numbers = last.saturating_sub(after);
+    for probe in (after + 1..=last).step_by((numbers / PROBES).max(1) as usize) {
+        let next = read.scan::<Events>(Span::from(&probe)).next().transpose()?;
+        let Some((first, batch)) = next.filter(|(first, _)| *first <= last) else { break };
+        if let Some(Event::Broker(broker::Event::Restored { last_seq: kept, .. })) = batch.events.first() {
+            return Ok(count_between(read, after, *kept)? + 1 + count_between(read, first, last)?);
+        }
+    }
+    Ok(numbers)
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::{any, proptest};
 
-    use super::{FeedFilter, MAX_EXAMINED, event_at, feed};
+    use super::{FeedFilter, MAX_EXAMINED, event_at, feed, lag};
     use crate::broker::{CreateTopic, PublishEvent};
     use crate::catalog::UpsertProducts;
     use crate::catalog::commands::fixtures::tea;
@@ -207,6 +233,20 @@ mod tests {
         for partition in 0..4 {
             let filter = FeedFilter { topic: Some("acme".into()), partition: Some((partition, 4)) };
             assert_eq!(in_pages(&harness, &filter, 10), [1_000]);
+        }
+    }
+
+    #[test]
+    fn a_lag_counts_events_and_not_the_jumps_of_restores() {
+        let mut harness = filled(&[5, 5, 5]);
+        for seq in [1_000, 1_005, 9_000_000] {
+            harness.restore_at(seq);
+            harness.ok(CreateTopic { name: format!("t{seq}"), partitions: 1, retention_days: None });
+        }
+        let all = in_pages(&harness, &FeedFilter::default(), 100);
+        for seq in all.iter().copied().chain([0, 500, 5_000, u64::MAX]) {
+            let later = all.iter().filter(|other| **other > seq).count() as u64;
+            assert_eq!(lag(&harness.view(), seq).unwrap(), later, "{seq}");
         }
     }
 

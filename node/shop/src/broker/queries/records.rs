@@ -36,8 +36,7 @@ pub fn groups(
     Found::of(read.scan::<Groups>(span), limit)
 }
 
-/// Returns the positions of a group, by topic and partition. The lag of a partition is the feed's last
-/// sequence number less its position.
+/// Returns the positions of a group, by topic and partition.
 pub fn offsets(read: &dyn ReadBytes, group: &str) -> Result<Offsets, Fault> {
     let span = Span::<broker::Offsets>::prefix(&group.to_owned());
     let rows = read.scan::<broker::Offsets>(span).take(MAX_OFFSETS);
