@@ -36,10 +36,10 @@ macro_rules! requests {
     };
 }
 
-// Each ends before the version with compact arrays (KIP-482). Clients of Kafka 4 still speak these (KIP-896).
+// Each with an array ends before the version with compact arrays (KIP-482). Clients of Kafka 4 still speak these (KIP-896).
 requests! {
     SaslHandshake(SaslHandshakeRequest): 0..=1 => "";
-    SaslAuthenticate(SaslAuthenticateRequest): 0..=1 => "";
+    SaslAuthenticate(SaslAuthenticateRequest): 0..=2 => "";
     Metadata(MetadataRequest): 0..=8 => "[s]";
     ListOffsets(ListOffsetsRequest): 1..=1 => "4[s[48]]", 2..=3 => "41[s[48]]", 4..=5 => "41[s[448]]";
     Fetch(FetchRequest): 4..=4 => "44441[s[484]]", 5..=6 => "44441[s[4884]]", 7..=8 => "4444144[s[4884]][s[4]]",
@@ -115,6 +115,10 @@ mod tests {
     /// Returns a request with one item in each array. Zeros fill the fields after the layout.
     fn sample(api: ApiKey, version: i16, layout: &str) -> Vec<u8> {
         let mut frame = [(api as i16).to_be_bytes(), version.to_be_bytes(), [0; 2], [0, 7], [0; 2]].concat();
+        if api == ApiKey::SaslAuthenticate && version == 2 {
+            // A header without tagged fields, and empty compact bytes.
+            frame.put_slice(&[0, 1]);
+        }
         for field in layout.bytes() {
             match field {
                 b's' => frame.put_slice(&[0, 1, b's']),
@@ -138,6 +142,11 @@ mod tests {
             }
         }
         shopnode_fuzz::fuzz(&samples, |frame| decode(Bytes::copy_from_slice(frame)).is_ok());
+    }
+
+    #[test]
+    fn credentials_may_be_compact() {
+        assert!(decode(sample(ApiKey::SaslAuthenticate, 2, "").into()).is_ok());
     }
 
     #[test]
