@@ -25,6 +25,7 @@ use tokio_util::either::Either;
 use zeroize::Zeroizing;
 
 use crate::Broker;
+use crate::groups::Client;
 use crate::request::{self, Request, SERVED};
 
 /// The first byte of TLS (RFC 8446, section 5.1). No frame is so long that its length begins with it.
@@ -152,10 +153,16 @@ impl<S: AsyncReadExt + AsyncWriteExt + Unpin> Connection<'_, S> {
                     // The key may have been revoked while the request waited.
                     broker.admit(key).await.and_then(|_| encode(&header, response))
                 }
-                Request::JoinGroup(request) => encode(&header, broker.join(request).await?),
+                Request::JoinGroup(request) => {
+                    let id = header.client_id.as_deref().unwrap_or_default().to_owned();
+                    let client = Client { id, host: self.peer.ip().to_canonical().to_string() };
+                    encode(&header, broker.join(request, client).await?)
+                }
                 Request::SyncGroup(request) => encode(&header, broker.sync(request).await),
                 Request::Heartbeat(request) => encode(&header, broker.heartbeat(&request)),
                 Request::LeaveGroup(request) => encode(&header, broker.leave(&request)),
+                Request::ListGroups(_) => encode(&header, broker.list_groups().await?),
+                Request::DescribeGroups(request) => encode(&header, broker.describe_groups(request).await?),
                 Request::OffsetFetch(request) => encode(&header, broker.committed(request).await?),
                 Request::OffsetCommit(request) => encode(&header, broker.commit(request, actor).await?),
                 // Such a producer expects no response.

@@ -1,18 +1,23 @@
 //! Coordinates consumer groups by Kafka's classic protocol: all members join, one of them assigns the partitions, and all
 //! get their share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::MutexGuard;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kafka_protocol::ResponseError;
+use kafka_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use kafka_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use kafka_protocol::messages::join_group_response::JoinGroupResponseMember;
+use kafka_protocol::messages::list_groups_response::ListedGroup;
 use kafka_protocol::messages::{
-    HeartbeatRequest, HeartbeatResponse, JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest,
-    LeaveGroupResponse, SyncGroupRequest, SyncGroupResponse,
+    DescribeGroupsRequest, DescribeGroupsResponse, GroupId, HeartbeatRequest, HeartbeatResponse,
+    JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest, LeaveGroupResponse, ListGroupsResponse,
+    SyncGroupRequest, SyncGroupResponse,
 };
+use shop::broker::KafkaGroups;
+use storage::{Read, Span};
 use tokio::sync::oneshot::{Receiver, Sender, channel};
 
 use crate::Broker;
@@ -26,6 +31,7 @@ const MAX_PROTOCOLS: usize = 16;
 const TIMEOUTS: (i32, i32) = (1_000, 1_800_000);
 /// A new group waits for more members, because consumers often start together.
 const FIRST_DELAY: Duration = Duration::from_millis(300);
+const PROTOCOL_TYPE: &str = "consumer";
 
 type Outcome<T> = Result<T, ResponseError>;
 
@@ -43,11 +49,11 @@ impl Broker {
         self.is_coordinator().then(|| self.groups()).ok_or(ResponseError::NotCoordinator)
     }
 
-    pub async fn join(&self, request: JoinGroupRequest) -> anyhow::Result<JoinGroupResponse> {
+    pub async fn join(&self, request: JoinGroupRequest, client: Client) -> anyhow::Result<JoinGroupResponse> {
         let (id, known) = (self.app.fresh_request().map_err(failed)?.to_string(), request.member_id.clone());
         let waiting = self
             .coordinated(&request.group_id)
-            .and_then(|mut groups| groups.join(request, id, Instant::now()));
+            .and_then(|mut groups| groups.join(request, id, client, Instant::now()));
         let refused = JoinGroupResponse::default().with_member_id(known);
         Ok(wait(waiting).await.unwrap_or_else(|error| refused.with_error_code(error.code())))
     }
@@ -74,6 +80,46 @@ impl Broker {
             .and_then(|mut groups| groups.leave(&request.group_id, &request.member_id, Instant::now()));
         LeaveGroupResponse::default().with_error_code(code(left))
     }
+
+    /// Clients add up the lists of all brokers, so only the coordinator names any group.
+    pub async fn list_groups(&self) -> anyhow::Result<ListGroupsResponse> {
+        if !self.is_coordinator() {
+            return Ok(ListGroupsResponse::default());
+        }
+        let mut names = self.groups_with_offsets().await?;
+        names.extend(self.groups().0.keys().cloned());
+        let listed = |name: String| {
+            ListedGroup::default()
+                .with_group_id(GroupId(name.into()))
+                .with_protocol_type(PROTOCOL_TYPE.into())
+        };
+        Ok(ListGroupsResponse::default().with_groups(names.into_iter().map(listed).collect()))
+    }
+
+    pub async fn describe_groups(
+        &self,
+        mut request: DescribeGroupsRequest,
+    ) -> anyhow::Result<DescribeGroupsResponse> {
+        let (stored, mut seen) = (self.groups_with_offsets().await?, BTreeSet::new());
+        // Repeating a name must not multiply the response.
+        request.groups.retain(|name| seen.insert(name.to_string()));
+        let describe = |name: GroupId| {
+            let described = match self.coordinated(&name) {
+                Ok(groups) => groups.describe(&name, stored.contains(name.as_str())),
+                Err(error) => DescribedGroup::default().with_error_code(error.code()),
+            };
+            described.with_group_id(name)
+        };
+        Ok(DescribeGroupsResponse::default().with_groups(request.groups.into_iter().map(describe).collect()))
+    }
+
+    async fn groups_with_offsets(&self) -> anyhow::Result<BTreeSet<String>> {
+        let read = self.app.read_local(|view| {
+            let names = view.scan::<KafkaGroups>(Span::all()).map(|row| row.map(|(name, _)| name));
+            Ok(names.collect::<Result<BTreeSet<String>, _>>()?)
+        });
+        Ok(read.await.map_err(failed)?.value)
+    }
 }
 
 /// A waiting request is dropped when a rebalance begins or this node stops coordinating. Its member then joins again.
@@ -87,6 +133,8 @@ pub struct Groups(BTreeMap<String, Group>);
 struct Group {
     generation: i32,
     phase: Phase,
+    /// How this generation assigns partitions.
+    protocol: String,
     /// The first one assigns the partitions.
     members: BTreeMap<String, Member>,
 }
@@ -98,7 +146,15 @@ enum Phase {
     Stable,
 }
 
+/// What tools show of a member.
+#[derive(Default)]
+pub struct Client {
+    pub id: String,
+    pub host: String,
+}
+
 struct Member {
+    client: Client,
     protocols: Vec<JoinGroupRequestProtocol>,
     session: Duration,
     /// How long it may take to join again.
@@ -120,10 +176,37 @@ impl Groups {
         self.0.is_empty()
     }
 
+    /// As in Kafka, only a stable group shows its protocol and assignments, and an unknown one is `Dead`.
+    fn describe(&self, name: &str, has_offsets: bool) -> DescribedGroup {
+        let described = DescribedGroup::default().with_protocol_type(PROTOCOL_TYPE.into());
+        let Some(group) = self.0.get(name) else {
+            return described.with_group_state(if has_offsets { "Empty" } else { "Dead" }.into());
+        };
+        let (state, protocol) = match group.phase {
+            Phase::Joining { .. } => ("PreparingRebalance", String::new()),
+            Phase::Assigning => ("CompletingRebalance", String::new()),
+            Phase::Stable => ("Stable", group.protocol.clone()),
+        };
+        let members = Vec::from_iter(group.members.iter().map(|(id, member)| {
+            let shown = DescribedGroupMember::default()
+                .with_member_id(id.clone().into())
+                .with_client_id(member.client.id.clone().into())
+                .with_client_host(member.client.host.clone().into());
+            match member.metadata(&protocol) {
+                Some(metadata) => shown
+                    .with_member_metadata(metadata.clone())
+                    .with_member_assignment(member.assignment.clone()),
+                None => shown,
+            }
+        }));
+        described.with_group_state(state.into()).with_protocol_data(protocol.into()).with_members(members)
+    }
+
     fn join(
         &mut self,
         request: JoinGroupRequest,
         new_id: String,
+        client: Client,
         now: Instant,
     ) -> Outcome<Receiver<JoinGroupResponse>> {
         let (name, is_new) = (request.group_id.to_string(), request.member_id.is_empty());
@@ -143,6 +226,7 @@ impl Groups {
         }
         let ((joining, joined), millis) = (channel(), |millis: i32| Duration::from_millis(millis as u64));
         let member = Member {
+            client,
             protocols: request.protocols,
             session: millis(request.session_timeout_ms),
             rebalance: millis(request.rebalance_timeout_ms.clamp(request.session_timeout_ms, TIMEOUTS.1)),
@@ -152,7 +236,12 @@ impl Groups {
             assignment: Bytes::new(),
         };
         let phase = Phase::Joining { from: now + FIRST_DELAY };
-        let group = self.0.entry(name).or_insert(Group { generation: 0, phase, members: BTreeMap::new() });
+        let group = self.0.entry(name).or_insert(Group {
+            generation: 0,
+            phase,
+            protocol: String::new(),
+            members: BTreeMap::new(),
+        });
         group.members.insert(id, member);
         group.rebalance(now);
         group.advance(now);
@@ -258,6 +347,7 @@ impl Group {
         let shared =
             protocols.find(|name| self.members.values().all(|member| member.metadata(name).is_some()));
         let protocol = shared.cloned().unwrap_or_default();
+        self.protocol = protocol.as_str().to_owned();
         let members = self.members.iter().map(|(id, member)| {
             let metadata = member.metadata(&protocol).cloned().unwrap_or_default();
             JoinGroupResponseMember::default().with_member_id(id.clone().into()).with_metadata(metadata)
@@ -283,7 +373,7 @@ mod tests {
     use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 
     use super::{
-        Duration, Groups, Instant, JoinGroupRequest, JoinGroupRequestProtocol, ResponseError,
+        Client, Duration, Groups, Instant, JoinGroupRequest, JoinGroupRequestProtocol, ResponseError,
         SyncGroupRequest,
     };
 
@@ -306,10 +396,10 @@ mod tests {
     fn members_share_the_work_until_one_falls_silent() {
         let (mut groups, start) = (Groups::default(), Instant::now());
         let at = |seconds| start + Duration::from_secs(seconds);
-        let mut a = groups.join(join("", "range"), "a".into(), at(0)).unwrap();
-        let mut b = groups.join(join("", "range"), "b".into(), at(0)).unwrap();
+        let mut a = groups.join(join("", "range"), "a".into(), Client::default(), at(0)).unwrap();
+        let mut b = groups.join(join("", "range"), "b".into(), Client::default(), at(0)).unwrap();
         assert_eq!(
-            groups.join(join("", "sticky"), "c".into(), at(0)).err(),
+            groups.join(join("", "sticky"), "c".into(), Client::default(), at(0)).err(),
             Some(ResponseError::InconsistentGroupProtocol)
         );
         groups.advance(at(1));
@@ -320,15 +410,23 @@ mod tests {
         groups.sync(sync("a", 1), at(1)).unwrap();
         assert_eq!(share.try_recv().unwrap(), "0-3");
         assert_eq!(groups.heartbeat("g", "b", 1, at(9)), Ok(()));
+        let described = groups.describe("g", false);
+        assert_eq!((described.group_state.as_str(), described.protocol_data.as_str()), ("Stable", "range"));
+        assert_eq!(described.members[1].member_assignment, "0-3");
 
         groups.advance(at(12));
         assert_eq!(groups.heartbeat("g", "b", 1, at(12)), Err(ResponseError::RebalanceInProgress));
         assert_eq!(groups.may_commit("g", "a", 1), Err(ResponseError::UnknownMemberId));
-        let again = groups.join(join("b", "range"), "unused".into(), at(12)).unwrap().try_recv().unwrap();
+        let again = groups
+            .join(join("b", "range"), "unused".into(), Client::default(), at(12))
+            .unwrap()
+            .try_recv()
+            .unwrap();
         assert_eq!((again.generation_id, again.leader.as_str()), (2, "b"));
         assert_eq!(groups.may_commit("g", "b", 1), Err(ResponseError::IllegalGeneration));
         assert!(groups.may_commit("g", "", -1).is_err());
         groups.leave("g", "b", at(13)).unwrap();
         assert!(groups.is_empty() && groups.may_commit("g", "", -1).is_ok());
+        assert_eq!(groups.describe("g", false).group_state.as_str(), "Dead");
     }
 }

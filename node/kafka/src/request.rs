@@ -17,7 +17,7 @@ type Layout = (RangeInclusive<i16>, &'static str);
 macro_rules! requests {
     ($($api:ident($message:ident): $($versions:expr => $layout:literal),+;)*) => {
         #[derive(Debug)]
-        #[expect(dead_code, reason = "a producer is refused whatever it asks for")]
+        #[expect(dead_code, reason = "some responses do not depend on the request")]
         pub enum Request {
             /// Its body is not needed, and its response has a form for unknown versions.
             ApiVersions,
@@ -49,6 +49,8 @@ requests! {
     SyncGroup(SyncGroupRequest): 0..=2 => "s4s[sb]", 3..=3 => "s4ss[sb]";
     Heartbeat(HeartbeatRequest): 0..=3 => "";
     LeaveGroup(LeaveGroupRequest): 0..=2 => "";
+    ListGroups(ListGroupsRequest): 0..=2 => "";
+    DescribeGroups(DescribeGroupsRequest): 0..=4 => "[s]";
     OffsetFetch(OffsetFetchRequest): 1..=5 => "s[s[4]]";
     OffsetCommit(OffsetCommitRequest): 2..=4 => "s4s8[s[48s]]", 5..=5 => "s4s[s[48s]]", 6..=6 => "s4s[s[484s]]",
         7..=7 => "s4ss[s[484s]]";

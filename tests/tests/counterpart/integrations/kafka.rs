@@ -104,6 +104,10 @@ async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> R
         let (output, errors) = run(key, in_group).await?;
         ensure!(output.matches("order.placed").count() == new_orders, "{output}{errors}");
     }
+    let mut groups = Command::new(node::python()?);
+    groups.arg(node::counterpart("kafka_groups.py")).arg(&dev.file.kafka).env("KEY", key);
+    let (output, errors) = ended(Program::start(&mut groups)?).await?;
+    ensure!(output == "erp EMPTY\n", "{output}{errors}");
     let (output, errors) = run(&key_with(&dev.admin(), "orders:read").await?, "-C -t orders -e").await?;
     ensure!(output.is_empty() && errors.contains("lacks the scope events:read"), "{output}{errors}");
     let (_, errors) = run(key, "-P -t orders <<<hello").await?;
