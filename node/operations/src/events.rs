@@ -3,7 +3,7 @@
 use shop::user::Scope::{EventsRead, EventsWrite};
 use shopnode_api_types::broker::{
     AssignmentView, CommitInput, EpochView, FeedQuery, FeedView, GroupView, GroupsQuery, HeartbeatInput,
-    JoinInput, MembershipView, PositionInput, PublishInput, Published, TopicInput, TopicView,
+    JoinInput, KafkaGroupView, MembershipView, PositionInput, PublishInput, Published, TopicInput, TopicView,
 };
 
 use crate::Policy;
@@ -28,6 +28,10 @@ operations! { "events":
     /// Lists the consumer groups with their positions and lag.
     ListGroups: GET "/admin/v1/groups", Policy::only(EventsRead),
         (Query<GroupsQuery>) -> 200 "Groups": List<GroupView>;
+
+    /// Lists the groups of Kafka consumers with their offsets and lag.
+    ListKafkaGroups: GET "/admin/v1/kafka-groups", Policy::only(EventsRead),
+        (Query<GroupsQuery>) -> 200 "Groups": List<KafkaGroupView>;
 
     /// Returns a consumer group: its members, and for each committed partition its owner, position and lag.
     GetGroup: GET "/admin/v1/groups/{group}", Policy::only(EventsRead),

@@ -15,6 +15,9 @@ use crate::paging::{self, Paging};
 pub enum Group {
     /// List consumer groups
     List {
+        /// List the groups of Kafka consumers instead
+        #[arg(long)]
+        kafka: bool,
         #[command(flatten)]
         paging: Paging,
     },
@@ -43,9 +46,13 @@ pub enum Group {
 impl Group {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List { paging } => {
+            Self::List { kafka, paging } => {
                 let query = |limit, cursor| GroupsQuery { limit, cursor };
-                paging::list(context, &op::ListGroups.at([]), paging, query, view::list).await
+                if kafka {
+                    paging::list(context, &op::ListKafkaGroups.at([]), paging, query, view::kafka).await
+                } else {
+                    paging::list(context, &op::ListGroups.at([]), paging, query, view::list).await
+                }
             }
             Self::Get { group } => {
                 let answer = context.client.get(&op::GetGroup.at([&group]), &()).await?;

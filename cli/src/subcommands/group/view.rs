@@ -1,6 +1,6 @@
 //! Consumer groups as tables.
 
-use shopnode_api_types::broker::GroupView;
+use shopnode_api_types::broker::{GroupView, KafkaGroupView};
 
 use crate::table::{Cell, Table};
 
@@ -15,6 +15,23 @@ pub fn list(groups: &[GroupView]) -> Table {
             Cell::maybe(group.positions.iter().map(|at| at.lag).max()),
             Cell::time(group.updated_at),
         ]);
+    }
+    table
+}
+
+/// Makes a table with one line for each topic of each Kafka group.
+pub fn kafka(groups: &[KafkaGroupView]) -> Table {
+    let mut table = Table::new(&["GROUP", "TOPIC", "OFFSET", "LAG", "COMMITTED"]);
+    for group in groups {
+        for at in &group.topics {
+            table.row(vec![
+                Cell::text(&group.name),
+                Cell::text(&at.topic),
+                Cell::number(at.offset),
+                Cell::number(at.lag),
+                Cell::time(group.updated_at),
+            ]);
+        }
     }
     table
 }

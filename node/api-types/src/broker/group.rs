@@ -1,5 +1,9 @@
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
-use shop::broker::{CommitOffsets, Group, JoinGroup, MAX_NAME_BYTES, Offset, Position, ResetOffset, queries};
+use shop::broker::{
+    CommitOffsets, Group, JoinGroup, KafkaGroup, MAX_NAME_BYTES, Offset, Position, ResetOffset, queries,
+};
 use shop::codes::Code;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
@@ -54,7 +58,39 @@ impl GroupView {
     }
 }
 
-/// The query of `GET /admin/v1/groups`.
+/// A group of Kafka consumers that has committed offsets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct KafkaGroupView {
+    pub name: String,
+    pub topics: Vec<KafkaTopicView>,
+    /// The time of the last commit.
+    pub updated_at: Timestamp,
+}
+
+/// A Kafka group's position in a topic.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct KafkaTopicView {
+    pub topic: String,
+    /// The lowest committed offset of the topic's partitions: the next sequence number to read.
+    pub offset: u64,
+    /// The number of events from `offset` on in the whole feed, across all topics.
+    pub lag: u64,
+}
+
+impl KafkaGroupView {
+    pub fn of(read: &dyn ReadBytes, name: String, group: KafkaGroup) -> Result<Self, Fault> {
+        let mut slowest = BTreeMap::<String, u64>::new();
+        for ((topic, _), (offset, _)) in group.offsets {
+            slowest.entry(topic).and_modify(|least| *least = offset.min(*least)).or_insert(offset);
+        }
+        let topics = slowest.into_iter().map(|(topic, offset)| {
+            queries::lag(read, offset.saturating_sub(1)).map(|lag| KafkaTopicView { topic, offset, lag })
+        });
+        Ok(Self { name, topics: topics.collect::<Result<_, _>>()?, updated_at: group.updated_at })
+    }
+}
+
+/// The query of `GET /admin/v1/groups` and `GET /admin/v1/kafka-groups`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]

@@ -7,7 +7,8 @@ use shop::broker::{LeaveGroup, Outcome, queries};
 use shop::{Code, Rejection};
 use shopnode_api_types::Page;
 use shopnode_api_types::broker::{
-    AssignmentView, EpochView, GroupView, GroupsQuery, JoinInput, MembershipView, SESSION_SECONDS,
+    AssignmentView, EpochView, GroupView, GroupsQuery, JoinInput, KafkaGroupView, MembershipView,
+    SESSION_SECONDS,
 };
 use shopnode_base::terms::READ_TIMEOUT;
 use shopnode_gateway::{Call, CommandResult, Json, Problem, unexpected};
@@ -18,6 +19,7 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::ListGroups, list);
+    api.add(op::ListKafkaGroups, list_kafka);
     api.add(op::GetGroup, async |call, name| {
         let seen = call.read(move |view| {
             let group = queries::group(view, &name)?.ok_or_else(missing)?;
@@ -55,6 +57,15 @@ async fn list(call: Call, query: GroupsQuery) -> Result<Response, Problem> {
         let found =
             queries::groups(view, after, limit)?.try_map(|(name, group)| GroupView::of(view, name, group))?;
         Ok(Page::of(found, |view| view))
+    });
+    seen.await?.answer()
+}
+
+async fn list_kafka(call: Call, query: GroupsQuery) -> Result<Response, Problem> {
+    let (after, limit) = query.read()?;
+    let seen = call.read(move |view| {
+        let found = queries::kafka_groups(view, after, limit)?;
+        Ok(Page::of(found.try_map(|(name, group)| KafkaGroupView::of(view, name, group))?, |view| view))
     });
     seen.await?.answer()
 }

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
+use shopnode_tests::shopctl::shopctl;
 use shopnode_tests::{Api, Dev, node, orders, ports, turn, wait};
 
 use super::{PATIENCE, Program, UNLIMITED, buy, feed, insist, kill_leader};
@@ -108,6 +109,8 @@ async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> R
     groups.arg(node::counterpart("kafka_groups.py")).arg(&dev.file.kafka).env("KEY", key);
     let (output, errors) = ended(Program::start(&mut groups)?).await?;
     ensure!(output == "erp EMPTY\n", "{output}{errors}");
+    let listed = shopctl(&[("SHOPNODE_DEV_JSON", &dev.home())], &["group", "list", "--kafka"], "")?.done()?;
+    ensure!(listed.contains("erp") && listed.contains("orders"), "{listed}");
     let (output, errors) = run(&key_with(&dev.admin(), "orders:read").await?, "-C -t orders -e").await?;
     ensure!(output.is_empty() && errors.contains("lacks the scope events:read"), "{output}{errors}");
     let (_, errors) = run(key, "-P -t orders <<<hello").await?;

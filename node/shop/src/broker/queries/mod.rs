@@ -4,7 +4,7 @@ mod feed;
 mod records;
 
 pub use feed::{FeedFilter, FeedPage, MAX_EXAMINED, Recorded, event_at, feed, first_seq, first_since, lag};
-pub use records::{assignment, group, groups, members, offsets, topic, topics};
+pub use records::{assignment, group, groups, kafka_groups, members, offsets, topic, topics};
 
 use storage::{Fault, Read, ReadBytes, Span};
 

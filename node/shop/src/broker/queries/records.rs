@@ -2,7 +2,9 @@
 
 use storage::{Fault, Read, ReadBytes, Span};
 
-use crate::broker::{self, Group, Groups, MAX_GROUPS, MAX_TOPICS, Offset, Position, Topic, Topics};
+use crate::broker::{
+    self, Group, Groups, KafkaGroup, KafkaGroups, MAX_GROUPS, MAX_TOPICS, Offset, Position, Topic, Topics,
+};
 use crate::pagination::Found;
 
 /// The maximum number of positions of one group that a query reads.
@@ -34,6 +36,16 @@ pub fn groups(
 ) -> Result<Found<(String, Group), String>, Fault> {
     let span = after.map_or_else(Span::all, |after| Span::after(&after));
     Found::of(read.scan::<Groups>(span), limit)
+}
+
+/// Returns groups of Kafka consumers, by name.
+pub fn kafka_groups(
+    read: &dyn ReadBytes,
+    after: Option<String>,
+    limit: usize,
+) -> Result<Found<(String, KafkaGroup), String>, Fault> {
+    let span = after.map_or_else(Span::all, |after| Span::after(&after));
+    Found::of(read.scan::<KafkaGroups>(span), limit)
 }
 
 /// Returns the positions of a group, by topic and partition.
