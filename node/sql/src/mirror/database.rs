@@ -1,4 +1,7 @@
 //! Reads and writes the copy.
+//!
+//! A pooler may give the server's connection to another client after each transaction ("Features" in PgBouncer's manual).
+//! So every statement runs in a transaction, settings are local to it, and queries use the unnamed prepared statement.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -8,7 +11,7 @@ use anyhow::{Result, ensure};
 use bytes::Bytes;
 use futures::SinkExt;
 use rusqlite::types::Value;
-use tokio_postgres::types::ToSql;
+use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Transaction};
 
 use super::changes::{Copied, Key};
@@ -16,12 +19,14 @@ use super::statements::{self, POSITION, RECORDS, tables_of};
 
 /// The server ends the transaction of a node that has frozen, because it would block the next writer. A crash of the server
 /// may lose the last transactions, but only whole ones, which the next comparison repeats.
-const SESSION: &str = "SET idle_in_transaction_session_timeout = '20s'; SET statement_timeout = '30s';
-    SET synchronous_commit = off; SET standard_conforming_strings = on;";
+const SETTINGS: &str =
+    "SET LOCAL idle_in_transaction_session_timeout = '20s'; SET LOCAL statement_timeout = '30s';
+    SET LOCAL synchronous_commit = off; SET LOCAL standard_conforming_strings = on;";
 const COLUMNS: &str = "SELECT table_name::text, column_name::text FROM information_schema.columns WHERE table_schema::text = $1";
 
 pub(super) struct Database {
     client: Client,
+    schema: String,
     /// Counts the takeovers. Only the latest may write.
     writer: i64,
 }
@@ -29,39 +34,42 @@ pub(super) struct Database {
 impl Database {
     /// Creates what the schema lacks, and takes over from the previous writer.
     pub async fn open(mut client: Client, schema: &str) -> Result<Self> {
-        client.batch_execute(&format!("{SESSION} SET search_path = \"{schema}\"")).await?;
-        let tx = client.transaction().await?;
+        let tx = begin(&mut client, schema).await?;
+        let find = "SELECT 1 FROM pg_namespace WHERE nspname::text = $1";
         // `IF NOT EXISTS` would need the right to create schemas even if this one exists.
-        if tx.query_opt("SELECT FROM pg_namespace WHERE nspname::text = $1", &[&schema]).await?.is_none() {
+        if tx.query_typed_opt(find, &[(&schema, Type::TEXT)]).await?.is_none() {
             tx.batch_execute(&format!("CREATE SCHEMA \"{schema}\"")).await?;
         }
-        let columns = tx.query(COLUMNS, &[&schema]).await?;
+        let columns = tx.query_typed(COLUMNS, &[(&schema, Type::TEXT)]).await?;
         let columns =
             columns.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect::<Result<_>>()?;
         tx.batch_execute(&statements::additions(&columns)).await?;
         let take_over = format!("UPDATE {POSITION} SET writer = writer + 1 RETURNING writer");
-        let writer = tx.query_one(&take_over, &[]).await?.try_get(0)?;
+        let writer = tx.query_typed_one(&take_over, &[]).await?.try_get(0)?;
         tx.commit().await?;
-        Ok(Self { client, writer })
+        Ok(Self { client, schema: schema.to_owned(), writer })
     }
 
     /// Returns the hashes of the next `limit` records after a key.
-    pub async fn hashes(&self, after: &[u8], limit: usize) -> Result<BTreeMap<Key, i64>> {
+    pub async fn hashes(&mut self, after: &[u8], limit: usize) -> Result<BTreeMap<Key, i64>> {
         let select = format!("SELECT key, hash FROM {RECORDS} WHERE key > $1 ORDER BY key LIMIT {limit}");
-        let rows = self.client.query(&select, &[&after]).await?;
+        let tx = begin(&mut self.client, &self.schema).await?;
+        let rows = tx.query_typed(&select, &[(&after, Type::BYTEA)]).await?;
+        tx.commit().await?;
         rows.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect()
     }
 
     /// Replaces the rows of records, which are in the order of their keys, and the position, in one transaction.
     pub async fn write(&mut self, records: Vec<Copied>, index: Option<u64>) -> Result<()> {
-        let tx = self.client.transaction().await?;
+        let tx = begin(&mut self.client, &self.schema).await?;
         let update = format!("UPDATE {POSITION} SET log_index = $1, updated_at = now() WHERE writer = $2");
-        let updated = tx.execute(&update, &[&index.map(u64::cast_signed), &self.writer]).await?;
+        let index = index.map(u64::cast_signed);
+        let updated = tx.execute_typed(&update, &[(&index, Type::INT8), (&self.writer, Type::INT8)]).await?;
         ensure!(updated == 1, "another node or shop writes to this schema");
 
         let keys = Vec::from_iter(records.iter().map(|record| &record.key));
-        let known =
-            tx.query(&format!("DELETE FROM {RECORDS} WHERE key = ANY($1) RETURNING key"), &[&keys]).await?;
+        let delete = format!("DELETE FROM {RECORDS} WHERE key = ANY($1) RETURNING key");
+        let known = tx.query_typed(&delete, &[(&keys, Type::BYTEA_ARRAY)]).await?;
         let known = known.iter().map(|row| row.try_get(0)).collect::<Result<BTreeSet<Key>, _>>()?;
         for records in records.chunk_by(|one, other| one.source.prefix == other.source.prefix) {
             replace(&tx, records, &known).await?;
@@ -77,6 +85,13 @@ impl Database {
     }
 }
 
+async fn begin<'a>(client: &'a mut Client, schema: &str) -> Result<Transaction<'a>> {
+    let tx = client.transaction().await?;
+    // Unless the path names them, the temporary tables of another client would come first.
+    tx.batch_execute(&format!("{SETTINGS} SET LOCAL search_path = \"{schema}\", pg_temp")).await?;
+    Ok(tx)
+}
+
 /// Replaces the rows of records of one source. Only the `known` ones have any yet.
 async fn replace(tx: &Transaction<'_>, records: &[Copied], known: &BTreeSet<Key>) -> Result<()> {
     let replaced = Vec::from_iter(records.iter().filter(|record| known.contains(&record.key)));
@@ -87,11 +102,12 @@ async fn replace(tx: &Transaction<'_>, records: &[Copied], known: &BTreeSet<Key>
     };
     let column = |at: usize| Vec::from_iter(replaced.iter().map(|record| text(&record.owner[at])));
     let owners = Vec::from_iter((0..records[0].owner.len()).map(column));
-    let owners = Vec::from_iter(owners.iter().map(|column| column as &(dyn ToSql + Sync)));
+    let owners =
+        Vec::from_iter(owners.iter().map(|column| (column as &(dyn ToSql + Sync), Type::TEXT_ARRAY)));
     let tables = Vec::from_iter(tables_of(records[0].source));
     for (at, table) in tables.into_iter().enumerate() {
         if !replaced.is_empty() {
-            tx.execute(&statements::delete(table), &owners).await?;
+            tx.execute_typed(&statements::delete(table), &owners).await?;
         }
         let rows = String::from_iter(records.iter().map(|record| record.rows[at].as_str()));
         copy(tx, &statements::copy(table), rows).await?;

@@ -64,6 +64,23 @@ impl Postgres {
         Ok(server.child.wait().map(drop)?)
     }
 
+    /// Puts PgBouncer in front, with one connection for the transactions of all clients.
+    async fn pool(&mut self) -> Result<Program> {
+        let (port, file) = (ports::free_port()?, self.home.path().join("pgbouncer.ini"));
+        let settings = format!(
+            "[databases]\npostgres = host=127.0.0.1 port={} user=postgres\n\
+             [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
+             auth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n",
+            self.port
+        );
+        std::fs::write(&file, settings)?;
+        let pooler = Program::start(Command::new("pgbouncer").args(["-u", "postgres"]).arg(file))?;
+        self.url = format!("postgres://postgres@127.0.0.1:{port}/postgres");
+        std::fs::write(&self.url_file, &self.url)?;
+        self.has("SELECT true").await.with_context(|| pooler.errors())?;
+        Ok(pooler)
+    }
+
     pub fn setting(&self) -> (&str, &str) {
         ("SHOPNODE_MIRROR__POSTGRES_FILE", self.url_file.path().to_str().unwrap_or_default())
     }
@@ -167,4 +184,20 @@ async fn the_copy_equals_the_shop_after_every_node_and_the_database_have_crashed
 
     database.sql("DROP SCHEMA shop CASCADE")?;
     equals(&dev.admin(), &database).await.map(drop)
+}
+
+#[tokio::test]
+async fn the_copy_shares_a_database_with_others() -> Result<()> {
+    let mut database = Postgres::start().await?;
+    let _pooler = database.pool().await?;
+    let session = "SELECT current_setting('search_path'), current_setting('synchronous_commit'),
+        current_setting('statement_timeout'), count(*) FROM pg_prepared_statements";
+    let before = database.sql(session)?;
+    let dev = Dev::empty_with(&[UNLIMITED, database.setting()]).await?;
+    orders::sell(&dev.admin(), "TEA-01-1", 10).await?;
+    buy(&dev.admin(), 1).await?;
+    database.has("SELECT count(*) = 1 FROM shop.orders").await?;
+    let after = database.sql(session)?;
+    ensure!(after == before, "another client gets {after} instead of {before}");
+    Ok(())
 }
