@@ -14,7 +14,9 @@ impl Node {
     /// # Errors
     /// When a file of the configuration cannot be used.
     pub(crate) fn mirroring(&self) -> Result<Option<Mirroring>> {
-        let Some(mirror) = Mirror::of(&self.config.mirror)?.map(Arc::new) else { return Ok(None) };
+        // Unlike the cluster's id, the seal key stays the same in a restore.
+        let shop = self.seal.id().to_string();
+        let Some(mirror) = Mirror::of(&self.config.mirror, shop)?.map(Arc::new) else { return Ok(None) };
         let (store, status) = (self.replica.store.clone(), self.mirror.clone());
         let replica = Replica {
             store,

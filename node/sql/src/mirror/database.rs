@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::pin::pin;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use futures::SinkExt;
 use rusqlite::types::Value;
@@ -32,8 +32,8 @@ pub(super) struct Database {
 }
 
 impl Database {
-    /// Creates what the schema lacks, and takes over from the previous writer.
-    pub async fn open(mut client: Client, schema: &str) -> Result<Self> {
+    /// Creates what the schema lacks, and takes over from the previous writer of the same shop.
+    pub async fn open(mut client: Client, schema: &str, shop: &str) -> Result<Self> {
         let tx = begin(&mut client, schema).await?;
         let find = "SELECT 1 FROM pg_namespace WHERE nspname::text = $1";
         // `IF NOT EXISTS` would need the right to create schemas even if this one exists.
@@ -44,8 +44,16 @@ impl Database {
         let columns =
             columns.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect::<Result<_>>()?;
         tx.batch_execute(&statements::additions(&columns)).await?;
-        let take_over = format!("UPDATE {POSITION} SET writer = writer + 1 RETURNING writer");
-        let writer = tx.query_typed_one(&take_over, &[]).await?.try_get(0)?;
+        let take_over = format!(
+            "UPDATE {POSITION} SET writer = writer + 1, shop = $1 WHERE coalesce(shop, $1) = $1 RETURNING writer"
+        );
+        let taken = tx.query_typed_opt(&take_over, &[(&shop, Type::TEXT)]).await?;
+        let refusal = || {
+            format!(
+                "the schema {schema} has the copy of another shop: change mirror.schema, or drop the schema"
+            )
+        };
+        let writer = taken.with_context(refusal)?.try_get(0)?;
         tx.commit().await?;
         Ok(Self { client, schema: schema.to_owned(), writer })
     }

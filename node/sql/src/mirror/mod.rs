@@ -35,6 +35,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub struct Mirror {
     server: Server,
     settings: config::Mirror,
+    /// Marks the schema as this shop's.
+    shop: String,
 }
 
 impl Mirror {
@@ -42,9 +44,13 @@ impl Mirror {
     ///
     /// # Errors
     /// When a file of the configuration cannot be used.
-    pub fn of(settings: &config::Mirror) -> Result<Option<Self>> {
+    pub fn of(settings: &config::Mirror, shop: String) -> Result<Option<Self>> {
         let Some(file) = &settings.postgres_file else { return Ok(None) };
-        Ok(Some(Self { server: Server::of(file, settings.root_file.as_ref())?, settings: settings.clone() }))
+        Ok(Some(Self {
+            server: Server::of(file, settings.root_file.as_ref())?,
+            settings: settings.clone(),
+            shop,
+        }))
     }
 
     /// Writes the copy until an error occurs, and returns its text. After each transaction, `report` gets the index up to
@@ -53,7 +59,7 @@ impl Mirror {
         let Err(error) = async {
             let (client, connection) = in_time(self.server.connect()).await.context("cannot connect")?;
             let follow = async {
-                let database = in_time(Database::open(client, &self.settings.schema)).await?;
+                let database = in_time(Database::open(client, &self.settings.schema, &self.shop)).await?;
                 self.follow(database, replica, report).await
             };
             tokio::select! {

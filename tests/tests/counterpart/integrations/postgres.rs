@@ -189,6 +189,7 @@ async fn the_copy_equals_the_shop_after_every_node_and_the_database_have_crashed
 #[tokio::test]
 async fn the_copy_shares_a_database_with_others() -> Result<()> {
     let mut database = Postgres::start().await?;
+    database.sql("CREATE PUBLICATION everything FOR ALL TABLES")?;
     let _pooler = database.pool().await?;
     let session = "SELECT current_setting('search_path'), current_setting('synchronous_commit'),
         current_setting('statement_timeout'), count(*) FROM pg_prepared_statements";
@@ -199,5 +200,17 @@ async fn the_copy_shares_a_database_with_others() -> Result<()> {
     database.has("SELECT count(*) = 1 FROM shop.orders").await?;
     let after = database.sql(session)?;
     ensure!(after == before, "another client gets {after} instead of {before}");
+
+    // As release 0.3.0 has created it.
+    database.sql("ALTER TABLE shop.shopnode_position DROP shop, DROP CONSTRAINT shopnode_position_pkey")?;
+    buy(&dev.admin(), 1).await?;
+    database.has("SELECT count(*) = 2 FROM shop.orders").await?;
+
+    let other = Dev::empty_with(&[UNLIMITED, database.setting()]).await?;
+    wait::until("the second shop to be refused", PATIENCE, || async {
+        other.admin().get("/admin/v1/cluster").await.ok()?.text.contains("copy of another shop").then_some(())
+    })
+    .await?;
+    ensure!(database.sql("SELECT count(*) FROM shop.orders")? == "2", "the second shop has changed the copy");
     Ok(())
 }
