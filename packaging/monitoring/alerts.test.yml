@@ -57,6 +57,10 @@ tests:
       - {series: 'shopnode_queue_lag_events{job="shopnode", instance="well", group="mail"}', values: 100x120}
       - {series: 'shopnode_consumer_group_lag_events{job="ill", group="billing"}', values: 10001x120}
       - {series: 'shopnode_consumer_group_lag_events{job="well", group="billing"}', values: 10000x120}
+      - {series: 'shopnode_webhook_lag_seconds{job="ill", endpoint="erp"}', values: 901x120}
+      - {series: 'shopnode_webhook_lag_seconds{job="well", endpoint="erp"}', values: 900x120}
+      - {series: 'shopnode_mirror_lag_seconds{job="ill"}', values: 301x120}
+      - {series: 'shopnode_mirror_lag_seconds{job="well"}', values: 300x120}
 
       - {series: 'shopnode_read_model_lag_seconds{job="shopnode", instance="ill"}', values: 301x120}
       - {series: 'shopnode_read_model_lag_seconds{job="shopnode", instance="well"}', values: 300x120}
@@ -107,6 +111,8 @@ tests:
           - {labels: '{alertname="MailHeldBack", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="MessagesWait", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="ConsumerLags", job="ill"}', value: 1}
+          - {labels: '{alertname="WebhookLags", job="ill"}', value: 1}
+          - {labels: '{alertname="MirrorLags", job="ill"}', value: 1}
           - {labels: '{alertname="ReadModelBehind", job="shopnode", instance="ill"}', value: 1}
           - {labels: '{alertname="ReadModelUnavailable", job="shopnode", instance="failed"}', value: 1}
           - {labels: '{alertname="DiskLow", job="shopnode", instance="ill"}', value: 1}

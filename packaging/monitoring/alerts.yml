@@ -125,6 +125,20 @@ groups:
         annotations:
           summary: A consumer group is far behind
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#consumerlags
+      - alert: WebhookLags
+        expr: max by (job, endpoint) (shopnode_webhook_lag_seconds) > 900
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A webhook endpoint is more than 15 minutes behind
+          runbook: /usr/share/doc/shopnode/docs/monitoring.md#webhooklags
+      - alert: MirrorLags
+        expr: max by (job) (shopnode_mirror_lag_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The copy in PostgreSQL is more than five minutes behind
+          runbook: /usr/share/doc/shopnode/docs/monitoring.md#mirrorlags
   - name: "shopnode: read model"
     rules:
       - alert: ReadModelBehind

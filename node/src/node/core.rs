@@ -103,6 +103,7 @@ impl Health for Node {
     fn metrics_text(&self) -> Result<String, prometheus::Error> {
         self.replica.sample(&self.metrics);
         self.sample_read_model();
+        self.sample_mirror();
         self.metrics.net.sample(&self.endpoint.peer_stats());
         self.metrics.render()
     }

@@ -1,6 +1,7 @@
 //! Connects the copy in PostgreSQL with its worker.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use anyhow::Result;
 use shopnode_api_types::cluster::MirrorCondition;
@@ -27,7 +28,10 @@ impl Node {
             status: status.clone(),
             copy: Arc::new(move || {
                 let (mirror, replica, status) = (mirror.clone(), replica.clone(), status.clone());
-                let report = move |log_index| {
+                let report = move |log_index, has_caught_up: bool| {
+                    if has_caught_up {
+                        *status.caught_up_at() = Some(Instant::now());
+                    }
                     *status.lock() = MirrorCondition { log_index, ..MirrorCondition::default() }
                 };
                 Box::pin(async move { mirror.run(replica, report).await })
@@ -37,8 +41,17 @@ impl Node {
 
     pub(super) fn mirror_condition(&self) -> Option<MirrorCondition> {
         self.config.mirror.postgres_file.as_ref()?;
+        Some(if self.writes_mirror() { self.mirror.lock().clone() } else { MirrorCondition::default() })
+    }
+
+    pub(super) fn sample_mirror(&self) {
+        let caught_up_at = *self.mirror.caught_up_at();
+        let lag = caught_up_at.filter(|_| self.writes_mirror()).map_or(0, |at| at.elapsed().as_secs());
+        self.metrics.shop.mirror_lag.set(lag as i64);
+    }
+
+    fn writes_mirror(&self) -> bool {
         let lease = shop::lease::lease(&self.replica.store.view().in_scope(super::STORE), QUEUE);
-        let is_writer = lease.ok().flatten().is_some_and(|lease| lease.holder == self.identity.node);
-        Some(if is_writer { self.mirror.lock().clone() } else { MirrorCondition::default() })
+        lease.ok().flatten().is_some_and(|lease| lease.holder == self.identity.node)
     }
 }

@@ -11,6 +11,7 @@ use shop::payment::queries::failed_refunds_are_indexed;
 use shop::payment::{
     FailedRefunds, OpenDisputes, PaymentWork, PaymentsByState, RefundsToSend, State, Warning, found_by_status,
 };
+use shop::webhook::{endpoints, oldest_undelivered};
 use shopnode_telemetry::metrics::Backlog;
 use storage::{Fault, Read, Span, View};
 
@@ -37,6 +38,7 @@ pub enum Part {
     Open(Place),
     /// Orders with work at a payment provider.
     Work(Place),
+    Webhooks,
     /// Consumer groups after the one of this name, and how many are counted so far.
     Groups(Option<String>, usize),
 }
@@ -55,7 +57,7 @@ impl Place {
 
 impl Part {
     pub const FIRST: Part = Part::Listed;
-    /// From here on only the due payments and the consumer groups are counted, which is quick.
+    /// From here on only the due payments, the webhooks and the consumer groups are counted, which is quick.
     pub const QUEUES: Part = Part::Work(Place(None, 0));
 }
 
@@ -86,7 +88,14 @@ pub fn step(
         }
         Part::Work(place) => {
             let next = count_work(backlog, view, now, place)?;
-            Some(next.map_or(Part::Groups(None, 0), Part::Work))
+            Some(next.map_or(Part::Webhooks, Part::Work))
+        }
+        Part::Webhooks => {
+            for (id, _, progress) in endpoints(view)?.iter().filter(|(_, endpoint, _)| endpoint.is_enabled) {
+                let millis = oldest_undelivered(view, progress)?.map_or(0, |at| now.since(at));
+                backlog.webhook_lag_seconds.insert(id.to_string(), millis / 1_000);
+            }
+            Some(Part::Groups(None, 0))
         }
         Part::Groups(after, counted) => {
             let found = queries::groups(view, after, GROUPS_PER_STEP)?;

@@ -1,7 +1,7 @@
 //! Runs the copy in PostgreSQL on one node at a time, and starts it again after an error.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use shop::lease::Fence;
@@ -19,11 +19,19 @@ const RETRY_AFTER: Duration = Duration::from_secs(2);
 
 /// What this node reports about the copy. Clones share it.
 #[derive(Debug, Clone, Default)]
-pub struct MirrorStatus(Arc<Mutex<MirrorCondition>>);
+pub struct MirrorStatus {
+    condition: Arc<Mutex<MirrorCondition>>,
+    caught_up_at: Arc<Mutex<Option<Instant>>>,
+}
 
 impl MirrorStatus {
     pub fn lock(&self) -> MutexGuard<'_, MirrorCondition> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.condition.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// When the copy last had every change, or else when this node took it over. `None` while another node writes it.
+    pub fn caught_up_at(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.caught_up_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -78,6 +86,7 @@ async fn run(Mirroring { copy, status }: Mirroring, context: WorkerContext, fenc
     if epoch() < Some(fence.epoch) {
         return;
     }
+    status.caught_up_at().get_or_insert_with(Instant::now);
     let lost = async {
         while epoch() == Some(fence.epoch) {
             tokio::time::sleep(CHECK_LEASE_EVERY).await;
@@ -98,7 +107,10 @@ async fn run(Mirroring { copy, status }: Mirroring, context: WorkerContext, fenc
     };
     tokio::select! {
         biased;
-        () = lost => *status.lock() = MirrorCondition::default(),
+        () = lost => {
+            *status.lock() = MirrorCondition::default();
+            *status.caught_up_at() = None;
+        }
         () = failed => context.wake(),
     }
 }

@@ -54,8 +54,8 @@ impl Mirror {
     }
 
     /// Writes the copy until an error occurs, and returns its text. After each transaction, `report` gets the index up to
-    /// which the copy has every change, or `None` during the comparison.
-    pub async fn run(&self, replica: Replica, report: impl Fn(Option<u64>)) -> String {
+    /// which the copy has every change, or `None` during the comparison, and whether the copy has caught up.
+    pub async fn run(&self, replica: Replica, report: impl Fn(Option<u64>, bool)) -> String {
         let Err(error) = async {
             let (client, connection) = in_time(self.server.connect()).await.context("cannot connect")?;
             let follow = async {
@@ -80,7 +80,7 @@ impl Mirror {
         &self,
         mut database: Database,
         replica: Replica,
-        report: impl Fn(Option<u64>),
+        report: impl Fn(Option<u64>, bool),
     ) -> Result<Infallible> {
         let changes = Arc::new(Changes::begin(replica, self.settings.personal));
         // The last key that was compared, until all are.
@@ -105,7 +105,7 @@ impl Mirror {
             {
                 in_time(database.write(batch.records, index)).await?;
                 written_at = Some(Instant::now());
-                report(index);
+                report(index, reached.is_some());
             }
             if reached.is_some() {
                 tokio::time::sleep(PAUSE).await;

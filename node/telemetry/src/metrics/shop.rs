@@ -9,6 +9,8 @@ use crate::metrics::Backlog;
 pub struct ShopMetrics {
     queue_lag: IntGaugeVec,
     group_lag: IntGaugeVec,
+    webhook_lag: IntGaugeVec,
+    pub mirror_lag: IntGauge,
     payments_due: IntGauge,
     holds: IntGaugeVec,
     payments: IntGaugeVec,
@@ -36,6 +38,15 @@ impl ShopMetrics {
                 "consumer_group_lag_events",
                 "Events that a consumer group has not finished, in its slowest partition; for the first 200 groups.",
                 &["group"],
+            )?,
+            webhook_lag: register.gauges(
+                "webhook_lag_seconds",
+                "The age of the oldest event that an enabled webhook endpoint has not accepted.",
+                &["endpoint"],
+            )?,
+            mirror_lag: register.gauge(
+                "mirror_lag_seconds",
+                "The time since the copy in PostgreSQL last had every change; 0 on nodes that do not write it.",
             )?,
             payments_due: register.gauge(
                 "payment_orders_due",
@@ -106,11 +117,15 @@ impl ShopMetrics {
         self.queue_lag.remove_label_values(&[worker]).ok();
     }
 
-    /// Shows the due payments and the lag of consumer groups. Removes groups that no longer exist.
+    /// Shows the due payments and the lag of consumer groups and webhook endpoints. Removes those that no longer exist.
     pub fn sample_queues(&self, backlog: &Backlog) {
         self.group_lag.reset();
         for (group, events) in &backlog.group_lag {
             self.group_lag.with_label_values(&[group]).set(*events as i64);
+        }
+        self.webhook_lag.reset();
+        for (endpoint, seconds) in &backlog.webhook_lag_seconds {
+            self.webhook_lag.with_label_values(&[endpoint]).set(*seconds as i64);
         }
         self.payments_due.set(backlog.payments_due as i64);
     }

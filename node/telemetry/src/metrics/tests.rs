@@ -61,6 +61,7 @@ fn filled() -> Metrics {
     let lag = |group: &str| BTreeMap::from([(group.to_owned(), 7)]);
     let backlog = |group: &str| Backlog {
         group_lag: lag(group),
+        webhook_lag_seconds: lag(group),
         payments: BTreeMap::from([("sending", 6)]),
         payments_due: 2,
         active_holds: 5,
@@ -144,6 +145,7 @@ fn every_family_has_help_and_type() {
         r#"shopnode_http_problems_total{code="out_of_stock"} 1"#,
         r#"shopnode_queue_lag_events{group="payments"} 4"#,
         r#"shopnode_consumer_group_lag_events{group="billing"} 7"#,
+        r#"shopnode_webhook_lag_seconds{endpoint="billing"} 7"#,
         r#"shopnode_effects_held_back{kind="mail"} 1"#,
         r#"shopnode_effects_running{kind="payment"} 3"#,
         r#"shopnode_effects_waiting{kind="payment"} 40"#,
@@ -180,7 +182,7 @@ fn every_family_has_help_and_type() {
         assert!(text.lines().any(|found| found == line), "{line} is not in\n{text}");
     }
     assert!(!text.contains(r#"peer="3""#), "a peer that is gone is told no more");
-    for gone in [r#"group="gone""#, r#"group="sms""#, r#"kind="sms""#] {
+    for gone in [r#"group="gone""#, r#"endpoint="gone""#, r#"group="sms""#, r#"kind="sms""#] {
         assert!(!text.contains(gone), "{gone} is told no more");
     }
     assert!(text.contains("shopnode_build_info{rust="));

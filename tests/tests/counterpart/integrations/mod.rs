@@ -117,6 +117,15 @@ async fn buy(admin: &Api, count: usize) -> Result<()> {
     Ok(())
 }
 
+/// Waits until a series of a metric is above 0.
+async fn lags(admin: &Api, metric: &str) -> Result<()> {
+    wait::until(metric, PATIENCE, || async {
+        let text = admin.get("/metrics").await.ok()?.text;
+        text.lines().any(|line| line.starts_with(metric) && !line.ends_with(" 0")).then_some(())
+    })
+    .await
+}
+
 /// Kills the leader. Returns its position, and a client of another node.
 async fn kill_leader(dev: &mut Dev) -> Result<(usize, Api)> {
     let leader = dev.leader().await?;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use shopnode_tests::{Api, Dev, dev, orders, ports, turn, wait};
 use tempfile::{NamedTempFile, TempDir};
 
-use super::{PATIENCE, Program, UNLIMITED, buy, insist};
+use super::{PATIENCE, Program, UNLIMITED, buy, insist, lags};
 
 pub struct Postgres {
     server: Option<Program>,
@@ -212,5 +212,5 @@ async fn the_copy_shares_a_database_with_others() -> Result<()> {
     })
     .await?;
     ensure!(database.sql("SELECT count(*) FROM shop.orders")? == "2", "the second shop has changed the copy");
-    Ok(())
+    lags(&other.admin(), "shopnode_mirror_lag_seconds").await
 }

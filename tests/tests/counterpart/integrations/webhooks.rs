@@ -9,7 +9,7 @@ use serde_json::json;
 use shopnode_tests::api::{answer, fresh_key};
 use shopnode_tests::{Api, Dev, browser, node, ports, turn, wait};
 
-use super::{OUTBOUND, PATIENCE, Program, UNLIMITED, feed, guide, insist, kill_leader};
+use super::{OUTBOUND, PATIENCE, Program, UNLIMITED, feed, guide, insist, kill_leader, lags};
 
 /// Causes 1,000 events.
 async fn import(admin: &Api, round: usize) -> Result<()> {
@@ -61,6 +61,7 @@ async fn every_event_arrives_although_leaders_die_and_the_endpoint_is_down() -> 
         (admin.get(&path).await.ok()?.json()["status"] == "failing").then_some(())
     })
     .await?;
+    lags(&admin, "shopnode_webhook_lag_seconds").await?;
     let second = receive()?;
     import(&admin, 3).await?;
     let (_, admin) = kill_leader(&mut dev).await?;
