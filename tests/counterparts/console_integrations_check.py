@@ -8,6 +8,7 @@ from browser import ARGUMENTS, SHOP, launch
 from merchant import Merchant, api, faults
 from playwright.sync_api import sync_playwright
 
+CREDENTIALS = "YWRhOnNlY3JldA"
 CUSTOMERS = "First Name,Last Name,Email,Accepts Email Marketing\nAda,Byron,ada@example.com,yes\n"
 ORDERS = """Name,Email,Financial Status,Fulfillment Status,Currency,Subtotal,Shipping,Taxes,Total,Created at,Lineitem quantity,Lineitem name,Lineitem price
 #1001,ada@example.com,paid,fulfilled,EUR,20.00,4.90,3.98,24.90,2024-03-01 23:30:00 -0400,2,Sencha <b>,10.00
@@ -20,7 +21,7 @@ class Receiver(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
-        Receiver.count += Receiver.status == 204
+        Receiver.count += Receiver.status == 204 and self.headers["Authorization"] == f"Basic {CREDENTIALS}"
         self.send_response(Receiver.status)
         self.end_headers()
 
@@ -72,7 +73,8 @@ def move_in(merchant):
 def follow(merchant, port):
     merchant.page.goto(f"{SHOP}/console/settings/webhooks")
     merchant.click("Add an endpoint")
-    merchant.send("Create endpoint", {"URL": f"http://127.0.0.1:{port}/", "Events": "customer.*", "Description": "ERP"})
+    merchant.send("Create endpoint", {"URL": f"http://127.0.0.1:{port}/", "Events": "customer.*", "Description": "ERP",
+                                      "HTTP header": f"Authorization: Basic {CREDENTIALS}"})
     secret = merchant.page.locator(".secret code").inner_text()
     assert secret.startswith("whsec_")
     examine(merchant, "endpoints")
@@ -91,6 +93,9 @@ def follow(merchant, port):
     merchant.click("Edit")
     merchant.send("Save", {"Send events to this endpoint": False})
     merchant.sees("Nothing is sent now.")
+    assert CREDENTIALS not in merchant.page.content() + str(api("GET", "/admin/v1/webhooks"))
+    merchant.send("Remove the header")
+    assert api("GET", "/admin/v1/webhooks")["data"][0]["header_name"] is None
     merchant.click("More actions")
     merchant.click("Replace the secret")
     merchant.send("Replace the secret")

@@ -374,6 +374,7 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
             serde_json::json!({
                 "url": endpoint.url, "events": endpoint.events, "description": endpoint.description,
                 "enabled": endpoint.is_enabled, "previous_secret_expires_at": endpoint.previous_secret.map(|(_, at)| at),
+                "header_name": endpoint.header.map(|header| header.name),
             })
         }),
         _ => Ok(Value::Object(serde_json::Map::new())),

@@ -1,10 +1,13 @@
 //! Webhook endpoints. As for API clients, a repeated request gets the same secret again.
 
+use http::HeaderName;
 use shop::broker::{Outcome, queries};
 use shop::ids::WebhookId;
 use shop::user::Scope;
-use shop::webhook::{self, CreateWebhook, RotateWebhookSecret, SECRET_PLACE, UpdateWebhook};
-use shop::{Code, Private, input};
+use shop::webhook::{
+    self, CreateWebhook, HEADER_PLACE, Header, RotateWebhookSecret, SECRET_PLACE, UpdateWebhook,
+};
+use shop::{Code, Private, Rejection, input};
 use shopnode_api_types::webhook::{
     DeliveriesQuery, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch, WebhookRotation,
     WebhookSecret, WebhookView, read_patterns, secret_text,
@@ -14,9 +17,14 @@ use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
 use storage::View;
 
 use crate::clients::minted;
-use crate::providers::seal;
+use crate::providers::{keyed, seal};
 
 const DAY_SECONDS: u32 = 86_400;
+const MAX_HEADER_BYTES: usize = 4_096;
+/// Headers that the shop sets, or that control the connection (RFC 9110, section 7.6.1).
+const RESERVED_HEADERS: [&str; 8] =
+    ["connection", "expect", "host", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade"];
+const RESERVED_PREFIXES: [&str; 3] = ["content-", "proxy-", "webhook-"];
 
 /// Returns all endpoints.
 ///
@@ -67,16 +75,23 @@ pub async fn list_deliveries(
 /// `forbidden` without `events:read`, `invalid_value`, and as [`Call::execute`].
 pub async fn create_webhook(
     call: &Call,
-    WebhookInput { url, events, description }: WebhookInput,
+    WebhookInput { url, events, description, header }: WebhookInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, WebhookCreated), Problem> {
-    let fields =
-        WebhookPatch { url: Some(url), events: Some(events), description: Some(description), enabled: None };
-    let WebhookPatch { url, events, description, .. } = checked(call, fields).await?;
+    let fields = WebhookPatch {
+        url: Some(url),
+        events: Some(events),
+        description: Some(description),
+        enabled: None,
+        header,
+    };
+    let WebhookPatch { url, events, description, header, .. } = checked(call, fields).await?;
+    let fingerprint = if header.is_some() { keyed(call, fingerprint) } else { fingerprint };
+    let header = sealed_header(call, header.unwrap_or_default())?;
     let (secret, sealed_secret) = new_secret(call, fingerprint)?;
     let (url, events, description) =
         (url.unwrap_or_default(), events.unwrap_or_default(), description.unwrap_or_default());
-    let command = CreateWebhook { url, events, description, sealed_secret };
+    let command = CreateWebhook { url, events, description, sealed_secret, header };
     let done = call.execute(command.clone(), fingerprint).await?;
     let shop::Outcome::Broker(Outcome::Webhook { id }) = done.outcome else {
         return Err(unexpected(&done.outcome));
@@ -94,8 +109,11 @@ pub async fn update_webhook(
     patch: WebhookPatch,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, WebhookView), Problem> {
-    let WebhookPatch { url, events, description, enabled } = checked(call, patch).await?;
-    let command = UpdateWebhook { id, if_revision: None, url, events, description, is_enabled: enabled };
+    let WebhookPatch { url, events, description, enabled, header } = checked(call, patch).await?;
+    let fingerprint = if header.is_some() { keyed(call, fingerprint) } else { fingerprint };
+    let header = header.map(|line| sealed_header(call, line)).transpose()?;
+    let command =
+        UpdateWebhook { id, if_revision: None, url, events, description, is_enabled: enabled, header };
     let done = call
         .execute_if_match(expected, command, fingerprint, |command, revision| command.if_revision = revision)
         .await?;
@@ -127,6 +145,31 @@ fn new_secret(call: &Call, fingerprint: [u8; 32]) -> Result<(Private<String>, Ve
     Ok((Private(secret_text(key.as_slice())), seal(call, SECRET_PLACE, key.as_slice())?))
 }
 
+/// Returns a header as it is stored, or `None` for an empty line.
+fn sealed_header(call: &Call, Private(line): Private<String>) -> Result<Option<Header>, Problem> {
+    if line.is_empty() {
+        return Ok(None);
+    }
+    let (name, value) =
+        split_header(&line).map_err(|detail| Rejection::at(Code::InvalidValue, "/header", detail))?;
+    Ok(Some(Header { name: name.to_owned(), sealed_value: seal(call, HEADER_PLACE, value)? }))
+}
+
+/// Returns the name and the value. An error never quotes the line, because it is a secret.
+fn split_header(line: &str) -> Result<(&str, &str), &'static str> {
+    let expected = "expected a header as `Name: value`, in one line of at most 4,096 ASCII characters";
+    let (name, value) = line.trim().split_once(": ").ok_or(expected)?;
+    let lower = HeaderName::from_bytes(name.as_bytes()).map_err(|_| expected)?;
+    if line.len() > MAX_HEADER_BYTES || !value.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
+        return Err(expected);
+    }
+    let lower = lower.as_str();
+    if RESERVED_HEADERS.contains(&lower) || RESERVED_PREFIXES.iter().any(|start| lower.starts_with(start)) {
+        return Err("the header's name is reserved: use another, such as Authorization");
+    }
+    Ok((name, value.trim()))
+}
+
 /// Returns the fields as they are stored.
 async fn checked(call: &Call, mut fields: WebhookPatch) -> Result<WebhookPatch, Problem> {
     // Whoever chooses where events go can read them.
@@ -155,4 +198,20 @@ async fn checked(call: &Call, mut fields: WebhookPatch) -> Result<WebhookPatch, 
     checks.optional_line("/description", fields.description.as_deref(), 0..=200);
     checks.finish()?;
     Ok(fields)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{MAX_HEADER_BYTES, split_header};
+
+    #[test]
+    fn a_header_is_one_line_with_a_free_name() {
+        assert_eq!(split_header(" X-Key:  a: b\n"), Ok(("X-Key", "a: b")));
+        let long = format!("A: {}", "b".repeat(MAX_HEADER_BYTES));
+        for line in
+            ["ada:password", "A: ", "A B: c", "A: b\r\nC: d", "A: é", "Host: a", "Webhook-Id: 1", &long]
+        {
+            assert!(split_header(line).is_err(), "{line}");
+        }
+    }
 }

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use reqwest::header::RETRY_AFTER;
+use reqwest::header::{HeaderValue, RETRY_AFTER};
 use reqwest::{Method, Url};
 use shopnode_base::config::{Cidr, Config, Outbound};
 
@@ -49,7 +49,8 @@ impl WebhookClient {
         let url = url.ok_or(format!("expected an https URL of at most {MAX_URL_BYTES} characters"))?;
         if !url.username().is_empty() || url.password().is_some() {
             return Err(
-                "the URL must not contain a user name or password: verify the signature instead".to_owned()
+                "the URL must not contain a user name or password: set an Authorization header instead"
+                    .to_owned(),
             );
         }
         drop(self.http.request(Method::POST, url.clone()).map_err(explain)?);
@@ -68,9 +69,16 @@ impl WebhookClient {
         Ok(url.into())
     }
 
-    pub async fn post(&self, url: &str, headers: [(&'static str, String); 4], body: Vec<u8>) -> Attempt {
+    /// `secret` is the name and the value of a further header.
+    pub async fn post(
+        &self,
+        url: &str,
+        headers: [(&'static str, String); 4],
+        secret: Option<(&str, &[u8])>,
+        body: Vec<u8>,
+    ) -> Attempt {
         let began = Instant::now();
-        let attempt = self.try_post(url, headers, body).await;
+        let attempt = self.try_post(url, headers, secret, body).await;
         let attempt =
             attempt.unwrap_or_else(|error| Attempt { error: Some(explain(error)), ..Attempt::default() });
         Attempt { took: began.elapsed(), ..attempt }
@@ -80,10 +88,18 @@ impl WebhookClient {
         &self,
         url: &str,
         headers: [(&'static str, String); 4],
+        secret: Option<(&str, &[u8])>,
         body: Vec<u8>,
     ) -> Result<Attempt, RequestError> {
         let request = self.http.request(Method::POST, url.parse().map_err(|_| RequestError::InvalidUrl)?)?;
-        let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+        let mut request =
+            headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+        if let Some((name, value)) = secret
+            && let Ok(mut value) = HeaderValue::from_bytes(value)
+        {
+            value.set_sensitive(true);
+            request = request.header(name, value);
+        }
         let mut response = request.body(body).timeout(TIMEOUT).send().await?;
         let (status, mut text) = (response.status(), Vec::new());
         while text.len() < MAX_RESPONSE_BYTES
@@ -95,7 +111,11 @@ impl WebhookClient {
         if status.is_redirection() {
             attempt.error = Some(format!("{status}: redirects are not followed, so use the final URL"));
         } else if !status.is_success() {
-            let excerpt = shop::input::line(&String::from_utf8_lossy(&text));
+            let mut excerpt = shop::input::line(&String::from_utf8_lossy(&text));
+            // An error page may quote the credentials, with or without their scheme.
+            for word in String::from_utf8_lossy(secret.unwrap_or_default().1).split_whitespace() {
+                excerpt = excerpt.replace(word, "*");
+            }
             let excerpt = String::from_iter(excerpt.chars().filter(|c| !c.is_control()).take(EXCERPT_CHARS));
             attempt.error =
                 Some(if excerpt.is_empty() { status.to_string() } else { format!("{status}: {excerpt}") });
@@ -151,7 +171,7 @@ mod tests {
             assert!(strict.check(&url).await.unwrap_err().contains("webhooks.allow_networks"));
             assert!(
                 strict
-                    .post(&url, headers(), Vec::new())
+                    .post(&url, headers(), None, Vec::new())
                     .await
                     .error
                     .unwrap()
@@ -160,9 +180,12 @@ mod tests {
             assert!(open.check(&url).await.is_ok());
         }
         assert_eq!(requests.load(Ordering::Relaxed), 0);
-        let attempt = open.post(&format!("http://erp.test:{port}/"), headers(), Vec::new()).await;
+        let attempt = open.post(&format!("http://erp.test:{port}/"), headers(), None, Vec::new()).await;
         assert_eq!(attempt.error.unwrap(), "429 Too Many Requests: slow down");
         assert_eq!((attempt.retry_after, requests.load(Ordering::Relaxed)), (Duration::from_secs(7), 1));
+        let secret = Some(("Authorization", "Bearer down".as_bytes()));
+        let quoted = open.post(&format!("http://erp.test:{port}/"), headers(), secret, Vec::new()).await;
+        assert_eq!(quoted.error.unwrap(), "429 Too Many Requests: slow *");
 
         assert_eq!(open.check(" https://Later.test").await.unwrap(), "https://later.test/");
         for url in ["http://later.test/", "https://ada:secret@later.test/", "ftp://erp.test/", "erp.test"] {

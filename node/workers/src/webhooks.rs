@@ -11,7 +11,8 @@ use shop::broker::queries::last_seq;
 use shop::ids::WebhookId;
 use shop::lease::Fence;
 use shop::webhook::{
-    self, Delivery, Due, Endpoint, Endpoints, Progress, QUEUE, ReportDeliveries, Round, SECRET_PLACE,
+    self, Delivery, Due, Endpoint, Endpoints, HEADER_PLACE, Progress, QUEUE, ReportDeliveries, Round,
+    SECRET_PLACE,
 };
 use shopnode_api_types::CloudEvent;
 use shopnode_api_types::webhook::Message;
@@ -125,7 +126,7 @@ impl Sender {
         loop {
             let (wanted, from) = (endpoint.clone(), progress.clone());
             let round = context.read(move |view| webhook::round(view, &wanted, &from, now)).await?;
-            let is_accepted = self.send_all(context, &endpoint.url, &keys, round, ends, &mut report).await;
+            let is_accepted = self.send_all(context, &endpoint, &keys, round, ends, &mut report).await;
             let has_more = report.after > progress.after && progress.failure.is_none();
             if !is_accepted || !has_more || report.deliveries.len() >= MAX_REPORTED || Instant::now() >= ends
             {
@@ -140,7 +141,7 @@ impl Sender {
     async fn send_all(
         &self,
         context: &WorkerContext,
-        url: &str,
+        endpoint: &Endpoint,
         keys: &[impl AsRef<[u8]>],
         round: Round,
         ends: Instant,
@@ -155,7 +156,7 @@ impl Sender {
                 && (report.deliveries.is_empty() || Instant::now() < ends)
                 && let Some(due) = waiting.next()
             {
-                running.push(self.send(context, url, keys, due));
+                running.push(self.send(context, endpoint, keys, due));
             }
             let Some((due, Attempt { status, took, error, retry_after })) = running.next().await else {
                 break;
@@ -174,7 +175,7 @@ impl Sender {
     async fn send(
         &self,
         context: &WorkerContext,
-        url: &str,
+        endpoint: &Endpoint,
         keys: &[impl AsRef<[u8]>],
         due: Due,
     ) -> (Due, Attempt) {
@@ -182,8 +183,16 @@ impl Sender {
             let error = Some("the endpoint's secret cannot be decrypted: rotate it".to_owned());
             return (due, Attempt { error, ..Attempt::default() });
         }
+        let header = endpoint.header.as_ref();
+        let Ok(value) = header.map(|header| self.seal.open(HEADER_PLACE, &header.sealed_value)).transpose()
+        else {
+            let error = Some("the endpoint's header cannot be decrypted: set it again".to_owned());
+            return (due, Attempt { error, ..Attempt::default() });
+        };
+        let secret =
+            header.zip(value.as_ref()).map(|(header, value)| (header.name.as_str(), value.as_slice()));
         let Message { headers, body } =
             Message::of(&CloudEvent::of(STORE.0, &due.recorded), keys, context.wall_time());
-        (due, self.client.post(url, headers, body).await)
+        (due, self.client.post(&endpoint.url, headers, secret, body).await)
     }
 }

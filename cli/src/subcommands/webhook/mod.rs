@@ -2,9 +2,11 @@
 
 mod listen;
 
-use shop::Timestamp;
+use std::path::PathBuf;
+
 use shop::ids::{EventId, WebhookId};
 use shop::webhook::short_type;
+use shop::{Private, Timestamp};
 use shopnode_api_types::Page;
 use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::webhook::{
@@ -13,6 +15,7 @@ use shopnode_api_types::webhook::{
 };
 use shopnode_operations::{self as op, Operation};
 
+use super::input::secret;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -39,6 +42,9 @@ pub enum Webhook {
         /// What the endpoint is for
         #[arg(long, value_name = "TEXT")]
         description: Option<String>,
+        /// File with a header for each request, e.g. 'Authorization: Basic YWRh' (- for stdin)
+        #[arg(long, value_name = "FILE")]
+        header_file: Option<PathBuf>,
     },
     /// Change, disable or enable an endpoint
     Set {
@@ -55,6 +61,12 @@ pub enum Webhook {
         /// An endpoint that you enable again gets the events that it has missed
         #[arg(long, value_name = "BOOL")]
         enabled: Option<bool>,
+        /// File with a header for each request, e.g. 'Authorization: Basic YWRh' (- for stdin)
+        #[arg(long, value_name = "FILE")]
+        header_file: Option<PathBuf>,
+        /// Remove the header
+        #[arg(long, conflicts_with = "header_file")]
+        no_header: bool,
     },
     /// Delete an endpoint
     Delete {
@@ -113,8 +125,10 @@ impl Webhook {
                     names.join("\n")
                 })
             }
-            Self::Create { url, events, description } => {
-                let input = WebhookInput { url, events, description: description.unwrap_or_default() };
+            Self::Create { url, events, description, header_file } => {
+                let header = read_header(context, header_file)?;
+                let input =
+                    WebhookInput { url, events, description: description.unwrap_or_default(), header };
                 context.changed(
                     &client.change(&op::CreateWebhook.at([]), Payload::json(&input)?).await?,
                     |new: &WebhookCreated| {
@@ -126,8 +140,9 @@ impl Webhook {
                     },
                 )
             }
-            Self::Set { id, url, events, description, enabled } => {
-                let patch = Payload::json(&WebhookPatch { url, events, description, enabled })?;
+            Self::Set { id, url, events, description, enabled, header_file, no_header } => {
+                let header = read_header(context, header_file)?.or(no_header.then(Private::default));
+                let patch = Payload::json(&WebhookPatch { url, events, description, enabled, header })?;
                 let answer = client.change_if(&op::UpdateWebhook.at([&id]), patch, None).await?;
                 context.changed(&answer, |view| ("updated the endpoint".to_owned(), one(view)))
             }
@@ -162,6 +177,15 @@ impl Webhook {
     }
 }
 
+fn read_header(context: &Context, file: Option<PathBuf>) -> Result<Option<Private<String>>, Failure> {
+    let Some(file) = file else { return Ok(None) };
+    let line = secret(context, &file, "Header (Name: value)")?;
+    if line.is_empty() {
+        return Err(Failure::Usage("--header-file is empty: expected a header as `Name: value`".to_owned()));
+    }
+    Ok(Some(Private(line)))
+}
+
 fn list(endpoints: &[WebhookView]) -> Table {
     let mut table = Table::new(&["ID", "URL", "EVENTS", "STATUS", "LAG", "RETRYING"]);
     for endpoint in endpoints {
@@ -183,6 +207,7 @@ fn one(endpoint: &WebhookView) -> Vec<Table> {
         ("url", Cell::text(&endpoint.url)),
         ("description", Cell::text(&endpoint.description)),
         ("events", Cell::text(endpoint.events.join(", "))),
+        ("header", Cell::maybe(endpoint.header_name.as_ref())),
         ("status", Cell::word(&endpoint.status)),
         ("lag", Cell::of(endpoint.lag)),
         ("retrying", Cell::of(endpoint.retrying)),

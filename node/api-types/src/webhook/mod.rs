@@ -28,6 +28,10 @@ pub struct WebhookInput {
     #[serde(default)]
     #[schema(max_length = 200)]
     pub description: String,
+    /// A header for each request, as `Name: value`. Its value is never returned. Requires active version 10.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "Authorization: Basic YWRhOnNlY3JldA==")]
+    pub header: Option<Private<String>>,
 }
 
 /// The body of `PATCH /admin/v1/webhooks/{id}`. Missing fields stay as they are.
@@ -39,6 +43,11 @@ pub struct WebhookPatch {
     pub description: Option<String>,
     /// A disabled endpoint keeps its position, and gets the events that it has missed when you enable it.
     pub enabled: Option<bool>,
+    /// A header for each request, as `Name: value`. An empty string removes it. If the endpoint has one, a new `url`
+    /// requires this field too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub header: Option<Private<String>>,
 }
 
 /// A new endpoint with its secret.
@@ -68,6 +77,8 @@ pub struct WebhookView {
     pub url: String,
     pub events: Vec<String>,
     pub description: String,
+    /// The name of the fixed header, if there is one.
+    pub header_name: Option<String>,
     pub enabled: bool,
     pub status: WebhookStatus,
     /// The number of events in the feed that the endpoint has not reached, including those that it does not want.
@@ -91,13 +102,15 @@ impl WebhookView {
         endpoint: Endpoint,
         progress: Progress,
     ) -> Result<Self, Fault> {
-        let Endpoint { url, events, description, is_enabled, previous_secret, revision, .. } = endpoint;
+        let Endpoint { url, events, description, is_enabled, previous_secret, revision, header, .. } =
+            endpoint;
         let (failing_since, error) = progress.failure.map(|failure| (failure.since, failure.error)).unzip();
         Ok(Self {
             id,
             url,
             events,
             description,
+            header_name: header.map(|header| header.name),
             enabled: is_enabled,
             status: match (is_enabled, failing_since) {
                 (false, _) => WebhookStatus::Disabled,

@@ -67,8 +67,13 @@ mod tests {
         shop.active_version = shop::VERSIONS.most;
         shop.lease(QUEUE);
         let (url, events) = ("https://erp.example/token".into(), vec!["*".into()]);
-        let created =
-            shop.ok(CreateWebhook { url, events, description: String::new(), sealed_secret: vec![1] });
+        let created = shop.ok(CreateWebhook {
+            url,
+            events,
+            description: String::new(),
+            sealed_secret: vec![1],
+            header: None,
+        });
         let shop::Outcome::Broker(Outcome::Webhook { id }) = created else { panic!("{created:?}") };
         shop.ok(CreateTopic { name: "erp".into(), partitions: 1, retention_days: None });
         let report = |revision, status| ReportDeliveries {

@@ -43,7 +43,7 @@ pub(crate) fn seal(call: &Call, place: &str, secret: impl AsRef<[u8]>) -> Result
 }
 
 /// The log keeps a request's fingerprint. Without a key in it, passwords could be tried against it.
-fn keyed(call: &Call, fingerprint: [u8; 32]) -> [u8; 32] {
+pub(crate) fn keyed(call: &Call, fingerprint: [u8; 32]) -> [u8; 32] {
     call.app.keys.storefront.hash(&format!("{fingerprint:?}"))
 }
 

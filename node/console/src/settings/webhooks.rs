@@ -2,10 +2,11 @@
 
 use axum::response::Response;
 use serde_json::json;
+use shop::Private;
 use shop::ids::WebhookId;
 use shop::webhook::{DeleteWebhook, ReplayWebhook, ResendWebhook};
 use shopnode_api_types::IfMatch;
-use shopnode_api_types::webhook::WebhookReplay;
+use shopnode_api_types::webhook::{WebhookPatch, WebhookReplay};
 use shopnode_app::webhooks::{
     create_webhook, find_webhook, list_deliveries, list_webhooks, rotate_webhook_secret, update_webhook,
 };
@@ -47,6 +48,11 @@ pub async fn change(page: Page, PathId(id): PathId<WebhookId>, form: Form) -> Re
             "edit" => {
                 let expected = IfMatch::OneOf(vec![form.parse("_revision")?]);
                 update_webhook(call, id, expected, form.read()?, fingerprint).await?;
+                return Ok(done(&call.path, "saved"));
+            }
+            "remove_header" => {
+                let patch = WebhookPatch { header: Some(Private::default()), ..WebhookPatch::default() };
+                update_webhook(call, id, IfMatch::Any, patch, fingerprint).await?;
                 return Ok(done(&call.path, "saved"));
             }
             "delete" => {

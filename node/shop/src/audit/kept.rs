@@ -238,6 +238,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         tables::WEBHOOKS => empty::<crate::webhook::Endpoints>(bytes, |endpoint| {
             endpoint.url = endpoint.origin().to_owned();
             endpoint.sealed_secret.clear();
+            endpoint.header.iter_mut().for_each(|header| header.sealed_value.clear());
             endpoint.previous_secret.iter_mut().for_each(|(sealed, _)| sealed.clear());
         }),
         tables::PRODUCTS

@@ -11,8 +11,8 @@ mod tests;
 
 pub use commands::*;
 pub use model::{
-    Deliveries, Delivery, DeliveryRound, Endpoint, Endpoints, Failure, Progress, Progresses, Retry, matches,
-    short_type,
+    Deliveries, Delivery, DeliveryRound, Endpoint, Endpoints, Failure, Header, Progress, Progresses, Retry,
+    matches, short_type,
 };
 pub use queries::{Due, Round, deliveries, endpoint, endpoints, oldest_undelivered, round};
 
@@ -20,6 +20,8 @@ pub use queries::{Due, Round, deliveries, endpoint, endpoints, oldest_undelivere
 pub const QUEUE: &str = "webhooks";
 /// The place for which signing secrets are sealed.
 pub const SECRET_PLACE: &str = "webhook secret";
+/// The place for which the values of headers are sealed.
+pub const HEADER_PLACE: &str = "webhook header";
 pub const MAX_ENDPOINTS: usize = 50;
 /// With so many events in its retries, an endpoint gets no new ones. They wait in the feed.
 pub const MAX_RETRIES: usize = 1_000;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::event::Event;
 use crate::ids::WebhookId;
@@ -35,9 +36,18 @@ pub struct Endpoint {
     /// The secret before the last rotation, and until when it signs too.
     pub previous_secret: Option<(Vec<u8>, Timestamp)>,
     pub revision: u64,
+    #[serde(with = "Since::<10>")]
+    pub header: Option<Header>,
 }
 
 storage::versioned!(Endpoint, 1);
+
+/// A fixed header of each request, such as `Authorization`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Header {
+    pub name: String,
+    pub sealed_value: Vec<u8>,
+}
 
 impl Endpoint {
     pub fn wants(&self, event: &Event) -> bool {

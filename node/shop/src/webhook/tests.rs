@@ -28,8 +28,13 @@ impl Hook {
         shop.lease(QUEUE);
         shop.ok(CreateTopic { name: "erp".into(), partitions: 1, retention_days: None });
         let (url, events) = ("https://erp.example/in?token=1".into(), vec![pattern.into()]);
-        let created =
-            shop.ok(CreateWebhook { url, events, description: String::new(), sealed_secret: vec![1] });
+        let created = shop.ok(CreateWebhook {
+            url,
+            events,
+            description: String::new(),
+            sealed_secret: vec![1],
+            header: None,
+        });
         let Outcome::Broker(broker::Outcome::Webhook { id }) = created else { panic!("{created:?}") };
         Self { shop, id }
     }

@@ -1,6 +1,6 @@
 use shop::Timestamp;
 use shop::ids::WebhookId;
-use shop::webhook::{Delivery, DeliveryRound, Endpoint, Failure, Progress, Retry};
+use shop::webhook::{Delivery, DeliveryRound, Endpoint, Failure, Header, Progress, Retry};
 
 use crate::{check, part, sixteen, value};
 
@@ -16,6 +16,7 @@ fn webhook() {
         sealed_secret: vec![1; 5],
         previous_secret: Some((vec![2; 5], AT)),
         revision: 300,
+        header: None,
     };
     let progress = Progress {
         after: 400,
@@ -29,11 +30,13 @@ fn webhook() {
     let delivery =
         Delivery { seq: 390, attempt: 2, status: Some(503), millis: 40, error: Some("busy".into()) };
     let created = shop::broker::Outcome::Webhook { id: WebhookId(sixteen(1)) };
+    let header = Some(Header { name: "Authorization".into(), sealed_value: vec![3; 5] });
     let golden = vec![
         value("Endpoint", &endpoint),
         value("Progress", &progress),
         value("DeliveryRound", &DeliveryRound { at: AT, deliveries: vec![delivery] }),
         part("outcome webhook", &shop::Outcome::from(created)),
+        value("Endpoint with a header", &Endpoint { header, ..endpoint }),
     ];
     check("webhook", golden);
 }

@@ -75,7 +75,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 43] = [
+const LOGS: [(&str, Script); 44] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -119,6 +119,7 @@ const LOGS: [(&str, Script); 43] = [
     ("from7_payments", payments::play),
     ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),
+    ("from7_webhook_headers", webhooks::play_headers),
 ];
 
 /// Logs whose first orders are at levels below 7, at which no release sells. Only their entries are pinned.

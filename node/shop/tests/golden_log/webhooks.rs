@@ -5,7 +5,7 @@ use shop::cluster::RaiseActiveVersion;
 use shop::ids::{EventId, WebhookId};
 use shop::lease::{Fence, TakeLease};
 use shop::webhook::{
-    CreateWebhook, DeleteWebhook, Delivery, QUEUE, ReplayWebhook, ReportDeliveries, ResendWebhook,
+    CreateWebhook, DeleteWebhook, Delivery, Header, QUEUE, ReplayWebhook, ReportDeliveries, ResendWebhook,
     RotateWebhookSecret, UpdateWebhook,
 };
 use shop::{Outcome, Timestamp};
@@ -15,7 +15,8 @@ use crate::script::{Player, content, fill, set_up};
 
 fn create(player: &mut Player) -> Result<WebhookId, shop::Rejection> {
     let (url, events) = ("https://erp.example/in".into(), vec!["product.*".into()]);
-    let command = CreateWebhook { url, events, description: "ERP".into(), sealed_secret: vec![1; 5] };
+    let command =
+        CreateWebhook { url, events, description: "ERP".into(), sealed_secret: vec![1; 5], header: None };
     match player.play(command, shop::command::Dedupe::Idempotent)? {
         Outcome::Broker(broker::Outcome::Webhook { id }) => Ok(id),
         other => panic!("{other:?}"),
@@ -57,8 +58,15 @@ pub fn play() -> Vec<Entry> {
     player.ok(DeleteWebhook { id: deleted });
 
     let (url, events, description) = (None, Some(vec!["*".into()]), Some("All".into()));
-    let update =
-        UpdateWebhook { id: kept, if_revision: Some(1), url, events, description, is_enabled: Some(true) };
+    let update = UpdateWebhook {
+        id: kept,
+        if_revision: Some(1),
+        url,
+        events,
+        description,
+        is_enabled: Some(true),
+        header: None,
+    };
     player.ok(update.clone());
     player.refused(update, "precondition_failed");
     player.ok(RotateWebhookSecret { id: kept, sealed_secret: vec![2; 5], overlap_millis: 60_000 });
@@ -68,5 +76,36 @@ pub fn play() -> Vec<Entry> {
         let offsets = [(("orders".into(), partition), (next, String::new()))].into();
         player.ok(CommitKafkaOffsets { group: "erp".into(), offsets });
     }
+    player.into_entries()
+}
+
+/// Endpoints have a fixed header, from active version 10 on.
+pub fn play_headers() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    for (to, program) in [(8, "0.2.0"), (9, "0.3.0"), (10, "0.4.0")] {
+        player.ok(RaiseActiveVersion { to, program: program.into() });
+    }
+    let header = Some(Header { name: "Authorization".into(), sealed_value: vec![3; 5] });
+    // The first header moves to the new URL, and the second is removed.
+    for last in [header.clone(), None] {
+        let id = create(&mut player).expect("an endpoint");
+        let update = |url: &str, header| UpdateWebhook {
+            id,
+            if_revision: None,
+            url: Some(url.into()),
+            events: None,
+            description: None,
+            is_enabled: None,
+            header,
+        };
+        player.ok(update("https://erp.example/in", Some(header.clone())));
+        player.ok(update("https://erp.example/in", None));
+        player.refused(update("https://other.example/", None), "invalid_value");
+        player.ok(update("https://other.example/", Some(last)));
+    }
+    let (url, events) = ("https://erp.example/in".into(), vec!["*".into()]);
+    player.ok(CreateWebhook { url, events, description: String::new(), sealed_secret: vec![1; 5], header });
     player.into_entries()
 }

@@ -1,8 +1,9 @@
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::command::Execute;
 use crate::ids::WebhookId;
-use crate::webhook::{Endpoint, Endpoints, MAX_ENDPOINTS, Progress, Progresses, endpoints};
+use crate::webhook::{Endpoint, Endpoints, Header, MAX_ENDPOINTS, Progress, Progresses, endpoints};
 use crate::{Code, Ctx, Halt, Outcome, Rejection, broker};
 
 /// Adds an endpoint, which gets the events from now on.
@@ -12,6 +13,8 @@ pub struct CreateWebhook {
     pub events: Vec<String>,
     pub description: String,
     pub sealed_secret: Vec<u8>,
+    #[serde(with = "Since::<10>")]
+    pub header: Option<Header>,
 }
 
 impl Execute for CreateWebhook {
@@ -21,7 +24,7 @@ impl Execute for CreateWebhook {
                 format!("a shop can have at most {MAX_ENDPOINTS} webhook endpoints: delete one first");
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
-        let Self { url, events, description, sealed_secret } = self.clone();
+        let Self { url, events, description, sealed_secret, header } = self.clone();
         let endpoint = Endpoint {
             url,
             events,
@@ -30,6 +33,7 @@ impl Execute for CreateWebhook {
             sealed_secret,
             previous_secret: None,
             revision: 1,
+            header,
         };
         let (id, after) = (WebhookId::fresh(&mut ctx.ids), ctx.next_seq() - 1);
         ctx.tx.insert::<Endpoints>(&id, &endpoint)?;
