@@ -59,6 +59,8 @@ pub enum BackupError {
     Unproven(String),
     #[error("{0}")]
     NoSuchPoint(String),
+    #[error("the destination holds several shops: choose one with --timeline")]
+    SeveralShops,
     #[error(
         "{cause}. The last point that can be reached is {last}: to restore it, add --until-index {}",
         last.index
@@ -92,7 +94,7 @@ impl BackupError {
             BackupError::Unknown(_) => "backup_unknown",
             BackupError::Storage(fault) => fault.code(),
             BackupError::Crypto | BackupError::Random(_) => "backup_crypto",
-            BackupError::NoSuchPoint(_) => "backup_no_such_point",
+            BackupError::NoSuchPoint(_) | BackupError::SeveralShops => "backup_no_such_point",
             BackupError::Incomplete { .. } => "backup_archive_incomplete",
             BackupError::Log(fault) => fault.code(),
             BackupError::Stopped => "backup_stopped",

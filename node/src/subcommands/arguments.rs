@@ -50,6 +50,21 @@ pub struct InitArguments {
 }
 
 #[derive(Debug, Args)]
+pub struct ArchiveArguments {
+    /// The backup directory or s3://BUCKET/PREFIX
+    #[arg(long, value_name = "DIR|URL")]
+    pub from: String,
+    /// A file with the passphrase of the backups
+    #[arg(long, value_name = "FILE")]
+    pub passphrase_file: PathBuf,
+    /// Read only this timeline
+    #[arg(long, value_name = "ID")]
+    pub timeline: Option<String>,
+    #[command(flatten)]
+    pub bucket: BucketArguments,
+}
+
+#[derive(Debug, Default, Args)]
 pub struct RestoreArguments {
     /// The backup directory or s3://BUCKET/PREFIX, or one file from `shopctl backup create`
     #[arg(long, value_name = "DIR|URL|FILE")]
@@ -60,7 +75,7 @@ pub struct RestoreArguments {
     /// Restore the log up to and including this index; to undo an entry of the audit trail, use its index minus 1
     #[arg(long, value_name = "N")]
     pub until_index: Option<u64>,
-    /// The timeline to restore, if several have the point; see `shopctl backup list`
+    /// The timeline to restore, if several have the point; see `shopnode archive list`
     #[arg(long, value_name = "ID")]
     pub timeline: Option<String>,
     /// How many orders may have been placed after the end of the archive; their numbers are skipped
@@ -69,8 +84,9 @@ pub struct RestoreArguments {
     /// Create a harmless copy: new keys, and no providers, webhooks, workers or backups
     #[arg(long)]
     pub rehearse: bool,
-    #[command(flatten)]
-    pub bucket: BucketArguments,
+    /// Print a new admin key; the old ones keep working
+    #[arg(long)]
+    pub new_admin_key: bool,
     /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
@@ -89,10 +105,12 @@ pub struct RestoreArguments {
     /// The name of the new cluster
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
+    #[command(flatten)]
+    pub bucket: BucketArguments,
 }
 
 /// The location of the bucket of an s3:// URL.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(next_help_heading = "With s3://")]
 pub struct BucketArguments {
     /// The S3 endpoint (default: AWS)

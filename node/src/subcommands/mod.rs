@@ -1,5 +1,6 @@
 //! The command line of `shopnode`. Scripts and service files rely on it.
 
+mod archive;
 pub mod arguments;
 mod compact;
 pub mod dev;
@@ -44,6 +45,9 @@ enum Command {
     Init(InitArguments),
     /// Create a new cluster's first node from a backup
     Restore(RestoreArguments),
+    /// Look into a backup destination without a running shop
+    #[command(subcommand)]
+    Archive(archive::Archive),
     /// Compact a stopped node's state to reclaim disk space
     Compact(CompactArguments),
     /// Move a damaged state aside, so that the next `run` fetches a copy from the other nodes
@@ -93,6 +97,7 @@ pub fn main() -> ExitCode {
         Command::Dev(arguments) => dev::dev(&arguments),
         Command::Init(arguments) => init::init(&arguments).map(|made| println!("{made}")),
         Command::Restore(arguments) => restore::restore(&arguments),
+        Command::Archive(archive) => archive.run(),
         Command::Compact(arguments) => compact::compact(&arguments),
         Command::Rejoin(arguments) => rejoin::rejoin(&arguments),
         Command::Recover(arguments) => recover::recover(&arguments),

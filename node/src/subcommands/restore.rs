@@ -5,7 +5,7 @@
 //! the last known index. It has its own id, so its nodes and the old ones reject each other.
 
 mod later;
-mod report;
+pub(super) mod report;
 mod resume;
 
 use std::path::{Path, PathBuf};
@@ -18,13 +18,12 @@ use shop::Actor;
 use shop::event::Counters;
 use shop::job::{FinishJob, JobKind, JobStatus};
 use shopnode_backup::archive::{Plan, Point, Until};
-use shopnode_backup::bucket::{Bucket, RetryPolicy};
 use shopnode_backup::error::BackupError;
 use shopnode_backup::open::OpenBackup;
 use shopnode_backup::passphrase::Passphrase;
-use shopnode_backup::store::{BackupStore, Source};
+use shopnode_backup::store::Source;
 use shopnode_base::clock::{SystemClock, fresh_request_id};
-use shopnode_base::config::{BucketUrl, Config, SecretFile};
+use shopnode_base::config::Config;
 use shopnode_base::data_dir::{DataDir, READ_MODEL, REHEARSAL, SCRATCH, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
@@ -41,6 +40,7 @@ use tokio::task::block_in_place;
 use zeroize::Zeroizing;
 
 use self::later::Later;
+use crate::subcommands::archive::{self, Place};
 use crate::subcommands::arguments::RestoreArguments;
 use crate::subcommands::init::{self, first_commands};
 
@@ -63,11 +63,19 @@ const EVENTS_PER_ORDER: u64 = 100;
 pub fn restore(arguments: &RestoreArguments) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
     let (text, root) = (init::configuration(&arguments.founding())?, arguments.data.clone());
-    let passphrase =
-        Passphrase::read(&SecretFile::new(arguments.passphrase_file.to_string_lossy())).map_err(with_code)?;
+    let passphrase = archive::read_passphrase(&arguments.passphrase_file)?;
     let summary = runtime.block_on(async {
-        let from = block_in_place(|| origin(arguments))?;
-        Restoring { from, root, text, passphrase, is_rehearsal: arguments.rehearse }.run().await
+        let from = block_in_place(|| origin(arguments, &passphrase))?;
+        Restoring {
+            from,
+            root,
+            text,
+            passphrase,
+            is_rehearsal: arguments.rehearse,
+            wants_key: arguments.new_admin_key,
+        }
+        .run()
+        .await
     })?;
     for line in &summary.lines {
         eprintln!("{line}");
@@ -89,27 +97,23 @@ pub(crate) enum Origin {
 }
 
 /// Finds what the arguments name. Must be called in a runtime, and blocks.
-fn origin(arguments: &RestoreArguments) -> Result<Origin> {
+fn origin(arguments: &RestoreArguments, passphrase: &Passphrase) -> Result<Origin> {
     let until = arguments.until.map(Until::Time).or(arguments.until_index.map(Until::Index));
-    let file = |source: Source| match until.is_some() || arguments.timeline.is_some() {
-        true => bail!("{source} is one backup: to choose a point, pass its directory or prefix to --from"),
-        false => Ok(Origin::File(source)),
-    };
-    let path = Path::new(&arguments.from);
-    let store = if BucketUrl::is_meant(&arguments.from) {
-        let url: BucketUrl = arguments.from.parse().with_context(|| arguments.from.clone())?;
-        let bucket = Bucket::open(&url, &arguments.bucket.settings(), RetryPolicy::Job).map_err(with_code)?;
-        if let Some(object) = bucket.object() {
-            return file(Source::Object(object));
+    match archive::open(&arguments.from, &arguments.bucket, passphrase)? {
+        Place::File(source) if until.is_some() || arguments.timeline.is_some() => {
+            bail!("{source} is one backup: to choose a point, pass its directory or prefix to --from")
         }
-        BackupStore::bucket(bucket)
-    } else if path.is_dir() {
-        BackupStore::existing_directory(path)
-    } else {
-        return file(Source::File(path.to_path_buf()));
-    };
-    let plan = Plan::find(&store, arguments.timeline.as_deref(), until.unwrap_or(Until::End));
-    Ok(Origin::Archive { plan: Box::new(plan.map_err(with_code)?), margin: arguments.margin })
+        Place::File(source) => Ok(Origin::File(source)),
+        Place::Destination(contents) => {
+            let plan = archive::choose(
+                &contents,
+                passphrase,
+                arguments.timeline.as_deref(),
+                until.unwrap_or(Until::End),
+            )?;
+            Ok(Origin::Archive { plan: Box::new(plan), margin: arguments.margin })
+        }
+    }
 }
 
 pub(crate) struct Restoring {
@@ -119,6 +123,8 @@ pub(crate) struct Restoring {
     pub text: String,
     pub passphrase: Passphrase,
     pub is_rehearsal: bool,
+    /// Whether to create an admin key, even if the old one still works.
+    pub wants_key: bool,
 }
 
 /// What the operator is told.
@@ -167,7 +173,7 @@ impl Restoring {
         let prepared = block_in_place(|| self.prepare(config, directory, backup))?;
         let Prepared { seal, backed_up_by, mut later, mut lines } = prepared;
         let first_commands = async |replica: &Replica| {
-            let mut needs_key = self.is_rehearsal;
+            let mut needs_key = self.is_rehearsal || self.wants_key;
             if let Some((later, restores)) = &mut later {
                 resume::raise_version(replica).await?;
                 needs_key |= resume::repeat(replica, later).await?;
@@ -280,13 +286,13 @@ impl Restoring {
         let (later, known) =
             self.find_later(plan, &restored.seal, restored.point, config, store, &mut lines)?;
         // Each entry that was not replayed may have been an order.
-        let orders = margin + plan.largest_index.saturating_sub(known.index);
+        let orders = margin + plan.largest_index().saturating_sub(known.index);
         let next = Counters {
             next_seq: later.counters.next_seq + orders * EVENTS_PER_ORDER,
             next_order_number: later.counters.next_order_number + orders,
         };
         let (index, clock) =
-            (plan.largest_index.max(known.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
+            (plan.largest_index().max(known.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
         let stamp = (fresh_request_id(&clock)?, clock.now());
         change(store, |tx| {
             shop::restore::forget_machines(tx)?;
@@ -298,7 +304,7 @@ impl Restoring {
             "orders continue with number {}, events with {}, and the log after index {index}",
             next.next_order_number, next.next_seq
         ));
-        let later = Some((later, plan.timelines));
+        let later = Some((later, plan.others.len() + 1));
         Ok(Prepared { seal: restored.seal, backed_up_by: restored.backed_up_by, later, lines })
     }
 
@@ -419,7 +425,7 @@ async fn end_jobs(store: &Store, proposer: &Proposer, mut backed_up_by: Option<u
     Ok(())
 }
 
-fn with_code(error: BackupError) -> anyhow::Error {
+pub(super) fn with_code(error: BackupError) -> anyhow::Error {
     anyhow!("{error} [{}]", error.code())
 }
 

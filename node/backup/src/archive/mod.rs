@@ -16,6 +16,7 @@
 //! write at once produce segments that overlap and agree. The end of the archive is found by listing it.
 
 mod check;
+mod contents;
 mod inventory;
 mod piece;
 mod plan;
@@ -32,6 +33,7 @@ use std::fmt;
 use shop::Timestamp;
 
 pub use check::{Checker, OtherTimeline};
+pub use contents::{Contents, History};
 pub use inventory::{Inventory, Survey};
 pub use plan::{Plan, Until};
 pub use replay::{Discarded, Restored, Step, Witness};

@@ -3,9 +3,10 @@
 use shop::Timestamp;
 
 use super::Point;
-use super::timeline::{Run, Timeline};
+use super::contents::{Contents, History};
+use super::timeline::Timeline;
 use crate::error::BackupError;
-use crate::store::{BackupStore, Source};
+use crate::store::Source;
 
 /// The point to restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,88 +29,44 @@ impl Until {
 }
 
 /// What a destination has for a restore.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Plan {
     pub timeline: Timeline,
     /// The last point of the timeline.
     pub end: Point,
-    /// The largest index in any timeline of the destination.
-    pub largest_index: u64,
-    /// The number of timelines in the destination.
-    pub timelines: usize,
+    /// The shop's other timelines, oldest first, each up to its end.
+    pub others: Vec<Plan>,
     pub(super) until: Until,
-    /// All backups of the timeline, oldest first. Never empty.
+    /// All backups of the timeline, oldest first.
     pub(super) backups: Vec<(Point, Source)>,
     pub(super) warnings: Vec<String>,
 }
 
-/// A timeline's content.
-struct History {
-    timeline: Timeline,
-    backups: Vec<(Point, Source)>,
-    log_end: Option<Point>,
-}
-
 impl History {
-    fn of(timeline: Timeline) -> Result<History, BackupError> {
-        let source = |point| (point, timeline.store.source(&timeline.backup_path(point)));
-        let backups = timeline.backups()?.into_iter().map(source).collect();
-        Ok(History { backups, log_end: timeline.runs()?.last().map(Run::end), timeline })
-    }
-
-    fn start(&self) -> Option<Point> {
-        self.backups.first().map(|(point, _)| *point)
-    }
-
-    fn end(&self) -> Option<Point> {
-        self.backups.last().map(|(point, _)| *point).max(self.log_end)
-    }
-
-    fn describe(&self) -> String {
-        match self.start().zip(self.end()) {
-            Some((start, end)) => format!("\n  timeline {}: from {start} to {end}", self.timeline.name),
-            None => format!("\n  timeline {}: no backup", self.timeline.name),
-        }
-    }
-
-    fn into_plan(self, until: Until) -> Result<Plan, BackupError> {
-        let Some(end) = self.end().filter(|_| !self.backups.is_empty()) else {
-            return Err(BackupError::NoSuchPoint(format!("timeline {} has no backup", self.timeline.name)));
-        };
-        let History { timeline, backups, .. } = self;
-        Ok(Plan {
-            timeline,
-            end,
-            largest_index: end.index,
-            timelines: 1,
-            until,
-            backups,
-            warnings: Vec::new(),
-        })
+    /// # Errors
+    /// When the timeline is empty.
+    pub fn plan(&self, until: Until) -> Result<Plan, BackupError> {
+        let (end, History { timeline, backups, .. }) =
+            (self.end().ok_or_else(|| self.has_no_backup())?, self.clone());
+        Ok(Plan { timeline, end, others: Vec::new(), until, backups, warnings: Vec::new() })
     }
 }
 
-impl Plan {
-    /// Finds the timeline that has the point. Backups from `shopctl backup create` count too.
+impl Contents {
+    /// Finds the timeline that has the point.
     ///
     /// # Errors
-    /// When the destination cannot be listed, or not exactly one timeline has the point.
-    pub fn find(store: &BackupStore, wanted: Option<&str>, until: Until) -> Result<Plan, BackupError> {
-        let (mut all, warnings) = histories(store)?;
-        let listed: String = all.iter().map(History::describe).collect();
+    /// [`BackupError::SeveralShops`], or when not exactly one timeline has the point.
+    pub fn plan(&self, wanted: Option<&str>, until: Until) -> Result<Plan, BackupError> {
+        let listed: String = self.shops.iter().flatten().map(History::describe).collect();
         let refused = |why: &str| BackupError::NoSuchPoint(format!("{why}{listed}"));
-        if all.is_empty() {
-            return Err(refused(&format!(
-                "{} has no backups",
-                store.source("").to_string().trim_end_matches('/')
-            )));
-        }
-        let timelines = all.len();
-        let largest_index = all.iter().filter_map(History::end).map(|end| end.index).max().unwrap_or(0);
-        all.retain(|history| wanted.is_none_or(|wanted| history.timeline.name == wanted));
-        if all.is_empty() {
-            return Err(refused("--timeline names none of the timelines:"));
-        }
+        let is_wanted = |history: &History| wanted.is_none_or(|wanted| history.timeline.name == wanted);
+        let shop = match Vec::from_iter(self.shops.iter().filter(|shop| shop.iter().any(is_wanted)))[..] {
+            [] => return Err(refused("--timeline names none of the timelines:")),
+            [shop] => shop,
+            _ => return Err(BackupError::SeveralShops),
+        };
+        let mut all = Vec::from_iter(shop.iter().filter(|history| is_wanted(history)));
         // A timeline whose backups are lost still shows that the older ones are not the end.
         let began = |history: &History| history.start().or(history.log_end);
         all.retain(|history| began(history).is_some_and(|start| until.includes(start)));
@@ -120,42 +77,35 @@ impl Plan {
         let newest = all.pop().ok_or_else(|| refused("no backup leads to this point:"))?;
         let competes = |other: &History| {
             matches!(until, Until::Index(_))
-                || other.end().map(|end| end.at) > began(&newest).map(|start| start.at)
+                || other.end().map(|end| end.at) > began(newest).map(|start| start.at)
         };
-        if all.iter().any(competes) {
+        if all.into_iter().any(competes) {
             return Err(refused("several timelines have this point; choose one with --timeline:"));
         }
-        Ok(Plan { largest_index, timelines, warnings, ..newest.into_plan(until)? })
-    }
-
-    pub(super) fn of_timeline(timeline: Timeline, until: Until) -> Result<Plan, BackupError> {
-        History::of(timeline)?.into_plan(until)
+        if newest.backups.is_empty() {
+            return Err(newest.has_no_backup());
+        }
+        let others = shop.iter().filter(|other| other.timeline.name != newest.timeline.name);
+        let others = others.map(|other| other.plan(Until::End)).collect::<Result<_, _>>()?;
+        Ok(Plan { others, warnings: self.warnings.clone(), ..newest.plan(until)? })
     }
 }
 
-/// Returns the content of a destination, and warnings about files that cannot be used.
-fn histories(store: &BackupStore) -> Result<(Vec<History>, Vec<String>), BackupError> {
-    let mut all = Timeline::all(store)?.into_iter().map(History::of).collect::<Result<Vec<_>, _>>()?;
-    all.sort_by_key(|history| history.start().map(|start| start.at));
-    let mut warnings = Vec::new();
-    for stored in store.list(None, usize::MAX)? {
-        let source = store.source(&stored.name.file());
-        let known = stored.manifest.and_then(|manifest| Some((manifest.created_at.parse().ok()?, manifest)));
-        let Some((at, manifest)) = known else {
-            warnings.push(format!("{source} cannot be read"));
-            continue;
-        };
-        let name = if manifest.cluster_id.is_empty() { "first".to_owned() } else { manifest.cluster_id };
-        let is_own = |history: &History| history.timeline.is_of(&name);
-        let began =
-            |history: &History| is_own(history) && history.start().is_some_and(|start| start.at <= at);
-        let own = all.iter().rposition(began).or(all.iter().position(is_own)).unwrap_or(all.len());
-        if own == all.len() {
-            let timeline = Timeline { store: store.clone(), name };
-            all.push(History { timeline, backups: Vec::new(), log_end: None });
-        }
-        all[own].backups.push((Point { index: manifest.index, at }, source));
-        all[own].backups.sort_by_key(|(point, _)| *point);
+impl Plan {
+    /// Returns the largest index in any timeline of the shop.
+    pub fn largest_index(&self) -> u64 {
+        self.others.iter().map(|other| other.end.index).fold(self.end.index, u64::max)
     }
-    Ok((all, warnings))
+
+    /// Returns the point of the timeline's first backup.
+    pub fn start(&self) -> Option<Point> {
+        self.backups.first().map(|(point, _)| *point)
+    }
+
+    /// Returns the plan for another point of the timeline, or for its first backup if that is later.
+    #[must_use]
+    pub fn nearest(&self, until: Until) -> Plan {
+        let later = self.start().filter(|first| !until.includes(*first));
+        Plan { until: later.map_or(until, |first| Until::Index(first.index)), ..self.clone() }
+    }
 }

@@ -49,6 +49,8 @@ pub struct Restored {
     pub backed_up_by: Option<u64>,
     /// Pieces that are damaged or missing, and without which the state is still right.
     pub warnings: Vec<String>,
+    /// The images that the backup and the replayed segments name.
+    images: BTreeSet<BlobHash>,
 }
 
 /// Sees the commands after the restored point.
@@ -82,6 +84,23 @@ impl Plan {
         images: Option<&BlobStore>,
         progress: Progress<'_>,
     ) -> Result<Restored, BackupError> {
+        let mut restored = self.restore_state(passphrase, store, images, progress)?;
+        let (key, expected) = (PieceKey::of(&restored.seal)?, std::mem::take(&mut restored.images));
+        restored.warnings.extend(self.receive_images(&key, expected, images, progress)?);
+        Ok(restored)
+    }
+
+    /// As [`Plan::restore`], without the images that have files of their own. It replaces the store's content.
+    ///
+    /// # Errors
+    /// As [`Plan::restore`].
+    pub fn restore_state(
+        &self,
+        passphrase: &Passphrase,
+        store: Arc<Store>,
+        images: Option<&BlobStore>,
+        progress: Progress<'_>,
+    ) -> Result<Restored, BackupError> {
         let mut warnings = self.warnings.clone();
         let opened = self.receive_newest(passphrase, &store, images, progress, &mut warnings)?;
         let seal = SealKey::from_bytes(opened.seal_key);
@@ -92,11 +111,19 @@ impl Plan {
         if let Some(cause) = replayer.run(self.until, progress)? {
             return Err(BackupError::Incomplete { cause, last: replayer.at });
         }
-        warnings.extend(self.receive_images(&replayer.key, replayer.images, images, progress)?);
         let digest = replayer.store.digest().overall();
         let (point, verified) = (replayer.at, replayer.verified);
         let backed_up_by = job.filter(|_| point == backup);
-        Ok(Restored { backup, point, digest, verified, seal, backed_up_by, warnings })
+        Ok(Restored {
+            backup,
+            point,
+            digest,
+            verified,
+            seal,
+            backed_up_by,
+            warnings,
+            images: replayer.images,
+        })
     }
 
     /// Replays the rest of the timeline on `copy`, which has the restored state. If the log has a gap, `unapplied`

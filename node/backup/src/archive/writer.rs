@@ -8,9 +8,10 @@ use shop::Timestamp;
 use shopnode_base::clock::random;
 use storage::{BlobHash, Store};
 
+use super::contents::History;
 use super::inventory::Inventory;
 use super::piece::PieceKey;
-use super::plan::{Plan, Until};
+use super::plan::Until;
 use super::replay::Step;
 use super::segment::{MAX_SEGMENT_IMAGES, Segment};
 use super::timeline::{ROOT, Run, SegmentName, Timeline};
@@ -176,7 +177,7 @@ impl ArchiveWriter {
         now: Timestamp,
         mut go_on: impl FnMut() -> bool,
     ) -> Result<Point, BackupError> {
-        let plan = Plan::of_timeline(self.timeline.clone(), Until::End)?;
+        let plan = History::of(self.timeline.clone())?.plan(Until::End)?;
         let restored = plan.restore(&self.service.passphrase()?, scratch, None, &mut |_: Step| go_on())?;
         if let Some(first) = restored.warnings.first() {
             return Err(BackupError::Unproven(first.clone()));

@@ -40,7 +40,14 @@ fn right() -> Passphrase {
 
 fn restoring(file: &Path, root: &Path) -> Restoring {
     let (from, text) = (Origin::File(Source::File(file.to_owned())), SHIPPED.to_owned());
-    Restoring { from, root: root.to_owned(), text, passphrase: right(), is_rehearsal: false }
+    Restoring {
+        from,
+        root: root.to_owned(),
+        text,
+        passphrase: right(),
+        is_rehearsal: false,
+        wants_key: false,
+    }
 }
 
 fn origin() -> BackupOrigin {

@@ -1,0 +1,197 @@
+//! `shopnode archive`: shows what a destination holds, with nothing but its passphrase.
+
+use std::fmt::Write as _;
+use std::io::{ErrorKind, Write as _};
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use shop::{Timestamp, audit, tables};
+use shopnode_backup::archive::{Contents, History, Plan, Point, Until};
+use shopnode_backup::{BackupError, BackupStore, Bucket, Passphrase, RetryPolicy, Source};
+use shopnode_base::config::{BucketUrl, SecretFile, Storage};
+use shopnode_base::terms::STORE;
+use shopnode_cluster::replica::compaction::segments::open_state;
+use storage::{Read, Span, View};
+
+use super::arguments::{ArchiveArguments, BucketArguments};
+use super::restore::{report, with_code};
+
+#[derive(Debug, clap::Subcommand)]
+pub enum Archive {
+    /// List the shops, and the spans of time that can be restored
+    List(ArchiveArguments),
+    /// List what staff and API clients have changed, newest first, to find the moment before a mistake
+    Audit {
+        /// Leave out the changes after this time, such as 2027-01-31T13:05:00+01:00
+        #[arg(long, value_name = "TIME")]
+        until: Option<Timestamp>,
+        /// The maximum number of changes
+        #[arg(long, value_name = "N", default_value_t = 100)]
+        limit: usize,
+        #[command(flatten)]
+        archive: ArchiveArguments,
+    },
+    /// Print the settings of the old nodes that differ from the defaults; they contain no secrets
+    Config(ArchiveArguments),
+}
+
+/// What `--from` names.
+pub(super) enum Place {
+    File(Source),
+    Destination(Contents),
+}
+
+impl Archive {
+    pub fn run(&self) -> Result<()> {
+        let (Self::List(arguments) | Self::Config(arguments) | Self::Audit { archive: arguments, .. }) = self;
+        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
+        let (_entered, passphrase) = (runtime.enter(), read_passphrase(&arguments.passphrase_file)?);
+        let Place::Destination(contents) = open(&arguments.from, &arguments.bucket, &passphrase)? else {
+            bail!(
+                "--from {} is no directory or prefix: name the one that contains `archive`",
+                arguments.from
+            );
+        };
+        let wanted = arguments.timeline.as_deref();
+        let plan = |until| choose(&contents, &passphrase, wanted, until);
+        let text = match self {
+            Self::List(_) => list(&contents, &passphrase, wanted)?,
+            Self::Audit { until, limit, .. } => {
+                read_state(&plan(until.map_or(Until::End, Until::Time))?, &passphrase, |view, _| {
+                    changes(view, *limit)
+                })?
+            }
+            Self::Config(_) => configurations(&contents, &plan(Until::End)?, &passphrase)?,
+        };
+        match std::io::stdout().write_all(text.as_bytes()) {
+            Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+}
+
+pub(super) fn read_passphrase(file: &Path) -> Result<Passphrase> {
+    Passphrase::read(&SecretFile::new(file.to_string_lossy())).map_err(with_code)
+}
+
+/// Must be called in a runtime, and blocks.
+pub(super) fn open(from: &str, bucket: &BucketArguments, passphrase: &Passphrase) -> Result<Place> {
+    let store = if BucketUrl::is_meant(from) {
+        let url: BucketUrl = from.parse().with_context(|| from.to_owned())?;
+        let bucket = Bucket::open(&url, &bucket.settings(), RetryPolicy::Job).map_err(with_code)?;
+        if let Some(object) = bucket.object() {
+            return Ok(Place::File(Source::Object(object)));
+        }
+        BackupStore::bucket(bucket)
+    } else if Path::new(from).is_dir() {
+        BackupStore::existing_directory(from.as_ref())
+    } else {
+        return Ok(Place::File(Source::File(from.into())));
+    };
+    Contents::read(&store, passphrase).map(Place::Destination).map_err(with_code)
+}
+
+/// Finds the timeline with the point. If there are several shops, the error describes them.
+pub(super) fn choose(
+    contents: &Contents,
+    passphrase: &Passphrase,
+    wanted: Option<&str>,
+    until: Until,
+) -> Result<Plan> {
+    match contents.plan(wanted, until) {
+        Err(error @ BackupError::SeveralShops) => {
+            Err(anyhow!("{}\n{}", with_code(error), list(contents, passphrase, None)?.trim_end()))
+        }
+        plan => plan.map_err(with_code),
+    }
+}
+
+fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> Result<String> {
+    let mut text = String::new();
+    for shop in &contents.shops {
+        let shown = Vec::from_iter(
+            shop.iter().rev().filter(|history| wanted.is_none_or(|name| history.timeline.name == name)),
+        );
+        let Some(newest) = shown.first() else { continue };
+        let summary = read_state(&newest.plan(Until::End)?, passphrase, |view, point| {
+            let (name, orders) =
+                (shop::settings::settings(view)?.store_name, view.digests().table(tables::ORDERS).count);
+            Ok(format!("shop {name:?}, orders: {orders}, last change: {}", point.at))
+        });
+        writeln!(
+            text,
+            "{}",
+            summary.unwrap_or_else(|error| format!("a shop that cannot be read: {error:#}"))
+        )?;
+        for History { timeline, backups, .. } in shown {
+            writeln!(text, "  timeline {}", timeline.name)?;
+            let spans = timeline.spans(usize::MAX).map_err(with_code)?;
+            for span in spans.iter().rev() {
+                writeln!(text, "    from {} to {}", span.from, span.to)?;
+            }
+            for (point, source) in backups {
+                if !spans.iter().any(|span| (span.from.index..=span.to.index).contains(&point.index)) {
+                    writeln!(text, "    at {point}: {source}")?;
+                }
+            }
+        }
+    }
+    ensure!(!text.is_empty(), "--timeline names none of the timelines: leave it out to list them");
+    Ok(text)
+}
+
+fn changes(view: &View<'_>, limit: usize) -> Result<String> {
+    let mut text = format!("{:>10}  {:24}  {:30}  {:28}  OBJECTS\n", "INDEX", "TIME", "ACTOR", "COMMAND");
+    for record in view.scan::<audit::Trail>(Span::all().reversed()).take(limit) {
+        let (index, entry) = record?;
+        let (at, actor, first) = (
+            entry.at.to_string(),
+            entry.actor.to_string(),
+            entry.objects.first().cloned().unwrap_or_default(),
+        );
+        let more = if entry.records > 1 { format!(" ({} records)", entry.records) } else { String::new() };
+        writeln!(
+            text,
+            "{index:>10}  {at:24}  {actor:30}  {:28}  {}{more}",
+            entry.command,
+            first.escape_debug()
+        )?;
+    }
+    eprintln!("to undo a change and all after it, restore with --until-index and its index minus 1");
+    Ok(text)
+}
+
+fn configurations(contents: &Contents, plan: &Plan, passphrase: &Passphrase) -> Result<String> {
+    let (name, mut text) = (&plan.timeline.name, String::new());
+    for history in contents.shops.iter().flatten().filter(|history| history.timeline.name == *name) {
+        let nodes = history.seal(passphrase).and_then(|seal| history.timeline.configurations(&seal));
+        for (node, settings) in nodes.map_err(with_code)? {
+            writeln!(text, "# node {node}\n{settings}")?;
+        }
+    }
+    ensure!(!text.is_empty(), "timeline {name} has no settings: nodes archive them since release 0.4.0");
+    Ok(text)
+}
+
+/// Restores as much of a point as the archive reaches into a temporary directory, and reads it.
+fn read_state(
+    plan: &Plan,
+    passphrase: &Passphrase,
+    read: impl FnOnce(&View<'_>, Point) -> Result<String>,
+) -> Result<String> {
+    // /tmp is often in memory, and too small.
+    let parent = std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into());
+    let home = tempfile::Builder::new().prefix("shopnode-archive-").tempdir_in(parent);
+    let home = home.context("cannot create a temporary directory: set TMPDIR")?;
+    let store = Arc::new(open_state(&home.path().join("state"), &Storage::default())?);
+    let mut progress = report::progress("replaying the log", plan.end.index);
+    let point = match plan.restore_state(passphrase, store.clone(), None, &mut progress) {
+        Err(BackupError::Incomplete { cause, last }) => {
+            eprintln!("warning: {cause}");
+            last
+        }
+        restored => restored.map_err(with_code)?.point,
+    };
+    read(&store.view().in_scope(STORE), point)
+}
