@@ -4,9 +4,12 @@
 //! certificate authorities. The new cluster therefore knows none of the old nodes. Its log is empty and continues after
 //! the last known index. It has its own id, so its nodes and the old ones reject each other.
 
+mod access;
 mod later;
+mod narrow;
 pub(super) mod report;
 mod resume;
+mod told;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,10 +17,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use net::Isolated;
-use shop::Actor;
 use shop::event::Counters;
 use shop::job::{FinishJob, JobKind, JobStatus};
-use shopnode_backup::archive::{Plan, Point, Until};
+use shop::restore::RecordRestore;
+use shop::{Actor, Timestamp};
+use shopnode_backup::archive::{Plan, Restored, Until};
 use shopnode_backup::error::BackupError;
 use shopnode_backup::open::OpenBackup;
 use shopnode_backup::passphrase::Passphrase;
@@ -39,7 +43,7 @@ use storage::{BlobStore, Store};
 use tokio::task::block_in_place;
 use zeroize::Zeroizing;
 
-use self::later::Later;
+use self::later::{Later, Search};
 use crate::subcommands::archive::{self, Place};
 use crate::subcommands::arguments::RestoreArguments;
 use crate::subcommands::init::{self, first_commands};
@@ -139,8 +143,9 @@ struct Prepared {
     seal: SealKey,
     /// The node that made the backup, if a job did, and the state is that of the backup.
     backed_up_by: Option<u64>,
-    /// With an archive, what followed the point, and the number of restores up to this one.
-    later: Option<(Later, usize)>,
+    /// The moment of the state.
+    moment: Timestamp,
+    later: Later,
     lines: Vec<String>,
 }
 
@@ -171,15 +176,18 @@ impl Restoring {
         backup: Option<OpenBackup>,
     ) -> Result<Summary> {
         let prepared = block_in_place(|| self.prepare(config, directory, backup))?;
-        let Prepared { seal, backed_up_by, mut later, mut lines } = prepared;
+        let Prepared { seal, backed_up_by, moment, mut later, mut lines } = prepared;
         let first_commands = async |replica: &Replica| {
             let mut needs_key = self.is_rehearsal || self.wants_key;
-            if let Some((later, restores)) = &mut later {
-                resume::raise_version(replica).await?;
-                needs_key |= resume::repeat(replica, later).await?;
-                let prefix = resume::new_series(replica, later, *restores).await?;
+            resume::raise_version(replica).await?;
+            needs_key |= resume::repeat(replica, &mut later, self.is_rehearsal).await?;
+            if let Origin::Archive { plan, .. } = &self.from {
+                let prefix = resume::new_series(replica, &later, plan.others.len() + 1).await?;
                 lines.extend(prefix.map(|prefix| format!("invoices continue in the new series {prefix}")));
             }
+            let mut report = format!("{}\n{}", lines.join("\n"), later.report.text(report::STORED_LINES));
+            report.truncate(report.floor_char_boundary(report::MAX_STORED_BYTES));
+            first_commands::run(&replica.proposer, RecordRestore { moment, report }).await?;
             if self.is_rehearsal {
                 first_commands::run(&replica.proposer, first_commands::signing_key(&seal)?).await?;
             }
@@ -190,12 +198,10 @@ impl Restoring {
             })
         };
         let admin_key = begin(&self.root, config, directory, backed_up_by, first_commands).await?;
-        if let Some((later, _)) = later.filter(|(later, _)| !later.lines.is_empty()) {
-            let (path, all) = (self.root.join(REPORT), report::sections(&later.lines, usize::MAX));
-            write_private(&path, format!("{}\n{all}", lines.join("\n")).as_bytes())?;
-            lines.push(report::sections(&later.lines, report::SHOWN_LINES));
-            lines.push(format!("the full report is in {}", path.display()));
-        }
+        let path = self.root.join(REPORT);
+        write_private(&path, format!("{}\n{}", lines.join("\n"), later.report.text(usize::MAX)).as_bytes())?;
+        lines.push(later.report.text(report::SHOWN_LINES));
+        lines.push(format!("the full report is in {}", path.display()));
         lines.push(self.advice().to_owned());
         if self.is_rehearsal {
             write_private(&self.root.join(REHEARSAL), format!("{}\n", self.advice()).as_bytes())?;
@@ -215,8 +221,8 @@ impl Restoring {
             }
             false => {
                 "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
-                 email\nthe node reconciles payments with the card processor; `shopctl payment list --status \
-                 unknown` and `shopctl payment unmatched` then list what is left to you"
+                 email\nthe node reconciles payments with the card processor; `shopctl doctor` then lists what \
+                 is left to you"
             }
         }
     }
@@ -259,10 +265,13 @@ impl Restoring {
         Ok(Prepared {
             seal: SealKey::from_bytes(backup.seal_key),
             backed_up_by: Some(node),
-            later: None,
-            lines: vec![format!(
-                "restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"
-            )],
+            moment: created_at.parse().ok().context("the backup's manifest has no valid time")?,
+            later: Later::default(),
+            lines: vec![
+                format!("restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"),
+                "one file knows nothing of later changes: numbers are reused, and revoked keys work again"
+                    .to_owned(),
+            ],
         })
     }
 
@@ -283,16 +292,26 @@ impl Restoring {
         lines.push(format!("restored {} of timeline {timeline} to {root}", restored.point));
         lines.push(format!("from the backup at {}, with digest {:032x}", restored.backup, restored.digest));
         lines.push(format!("the digest matched the cluster's at index {}", restored.verified.index));
-        let (later, known) =
-            self.find_later(plan, &restored.seal, restored.point, config, store, &mut lines)?;
+        if restored.point.index < plan.end.index {
+            lines.push(format!("everything from there to {} is discarded", plan.end));
+        } else {
+            lines.push("this is the end of the archive: anything later is lost".to_owned());
+        }
+        for other in plan.others.iter().filter(|other| other.end.at > restored.point.at) {
+            lines.push(format!(
+                "timeline {} went on until {}, which is discarded too",
+                other.timeline.name, other.end
+            ));
+        }
+        let later = self.find_later(plan, &restored, config, store)?;
         // Each entry that was not replayed may have been an order.
-        let orders = margin + plan.largest_index().saturating_sub(known.index);
+        let orders = margin + plan.largest_index().saturating_sub(later.index);
         let next = Counters {
             next_seq: later.counters.next_seq + orders * EVENTS_PER_ORDER,
             next_order_number: later.counters.next_order_number + orders,
         };
         let (index, clock) =
-            (plan.largest_index().max(known.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
+            (plan.largest_index().max(later.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
         let stamp = (fresh_request_id(&clock)?, clock.now());
         change(store, |tx| {
             shop::restore::forget_machines(tx)?;
@@ -304,35 +323,22 @@ impl Restoring {
             "orders continue with number {}, events with {}, and the log after index {index}",
             next.next_order_number, next.next_seq
         ));
-        let later = Some((later, plan.others.len() + 1));
-        Ok(Prepared { seal: restored.seal, backed_up_by: restored.backed_up_by, later, lines })
+        Ok(Prepared {
+            seal: restored.seal,
+            backed_up_by: restored.backed_up_by,
+            moment: restored.point.at,
+            later,
+            lines,
+        })
     }
 
-    /// Returns what followed the restored point, and the point up to which that is known.
-    fn find_later(
-        &self,
-        plan: &Plan,
-        seal: &SealKey,
-        point: Point,
-        config: &Config,
-        store: &Store,
-        lines: &mut Vec<String>,
-    ) -> Result<(Later, Point)> {
-        if point.index >= plan.end.index {
-            lines.push("this is the end of the archive: anything later is lost".to_owned());
-            return Ok((Later::nothing(store)?, point));
-        }
-        let scratch = self.root.join(SCRATCH);
-        let mut progress = report::progress("finding what is discarded", plan.end.index);
-        let found = Later::find(plan, seal, store, open_state(&scratch, &config.storage)?, &mut progress);
-        std::fs::remove_dir_all(&scratch).with_context(|| format!("cannot remove {}", scratch.display()))?;
-        let (later, discarded) = found.map_err(with_code)?;
-        lines.push(format!("everything from there to {} is discarded", plan.end));
-        if let Some(obstacle) = discarded.obstacle {
-            let last = discarded.replayed;
-            lines.push(format!("warning: {obstacle}; after {last}, check revocations and erasures yourself"));
-        }
-        Ok((later, discarded.replayed))
+    fn find_later(&self, plan: &Plan, restored: &Restored, config: &Config, store: &Store) -> Result<Later> {
+        let directory = self.root.join(SCRATCH);
+        let scratch = Arc::new(open_state(&directory, &config.storage)?);
+        let found = Search { restored, store, passphrase: &self.passphrase, scratch }.run(plan);
+        std::fs::remove_dir_all(&directory)
+            .with_context(|| format!("cannot remove {}", directory.display()))?;
+        found.map_err(with_code)
     }
 }
 

@@ -56,11 +56,11 @@ pub struct Restored {
 /// Sees the commands after the restored point.
 pub trait Witness: Send + 'static {
     /// Gets a command that took effect, with its events.
-    fn applied(&mut self, command: &Envelope, events: &[Batch]);
+    fn applied(&mut self, command: &Envelope, at: Timestamp, events: &[Batch]);
 }
 
 impl Witness for () {
-    fn applied(&mut self, _: &Envelope, _: &[Batch]) {}
+    fn applied(&mut self, _: &Envelope, _: Timestamp, _: &[Batch]) {}
 }
 
 /// What is known of the log after the restored point.
@@ -126,8 +126,7 @@ impl Plan {
         })
     }
 
-    /// Replays the rest of the timeline on `copy`, which has the restored state. If the log has a gap, `unapplied`
-    /// gets the commands after it, whose outcomes are unknown.
+    /// Replays the rest of the timeline on `copy`, which has the restored state.
     ///
     /// # Errors
     /// When the destination or the copy fails.
@@ -136,24 +135,37 @@ impl Plan {
         seal: &SealKey,
         copy: Arc<Store>,
         witness: impl Witness,
-        mut unapplied: impl FnMut(Envelope),
+
         progress: Progress<'_>,
     ) -> Result<Discarded, BackupError> {
         let mut replayer = Replayer::open(self, seal, copy, witness)?;
         let obstacle = replayer.run(Until::End, progress)?;
-        let mut seen = replayer.at.index;
+        Ok(Discarded { replayed: replayer.at, obstacle })
+    }
+
+    /// Reads the commands after the index `seen`, with their times. Without a replay, their outcomes are unknown.
+    ///
+    /// # Errors
+    /// When the destination fails.
+    pub fn read_commands(
+        &self,
+        seal: &SealKey,
+        mut seen: u64,
+        mut each: impl FnMut(Envelope, Timestamp),
+    ) -> Result<(), BackupError> {
+        let key = PieceKey::of(seal)?;
         for names in
             self.timeline.segments(seen + 1, self.end.index.max(seen + 1))?.chunks(MAX_SEGMENTS_IN_MEMORY)
         {
-            let segments = self.timeline.read_segments(&replayer.key, names)?.into_iter().flatten();
+            let segments = self.timeline.read_segments(&key, names)?.into_iter().flatten();
             for entry in segments.flat_map(|segment| segment.entries) {
                 if let Some(command) = entry.command().filter(|_| entry.index() > seen) {
                     seen = entry.index();
-                    unapplied(Envelope::decode(command)?);
+                    each(Envelope::decode(command)?, Timestamp::from_millis(entry.stamp_ms().unwrap_or(0)));
                 }
             }
         }
-        Ok(Discarded { replayed: replayer.at, obstacle })
+        Ok(())
     }
 
     /// Installs the newest backup before the point that is intact.
@@ -360,7 +372,7 @@ impl<W: Witness> Machine for ReplayMachine<W> {
             self.shop.apply_envelope(tx, &EntryInfo { index, now_ms, seed, active_version }, &envelope)?;
         let events = self.shop.take_emitted();
         if reply.result.is_ok() && !reply.replayed {
-            self.witness.applied(&envelope, &events);
+            self.witness.applied(&envelope, reply.at, &events);
         }
         Ok(Vec::new())
     }

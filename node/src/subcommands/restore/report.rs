@@ -1,15 +1,17 @@
 //! What a restore prints: its progress, and the report of what it has discarded.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::time::{Duration, Instant};
 
 use shopnode_backup::archive::Step;
 
-use super::later::Section;
-
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// The lines of each section that the terminal shows. The file has all.
 pub const SHOWN_LINES: usize = 10;
+/// Those that the shop stores for the console. They must fit into one command.
+pub const STORED_LINES: usize = 40;
+pub const MAX_STORED_BYTES: usize = 200_000;
 
 /// Returns a function that prints a step now and then. `log` says what the log is replayed for.
 pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool {
@@ -27,29 +29,93 @@ pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool 
     }
 }
 
-/// Returns the sections as text, each with at most `max_lines`.
-pub fn sections(lines: &BTreeMap<Section, Vec<String>>, max_lines: usize) -> String {
-    let mut text = String::new();
-    for (section, lines) in lines {
-        text.push_str(&format!("\n{} ({}):\n", title(*section), lines.len()));
-        text.extend(lines.iter().take(max_lines).map(|line| format!("  {line}\n")));
-        if lines.len() > max_lines {
-            text.push_str(&format!("  and {} more\n", lines.len() - max_lines));
+/// In the order in which they need attention.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Section {
+    Gaps,
+    NotRepeated,
+    Withdrawals,
+    Returns,
+    PaidOrders,
+    UnpaidOrders,
+    ChangedOrders,
+    Invoices,
+    GiftCards,
+    Accounts,
+    Messages,
+    Systems,
+    Changes,
+    Sessions,
+    Repeated,
+}
+
+/// One line for each subject of each section. It has ids, amounts and states, never personal data.
+#[derive(Debug, Default)]
+pub struct Report(BTreeMap<Section, BTreeMap<String, String>>);
+
+impl Report {
+    fn line(&mut self, section: Section, subject: impl Display) -> &mut String {
+        self.0.entry(section).or_default().entry(subject.to_string()).or_default()
+    }
+
+    /// Replaces a subject's line.
+    pub fn note(&mut self, section: Section, subject: impl Display, text: impl Display) {
+        *self.line(section, subject) = text.to_string();
+    }
+
+    /// Adds an item to a subject's line, unless it is there.
+    pub fn add(&mut self, section: Section, subject: impl Display, item: impl AsRef<str>) {
+        let line = self.line(section, subject);
+        if !line.split(", ").any(|known| known == item.as_ref()) {
+            line.extend([if line.is_empty() { "" } else { ", " }, item.as_ref()]);
         }
     }
-    text
+
+    /// Adds to a line that is a number.
+    pub fn count(&mut self, section: Section, subject: impl Display, more: usize) {
+        if more > 0 {
+            let line = self.line(section, subject);
+            *line = (line.parse().unwrap_or(0) + more).to_string();
+        }
+    }
+
+    pub fn has(&self, section: Section) -> bool {
+        self.0.contains_key(&section)
+    }
+
+    /// Returns the sections, each after an empty line and with at most `max_lines`.
+    pub fn text(&self, max_lines: usize) -> String {
+        let mut text = String::new();
+        for (section, lines) in &self.0 {
+            text.push_str(&format!("\n{} ({}):\n", title(*section), lines.len()));
+            text.extend(lines.iter().take(max_lines).map(|(subject, line)| format!("  {subject}: {line}\n")));
+            if lines.len() > max_lines {
+                text.push_str(&format!("  and {} more\n", lines.len() - max_lines));
+            }
+        }
+        text
+    }
 }
 
 fn title(section: Section) -> &'static str {
     match section {
+        Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",
+        Section::Withdrawals => "Withdrawals that are discarded; enter them again before you ship",
+        Section::Returns => {
+            "Returns whose later steps are discarded; enter them again, but refund none twice"
+        }
         Section::PaidOrders => {
             "Paid orders that are discarded; refund them at the processor, or enter them again"
         }
-        Section::ChangedOrders => "Orders that were paid, refunded or shipped later",
+        Section::UnpaidOrders => "Unpaid orders that are discarded; their customers may still pay",
+        Section::ChangedOrders => "Orders that changed later; check them before you ship",
         Section::Invoices => "Invoices and credit notes that are discarded; your books still need them",
         Section::GiftCards => "Gift cards that changed later",
-        Section::Keys => "Keys and roles that changed later",
+        Section::Accounts => "Accounts and keys that were created later, and are gone",
+        Section::Messages => "Messages that were sent later",
+        Section::Systems => "What other systems may have received later",
+        Section::Changes => "Changes by staff and API clients that are discarded",
         Section::Sessions => "Sessions that ended later, and are ended again",
         Section::Repeated => "Revocations and erasures that were repeated",
     }

@@ -1,13 +1,16 @@
-//! The first commands of a shop that was restored from an archive.
+//! The first commands of a restored shop.
 
 use anyhow::Result;
 use shop::cluster::RaiseActiveVersion;
 use shop::invoice::{self, InvoiceSettings, IssueOn, UpdateInvoiceSettings};
-use shop::{Actor, Code, Command, Outcome, VERSIONS, payment, staff, user};
+use shop::{Actor, Code, Command, Outcome, VERSIONS, oauth, payment, staff, user, webhook};
+use shopnode_base::clock::SystemClock;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
 
-use super::later::{Later, Section};
+use super::later::Later;
+use super::narrow::narrow;
+use super::report::Section;
 use crate::subcommands::init::first_commands::run;
 
 /// The longest prefix that the invoice settings accept.
@@ -23,12 +26,21 @@ pub async fn raise_version(replica: &Replica) -> Result<()> {
 }
 
 /// Repeats the revocations and erasures, and notes the results. Returns whether a key of the shop's staff was revoked.
-pub async fn repeat(replica: &Replica, later: &mut Later) -> Result<bool> {
-    let mut has_revoked_admin = false;
-    for mut command in std::mem::take(&mut later.repeat) {
-        let line = describe(&command);
+pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) -> Result<bool> {
+    let (mut has_revoked_admin, now) = (false, SystemClock::start().now());
+    for (command, at) in std::mem::take(&mut later.repeat) {
+        let (name, state) = (command.name(), || replica.store.view().in_scope(STORE));
+        let Some(mut command) = narrow(command, now.since(at), &state())? else {
+            // A command without a time comes from a comparison.
+            later.report.count(Section::Changes, name, usize::from(at.millis() > 0));
+            continue;
+        };
+        if is_rehearsal && adds_secret(&command) {
+            continue;
+        }
+        let subject = subject(&command);
         if let Command::User(user::Command::RevokeApiKey(revoke)) = &command {
-            let key = user::api_key(&replica.store.view().in_scope(STORE), revoke.id)?;
+            let key = user::api_key(&state(), revoke.id)?;
             has_revoked_admin |= key.is_some_and(|key| key.client.is_none());
         }
         let result = loop {
@@ -40,48 +52,69 @@ pub async fn repeat(replica: &Replica, later: &mut Later) -> Result<bool> {
                 (result, _) => break result,
             }
         };
-        match (result, line) {
-            (Ok(_), Some(line)) => later.note(Section::Repeated, line),
-            // Its subject was created after the restored point.
+        match (result, subject) {
+            (Ok(_), Some(subject)) => later.report.add(Section::Repeated, subject, name),
+            // Its subject was created after the restored point, or is gone already.
             (Err(rejection), _) if rejection.code == Code::NotFound => {}
-            (Err(rejection), line) => {
-                let line = line.unwrap_or_else(|| command.name().to_owned());
-                later.note(Section::NotRepeated, format!("{line}: {}", rejection.detail));
-            }
+            (Err(rejection), subject) => later.report.add(
+                Section::NotRepeated,
+                subject.unwrap_or_default(),
+                format!("{name}: {}", rejection.detail),
+            ),
             (Ok(_), None) => {}
         }
     }
     Ok(has_revoked_admin)
 }
 
-/// Returns a command's line in the report. Sessions have a section of their own.
-fn describe(command: &Command) -> Option<String> {
-    use {staff::Command as Staff, user::Command as User};
+/// Returns whether a command would let one of the real shop's keys into a rehearsal.
+fn adds_secret(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::User(user::Command::AddSigningKey(_)) | Command::Grant(oauth::Command::AddIdTokenKey(_))
+    )
+}
+
+/// Returns what a command changes, for the report. Sessions have a section of their own.
+fn subject(command: &Command) -> Option<String> {
+    use {staff::Command as Staff, user::Command as User, webhook::Command as Webhook};
     let subject = match command {
         Command::User(User::EndSessions(_))
         | Command::Staff(Staff::EndSessions(_))
-        | Command::Grant(shop::oauth::Command::EndGrant(_)) => return None,
+        | Command::Grant(oauth::Command::EndGrant(_)) => return None,
         Command::User(User::EraseCustomer(erase)) => erase.id.to_string(),
         Command::User(User::RevokeClient(revoke)) => revoke.id.to_string(),
         Command::User(User::RevokeApiKey(revoke)) => revoke.id.to_string(),
         Command::User(User::RetireSigningKey(retire)) => retire.key_id.clone(),
         Command::User(User::RemoveSigningKey(remove)) => remove.key_id.clone(),
-        Command::Staff(Staff::SetStanding(disable)) => disable.id.to_string(),
+        Command::Staff(Staff::SetStanding(disable)) => format!("{} (now disabled)", disable.id),
         Command::Staff(Staff::RemoveMember(remove)) => remove.id.to_string(),
-        Command::Staff(Staff::ResetMember(reset)) => reset.id.to_string(),
+        Command::Staff(Staff::ResetMember(reset)) => format!("{} (needs a new invitation)", reset.id),
         Command::Passkey(shop::passkey::Command::RemovePasskey(remove)) => remove.id.to_string(),
         Command::Payment(payment::Command::DisableGiftCard(disable)) => disable.id.to_string(),
         Command::Payment(payment::Command::RenewGiftCard(renew)) => renew.id.to_string(),
-        _ => return Some(command.name().to_owned()),
+        Command::User(User::UpdateCustomer(update)) => update.id.to_string(),
+        Command::Staff(Staff::AssignRole(assign)) => assign.id.to_string(),
+        Command::Staff(
+            Staff::PutRole(staff::PutRole { name, .. }) | Staff::DeleteRole(staff::DeleteRole { name, .. }),
+        ) => format!("role {name}"),
+        Command::Grant(oauth::Command::SetApp(set)) => set.client.to_string(),
+        Command::Webhook(Webhook::UpdateWebhook(update)) if update.is_enabled.is_some() => {
+            format!("{} (now disabled)", update.id)
+        }
+        Command::Webhook(Webhook::UpdateWebhook(update)) => update.id.to_string(),
+        Command::Webhook(Webhook::DeleteWebhook(delete)) => delete.id.to_string(),
+        Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => rotate.id.to_string(),
+        _ => "shop".to_owned(),
     };
-    Some(format!("{} {subject}", command.name()))
+    Some(subject)
 }
 
 /// Starts new series of invoices and credit notes, because the old ones may have numbers that the shop no longer knows.
 /// `restores` counts this restore and the earlier ones. Returns the new prefix of invoices, if the shop issues any.
 pub async fn new_series(replica: &Replica, later: &Later, restores: usize) -> Result<Option<String>> {
     let settings = invoice::invoicing(&replica.store.view().in_scope(STORE))?.settings;
-    if settings.issue_on == IssueOn::Never && later.invoices.is_empty() {
+    if settings.issue_on == IssueOn::Never && !later.report.has(Section::Invoices) {
         return Ok(None);
     }
     let settings = InvoiceSettings {

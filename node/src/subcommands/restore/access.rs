@@ -1,0 +1,152 @@
+//! Finds what was taken away after the restored point by comparing two states. That covers side effects, such as the sessions
+//! that a new password ends, and the most important revocations in a stretch whose log has expired.
+
+use shop::payment::gift_card::GiftCards;
+use shop::payment::{DisableGiftCard, RenewGiftCard};
+use shop::user::{self, AccountMails};
+use shop::{Command, Timestamp, oauth, staff, webhook};
+use storage::{Fault, Read, Span, Table, View};
+
+use super::later::Later;
+use super::report::Section;
+
+/// How a later state relates to the restored one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lineage {
+    /// It follows on the same timeline, so whatever it lacks was deleted.
+    Same,
+    /// Its timeline began later, possibly from an earlier moment.
+    Later,
+    /// Its cluster ran at the same time, so its secrets may be the older ones.
+    Parallel,
+}
+
+impl Later {
+    pub fn compare_access(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
+        self.compare_accounts(then, end)?;
+        if lineage == Lineage::Same {
+            for id in gone::<staff::Members>(then, end)? {
+                self.add(staff::RemoveMember { by: user::Scopes::EVERY, id });
+            }
+            for id in gone::<webhook::Endpoints>(then, end)? {
+                self.add(webhook::DeleteWebhook { id });
+            }
+        }
+        if lineage == Lineage::Parallel {
+            return Ok(());
+        }
+        self.account_mails.extend(gone::<AccountMails>(then, end)?);
+        each_changed::<staff::Members>(then, end, |id, first, last| {
+            self.credentials.extend(first.credentials.and(last.credentials).map(|new| (id, new)))
+        })?;
+        self.compare_gift_cards(then, end)?;
+        self.compare_sessions(then, end)
+    }
+
+    fn add(&mut self, command: impl Into<Command>) {
+        self.repeat.push((command.into(), Timestamp::default()));
+    }
+
+    fn compare_gift_cards(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for id in gone::<GiftCards>(end, then)? {
+            let Some(card) = end.get::<GiftCards>(&id)? else { continue };
+            self.report.note(
+                Section::GiftCards,
+                id,
+                format!("issued later, and gone; it had {}", card.balance),
+            );
+        }
+        each_changed::<GiftCards>(then, end, |id, first, last| {
+            if first.balance != last.balance {
+                self.report.note(
+                    Section::GiftCards,
+                    id,
+                    format!("has {} again; it had {}", first.balance, last.balance),
+                );
+            }
+            // The end decides: a card that was disabled and then renewed works, with its new code.
+            if first.code != last.code {
+                self.repeat.retain(|(command, _)| *command != DisableGiftCard { id }.into());
+                self.add(RenewGiftCard { id, code: last.code.clone(), expires_at: None });
+            }
+            if last.is_disabled {
+                self.add(DisableGiftCard { id });
+            }
+        })
+    }
+
+    fn compare_accounts(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        each_changed::<user::Customers>(then, end, |id, first, last| match last.personal {
+            None if first.personal.is_some() => {
+                self.add(user::EraseCustomer { id, client: None, orders_after: None })
+            }
+            Some(personal) if last.updated_at > first.updated_at => {
+                self.add(user::UpdateCustomer { id, client: None, if_revision: 0, personal })
+            }
+            _ => {}
+        })?;
+        each_changed::<user::Clients>(then, end, |id, first, last| {
+            if first.revoked_at.is_none() && last.revoked_at.is_some() {
+                self.add(user::RevokeClient { id });
+            }
+        })?;
+        each_changed::<user::ApiKeys>(then, end, |id, first, last| {
+            if first.revoked_at.is_none() && last.revoked_at.is_some() {
+                self.add(user::RevokeApiKey { id });
+            }
+        })?;
+        each_changed::<staff::Members>(then, end, |id, first, last| {
+            if first.disabled_at.is_none() && last.disabled_at.is_some() {
+                self.add(staff::SetStanding { by: user::Scopes::EVERY, id, is_disabled: true });
+            }
+        })
+    }
+
+    fn compare_sessions(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for (customer, id) in gone::<user::SessionsByCustomer>(then, end)? {
+            self.report.note(Section::Sessions, id, customer);
+            self.add(user::EndSessions { customer, which: user::WhichSessions::One(id) });
+        }
+        for (member, id) in gone::<staff::SessionsByMember>(then, end)? {
+            self.report.note(Section::Sessions, id, member);
+            self.add(staff::EndSessions { member, which: staff::WhichSessions::One(id) });
+        }
+        for record in then.scan::<oauth::Grants>(Span::all()) {
+            let (id, first) = record?;
+            // A refresh token that was replaced must not work again.
+            let is_same = |last: oauth::Grant| last.ended_at.is_none() && last.number == first.number;
+            if first.ended_at.is_none() && !end.get::<oauth::Grants>(&id)?.is_some_and(is_same) {
+                self.report.note(Section::Sessions, id, format!("the app {}", first.client));
+                self.add(oauth::EndGrant { id, client: first.client });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Visits the records that both states have, with different values.
+fn each_changed<T: Table<Value: PartialEq>>(
+    then: &View<'_>,
+    end: &View<'_>,
+    mut visit: impl FnMut(T::Key, T::Value, T::Value),
+) -> Result<(), Fault> {
+    for record in then.scan::<T>(Span::all()) {
+        let (key, first) = record?;
+        if let Some(last) = end.get::<T>(&key)?.filter(|last| *last != first) {
+            visit(key, first, last);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the keys that `from` has and `to` lacks.
+fn gone<T: Table>(from: &View<'_>, to: &View<'_>) -> Result<Vec<T::Key>, Fault> {
+    let mut found = Vec::new();
+    for record in from.scan::<T>(Span::all()) {
+        let (key, _) = record?;
+        if !to.contains::<T>(&key)? {
+            found.push(key);
+        }
+    }
+    Ok(found)
+}

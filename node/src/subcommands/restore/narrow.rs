@@ -1,0 +1,139 @@
+//! Reduces a later command to what it took away. What it granted may be the very mistake that the restore undoes.
+
+use shop::providers::{self, MailServer, SetMailServer, SetStripe};
+use shop::staff::{self, Command as Staff};
+use shop::storefront::{self, UpdateStorefront};
+use shop::user::{self, Command as User, Scopes};
+use shop::webhook::{self, Command as Webhook};
+use shop::{Command, broker, oauth};
+use storage::{Fault, Read, View};
+
+/// Returns the command to submit in this state; `None` if it takes nothing away. `age_millis` have passed since the first time.
+pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Option<Command>, Fault> {
+    Ok(match command {
+        // The restore follows the pages of an erasure by itself.
+        Command::User(User::EraseCustomer(erase)) if erase.orders_after.is_some() => None,
+        Command::User(User::UpdateCustomer(update)) => {
+            state.get::<user::Customers>(&update.id)?.and_then(|customer| of_customer(update, customer))
+        }
+        Command::Staff(command) => of_staff(command, state)?,
+        Command::Grant(oauth::Command::SetApp(set)) => {
+            state.get::<oauth::Apps>(&set.client)?.and_then(|app| of_app(set, &app))
+        }
+        Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => Some(
+            webhook::RotateWebhookSecret {
+                overlap_millis: rotate.overlap_millis.saturating_sub(age_millis),
+                ..rotate
+            }
+            .into(),
+        ),
+        Command::Webhook(Webhook::UpdateWebhook(update)) => {
+            state.get::<webhook::Endpoints>(&update.id)?.and_then(|endpoint| of_endpoint(update, &endpoint))
+        }
+        // Only a removal, or a new secret for the same account: another one would get the shop's money or its emails.
+        Command::Broker(broker::Command::SetStripe(set)) => {
+            let now = providers::stripe(state)?;
+            let is_same = now
+                .connection
+                .zip(set.connection.as_ref())
+                .is_some_and(|(old, new)| old.account.is_same(&new.account));
+            (is_same || set.connection.is_none())
+                .then(|| SetStripe { if_revision: now.revision, ..set }.into())
+        }
+        Command::Broker(broker::Command::SetMailServer(set)) => {
+            let now = providers::mail_server(state)?;
+            let is_same = now.server.zip(set.server.as_ref()).is_some_and(|(old, new)| {
+                MailServer { sealed_password: new.sealed_password.clone(), ..old } == *new
+            });
+            (is_same || set.server.is_none())
+                .then(|| SetMailServer { if_revision: now.revision, ..set }.into())
+        }
+        Command::Storefront(storefront::Command::UpdateStorefront(UpdateStorefront { password, .. })) => {
+            let now = storefront::storefront(state)?;
+            let is_replaced = now.password.zip(password).is_some_and(|(old, new)| old != new);
+            is_replaced.then(|| {
+                UpdateStorefront { if_revision: None, settings: Box::new(now.settings), password }.into()
+            })
+        }
+        command => Some(command),
+    })
+}
+
+/// Keeps a withdrawn consent, and a new email address, because the old one could sign in.
+fn of_customer(update: user::UpdateCustomer, customer: user::Customer) -> Option<Command> {
+    let (before, later) = (customer.personal?, update.personal.reveal());
+    let mut personal = before.clone();
+    personal.0.email.clone_from(&later.email);
+    let (consent, wanted) = (&mut personal.0.internal.marketing, &later.internal.marketing);
+    for (consent, wanted) in [(&mut consent.email, wanted.email), (&mut consent.sms, wanted.sms)] {
+        if wanted == Some(false) || *consent == Some(true) {
+            *consent = wanted;
+        }
+    }
+    (personal != before)
+        .then(|| user::UpdateCustomer { if_revision: customer.revision, personal, ..update }.into())
+}
+
+fn of_staff(command: Staff, state: &View<'_>) -> Result<Option<Command>, Fault> {
+    Ok(match command {
+        Staff::SetStanding(standing) if !standing.is_disabled => None,
+        // The link may have been used, so the new invitation gets a hash whose secret nobody knows.
+        Staff::ResetMember(reset) => Some(
+            staff::ResetMember { mail: None, secret_sha256: reset.secret_sha256.map(|byte| !byte), ..reset }
+                .into(),
+        ),
+        Staff::SetRefundLimit(limit) => {
+            (limit.minor < staff::settings(state)?.refund_limit_minor).then(|| limit.into())
+        }
+        Staff::PutRole(put) => match staff::scopes_of(state, &put.name)? {
+            Some(now) if put.scopes.covers(now) => None,
+            Some(now) => Some(staff::PutRole { scopes: put.scopes.intersection(now), ..put }.into()),
+            // Nobody has it, but a member may be moved down to it next.
+            None => Some(put.into()),
+        },
+        Staff::AssignRole(assign) => {
+            let Some(member) = staff::member(state, assign.id)? else { return Ok(None) };
+            let scopes = |role| staff::scopes_of(state, role).map(Option::<Scopes>::unwrap_or_default);
+            match (scopes(&member.role)?, scopes(&assign.role)?) {
+                (old, new) if new.covers(old) => None,
+                (old, new) if old.covers(new) => Some(assign.into()),
+                // Each role has a right that the other lacks, so an owner has to decide.
+                _ => Some(staff::SetStanding { by: Scopes::EVERY, id: assign.id, is_disabled: true }.into()),
+            }
+        }
+        command => Some(command.into()),
+    })
+}
+
+fn of_app(set: oauth::SetApp, before: &oauth::App) -> Option<Command> {
+    let mut app = before.clone();
+    app.redirect_uris.retain(|uri| set.app.redirect_uris.contains(uri));
+    app.post_logout_redirect_uris.retain(|uri| set.app.post_logout_redirect_uris.contains(uri));
+    app.is_public &= set.app.is_public;
+    app.is_own &= set.app.is_own;
+    app.requires_pkce |= set.app.requires_pkce;
+    (app != *before).then(|| oauth::SetApp { app, ..set }.into())
+}
+
+/// An endpoint that has moved is disabled: the old URL must get no more events, and nobody has vouched for the new one. So is
+/// one whose events were replaced by others.
+fn of_endpoint(update: webhook::UpdateWebhook, endpoint: &webhook::Endpoint) -> Option<Command> {
+    let has_moved = update.url.is_some_and(|url| url != endpoint.url);
+    let events = update.events.filter(|events| !endpoint.events.iter().all(|old| events.contains(old)));
+    let has_others = events.iter().flatten().any(|new| !endpoint.events.contains(new));
+    let is_enabled = (has_moved || has_others || update.is_enabled == Some(false)).then_some(false);
+    let events = events.filter(|_| !has_others);
+    let header = update.header.filter(|_| !has_moved);
+    (is_enabled.is_some() || events.is_some() || header.is_some()).then(|| {
+        webhook::UpdateWebhook {
+            id: update.id,
+            if_revision: None,
+            url: None,
+            events,
+            description: None,
+            is_enabled,
+            header,
+        }
+        .into()
+    })
+}

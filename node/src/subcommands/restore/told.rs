@@ -1,0 +1,132 @@
+//! Lists what people and systems outside the shop were told or have received after the restored point.
+
+use shop::command::AfterRestore;
+use shop::order::{self, Order, Orders};
+use shop::{
+    Command, Envelope, Event, Money, Timestamp, audit, email, invoice, pricing, returns, sms, staff, user,
+    webhook,
+};
+use storage::{Fault, Read, View};
+
+use super::later::Later;
+use super::report::Section;
+
+impl Later {
+    pub fn note_command(&mut self, Envelope { command, actor, .. }: &Envelope) {
+        match command {
+            Command::Webhook(webhook::Command::ReportDeliveries(round)) => self.report.count(
+                Section::Systems,
+                format!("deliveries to {}", round.id),
+                round.deliveries.len(),
+            ),
+            Command::Pricing(pricing::Command::ReportTaxCall(call)) if call.result.is_ok() => {
+                self.report.count(Section::Systems, format!("tax transactions for {}", call.order), 1)
+            }
+            _ if audit::is_recorded(*actor, command)
+                && command.properties().restore != AfterRestore::Repeat =>
+            {
+                self.report.count(Section::Changes, command.name(), 1)
+            }
+            _ => {}
+        }
+    }
+
+    /// It names every kind of event, so that a new one needs a decision.
+    pub fn note_event(&mut self, event: &Event, at: Timestamp) {
+        let report = &mut self.report;
+        report.count(Section::Systems, "events in the feed", 1);
+        match event {
+            Event::Order(event) => _ = self.orders.insert(event.order()),
+            Event::Payment(event) => self.orders.extend(event.order()),
+            Event::Invoice(invoice::Event::Issued(invoice::Issued {
+                number, kind, total, order_id, ..
+            })) => {
+                report.note(
+                    Section::Invoices,
+                    number,
+                    format!("{} of {total} for {order_id}", kind.as_str()),
+                );
+            }
+            Event::Withdrawal(withdrawal) => {
+                let (changed, kind) = (withdrawal.changed(), event.describe().kind());
+                let order = changed.order_id.map_or("no order".to_owned(), |order| order.to_string());
+                let verb = kind.split('.').nth(2).unwrap_or_default();
+                report.add(
+                    Section::Withdrawals,
+                    changed.withdrawal_id,
+                    format!("{verb} for {order} at {at}"),
+                );
+            }
+            Event::Return(returns::Event::Changed(returns::Changed {
+                return_id,
+                order_number,
+                status,
+                ..
+            })) => {
+                report.add(Section::Returns, format!("#{order_number} ({return_id})"), status.as_str());
+            }
+            Event::Notification(email::Event::Sent { order, kind, .. }) => {
+                self.sent.entry(*order).or_default().push(*kind);
+                report.add(Section::Messages, order, format!("email {}", kind.as_str()));
+            }
+            Event::Sms(sms::Event::Sent { order, kind, .. }) => {
+                report.add(Section::Messages, order, format!("SMS {}", kind.as_str()))
+            }
+            Event::User(user::Event::CustomerCreated { customer }) => {
+                report.note(Section::Accounts, customer, "customer")
+            }
+            Event::User(user::Event::ClientCreated { client }) => {
+                report.note(Section::Accounts, client, "API client")
+            }
+            Event::User(user::Event::ApiKeyCreated { key, .. }) => {
+                report.note(Section::Accounts, key, "API key")
+            }
+            Event::Staff(
+                staff::Event::MemberInvited { member, .. } | staff::Event::MemberJoined { member },
+            ) => {
+                report.note(Section::Accounts, member, "staff member, who needs a new invitation");
+            }
+            Event::User(_)
+            | Event::Catalog(_)
+            | Event::Inventory(_)
+            | Event::Broker(_)
+            | Event::Notification(_)
+            | Event::Cluster(_)
+            | Event::Sms(_)
+            | Event::Staff(_)
+            | Event::Grant(_)
+            | Event::Passkey(_)
+            | Event::Storefront(_)
+            | Event::Invoice(_)
+            | Event::Return(_) => {}
+        }
+    }
+
+    pub fn compare_orders(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for id in std::mem::take(&mut self.orders) {
+            let Some(last) = end.get::<Orders>(&id)? else { continue };
+            let (subject, line) = (format!("#{} ({id})", last.number), facts(&last));
+            match then.get::<Orders>(&id)? {
+                None if last.captured() > 0 => self.report.note(Section::PaidOrders, subject, line),
+                None => self.report.note(Section::UnpaidOrders, subject, line),
+                Some(first) if facts(&first) != line => self.report.note(
+                    Section::ChangedOrders,
+                    subject,
+                    format!("{line}; restored as {}", facts(&first)),
+                ),
+                Some(first) if last.personal.is_some() && first.personal != last.personal => {
+                    self.report.note(Section::ChangedOrders, subject, "its address or details were corrected")
+                }
+                Some(_) => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+fn facts(order: &Order) -> String {
+    let [total, paid, refunded] = [order.totals.total, order.captured(), order.refunding()]
+        .map(|amount| Money::new(amount, order.currency));
+    let shipped: u32 = order.lines.iter().map(order::Line::shipped).sum();
+    format!("{}, total {total}, paid {paid}, refunded {refunded}, shipped {shipped}", order.status.as_str())
+}
