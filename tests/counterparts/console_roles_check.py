@@ -48,6 +48,7 @@ PARTS = [
     (r"settings/email/server", None, "PUT providers/smtp"),
     (r"settings", "GET settings", "PATCH settings"),
     (r"cluster|charts", "GET cluster", None),
+    ("restore", "GET backups/last-restore", None),
     (r"logs|traces", "GET logs", None),
 ]
 #: A form may run several commands. For each, the API's route that runs it or one like it.

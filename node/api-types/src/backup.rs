@@ -54,6 +54,16 @@ pub struct BackupSpanView {
     pub backups: u32,
 }
 
+/// The last restore of the shop.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RestoreView {
+    pub restored_at: Timestamp,
+    /// The moment that was restored.
+    pub moment: Timestamp,
+    /// What was discarded and repeated, as text. Long sections are cut; `restore-report.txt` on the first node has all lines.
+    pub report: String,
+}
+
 /// The query of `GET /admin/v1/backups`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields, default)]

@@ -2,7 +2,7 @@
 
 use shop::user::Scope::BackupsWrite;
 use shopnode_api_types::Empty;
-use shopnode_api_types::backup::{BackupSpansView, BackupView, BackupsQuery};
+use shopnode_api_types::backup::{BackupSpansView, BackupView, BackupsQuery, RestoreView};
 use shopnode_api_types::job::JobAccepted;
 
 use crate::Policy;
@@ -22,6 +22,10 @@ operations! { "backups":
     /// The list is empty if backups are not configured on this node.
     ListBackupSpans: GET "/admin/v1/backups/spans", Policy::staff(BackupsWrite).stateless(),
         () -> 200 "Spans": BackupSpansView;
+
+    /// Returns the report of the shop's last restore.
+    GetLastRestore: GET "/admin/v1/backups/last-restore", Policy::staff(BackupsWrite),
+        () -> 200 "The restore": RestoreView, 404 "There is no report";
 
     /// Starts a backup of the shop's current state to the destination configured on this node.
     ///

@@ -5,7 +5,7 @@ mod view;
 use std::time::Duration;
 
 use shop::job::JobStatus;
-use shopnode_api_types::backup::{BackupSpansView, BackupsQuery};
+use shopnode_api_types::backup::{BackupSpansView, BackupsQuery, RestoreView};
 use shopnode_api_types::job::{JobAccepted, JobView};
 use shopnode_operations::{self as op, Operation, Target};
 
@@ -40,6 +40,8 @@ pub enum Backup {
         #[command(flatten)]
         waiting: Waiting,
     },
+    /// Show what the last restore has discarded and repeated
+    Report,
     /// Read a whole backup and recompute the digest of every table
     Verify {
         /// Name of the backup, as shown by `list`
@@ -68,6 +70,16 @@ impl Backup {
             }
             Self::Test { waiting } => {
                 waiting.begin(context, &op::TestRestore.at([]), "the test restore").await
+            }
+            Self::Report => {
+                let answer = context.client.get(&op::GetLastRestore.at([]), &()).await?;
+                if context.output.is_json() {
+                    return context.output.answer(&answer.body, |_: &RestoreView| Vec::new());
+                }
+                output::read::<RestoreView>(&answer.body)?
+                    .report
+                    .lines()
+                    .try_for_each(|line| context.output.line(line))
             }
             Self::Spans => spans(context, true).await,
             Self::Verify { name, waiting } => {

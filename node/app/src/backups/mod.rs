@@ -3,12 +3,16 @@
 mod run;
 
 use shop::job::{CreateJob, JobKind};
+use shop::restore::{LastRestore, Restore};
 use shop::{Code, Rejection};
-use shopnode_api_types::backup::{BackupManifest, BackupSpanView, BackupSpansView, BackupView, BackupsQuery};
+use shopnode_api_types::backup::{
+    BackupManifest, BackupSpanView, BackupSpansView, BackupView, BackupsQuery, RestoreView,
+};
 use shopnode_api_types::{Cursor, Page};
 use shopnode_backup::archive::{Span, Timeline};
 use shopnode_backup::{BackupError, Name, StoredBackup};
 use shopnode_gateway::{Call, Problem};
+use storage::{Fault, Read, View};
 
 use crate::jobs::{StartedJob, start_job};
 
@@ -79,6 +83,16 @@ pub async fn list_spans(call: &Call) -> Result<BackupSpansView, Problem> {
         Ok::<_, BackupError>(BackupSpansView { data })
     });
     Ok(listed.await.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??)
+}
+
+/// # Errors
+/// A fault of the store.
+pub fn last_restore(view: &View<'_>) -> Result<Option<RestoreView>, Fault> {
+    Ok(view.get::<LastRestore>(&())?.map(|Restore { at, moment, report }| RestoreView {
+        restored_at: at,
+        moment,
+        report,
+    }))
 }
 
 /// Starts a job that creates a backup.

@@ -1,10 +1,11 @@
-//! The pages for operators. All but the jobs work without a quorum.
+//! The pages for operators. All but the jobs and the last restore work without a quorum.
 
 mod charts;
 mod jobs;
 mod logs;
 
 use serde_json::json;
+use shopnode_app::backups::last_restore;
 use shopnode_app::findings;
 use shopnode_gateway::{Problem, Routes};
 use shopnode_operations as op;
@@ -14,6 +15,7 @@ use crate::kit::{ConsoleRoutes, Page, Screen};
 pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/console/cluster", cluster, op::GetCluster)
+        .get("/console/restore", restore, op::GetLastRestore)
         .get("/console/charts", charts::show, op::GetMetricsRange)
         .get("/console/logs", logs::lines, op::SearchLogs)
         .get("/console/traces", logs::spans, op::SearchTraces)
@@ -27,4 +29,13 @@ async fn cluster(page: Page) -> Result<Screen, Problem> {
     let archive = cluster.archive().map(|(_, archive)| archive);
     Ok(page
         .show("system/cluster.html", json!({"findings": findings?, "cluster": cluster, "archive": archive})))
+}
+
+async fn restore(page: Page) -> Result<Screen, Problem> {
+    let restore = page.call.read(|view| Ok(last_restore(view)?)).await?.value;
+    let sections = restore.iter().flat_map(|restore| restore.report.split("\n\n"));
+    let sections = Vec::from_iter(
+        sections.map(|section| Vec::from_iter(section.lines().map(|line| line.trim().trim_end_matches(':')))),
+    );
+    Ok(page.show("system/restore.html", json!({"restore": restore, "parts": sections})))
 }
