@@ -25,6 +25,8 @@ struct Cluster {
     commit_index: Option<u64>,
     active_version: u32,
     nodes: Vec<Node>,
+    #[serde(default)]
+    is_rehearsal: bool,
 }
 
 #[derive(Debug, Deserialize)]
@@ -90,7 +92,14 @@ fn summary(cluster: &Cluster) -> Table {
         None => Cell::text("none").tone(Tone::Bad),
     };
     Table::details([
-        ("name", Cell::text(&cluster.name)),
+        (
+            "name",
+            Cell::text(format!(
+                "{}{}",
+                cluster.name,
+                if cluster.is_rehearsal { " (a rehearsal, not the real shop)" } else { "" }
+            )),
+        ),
         ("leader", leader),
         ("term", Cell::number(cluster.term)),
         ("commit index", Cell::maybe(cluster.commit_index)),

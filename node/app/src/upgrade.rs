@@ -190,7 +190,15 @@ mod tests {
             digest: None,
         };
         let nodes = most.iter().enumerate().map(node).collect();
-        ClusterView { name: "s".into(), leader: Some(1), term: 1, commit_index: 1, active_version, nodes }
+        ClusterView {
+            is_rehearsal: false,
+            name: "s".into(),
+            leader: Some(1),
+            term: 1,
+            commit_index: 1,
+            active_version,
+            nodes,
+        }
     }
 
     fn check(

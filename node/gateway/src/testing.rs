@@ -224,6 +224,7 @@ impl Cluster for Direct {
     fn view(&self) -> BoxFuture<'_, ClusterView> {
         Box::pin(async move {
             ClusterView {
+                is_rehearsal: false,
                 name: "shop".into(),
                 leader: Some(1),
                 term: 1,

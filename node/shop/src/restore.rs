@@ -11,7 +11,7 @@ use crate::broker::{self, Events};
 use crate::event::{Batch, Counters, Event};
 use crate::ids::RequestId;
 use crate::time::Timestamp;
-use crate::{certificate, cluster, oauth, providers, staff, user, webhook};
+use crate::{certificate, cluster, oauth, passkey, providers, staff, user, webhook};
 
 pub use record::{LastRestore, PROCESSORS, Reconciliation, Reconciliations, Restore};
 
@@ -37,11 +37,17 @@ pub fn forget_machines(tx: &mut Txn<'_>) -> Result<(), Fault> {
     clear::<cluster::Authorities>(tx)
 }
 
-/// Deletes everything that the seal key protects, for a copy that gets a new one. Staff need a new invitation.
+/// Deletes everything that the seal key protects, for a copy that gets a new one, and revokes the real shop's other
+/// credentials. Staff need a new invitation.
 ///
 /// # Errors
 /// As [`forget_machines`].
-pub fn forget_secrets(tx: &mut Txn<'_>) -> Result<(), Fault> {
+pub fn forget_secrets(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
+    change_all::<user::ApiKeys>(tx, |key| key.revoked_at = key.revoked_at.or(Some(now)))?;
+    change_all::<user::Clients>(tx, |client| client.revoked_at = client.revoked_at.or(Some(now)))?;
+    clear::<passkey::Passkeys>(tx)?;
+    clear::<passkey::PasskeysByCredential>(tx)?;
+    clear::<staff::Invitations>(tx)?;
     clear::<user::SigningKeys>(tx)?;
     clear::<user::AccountMails>(tx)?;
     clear::<oauth::IdTokenKeys>(tx)?;
@@ -53,10 +59,7 @@ pub fn forget_secrets(tx: &mut Txn<'_>) -> Result<(), Fault> {
     clear::<certificate::Accounts>(tx)?;
     clear::<certificate::Certificates>(tx)?;
     clear::<certificate::RequestedCertificate>(tx)?;
-    for (id, member) in tx.scan::<staff::Members>(Span::all()).collect::<Result<Vec<_>, _>>()? {
-        tx.put::<staff::Members>(&id, &staff::Member { credentials: None, ..member })?;
-    }
-    Ok(())
+    change_all::<staff::Members>(tx, |member| (member.credentials, member.invitation) = (None, None))
 }
 
 /// Makes order numbers and event numbers continue at `next`, if that is later. The first event there announces the
@@ -92,6 +95,14 @@ pub fn continue_at(
 fn clear<T: Table>(tx: &mut Txn<'_>) -> Result<(), Fault> {
     for (key, _) in tx.scan::<T>(Span::all()).collect::<Result<Vec<_>, _>>()? {
         tx.delete::<T>(&key)?;
+    }
+    Ok(())
+}
+
+fn change_all<T: Table>(tx: &mut Txn<'_>, change: impl Fn(&mut T::Value)) -> Result<(), Fault> {
+    for (key, mut value) in tx.scan::<T>(Span::all()).collect::<Result<Vec<_>, _>>()? {
+        change(&mut value);
+        tx.put::<T>(&key, &value)?;
     }
     Ok(())
 }

@@ -133,7 +133,7 @@ impl Images for Node {
 
 impl Cluster for Node {
     fn view(&self) -> BoxFuture<'_, ClusterView> {
-        Box::pin(self.membership.overview(&self.config.cluster.name))
+        Box::pin(self.membership.overview(&self.config.cluster.name, self.config.backup.is_rehearsal))
     }
 
     fn change(

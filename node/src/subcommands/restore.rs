@@ -239,7 +239,7 @@ impl Restoring {
         };
         prepared.seal = match self.is_rehearsal {
             true => {
-                change(&store, shop::restore::forget_secrets)?;
+                change(&store, |tx| shop::restore::forget_secrets(tx, SystemClock::start().now()))?;
                 SealKey::create(&directory.secrets())?
             }
             false => seal_key(config, directory, prepared.seal.bytes())?,

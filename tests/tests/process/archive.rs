@@ -297,6 +297,8 @@ async fn a_rehearsal_cannot_act_as_the_shop() -> Result<()> {
         // The configuration asks for workers, email and backups.
         let shop = copy.start(&dev, &destination.environment()).await?.with_token(Some(&key));
         orders::settled(&shop, &paid, "open", "paid").await?;
+        shop.with_token(old.token()).get("/admin/v1/orders").await?.expect(401)?;
+        ensure!(shop.get("/admin/v1/cluster").await?.json()["is_rehearsal"] == true);
         let own = shop.get("/.well-known/jwks.json").await?.expect(200)?;
         let is_new = |key: &Value| !keys.to_string().contains(&key["kid"].to_string());
         ensure!(

@@ -23,6 +23,9 @@ pub struct ClusterView {
     /// The version of the rules that every node supports.
     pub active_version: u32,
     pub nodes: Vec<NodeView>,
+    /// Whether this is a copy from `shopnode restore --rehearse`.
+    #[serde(default)]
+    pub is_rehearsal: bool,
 }
 
 impl ClusterView {

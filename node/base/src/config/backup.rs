@@ -38,6 +38,9 @@ pub struct Backup {
     /// The time between two test restores. 0: none.
     pub prove_every_hours: u32,
     pub s3: S3,
+    /// Whether the node is a copy from `restore --rehearse`. Its data directory says so, and no setting.
+    #[serde(skip)]
+    pub is_rehearsal: bool,
 }
 
 /// A bucket on an S3-compatible server, instead of a directory.
@@ -77,6 +80,7 @@ impl Default for Backup {
             max_lag_mb: 1024,
             prove_every_hours: 168,
             s3: S3::default(),
+            is_rehearsal: false,
         }
     }
 }
@@ -103,7 +107,15 @@ impl Config {
         self.workers.enabled = false;
         self.http.tls.acme.enabled = false;
         self.payments.stripe = payments.stripe;
-        Config { backup, mail, sms, tax, sign_in, staff_sign_in, ..self }
+        Config {
+            backup: Backup { is_rehearsal: true, ..backup },
+            mail,
+            sms,
+            tax,
+            sign_in,
+            staff_sign_in,
+            ..self
+        }
     }
 
     /// Returns whether the node writes to a backup destination by itself.

@@ -19,7 +19,7 @@ type Reports = BTreeMap<NodeId, Result<Report, Unanswered>>;
 impl Membership {
     /// Returns the status of all nodes. It asks each other node, for at most half a second, and caches answers for a
     /// second.
-    pub async fn overview(&self, name: &str) -> ClusterView {
+    pub async fn overview(&self, name: &str, is_rehearsal: bool) -> ClusterView {
         let status = self.replica.host.status();
         let store = self.replica.store.clone();
         let read = tokio::task::spawn_blocking(move || cluster::nodes(&store.view().in_scope(STORE)));
@@ -43,6 +43,7 @@ impl Membership {
         };
         ClusterView {
             name: name.to_owned(),
+            is_rehearsal,
             leader: status.leader,
             term: status.term,
             commit_index: status.commit_index,
@@ -165,6 +166,7 @@ mod tests {
             kafka: None,
             mirror: None,
             backup: None,
+            backup_destination: None,
         };
         Report {
             condition,

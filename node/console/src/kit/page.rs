@@ -201,6 +201,7 @@ impl Screen {
                 currency => page.settings.currency.as_str(),
                 zone => page.zone.iana_name().unwrap_or("UTC"),
                 member => name,
+                is_rehearsal => app.backups.settings.is_rehearsal,
                 version => files.version.as_str(),
                 done => page.parameter("done"),
                 undo => page.parameter("undo"),

@@ -47,7 +47,15 @@ fn node(id: u64) -> NodeView {
 }
 
 fn cluster(nodes: Vec<NodeView>) -> ClusterView {
-    ClusterView { name: "s".into(), leader: Some(1), term: 1, commit_index: 1, active_version: 2, nodes }
+    ClusterView {
+        is_rehearsal: false,
+        name: "s".into(),
+        leader: Some(1),
+        term: 1,
+        commit_index: 1,
+        active_version: 2,
+        nodes,
+    }
 }
 
 fn clocks(ahead_ms: &[Option<i64>]) -> ClocksView {
