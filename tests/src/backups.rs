@@ -60,16 +60,21 @@ impl Destination {
 
     /// Returns all files, sorted.
     pub fn files(&self) -> Result<Vec<PathBuf>> {
-        let (mut files, mut folders) = (Vec::new(), vec![PathBuf::from(&self.directory)]);
-        while let Some(folder) = folders.pop() {
-            for entry in std::fs::read_dir(folder)? {
-                let path = entry?.path();
-                if path.is_dir() { folders.push(path) } else { files.push(path) }
-            }
-        }
-        files.sort();
-        Ok(files)
+        files_in(self.directory.as_ref())
     }
+}
+
+/// Returns all files below a directory, sorted.
+pub fn files_in(directory: &Path) -> Result<Vec<PathBuf>> {
+    let (mut files, mut folders) = (Vec::new(), vec![directory.to_owned()]);
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(folder)? {
+            let path = entry?.path();
+            if path.is_dir() { folders.push(path) } else { files.push(path) }
+        }
+    }
+    files.sort();
+    Ok(files)
 }
 
 /// The result of `shopnode restore`. Dropping it ends the node and removes its data.

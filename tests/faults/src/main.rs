@@ -22,18 +22,20 @@ use shopnode_tests::network::with_network;
 
 use crate::disk::Disks;
 use crate::platform::Real;
-use crate::scenario::{Counts, Fault, Plan};
+use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 14] = [
+const BUGS: [(&str, &[&str], u64); 16] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
+    ("archive-not-checked", &["claim_restorable"], 10),
     ("cancellation-not-refunded", &["money_conserved"], 10),
     ("charge-under-new-key", &["one_charge"], 10),
     ("gift-card-not-credited", &["gift_cards_conserved"], 10),
     ("held-code-not-counted", &["codes_conserved"], 10),
     ("key-applied-twice", &["repeated_keys"], 10),
+    ("lost-charge-not-reported", &["charges_accounted"], 10),
     ("read-model-skips-changes", &["read_model_agrees"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
     ("rejection-takes-a-number", &["no_gaps"], 10),
@@ -158,8 +160,13 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
     let (totals, began) = (Mutex::new(Counts::new()), Instant::now());
     let actions = trade::ACTIONS.map(|(action, _)| action.to_owned());
     let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
-    let required: Vec<String> =
-        Fault::ALL.map(Fault::name).into_iter().chain(actions).chain(datagrams).collect();
+    let required: Vec<String> = Fault::ALL
+        .map(Fault::name)
+        .into_iter()
+        .chain(DestinationFault::ALL.map(DestinationFault::name))
+        .chain(actions)
+        .chain(datagrams)
+        .collect();
     // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.
     let is_incomplete = || totals.lock().is_ok_and(|totals| !missing(&totals, required.clone()).is_empty());
     let extra = (seeds.end..seeds.end + Fault::ALL.len() as u64).take_while(|_| is_incomplete());
@@ -277,7 +284,13 @@ fn on_processes(
         }
         Some(deck.swap_remove(random.below(deck.len() as u64) as usize))
     };
-    let plan = Plan { seed: options.seed, nodes: options.nodes.into(), is_old: false, heals_each };
+    let plan = Plan {
+        seed: options.seed,
+        nodes: options.nodes.into(),
+        is_old: false,
+        heals_each,
+        disasters: Vec::new(),
+    };
     let result = with_network(|network| async {
         let platform = Real::new(&program, home.path(), disks.clone(), network)?;
         let counts = tokio::task::LocalSet::new()

@@ -18,9 +18,13 @@ use tracing_subscriber::prelude::*;
 use crate::disk::Disks;
 use crate::os;
 use crate::platform::Simulated;
-use crate::scenario::{self, Counts, Fault, Plan};
+use crate::scenario::{self, Counts, DestinationFault, Fault, Plan};
 
 const FAULTS_PER_SEED: usize = 6;
+/// One in so many seeds ends with two restores.
+const SEEDS_PER_DISASTER: u64 = 3;
+/// The planted bugs that only a restore reveals.
+const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];
 /// A seed takes seconds. This ends one in which a thread spins.
 const REAL_LIMIT: Duration = Duration::from_secs(600);
 /// Only one thread runs at a time, and the process is short. So one large heap saves system calls and page faults.
@@ -150,7 +154,13 @@ async fn play(seed: u64, bug: Option<&str>, home: &Path) -> Result<Counts> {
     let mut faults: Vec<Fault> = dealt.chain(drawn).collect();
     faults.rotate_right(random.below(FAULTS_PER_SEED as u64) as usize);
     let nodes = [3, 1, 3, 2, 3, 5, 3, 4, 3, 1, 3][seed as usize % 11];
-    let plan = Plan { seed, nodes, is_old: faults.contains(&Fault::Upgrade), heals_each: false };
+    let has_disasters = bug.map_or(seed % SEEDS_PER_DISASTER == 1, |bug| BUGS_OF_RESTORES.contains(&bug));
+    let disasters = DestinationFault::ALL
+        .into_iter()
+        .cycle()
+        .skip((seed / SEEDS_PER_DISASTER * 2) as usize % DestinationFault::ALL.len());
+    let disasters = disasters.take(if has_disasters { 2 } else { 0 }).collect();
+    let plan = Plan { seed, disasters, nodes, is_old: faults.contains(&Fault::Upgrade), heals_each: false };
     let (disks, mut faults) = (Disks(home.join(DISKS)), faults.into_iter());
     let platform = Simulated::new(disks.clone(), &mut random)?;
     let next_fault = |_: &Counts| {

@@ -50,7 +50,7 @@ macro_rules! answer {
 impl FileSystem {
     pub fn new(seed: u64, created: SystemTime) -> FileSystem {
         let mounts =
-            (0..MACHINES).map(|_| Mount { disk: Disk::new(), generation: 0, sync_time: Duration::ZERO });
+            (0..=MACHINES).map(|_| Mount { disk: Disk::new(), generation: 0, sync_time: Duration::ZERO });
         let state =
             State { mounts: mounts.collect(), random: Random::new(seed), created, effect: Vec::new() };
         FileSystem(Arc::new(Mutex::new(state)))
@@ -194,7 +194,7 @@ impl fuser::Filesystem for FileSystem {
             let found = self.attributes(parent, |disk, id| disk.find(id, name));
             return answer!(reply, found, found => reply.entry(&CACHED, &found, Generation(0)));
         }
-        let found = match (0..MACHINES).find(|machine| name == machine.to_string().as_str()) {
+        let found = match (0..=MACHINES).find(|machine| name == machine.to_string().as_str()) {
             Some(machine) => {
                 let generation = u64::from(self.state().mounts[machine].generation);
                 self.attributes(INodeNo((machine as u64 + 1) << 56 | generation << 32), |_, _| Ok(ROOT))

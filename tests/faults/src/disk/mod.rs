@@ -15,6 +15,8 @@ use serde::{Deserialize, Serialize};
 
 pub use self::model::{CAPACITY, Failing, Survivors};
 
+/// The disk after those of the machines. All of them back up to it.
+pub const DESTINATION: usize = crate::platform::MACHINES;
 const CONTROL: &str = "control";
 
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -2,6 +2,8 @@
 //!
 //! Clients call `check` while faults strike. `check_at_rest` runs when everything has healed and settled.
 
+pub mod charges_accounted;
+pub mod claim_restorable;
 mod codes_conserved;
 pub mod digests_agree;
 mod evidence;

@@ -118,7 +118,7 @@ replace! {
     }
 
     fn fsync(fd: c_int) -> c_int {
-        threads::wait(None, with(|world| world.sync_time())).and(None)
+        threads::wait(None, with(|world| world.sync_time(fd))).and(None)
     }
 
     fn fdatasync(fd: c_int) -> c_int {

@@ -45,6 +45,8 @@ pub struct World {
     pub now: Duration,
     pub machines: [Machine; MACHINES + 1],
     pub network: Network,
+    /// The time of an `fsync` while the destination for backups is slow.
+    pub destination_sync_time: Option<Duration>,
     random: Random,
     /// The source of the programs' random bytes.
     entropy: Random,
@@ -85,6 +87,7 @@ pub fn start(seed: u64) {
         now: Duration::ZERO,
         machines: Default::default(),
         network: Network::default(),
+        destination_sync_time: None,
         entropy: random.fork(),
         random,
         processes: vec![Process { machine: OUTSIDE, paused_until: Duration::ZERO }],
@@ -161,8 +164,12 @@ impl World {
         (at, self.timers_created)
     }
 
-    fn sync_time(&mut self) -> Duration {
-        let most = self.machines[self.machine()].sync_time;
+    fn sync_time(&mut self, fd: libc::c_int) -> Duration {
+        let file = || std::fs::read_link(format!("/proc/self/fd/{fd}")).unwrap_or_default();
+        let slow = self.destination_sync_time.filter(|_| {
+            file().ancestors().any(|path| path.ends_with(format!("{}/data", crate::disk::DESTINATION)))
+        });
+        let most = slow.unwrap_or(self.machines[self.machine()].sync_time);
         most / 2 + self.up_to(most / 2)
     }
 

@@ -3,6 +3,7 @@
 mod real;
 mod simulated;
 
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -37,6 +38,8 @@ pub trait Platform {
     async fn join(&mut self, machine: usize, peer: usize, token: &str) -> Result<()>;
     /// `shopnode rejoin`.
     async fn rejoin(&mut self, machine: usize) -> Result<()>;
+    /// `shopnode restore`, to the end of the archive.
+    async fn restore(&mut self, machine: usize, from: &Path, passphrase: &Path) -> Result<()>;
     /// `shopnode run`.
     fn start(&mut self, machine: usize) -> Result<()>;
     /// Asks the node to shut down.

@@ -80,6 +80,11 @@ impl Platform for Real {
         self.execute(machine, &["rejoin"]).await.map(drop)
     }
 
+    async fn restore(&mut self, machine: usize, from: &Path, passphrase: &Path) -> Result<()> {
+        let [from, passphrase] = [from, passphrase].map(Path::to_string_lossy);
+        self.execute(machine, &["restore", "--from", &from, "--passphrase-file", &passphrase]).await.map(drop)
+    }
+
     fn start(&mut self, machine: usize) -> Result<()> {
         let log = OpenOptions::new().append(true).create(true).open(self.log(machine))?;
         // As under systemd, a node that needs a copy of the state exits, and does not restart by itself.

@@ -7,9 +7,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use net::sim::Random;
 use shopnode::node::{Node, open_files};
-use shopnode::subcommands::arguments::{JoinArguments, RejoinArguments};
+use shopnode::subcommands::arguments::{JoinArguments, RejoinArguments, RestoreArguments};
 use shopnode::subcommands::run::{Ending, serve};
-use shopnode::subcommands::{init, join, rejoin};
+use shopnode::subcommands::{init, join, rejoin, restore};
 use shopnode_base::config::Config;
 use shopnode_telemetry::Metrics;
 use tokio::net::TcpListener;
@@ -130,6 +130,18 @@ impl Platform for Simulated {
 
     async fn rejoin(&mut self, machine: usize) -> Result<()> {
         self.execute(machine, |data| rejoin::rejoin(&RejoinArguments { data, peers: Vec::new() })).await
+    }
+
+    async fn restore(&mut self, machine: usize, from: &Path, passphrase: &Path) -> Result<()> {
+        let (from, passphrase_file) = (from.display().to_string(), passphrase.to_owned());
+        let arguments = |data| RestoreArguments {
+            from,
+            passphrase_file,
+            data,
+            margin: 10_000,
+            ..RestoreArguments::default()
+        };
+        self.execute(machine, |data| restore::restore(&arguments(data))).await
     }
 
     fn start(&mut self, machine: usize) -> Result<()> {

@@ -1,5 +1,6 @@
 //! One run: a cluster sells while faults strike. Then everything heals, the shop must settle, and its promises are checked.
 
+mod disaster;
 mod faults;
 mod operator;
 
@@ -15,6 +16,7 @@ use serde_json::{Value, json};
 use shopnode_tests::{Api, orders};
 use tokio::time::Instant;
 
+pub use self::disaster::DestinationFault;
 pub use self::faults::Fault;
 use self::operator::Slot;
 use crate::disk::Disks;
@@ -43,6 +45,8 @@ pub struct Plan {
     pub is_old: bool,
     /// Whether everything heals after each fault, so that faults never overlap.
     pub heals_each: bool,
+    /// With any, the shop makes backups. At the end each strikes, all machines are lost, and the shop is restored.
+    pub disasters: Vec<DestinationFault>,
 }
 
 struct Scenario<P> {
@@ -69,7 +73,11 @@ pub async fn run<P: Platform>(
     plan: Plan,
     mut next_fault: impl FnMut(&Counts) -> Option<Fault>,
 ) -> Result<Counts> {
-    let (mut random, providers) = (Random::new(plan.seed), Providers::start(&platform, home).await?);
+    let (mut random, mut providers) = (Random::new(plan.seed), Providers::start(&platform, home).await?);
+    let passphrase = home.join("passphrase");
+    if !plan.disasters.is_empty() {
+        providers.configuration += &disaster::configure(&disks, &passphrase)?;
+    }
     let (trade, admin) = (Trade::new(random.fork()), providers.cards.clone());
     let (slots, suspect, verified) = Default::default();
     let (is_old, began) = (plan.is_old, Instant::now());
@@ -112,6 +120,9 @@ pub async fn run<P: Platform>(
         })
         .await?;
     scenario.check().await?;
+    for fault in plan.disasters {
+        scenario.survive(fault, &passphrase).await.with_context(|| format!("after {}", fault.name()))?;
+    }
     Ok(trade.history.borrow().counts.clone())
 }
 
