@@ -19,7 +19,7 @@ pub struct Ran {
 
 impl Ran {
     /// Reads the output of a program that ended by itself.
-    pub(crate) fn of(output: Output) -> Result<Ran> {
+    pub fn of(output: Output) -> Result<Ran> {
         Ok(Ran {
             code: output.status.code().context("it was ended by a signal")?,
             stdout: String::from_utf8(output.stdout)?,

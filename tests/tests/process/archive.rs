@@ -15,11 +15,11 @@ use crate::cluster_sessions::sign_in;
 const WITHIN: Duration = Duration::from_secs(60);
 const WORKERS: &str = "SHOPNODE_WORKERS__ENABLED";
 
-fn text(value: &Value) -> Result<String> {
+pub fn text(value: &Value) -> Result<String> {
     value.as_str().map(str::to_owned).with_context(|| format!("not a text: {value}"))
 }
 
-fn has_finding(found: &Value, code: &str) -> bool {
+pub fn has_finding(found: &Value, code: &str) -> bool {
     found["data"].as_array().into_iter().flatten().any(|finding| finding["code"] == code)
 }
 
@@ -33,7 +33,7 @@ async fn buy(shop: &Api, provider: &str, method: &str) -> Result<Value> {
     shop.post("/store/v1/orders", &orders::order("TEA-1", 1, provider, method)).await?.expect(201)
 }
 
-async fn buy_and_pay(shop: &Api) -> Result<Value> {
+pub async fn buy_and_pay(shop: &Api) -> Result<Value> {
     orders::settled(shop, &text(&buy(shop, "sandbox", "card_ok").await?["id"])?, "open", "paid").await
 }
 
@@ -96,6 +96,7 @@ async fn a_restore_undoes_an_import_and_repeats_no_effect() -> Result<()> {
         &old.post("/store/v1/customers", &json!({"email": "eve@example.com"})).await?.expect(201)?["id"],
     )?;
     let paid = buy_and_pay(&old).await?;
+    notified(&old, &text(&paid["id"])?).await?;
 
     // This order is placed before the import, and charged and confirmed after it.
     restart(&mut dev, WORKERS, "false").await?;
@@ -411,22 +412,31 @@ async fn an_idle_shop_uploads_nothing_and_damage_is_found() -> Result<()> {
     ensure!(metrics.contains("shopnode_backup_unsaved_seconds 0\n"), "{metrics}");
     ensure!(!metrics.contains("shopnode_backup_proven_timestamp_seconds 0\n"), "{metrics}");
 
-    // Without its proof, the next start tests the archive again.
+    // No new backup can make up for a damaged image, so its finding stays.
+    let image = upload(&admin, '\u{3}').await?;
+    let find =
+        || async { destination.files().ok()?.into_iter().find(|file| file.ends_with(image_file(&image))) };
+    let image = wait::until("the image to be archived", WITHIN, find).await?;
     dev.kill_node().await?;
     let last =
         files.iter().rfind(|file| file.extension().is_some_and(|it| it == "shoplog")).context("a segment")?;
-    std::fs::write(last, b"rot")?;
+    [last, &image].into_iter().try_for_each(|file| std::fs::write(file, b"rot"))?;
+    // Without its proof, the next start tests the archive again.
     let proof = files.iter().find(|file| file.parent().is_some_and(|folder| folder.ends_with("proofs")));
     std::fs::remove_file(proof.context("a proof")?)?;
     dev.run_node().await?;
-    let found =
-        findings(&admin, "the damage to be found", |found| has_finding(found, "restore_unproven")).await?;
-    ensure!(found.to_string().contains(&last.display().to_string()), "{found:#}");
-    Ok(())
+    let names_it = |found: &Value| {
+        has_finding(found, "restore_unproven") && found.to_string().contains(&*image.to_string_lossy())
+    };
+    findings(&admin, "the damage to be found", names_it).await?;
+    std::fs::remove_file(&image)?;
+    wait::until("the image to be archived again", WITHIN, find).await?;
+    shopctl(&[("SHOPNODE_DEV_JSON", &dev.home())], &["backup", "test"], "")?.done()?;
+    findings(&admin, "no finding", |found| !has_finding(found, "restore_unproven")).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn directories_that_differ_are_a_finding() -> Result<()> {
+async fn directories_or_passphrases_that_differ_are_a_finding() -> Result<()> {
     let (first, second) = (Destination::new()?, Destination::new()?);
     let mut dev = Dev::cluster(3, &first.environment()).await?;
     dev.kill(2).await?;
@@ -435,8 +445,12 @@ async fn directories_that_differ_are_a_finding() -> Result<()> {
     findings(&dev.admin(), "the difference", |found| has_finding(found, "backup_directories_differ")).await?;
     dev.kill(2).await?;
     dev.set_environment("SHOPNODE_BACKUP__DIRECTORY", &first.directory);
+    std::fs::write(&second.passphrase, "correct horse batery staple")?;
+    dev.set_environment("SHOPNODE_BACKUP__PASSPHRASE_FILE", &second.passphrase);
     dev.run(2).await?;
-    findings(&dev.admin(), "no difference", |found| !has_finding(found, "backup_directories_differ"))
-        .await
-        .map(drop)
+    findings(&dev.admin(), "another difference", |found| {
+        !has_finding(found, "backup_directories_differ") && has_finding(found, "backup_passphrases_differ")
+    })
+    .await
+    .map(drop)
 }

@@ -47,6 +47,7 @@ mod pricing;
 mod promises;
 mod read_model;
 mod read_model_faults;
+mod restore_again;
 mod restore_payments;
 mod shopctl;
 mod shopctl_login;

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use shopnode_tests::backups::{Destination, Restored};
+use shopnode_tests::backups::{Destination, Restored, findings};
 use shopnode_tests::processor::{self, control, did};
 use shopnode_tests::{Api, Dev, orders, wait};
+
+use crate::archive::has_finding;
 
 const WORKERS: &str = "SHOPNODE_WORKERS__ENABLED";
 
@@ -82,6 +84,8 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
     let mut old = Old::new().await?;
     let (paid, paid_payment) = old.place().await?;
     orders::settled(&old.dev.admin(), &paid, "open", "paid").await?;
+    let (canceled, canceled_payment) = old.place().await?;
+    orders::settled(&old.dev.admin(), &canceled, "open", "paid").await?;
     // The backup has a payment and a refund that were not sent yet.
     old.again(false).await?;
     let (created, _) = old.place().await?;
@@ -93,6 +97,11 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
     old.again(true).await?;
     orders::settled(&old.dev.admin(), &created, "open", "paid").await?;
     processor::has_done(&old.dev, &paid, "refund").await?;
+    // It has no trace of this order and this refund.
+    let (lost, lost_payment) = old.place().await?;
+    processor::has_done(&old.dev, &lost, "charge").await?;
+    old.dev.admin().post(&format!("/admin/v1/payments/{canceled_payment}/refunds"), &refund).await?;
+    processor::has_done(&old.dev, &canceled, "refund").await?;
     old.dev.kill_node().await?;
 
     // Days later the processor has forgotten the keys. While it answers no look-up, the shop sends no call.
@@ -103,12 +112,23 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
     new.attempt_is(&created, "unknown").await?;
     did(&old.dev, &created, &["charge 1998"]).await?;
 
+    new.api.post(&format!("/admin/v1/orders/{canceled}/cancel"), &json!({})).await?;
+    findings(&new.api, "the comparison to wait", |found| has_finding(found, "payments_unreconciled")).await?;
+
     control(&old.dev, &json!({"clear_faults": true})).await?;
     new.attempt_is(&created, "captured").await?;
     orders::settled(&new.api, &created, "open", "paid").await?;
     orders::settled(&new.api, &paid, "open", "partially_refunded").await?;
     did(&old.dev, &created, &["charge 1998"]).await?;
     did(&old.dev, &paid, &["charge 1998", "refund 500"]).await?;
+    orders::settled(&new.api, &canceled, "canceled", "refunded").await?;
+    did(&old.dev, &canceled, &["charge 1998", "refund 500", "refund 1498"]).await?;
+    findings(&new.api, "the lost charge", |found| {
+        has_finding(found, "payment_unmatched") && !has_finding(found, "payments_unreconciled")
+    })
+    .await?;
+    let unmatched = new.api.get("/admin/v1/payments/unmatched").await?.json()["data"].take();
+    ensure!(unmatched[0]["payment_id"] == lost_payment && unmatched[1].is_null(), "{unmatched:#}");
     Ok(())
 }
 
@@ -123,5 +143,24 @@ async fn what_was_never_sent_is_sent_once() -> Result<()> {
     let new = old.restore(&backup).await?;
     new.attempt_is(&order, "captured").await?;
     did(&old.dev, &order, &["charge 1998"]).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_refund_in_the_dashboard_reaches_its_order_with_or_without_a_webhook() -> Result<()> {
+    let shop = Old::new().await?;
+    let (dev, admin) = (&shop.dev, shop.dev.admin());
+    for (mode, status) in [("off", "paid"), ("deliver", "partially_refunded")] {
+        control(dev, &json!({"webhooks": {"mode": mode}})).await?;
+        let (order, _) = shop.place().await?;
+        orders::settled(&admin, &order, "open", "paid").await?;
+        let charge = orders::ledger(dev).await?.pop().context("a charge")?;
+        let intent = charge["payment_intent"].as_str().context("an id")?;
+        processor::call(dev, "/v1/refunds", &[("payment_intent", intent), ("amount", "500")]).await?;
+        orders::settled(&admin, &order, "open", status).await?;
+        admin.post(&format!("/admin/v1/orders/{order}/cancel"), &json!({})).await?;
+        orders::settled(&admin, &order, "canceled", "refunded").await?;
+        did(dev, &order, &["charge 1998", "refund 1498"]).await?;
+    }
     Ok(())
 }
