@@ -30,6 +30,9 @@ wait_for() { # WHAT COMMAND...: for at most 30 seconds
 }
 restarted_from() { [ "$(main_pid)" != "$1" ] && [ "$(main_pid)" != 0 ] && systemctl -q is-active shopnode; }
 answers() { shop status; }
+# Runs the block of commands with this text from the installed manual, word for word.
+manual() { eval "$(awk -v RS='```' -v text="$1" 'NR % 2 == 0 && index($0, text)' /usr/share/doc/shopnode/docs/backup.md)"; }
+is_saved() { grep -q 'lose nothing' <<<"$(shop doctor 2>&1)"; }
 has_goods() { shop stock get MUG | grep -q ' 12 '; }
 
 case $format in
@@ -157,11 +160,31 @@ wait_for 'an answer' answers
 has_goods || fail 'the goods are missing'
 
 if [ "$format" = deb ]; then
+  step 'backups are configured as the manual says'
+  unset -f install
+  manual urandom
+  manual LoadCredential
+  sed -i 's|^directory = ""|directory = "/srv/backup"|; s|^passphrase_file = ""|passphrase_file = "credential:backup"|' $CONFIG
+  systemctl restart shopnode
+  wait_for 'the first backup' is_saved
+
   step 'a purge leaves the user and nothing else'
   dpkg -P shopnode
   for gone in $DATA /etc/shopnode /etc/systemd/system/multi-user.target.wants/shopnode.service; do
     [ ! -e $gone ] && [ ! -L $gone ] || fail "$gone is still there"
   done
   getent passwd shopnode >/dev/null || fail 'the user is gone'
+
+  step 'the manual restores the shop from nothing but the destination and its passphrase'
+  rm -rf /etc/systemd/system/shopnode.service.d /root/admin.key
+  chown -R 4711:4711 /srv/backup
+  dpkg -i /given/2/*.deb
+  manual LoadCredential
+  manual 'archive list' >/tmp/said
+  sed -n '/^# node 1$/,$p' /tmp/said >$CONFIG
+  umask 077
+  manual 'shopnode restore' >/root/admin.key
+  wait_for 'a backup of the restored shop' is_saved
+  has_goods || fail 'the goods are missing'
 fi
 step 'all is well'
