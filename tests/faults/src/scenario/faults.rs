@@ -99,7 +99,9 @@ impl<P: Platform> Scenario<P> {
         let machine = leader.unwrap_or(any);
         self.say(format!("{fault:?} at machine {machine}"));
         // Clients lose the responses to charges by their choice of card. Refunds have no such choice.
-        self.providers.control(json!({"faults": [{"fault": "drop_after", "on": "refund"}]})).await?;
+        self.providers
+            .control(json!({"faults": [{"fault": "drop_after", "on": "refund", "times": 4}]}))
+            .await?;
         let has_struck = self.cause(fault, machine).await?;
         self.trade.count(&fault.name(), has_struck.into());
         self.wait_between(300, 2_500).await

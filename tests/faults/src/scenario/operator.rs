@@ -115,7 +115,7 @@ impl<P: Platform> Scenario<P> {
         self.platform.heal()?;
         self.providers.is_down.send_replace(false);
         // A prompt webhook would repair most lost responses before the shop repeats its call.
-        let delay_ms = self.random.below(2) * 2_000;
+        let delay_ms = if self.random.chance(750) { 2_000 } else { 0 };
         let webhooks = json!({"mode": "deliver", "order": "in_order", "copies": 1, "delay_ms": delay_ms});
         let url = webhook_url(&self.platform, self.members()[0]);
         let calm = json!({"clear_faults": true, "latency_ms": 0, "slow_delay_ms": 4_000, "webhook_url": url, "webhooks": webhooks, "release": "reversed"});
