@@ -159,7 +159,7 @@ impl<P: Platform> Scenario<P> {
         self.wait_for(&job, |job| job["finished_at"].is_string()).await
     }
 
-    /// Returns what `doctor` says of the archive. While it claims nothing, the destination is mended and the shop must recover.
+    /// Returns what `doctor` says of the archive. While it claims nothing, the destination is fixed and the shop must recover.
     async fn claim(&mut self, is_wanted: fn(&Value) -> bool) -> Result<Value> {
         let mut archive = Value::Null;
         let waited = self.until("the archive to recover", WITHIN, async |scenario| {
@@ -167,14 +167,14 @@ impl<P: Platform> Scenario<P> {
             if claim_restorable::is_claim(&archive) && is_wanted(&archive) {
                 return Ok(true);
             }
-            scenario.mend()?;
+            scenario.fix_destination()?;
             scenario.wait(Duration::from_millis(500)).await.map(|()| false)
         });
         waited.await.with_context(|| archive.to_string())?;
         Ok(archive)
     }
 
-    fn mend(&self) -> Result<()> {
+    fn fix_destination(&self) -> Result<()> {
         os::with(|world| world.destination_sync_time = None);
         self.disks.command(DESTINATION, Command::Repair).map(drop)
     }
@@ -184,7 +184,7 @@ impl<P: Platform> Scenario<P> {
         self.members().into_iter().try_for_each(|machine| self.kill(machine))?;
         (self.slots, self.suspect, self.is_old) = Default::default();
         self.trade.nodes.borrow_mut().clear();
-        self.mend()?;
+        self.fix_destination()?;
         self.prepare(0)?;
         self.platform.restore(0, &self.disks.data(DESTINATION), passphrase).await?;
         self.trade.count("restore", 1);
