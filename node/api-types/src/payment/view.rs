@@ -192,6 +192,9 @@ pub struct RefundView {
     pub payment_id: PaymentId,
     pub amount: Money,
     pub reason: RefundCause,
+    /// Omitted for `shop`.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub origin: shop::payment::RefundOrigin,
     pub status: RefundState,
     /// True while staff still have to send the money, because the payment was manual. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
@@ -269,6 +272,7 @@ impl RefundView {
             payment_id: refund.payment,
             amount: Money::new(refund.amount, order.currency),
             reason: refund.cause,
+            origin: refund.origin,
             status: refund.state,
             to_send: shop::payment::is_to_send(order, refund),
             failure: refund.failure.clone(),

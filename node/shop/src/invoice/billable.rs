@@ -44,7 +44,7 @@ fn with_owed_refunds(order: &Order) -> Cow<'_, Order> {
     }
     let mut owed = Vec::from_iter((0..order.attempts.len()).map(|position| not_given_back(order, position)));
     let mut order = order.clone();
-    for refund in order.refunds.iter_mut().rev().filter(|refund| refund.state == RefundState::Failed) {
+    for refund in order.refunds.iter_mut().rev().filter(|refund| refund.has_failed()) {
         let position = usize::from(refund.payment.ordinal()).saturating_sub(1);
         if let Some(owed) = owed.get_mut(position).filter(|owed| **owed >= refund.amount) {
             *owed -= refund.amount;

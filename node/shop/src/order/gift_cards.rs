@@ -15,7 +15,7 @@ use crate::ids::{GiftCardId, OrderId};
 use crate::money::Money;
 use crate::order::{self, GiftCardsChanged, Line, Order, Status};
 use crate::payment::gift_card::{self, GiftCard, GiftCards};
-use crate::payment::{Attempt, RefundCause, gift_card_history};
+use crate::payment::{Attempt, RefundCause, RefundOrigin, gift_card_history};
 use crate::rejection::{Halt, Rejection};
 use crate::table;
 use crate::tables::Present;
@@ -139,8 +139,11 @@ impl Before {
 
     /// Returns whether somebody has just asked for money to go back. What a provider reports cannot be refused.
     fn is_request(self, order: &Order) -> bool {
-        let mut causes = order.refunds.iter().skip(self.refunds).map(|refund| refund.cause);
-        let is_adopted = order.refunds.get(self.refunds).is_some_and(|refund| refund.object.is_some());
+        let sent =
+            order.refunds.iter().skip(self.refunds).filter(|refund| refund.origin == RefundOrigin::Shop);
+        let mut causes = sent.map(|refund| refund.cause);
+        let is_adopted =
+            order.refunds.get(self.refunds).is_some_and(|refund| refund.origin == RefundOrigin::Provider);
         (order.cancel_wanted && !self.cancel_wanted)
             || (!is_adopted
                 && causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled)))

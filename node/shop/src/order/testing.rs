@@ -247,3 +247,15 @@ pub fn refund_report(refund: crate::ids::RefundId, status: RefundStatus, amount:
         failure: (status == RefundStatus::Failed).then(|| "expired_card".into()),
     })
 }
+
+/// Returns the report of a refund from the provider's dashboard.
+pub fn dashboard_refund(payment: PaymentId, object: &str, amount: i64) -> RefundReport {
+    RefundReport {
+        refund: None,
+        object: object.to_owned(),
+        status: RefundStatus::Succeeded,
+        amount: Money::new(amount, Currency::EUR),
+        failure: None,
+        payment: Some((payment, format!("obj_{payment}"))),
+    }
+}

@@ -1,5 +1,8 @@
 //! Records refunds that the provider has made and the order does not know: those from the provider's dashboard, and those
 //! that a restore has lost.
+//!
+//! The provider does not say what a refund was for. So a lost refund of 9.99 for one tea comes back as goodwill. When staff
+//! cancel that tea again, it is *assigned*: a refund that names the tea replaces it, and no money is sent.
 
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -7,12 +10,33 @@ use crate::ids::{PaymentId, RefundId};
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::payment::purpose::{self, Purpose};
-use crate::payment::settle::{give_back, refundable, refundable_of_all};
-use crate::payment::{self, MAX_REFUNDS, Refund, RefundCause, RefundReport, RefundState, queries};
+use crate::payment::settle::{append, check_room, give_back, refundable, refundable_of_all};
+use crate::payment::{
+    self, MAX_REFUNDS, Operation, Refund, RefundCause, RefundOrigin, RefundReport, RefundState, Refundable,
+    queries,
+};
 use crate::rejection::Halt;
 
-/// The failure code of a refund that an adopted one has made too large. A new refund has the rest.
+/// The failure code of a refund whose place later ones have taken. Nothing is owed for it.
 pub const REPLACED: &str = "replaced";
+
+impl Refund {
+    pub fn is_replaced(&self) -> bool {
+        self.failure.as_deref() == Some(REPLACED)
+    }
+
+    /// Returns whether the money should have gone back and did not.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.state == RefundState::Failed && !self.is_replaced()
+    }
+
+    /// Returns whether it was adopted, and names no items yet.
+    pub(super) fn is_unassigned(&self) -> bool {
+        self.origin == RefundOrigin::Provider
+            && self.state != RefundState::Failed
+            && self.purpose.as_ref().is_some_and(|purpose| purpose.goodwill == self.amount)
+    }
+}
 
 /// Adds the reported refund to the order, and returns its position. Returns `None`, and changes nothing, if the payment has
 /// no room for it.
@@ -25,8 +49,10 @@ pub(super) fn adopt(
     let (amount, first) = (report.amount.amount, draft.order.refunds.len());
     let Some(attempt) = queries::attempt(&draft.order, payment) else { return Ok(None) };
     let position = usize::from(payment.ordinal()) - 1;
-    // Before its API version 2025-03-31, Stripe shows the part that was not captured as a refund.
-    let is_release = report.refund.is_none() && amount == attempt.authorized - attempt.captured;
+    // Stripe shows the part that was not captured as a refund, unless the capture used API version 2025-03-31, as ours do.
+    let is_our_capture = attempt.sent.is_some_and(|sent| sent.operation == Operation::Capture);
+    let is_release =
+        !is_our_capture && report.refund.is_none() && amount == attempt.authorized - attempt.captured;
     if amount <= 0 || is_release || first + 2 > MAX_REFUNDS || report.amount.currency != draft.order.currency
     {
         return Ok(None);
@@ -51,22 +77,65 @@ pub(super) fn adopt(
     if room < amount {
         return Ok(None);
     }
+    let mut inherited = Purpose::default();
     for at in &replaced {
-        let refund = &mut draft.order.refunds[*at];
-        (refund.state, refund.failure, refund.updated_at) =
-            (RefundState::Failed, Some(REPLACED.to_owned()), ctx.now);
-        ctx.emit(Event::Payment(payment::Event::RefundFailed {
-            order_id: draft.id,
-            payment_id: payment,
-            refund_id: RefundId::of(draft.id, *at as u8 + 1),
-            amount: Money::new(refund.amount, report.amount.currency),
-            code: REPLACED.to_owned(),
-        }));
+        let Purpose { lines, shipping, reason, .. } = replace(ctx, draft, *at).purpose.unwrap_or_default();
+        inherited.lines.extend(lines);
+        inherited.shipping += shipping;
+        inherited.reason = reason.or(inherited.reason);
     }
     let total = if replaced.is_empty() { amount } else { room };
-    let purpose = Purpose::of_amount(&draft.order, total, total == refundable_of_all(draft));
+    let is_all = total == refundable_of_all(draft);
+    let purpose = if is_all || replaced.is_empty() {
+        Purpose::of_amount(&draft.order, total, is_all)
+    } else {
+        Some(inherited)
+    };
     give_back(ctx, draft, position, amount, RefundCause::Requested)?;
+    draft.order.refunds[first].origin = RefundOrigin::Provider;
     give_back(ctx, draft, position, total - amount, RefundCause::Requested)?;
     purpose::record(ctx, &mut draft.order, first, purpose);
     Ok(Some(first))
+}
+
+/// Assigns an adopted refund to items for which `owed` minor units go back, if one matches. Takes its part out of the
+/// purpose, and returns its amount or 0.
+pub(crate) fn assign(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    owed: i64,
+    cause: RefundCause,
+    purpose: &mut Purpose,
+) -> Result<i64, Halt> {
+    let Some((at, amount)) = Refundable::of(&draft.order, ctx.active_version).assign(owed) else {
+        return Ok(0);
+    };
+    check_room(&draft.order, cause)?;
+    let adopted = replace(ctx, draft, at);
+    let refund = Refund {
+        cause,
+        created_at: ctx.now,
+        updated_at: ctx.now,
+        purpose: Some(purpose.take(amount)),
+        origin: RefundOrigin::Assigned,
+        ..adopted
+    };
+    append(ctx, draft, refund);
+    Ok(amount)
+}
+
+/// Ends a refund, and returns it as it was. Reports and documents of past days keep it.
+fn replace(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize) -> Refund {
+    let refund = &mut draft.order.refunds[at];
+    let before = refund.clone();
+    (refund.state, refund.failure) = (RefundState::Failed, Some(REPLACED.to_owned()));
+    (refund.object, refund.updated_at) = (None, ctx.now);
+    ctx.emit(Event::Payment(payment::Event::RefundFailed {
+        order_id: draft.id,
+        payment_id: before.payment,
+        refund_id: RefundId::of(draft.id, at as u8 + 1),
+        amount: Money::new(before.amount, draft.order.currency),
+        code: REPLACED.to_owned(),
+    }));
+    before
 }

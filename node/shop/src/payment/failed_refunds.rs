@@ -30,7 +30,7 @@ table!(
 /// belongs to the cancellation of the whole order. Refunds do not store which earlier one they repeat.
 pub fn not_given_back(order: &Order, position: PaymentOrdinal) -> i64 {
     let is_of_it = |refund: &&Refund| usize::from(refund.payment.ordinal()) == position + 1;
-    let of_it = || order.refunds.iter().filter(is_of_it);
+    let of_it = || order.refunds.iter().filter(is_of_it).filter(|refund| !refund.is_replaced());
     let is_failed = |refund: &&Refund| refund.state == RefundState::Failed;
     let repeats =
         |refund: &&Refund| matches!(refund.cause, RefundCause::Requested | RefundCause::OrderCanceled);

@@ -39,6 +39,7 @@ use crate::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::Order;
 
 pub use adopt::REPLACED;
+pub(crate) use adopt::assign;
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use commands::*;
@@ -50,7 +51,8 @@ pub use hosted::{HOSTED_METHOD, Hosted};
 pub use manual_refunds::{RefundsToSend, is_to_send};
 pub use model::{
     Answer, Attempt, CaptureMode, Destination, Intent, MAX_ATTEMPTS, MAX_REFUNDS, Mismatch, NextAction,
-    PaymentWork, Provider, Refund, RefundCause, RefundState, Sent, State, Unmatched, UnmatchedObjects,
+    PaymentWork, Provider, Refund, RefundCause, RefundOrigin, RefundState, Sent, State, Unmatched,
+    UnmatchedObjects,
 };
 pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;

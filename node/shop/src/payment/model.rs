@@ -341,6 +341,20 @@ pub struct Refund {
     /// Set if the value stays in the shop. The payment has that much less to refund, but its provider is never called.
     #[serde(with = "Since::<9>")]
     pub destination: Option<Destination>,
+    #[serde(with = "Since::<10>")]
+    pub origin: RefundOrigin,
+}
+
+/// Who made a refund. New releases may add values.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RefundOrigin {
+    #[default]
+    Shop,
+    /// It was made in the provider's dashboard, or a restore had lost it.
+    Provider,
+    /// It replaces a refund from the provider, and names its items. No further money was sent.
+    Assigned,
 }
 
 /// Where a refund goes instead of to its payment. Append-only.

@@ -65,7 +65,7 @@ impl Purpose {
     /// Returns the purpose of a refund for which staff name only the amount. `is_all` means that the order keeps
     /// nothing after it.
     pub(super) fn of_amount(order: &Order, amount: i64, is_all: bool) -> Option<Self> {
-        let failed = order.refunds.iter().rfind(|refund| refund.state == RefundState::Failed);
+        let failed = order.refunds.iter().rfind(|refund| refund.has_failed());
         match failed.filter(|failed| amount <= failed.amount && has_failed_refund(order)) {
             Some(repeated) => repeated.purpose.clone(),
             None if is_all => Some(Self::of_rest(order)),

@@ -8,6 +8,10 @@ use crate::payment::settle::{refund_sequence, refundable_of};
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
     payments: Vec<(Provider, Option<CardLimits>, i64)>,
+    /// Of each adopted refund without items: its position, its amount, and the index of its payment in `payments`.
+    unassigned: Vec<(usize, i64, usize)>,
+    /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
+    pub assigned: i64,
     /// The provider and the minor units of each refund.
     pub planned: Vec<(Provider, i64)>,
 }
@@ -29,7 +33,44 @@ impl Refundable {
                 refundable_of(order, position),
             )
         };
-        Self { payments: refund_sequence(order).into_iter().map(payment).collect(), planned: Vec::new() }
+        let sequence = refund_sequence(order);
+        let adopted = order.refunds.iter().enumerate().filter(|(_, refund)| refund.is_unassigned());
+        let unassigned = Vec::from_iter(adopted.filter_map(|(at, refund)| {
+            let index =
+                sequence.iter().position(|position| position + 1 == usize::from(refund.payment.ordinal()))?;
+            Some((at, refund.amount, index))
+        }));
+        Self {
+            payments: sequence.into_iter().map(payment).collect(),
+            unassigned,
+            assigned: 0,
+            planned: Vec::new(),
+        }
+    }
+
+    /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units: that amount, or all that
+    /// its payment had left if another has the rest. Returns its position and its amount.
+    pub fn assign(&mut self, owed: i64) -> Option<(usize, i64)> {
+        let is_equal = |&(_, amount, index): &(usize, i64, usize)| {
+            amount == owed
+                || self.payments[index].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
+        };
+        let is_first_part = |&(_, amount, index): &(usize, i64, usize)| {
+            amount < owed && self.payments[index].2 == 0 && self.left() > 0
+        };
+        let found = self
+            .unassigned
+            .iter()
+            .position(is_equal)
+            .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
+        let (at, amount, _) = self.unassigned.remove(found);
+        self.assigned += amount;
+        Some((at, amount))
+    }
+
+    /// Returns what is still to be sent for items that are worth `owed` minor units.
+    pub fn after_assigning(&mut self, owed: i64) -> i64 {
+        self.assign(owed).map_or(owed, |(_, amount)| (owed - amount).max(0))
     }
 
     pub fn left(&self) -> i64 {
@@ -37,7 +78,7 @@ impl Refundable {
     }
 
     pub fn total(&self) -> i64 {
-        self.planned.iter().map(|(_, amount)| amount).sum()
+        self.assigned + self.planned.iter().map(|(_, amount)| amount).sum::<i64>()
     }
 
     /// Sets aside `owed` minor units that pay for an exchange. No provider sees them, so they are not rounded.

@@ -19,8 +19,8 @@ use crate::payment::card_limits::CardLimits;
 use crate::payment::purpose::{self, Purpose};
 use crate::payment::step::is_wanted;
 use crate::payment::{
-    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundState, State,
-    manual_refunds,
+    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundOrigin,
+    RefundState, State, assign, manual_refunds,
 };
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
@@ -106,10 +106,11 @@ pub(crate) fn check_at_rest(id: OrderId, order: &Order) -> Result<(), Rejection>
 pub(crate) fn settle_lower_total(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
-    units: Purpose,
+    mut units: Purpose,
 ) -> Result<(), Halt> {
     let owed = owed_for(&draft.order, units.total(), ctx.active_version);
-    give_back_of_all(ctx, draft, owed, RefundCause::UnitsCanceled, Some(units))?;
+    let assigned = assign(ctx, draft, owed, RefundCause::UnitsCanceled, &mut units)?;
+    give_back_of_all(ctx, draft, owed - assigned, RefundCause::UnitsCanceled, Some(units))?;
     ask_for_less(ctx, draft);
     Ok(())
 }
@@ -180,25 +181,24 @@ fn not_returned(order: &Order, position: usize, counts: impl Fn(&Refund) -> bool
     order.attempts.get(position).map_or(0, |attempt| attempt.captured - attempt.lost() - returned).max(0)
 }
 
-/// Refunds `owed` minor units from as many attempts as it takes, those of gift cards last. Returns the last refund.
+/// Refunds `owed` minor units from as many attempts as it takes, those of gift cards last.
 pub(crate) fn give_back_of_all(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     mut owed: i64,
     cause: RefundCause,
     purpose: Option<Purpose>,
-) -> Result<Option<RefundId>, Halt> {
+) -> Result<(), Halt> {
     let first = draft.order.refunds.len();
-    let mut last = None;
     for position in refund_sequence(&draft.order) {
         let part = owed.min(refundable(draft, position));
         if part > 0 {
-            last = give_back(ctx, draft, position, part, cause)?;
+            give_back(ctx, draft, position, part, cause)?;
             owed -= part;
         }
     }
     purpose::record(ctx, &mut draft.order, first, purpose);
-    Ok(last)
+    Ok(())
 }
 
 /// Refunds `owed` minor units of a return, to the payments or to another destination.
@@ -255,14 +255,7 @@ fn open_refund(
     let limits = CardLimits::of(ctx, provider, draft.order.currency).filter(|_| destination.is_none());
     let amount =
         limits.map_or(amount, |limits| limits.round_up(amount).min(refundable(draft, position).max(amount)));
-    // A refund that follows from a fact must not be rejected, or the fact would be rejected too. There are
-    // few: each attempt has one such reason.
-    let by_staff = matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled);
-    let most = if by_staff { MAX_REFUNDS } else { usize::from(u8::MAX) };
-    if draft.order.refunds.len() >= most {
-        let detail = format!("an order can have at most {most} refunds");
-        return Err(Rejection::new(Code::LimitReached, detail).into());
-    }
+    check_room(&draft.order, cause)?;
     let payment = payment_id(draft.id, position);
     // The part would still count as paid.
     let is_part =
@@ -283,7 +276,7 @@ fn open_refund(
         Provider::Manual | Provider::GiftCard => RefundState::Succeeded,
         Provider::Sandbox | Provider::Stripe => RefundState::Created,
     };
-    draft.order.refunds.push(Refund {
+    let refund = Refund {
         payment,
         amount,
         cause,
@@ -295,7 +288,31 @@ fn open_refund(
         updated_at: ctx.now,
         purpose: None,
         destination,
-    });
+        origin: RefundOrigin::Shop,
+    };
+    let refund_id = append(ctx, draft, refund);
+    if state == RefundState::Pending {
+        manual_refunds::relist(ctx, draft.id, &draft.order)?;
+    }
+    Ok(Some(refund_id))
+}
+
+pub(super) fn check_room(order: &Order, cause: RefundCause) -> Result<(), Rejection> {
+    // A refund that follows from a fact must not be rejected, or the fact would be rejected too. There are
+    // few: each attempt has one such reason.
+    let by_staff = matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled);
+    let most = if by_staff { MAX_REFUNDS } else { usize::from(u8::MAX) };
+    if order.refunds.len() >= most {
+        let detail = format!("an order can have at most {most} refunds");
+        return Err(Rejection::new(Code::LimitReached, detail));
+    }
+    Ok(())
+}
+
+/// Adds a refund to the order, and emits its events.
+pub(super) fn append(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, refund: Refund) -> RefundId {
+    let Refund { payment, amount, cause, state, .. } = refund;
+    draft.order.refunds.push(refund);
     let refund_id = RefundId::of(draft.id, draft.order.refunds.len() as u8);
     let (order_id, payment_id) = (draft.id, payment);
     let amount = Money::new(amount, draft.order.currency);
@@ -306,13 +323,10 @@ fn open_refund(
         amount,
         cause,
     }));
-    if state == RefundState::Pending {
-        manual_refunds::relist(ctx, draft.id, &draft.order)?;
-    }
     if state == RefundState::Succeeded {
         ctx.emit(Event::Payment(payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount }));
     }
-    Ok(Some(refund_id))
+    refund_id
 }
 
 /// Adds a new attempt over the amount that is still due, and returns its position. The caller has checked

@@ -30,6 +30,8 @@ pub struct Plan {
     pub exchange_total: i64,
     /// The provider and the amount of each payment from which the rest is refunded.
     pub refunds: Vec<(Provider, i64)>,
+    /// The part of `refunded_before` that an adopted refund has, and that is assigned to these items.
+    pub(super) assigned: i64,
     /// What all of it is for.
     pub(super) purpose: Purpose,
 }
@@ -80,7 +82,9 @@ impl Plan {
         }
         let mut payments = Refundable::of(order, active_version);
         let worth = plan.items.total + plan.shipping - deduction;
-        let value = worth.min(due + payments.left());
+        let owed = worth - due - exchange_total;
+        plan.assigned = owed - payments.after_assigning(owed);
+        let value = (worth - plan.assigned).min(due + payments.left());
         plan.refunded_before = worth - value;
         plan.credit = value.min(due);
         plan.exchanged = exchange_total.min(value - plan.credit);
@@ -89,10 +93,10 @@ impl Plan {
         plan.refunds = payments.planned;
 
         // What the shop keeps comes off each line in proportion, so it stays under that line's tax rate.
-        let off_lines = plan.items.total.min(deduction + plan.refunded_before);
+        let off_lines = plan.items.total.min(deduction + plan.refunded_before - plan.assigned);
         let amounts = Vec::from_iter(lines.iter().map(|line| line.amount));
         lines.iter_mut().zip(spread(off_lines, &amounts)).for_each(|(line, share)| line.amount -= share);
-        let shipping = value - (plan.items.total - off_lines);
+        let shipping = value + plan.assigned - (plan.items.total - off_lines);
         plan.purpose =
             Purpose { lines, shipping, reason: Some(RefundReason::Returned), ..Purpose::default() };
         Ok(plan)

@@ -16,7 +16,7 @@ use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::gift_card::GiftCode;
 use crate::payment::gift_card_details::Details;
-use crate::payment::{self, Destination, GiveGiftCard, GivenCard, IssueGiftCard};
+use crate::payment::{self, Destination, GiveGiftCard, GivenCard, IssueGiftCard, RefundCause};
 use crate::rejection::{Halt, Rejection};
 use crate::returns::{Exchange, Plan, Settlement, Status, advance};
 
@@ -57,6 +57,7 @@ impl ReturnRefund {
         let worthless = Vec::from_iter(rest.lines.iter().filter(|line| line.amount == 0).copied());
         let mut credit = rest.take(plan.credit);
         credit.lines.extend(worthless);
+        payment::assign(ctx, draft, plan.assigned, RefundCause::Requested, &mut rest)?;
         if let Some((exchange, (new, _))) = self.exchange.as_ref().zip(placed) {
             let part = rest.take(plan.exchanged);
             payment::refund_to(ctx, draft, plan.exchanged, Some(Destination::Order(new)), part)?;

@@ -12,9 +12,9 @@ use shop::payment::{
     Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent, IssueGiftCard,
     LimitedCommand, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe, ObserveDispute,
     OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Purpose, Refund, RefundCause,
-    RefundItems, RefundOrder, RefundReport, RefundState, RefundStatus, RefundedLine, RenewGiftCard, Report,
-    ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture, RequestRefund, RequestVoid,
-    ResolveUnmatched, Sent, Source, State, Unmatched,
+    RefundItems, RefundOrder, RefundOrigin, RefundReport, RefundState, RefundStatus, RefundedLine,
+    RenewGiftCard, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture,
+    RequestRefund, RequestVoid, ResolveUnmatched, Sent, Source, State, Unmatched,
 };
 use shop::payment::{GiveGiftCard, GivenCard, Loss, Losses, SetGiftCardDetails};
 use shop::{Currency, Money, Private, Timestamp};
@@ -91,6 +91,7 @@ pub fn refund() -> Refund {
         updated_at: AT,
         purpose: None,
         destination: None,
+        origin: Default::default(),
     }
 }
 
@@ -240,6 +241,7 @@ fn payments() {
         part("refund", &refund()),
         value("Unmatched", &unmatched),
         value("Restore", &shop::restore::Restore { at: AT.plus_millis(1), moment: AT, report: "r".into() }),
+        part("refund origins", &[RefundOrigin::Shop, RefundOrigin::Provider, RefundOrigin::Assigned]),
         value("Reconciliation", &shop::restore::Reconciliation { since: AT, due_at: AT.plus_millis(1) }),
         value("IndexProgress up_to", &IndexProgress::UpTo(ORDER)),
         value("IndexProgress complete", &IndexProgress::Complete),

@@ -9,7 +9,8 @@ use shop::order::testing::{self, Desk, card, edit, fence, refund_report, report}
 use shop::order::{CancelOrder, CancelUnits, EraseOrders, ExpireOrder, FulfilOrder, Order, Status};
 use shop::payment::{
     Call, CaptureMode, MarkPaid, MarkSending, Observe, OpenAttempt, Operation, PaymentStatus, Provider,
-    RefundCause, RefundItems, RefundOrder, RefundState, RefundStatus, Report, RequestCapture, Source,
+    RefundCause, RefundItems, RefundOrder, RefundOrigin, RefundState, RefundStatus, Report, RequestCapture,
+    Source,
 };
 use shop::pricing::tax::TaxLine;
 use shop::{Command, Timestamp};
@@ -54,7 +55,7 @@ fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         order.attempts.get(position).map_or(0, |attempt| attempt.amount),
     );
     let refund = |amount, items| RefundOrder { order: id, amount, items }.into();
-    match random.random_range(0..37) {
+    match random.random_range(0..39) {
         0..=1 => MarkSending {
             fence: fence(),
             call: Call { payment, operation: Operation::Authorize, sequence: 1 },
@@ -86,6 +87,15 @@ fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         31..=32 => {
             let shipped = [(random.random_range(0..order.lines.len()) as u8, 1)];
             testing::refund(id, if random.random() { &shipped } else { &[] }, &units).into()
+        }
+        // Most have the value of some units, so that a later command can be assigned to them.
+        33..=34 => {
+            let value = order.refund_for_canceling(&[(units[0].0, 1)]).max(100);
+            observe(Report::Refund(testing::dashboard_refund(
+                payment,
+                &format!("re_{}", random.random::<u32>()),
+                value,
+            )))
         }
         _ => {
             let position = random.random_range(0..order.refunds.len().max(1));
@@ -183,7 +193,7 @@ impl Drop for Witness<'_> {
 
 #[test]
 fn entries_add_up_and_leave_the_past_alone_in_any_history() {
-    let (mut causes, mut edited_twice) = (Vec::new(), 0);
+    let (mut causes, mut edited_twice, mut assigned) = (Vec::new(), 0, 0);
     for seed in 0..12 {
         let (mut desk, mut random) = (Desk::new(), StdRng::seed_from_u64(seed));
         open_shop(&mut desk, seed % 2 == 0);
@@ -206,10 +216,13 @@ fn entries_add_up_and_leave_the_past_alone_in_any_history() {
                 before.refunds.iter().map(|refund| (refund.cause, refund.state == RefundState::Failed)),
             );
             edited_twice += usize::from(before.edits.len() > 1 && !before.refunds.is_empty());
+            assigned +=
+                before.refunds.iter().filter(|refund| refund.origin == RefundOrigin::Assigned).count();
             let _witness = Witness(seed, &before);
             check_without_purposes(&before);
         }
     }
+    assert!(assigned >= 10, "only {assigned} refunds were assigned");
     assert!(edited_twice >= 20, "only {edited_twice} orders had several edits and a refund");
     for cause in [
         RefundCause::Requested,

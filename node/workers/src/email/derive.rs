@@ -129,6 +129,13 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
         attempt.is_some_and(|attempt| attempt.provider != payment::Provider::Manual)
     };
     let (is_refund, at) = (kind == Kind::Refunded(ordinal), ordinal.wrapping_sub(1));
+    // The refund that it replaces had succeeded, and a second email would read like a second refund.
+    let was_told = |refund: &payment::Refund| {
+        refund.origin == payment::RefundOrigin::Assigned && refund.updated_at == refund.created_at
+    };
+    if is_refund && found.refunds.get(usize::from(at)).is_some_and(was_told) {
+        return Ok(true);
+    }
     for (id, one) in found.returns_with_ids(id) {
         let Some(settlement) = &one.settlement else { continue };
         let is_meant = if is_refund { settlement.refunds.contains(&at) } else { id.ordinal() == ordinal };

@@ -12,8 +12,9 @@ use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
 use crate::order::{self, CancelOrder, Edit, Order, Status, UnitsCanceled, totals};
 use crate::outcome::Outcome;
-use crate::payment::{self, Purpose, RefundedLine};
+use crate::payment::{self, Purpose, Refundable, RefundedLine};
 use crate::rejection::{Halt, Rejection};
+use crate::version::OUTSIDE_REFUNDS_SINCE;
 
 /// Cancels units of an open order that have not shipped: some lines, some units, or all that is left.
 ///
@@ -79,7 +80,8 @@ impl Order {
             return self.refundable();
         }
         let value = take_out(&mut self.clone(), lines).map_or(0, |(_, value)| value.total());
-        (value - self.due().max(0)).min(self.refundable()).max(0)
+        let mut payments = Refundable::of(self, OUTSIDE_REFUNDS_SINCE);
+        payments.after_assigning(value - self.due().max(0)).min(self.refundable()).max(0)
     }
 }
 

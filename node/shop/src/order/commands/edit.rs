@@ -147,8 +147,11 @@ impl EditOrder {
         edit.added.end = order.lines.len() as u8;
         order.edits.push(edit);
         let mut payments = Refundable::of(&order, occasion.active_version);
-        payments.take(payment::owed_for(&order, removed.total(), occasion.active_version));
-        order.edits[before.edits.len()].refunds.end = (order.refunds.len() + payments.planned.len()) as u8;
+        let owed =
+            payments.after_assigning(payment::owed_for(&order, removed.total(), occasion.active_version));
+        payments.take(owed);
+        let opened = payments.planned.len() + usize::from(payments.assigned > 0);
+        order.edits[before.edits.len()].refunds.end = (order.refunds.len() + opened) as u8;
         ask_for_due(&mut order)?;
         Ok(EditPlan { order, refunds: payments.planned, released, removed, records })
     }

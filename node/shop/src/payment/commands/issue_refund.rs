@@ -40,7 +40,7 @@ pub struct RefundPlan {
     pub shipping: i64,
     pub shipping_tax: i64,
     pub total: i64,
-    /// The provider and the amount of each refund.
+    /// The provider and the amount of each refund that is sent. `total` also has those that are only assigned.
     pub refunds: Vec<(Provider, i64)>,
     /// Whether the order has no other units, and is canceled.
     pub cancels_order: bool,
@@ -100,6 +100,7 @@ impl IssueRefund {
         let mut plan = RefundPlan { shipping: items.shipping, ..RefundPlan::default() };
         if !self.unshipped.is_empty() {
             let owed = self.plan_cancellation(order, active_version, &mut plan)?;
+            let owed = if plan.cancels_order { owed } else { payments.after_assigning(owed) };
             payments.take(owed);
         }
         for (position, units) in &items.lines {
@@ -112,14 +113,15 @@ impl IssueRefund {
             None if has_items || !self.unshipped.is_empty() => priced,
             None => most,
         };
-        if plan.requested > payments.left() || most == 0 {
+        let to_send = if has_items { payments.after_assigning(plan.requested) } else { plan.requested };
+        if to_send > payments.left() || most + payments.assigned == 0 {
             return wrong(format!("only {} can be refunded", money(most)));
         }
         if plan.requested < 0 || (plan.requested == 0 && !items.lines.is_empty() && priced > 0) {
             let least = for_unshipped + i64::from(!items.lines.is_empty());
             return wrong(format!("the refund for these items must be at least {}", money(least)));
         }
-        payments.take(plan.requested);
+        payments.take(to_send);
         plan.total = payments.total();
         if plan.total == 0 {
             return wrong("nothing was paid for these items, so there is nothing to refund".into());

@@ -239,6 +239,8 @@ impl Observer {
         if let Some(position) = known.or(named.filter(|at| fits(&refunds[*at]))) {
             return Ok(Ok(position));
         }
+        // Staff have entered it again before the shop learned of it.
+        let repeated = refunds.iter().position(|refund| fits(refund) && refund.state == RefundState::Created);
         Ok(match queries::attempt(&draft.order, *payment) {
             None => Err(Mismatch::NoSuchPayment),
             Some(attempt)
@@ -247,7 +249,10 @@ impl Observer {
                 Err(Mismatch::OtherObject)
             }
             Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),
-            Some(_) => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
+            Some(_) => match repeated {
+                Some(position) => Ok(position),
+                None => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
+            },
         })
     }
 }

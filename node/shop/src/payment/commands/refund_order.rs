@@ -4,12 +4,12 @@ use storage::Since;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, RefundId};
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::settle::{give_back_of_all, refundable_of_all};
-use crate::payment::{self, Purpose, RefundCause, RefundItems};
+use crate::payment::{self, Purpose, RefundCause, RefundItems, assign};
 use crate::rejection::{Halt, Rejection};
 
 /// Refunds an amount from all payments of an order. Gift cards get what the others cannot take.
@@ -27,9 +27,13 @@ impl Execute for RefundOrder {
         let mut draft = Draft::load(ctx, self.order)?;
         let left = refundable_of_all(&draft);
         let has_items = self.items != RefundItems::default();
-        let items = has_items.then(|| Purpose::of_items(&draft.order, &self.items)).transpose()?;
+        let mut items = has_items.then(|| Purpose::of_items(&draft.order, &self.items)).transpose()?;
         let amount = self.amount.or(items.as_ref().map(Purpose::total)).unwrap_or(left);
-        if !(1..=left).contains(&amount) {
+        let assigned = match &mut items {
+            Some(items) => assign(ctx, &mut draft, amount, RefundCause::Requested, items)?,
+            None => 0,
+        };
+        if !(1..=left + assigned).contains(&amount) {
             let detail = format!(
                 "for order {}, only {} can be refunded",
                 self.order,
@@ -38,8 +42,8 @@ impl Execute for RefundOrder {
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         let purpose = items.or_else(|| Purpose::of_amount(&draft.order, amount, amount == left));
-        let last = give_back_of_all(ctx, &mut draft, amount, RefundCause::Requested, purpose)?;
-        let (_, order) = draft.save(ctx)?;
-        Ok(last.map_or(Outcome::Done, |refund| Outcome::Payment(payment::Outcome::Refund(refund, order))))
+        give_back_of_all(ctx, &mut draft, amount - assigned, RefundCause::Requested, purpose)?;
+        let (id, order) = draft.save(ctx)?;
+        Ok(Outcome::Payment(payment::Outcome::Refund(RefundId::of(id, order.refunds.len() as u8), order)))
     }
 }

@@ -1,16 +1,15 @@
 //! Tests of refunds that the provider has and the order lacks.
 
 use super::ordered;
-use crate::VERSIONS;
 use crate::actor::Caller;
 use crate::ids::{PaymentId, RefundId};
-use crate::money::{Currency, Money};
-use crate::order::CancelOrder;
-use crate::order::testing::Desk;
+use crate::invoice::IssueOn;
+use crate::order::testing::{Desk, dashboard_refund, edit, lines, refund};
+use crate::order::{CancelOrder, CancelUnits, FulfilOrder};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
-use crate::payment::{
-    Operation, RefundReport, RefundStatus, Report, RequestRefund, Source, has_failed_refund, queries,
-};
+use crate::payment::{Operation, RefundReport, Report, RequestRefund, Source, has_failed_refund, queries};
+use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
+use crate::{Command, VERSIONS};
 
 /// Returns a payment of 19.98.
 fn paid() -> (Desk, PaymentId) {
@@ -25,11 +24,7 @@ fn paid() -> (Desk, PaymentId) {
 fn hear(desk: &mut Desk, payment: PaymentId, ordinal: Option<u8>, object: &str, amount: i64) {
     let report = RefundReport {
         refund: ordinal.map(|ordinal| RefundId::of(payment.order(), ordinal)),
-        object: object.to_owned(),
-        status: RefundStatus::Succeeded,
-        amount: Money::new(amount, Currency::EUR),
-        failure: None,
-        payment: desk.order(payment.order()).attempts[0].object.clone().map(|object| (payment, object)),
+        ..dashboard_refund(payment, object, amount)
     };
     for _ in 0..2 {
         desk.observe(Report::Refund(report.clone()), Source::Webhook);
@@ -88,4 +83,60 @@ fn a_refund_that_may_still_succeed_is_not_replaced() {
     hear(&mut desk, payment, Some(1), "re_1", 900);
     hear(&mut desk, payment, None, "re_3", 500);
     check(&desk, payment, &[(900, Succeeded), (900, Failed), (500, Succeeded), (598, Created)], 0);
+}
+
+#[test]
+fn items_of_the_same_value_are_not_refunded_twice() {
+    for way in 0..5 {
+        let (mut desk, _) = paid();
+        desk.issue_invoices(IssueOn::Payment);
+        let order = desk.place(lines(&[("TEA-1", 2), ("POT-1", 1)]));
+        let (payment, pot) = (PaymentId::of(order, 1), vec![(1, 1)]);
+        desk.pay(order);
+        if way >= 3 {
+            desk.harness.ok(FulfilOrder { order, lines: pot.clone(), tracking: None });
+        }
+        hear(&mut desk, payment, Some(1), "re_pot", 4_500);
+        let command: Command = match way {
+            0 => CancelUnits { order, lines: pot }.into(),
+            1 => edit(order, &[], &pot).into(),
+            2 => refund(order, &[], &pot).into(),
+            3 => refund(order, &pot, &[]).into(),
+            _ => CreateReturn {
+                order,
+                lines: vec![WantedLine { line: 1, quantity: 1, reason: None, note: None }],
+                receipt: Some(Receipt { lines: Vec::new(), restock: true, location: None }),
+                refund: Some(ReturnRefund { expected: Some(0), ..ReturnRefund::default() }),
+                message: None,
+            }
+            .into(),
+        };
+        desk.harness.ok(command);
+        hear(&mut desk, payment, Some(1), "re_pot", 4_500);
+        desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+        check(&desk, payment, &[(4_500, Failed), (4_500, Succeeded), (999, Created)], 0);
+        let purpose = desk.order(order).refunds[1].purpose.clone().unwrap();
+        assert_eq!((purpose.lines[0].quantity, purpose.lines[0].amount), (1, 4_500), "{way}");
+    }
+}
+
+#[test]
+fn a_refund_is_assigned_once_and_only_to_items_of_its_value() {
+    let (mut desk, _) = paid();
+    let order = desk.place(lines(&[("TEA-1", 6)]));
+    let payment = PaymentId::of(order, 1);
+    desk.pay(order);
+    hear(&mut desk, payment, None, "re_tea", 999);
+    for (units, refunded) in [(2, 3), (1, 3), (1, 4)] {
+        desk.harness.ok(CancelUnits { order, lines: vec![(0, units)] });
+        assert_eq!(desk.order(order).refunding(), refunded * 999);
+    }
+}
+
+#[test]
+fn an_unsent_refund_takes_a_lost_one_of_its_amount() {
+    let (mut desk, payment) = paid();
+    desk.harness.ok(CancelUnits { order: payment.order(), lines: vec![(0, 1)] });
+    hear(&mut desk, payment, Some(2), "re_lost", 999);
+    check(&desk, payment, &[(999, Succeeded)], 0);
 }

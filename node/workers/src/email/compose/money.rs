@@ -33,7 +33,8 @@ impl Facts<'_> {
         // A reopened order may have payments that went back when it ended.
         let is_returned = |ordinal: u8, attempt: &Attempt| {
             let refunds = self.order.refunds.iter().filter(|refund| refund.payment.ordinal() == ordinal);
-            refunds.map(|refund| refund.amount).sum::<i64>() >= attempt.captured
+            refunds.filter(|refund| !refund.is_replaced()).map(|refund| refund.amount).sum::<i64>()
+                >= attempt.captured
         };
         let kept =
             (1..).zip(&self.order.attempts).filter(|(ordinal, attempt)| !is_returned(*ordinal, attempt));
