@@ -180,7 +180,9 @@ impl Work<'_> {
             (true, Some(provider_id), _) => {
                 let seen = adapter.retrieve_refund(&Retrieve { provider_id, traceparent }).await;
                 self.count("refund.retrieve", &seen);
-                seen.map(|observed| vec![Answer::Refund(observed)])
+                // A refund from the provider's dashboard has no metadata.
+                let attempt_id = Some(call.payment.to_string());
+                seen.map(|observed| vec![Answer::Refund(ObservedRefund { attempt_id, ..observed })])
             }
             (true, None, _) => self.refunds(adapter.as_ref(), call).await.map(|mut refunds| {
                 refunds.retain(|refund| self.is_named(refund, call));
