@@ -240,6 +240,7 @@ prefixes! {
     // restore
     LAST_RESTORE = 0x85;
     RECONCILIATIONS = 0x86;
+    RESOLVED_UNMATCHED = 0x87;
 }
 
 /// The value of an index whose keys hold everything.

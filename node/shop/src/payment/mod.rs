@@ -51,8 +51,8 @@ pub use hosted::{HOSTED_METHOD, Hosted};
 pub use manual_refunds::{RefundsToSend, is_to_send};
 pub use model::{
     Answer, Attempt, CaptureMode, Destination, Intent, MAX_ATTEMPTS, MAX_REFUNDS, Mismatch, NextAction,
-    PaymentWork, Provider, Refund, RefundCause, RefundOrigin, RefundState, Sent, State, Unmatched,
-    UnmatchedObjects,
+    PaymentWork, Provider, Refund, RefundCause, RefundOrigin, RefundState, ResolvedObjects, Sent, State,
+    Unmatched, UnmatchedObjects,
 };
 pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;

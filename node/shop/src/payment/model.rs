@@ -31,6 +31,11 @@ table!(
     UnmatchedObjects, UNMATCHED, UnmatchedId => Unmatched
 );
 
+table!(
+    /// The unmatched objects that staff have resolved, as they were then.
+    ResolvedObjects, RESOLVED_UNMATCHED, UnmatchedId => Unmatched
+);
+
 /// The payment provider. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]

@@ -72,9 +72,11 @@ impl Execute for ReportReconciled {
         let name = self.processor.as_str().to_owned();
         let second_look =
             ctx.tx.get::<LastRestore>(&())?.map(|restore| restore.at.plus_millis(SECOND_LOOK_MILLIS));
-        match second_look.filter(|due_at| self.began_at < *due_at) {
-            Some(due_at) => {
-                ctx.tx.put::<Reconciliations>(&name, &Reconciliation { since: self.began_at, due_at })?
+        // It covers the same time again, because a payment that was declined at the first look may have succeeded since.
+        match second_look.filter(|due_at| self.began_at < *due_at).zip(ctx.tx.get::<Reconciliations>(&name)?)
+        {
+            Some((due_at, open)) => {
+                ctx.tx.put::<Reconciliations>(&name, &Reconciliation { due_at, ..open })?
             }
             None => _ = ctx.tx.delete::<Reconciliations>(&name)?,
         }

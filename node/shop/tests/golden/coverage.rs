@@ -133,6 +133,7 @@ fn every_table_s_value_has_golden_bytes() {
         order::OrdersByCustomer,
         payment::PaymentWork,
         payment::UnmatchedObjects,
+        payment::ResolvedObjects,
         payment::PaymentsByState,
         payment::StatesIndexed,
         payment::FailedRefunds,

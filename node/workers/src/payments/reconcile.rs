@@ -3,7 +3,7 @@
 
 use shop::Timestamp;
 use shop::payment::{Observe, Provider, Source, State, queries};
-use shop::restore::{LastRestore, PROCESSORS, Reconciliations, ReportReconciled};
+use shop::restore::{PROCESSORS, Reconciliations, ReportReconciled};
 use shopnode_integrations::payment::{
     CallError, ListSince, Observed, PaymentProvider, PaymentStatus, Retrieve,
 };
@@ -58,20 +58,14 @@ async fn run_if_due(
     };
     // The admin may configure the processor later.
     if let Some(adapter) = providers(name).filter(|_| open.due_at <= began_at) {
-        // The second comparison is only for late payments. It must not list again what staff have resolved since the first.
-        let restore = context.read(|view| view.get::<LastRestore>(&())).await?;
-        let is_first = restore.is_none_or(|restore| open.due_at <= restore.at);
-        let slack = if is_first { SLACK_MILLIS } else { 0 };
         // The shop's time is ahead of the processor's after a wrong clock.
-        let since = open.since.minus_millis(slack + began_at.since(context.wall_time()));
+        let since = open.since.minus_millis(SLACK_MILLIS + began_at.since(context.wall_time()));
         let comparison = Comparison { context, adapter: adapter.as_ref(), processor };
         if !storage::planted!("lost-charge-not-reported") {
             comparison.payments(since).await?;
         }
-        if is_first {
-            comparison.authorizations().await?;
-            comparison.refunds(since).await?;
-        }
+        comparison.authorizations().await?;
+        comparison.refunds(since).await?;
         context.submit_and_see(ReportReconciled { processor, began_at }, None).await?;
         info!(processor = name, %since, "the payments since the restore are reconciled");
     }

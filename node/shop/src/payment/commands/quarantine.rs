@@ -8,7 +8,7 @@ use crate::event::Event;
 use crate::ids::{PaymentId, UnmatchedId};
 use crate::money::Money;
 use crate::outcome::Outcome;
-use crate::payment::{self, Mismatch, Provider, Unmatched, UnmatchedObjects};
+use crate::payment::{self, Mismatch, Provider, ResolvedObjects, Unmatched, UnmatchedObjects};
 use crate::rejection::Halt;
 use crate::version::LATE_MATCH_SINCE;
 
@@ -28,6 +28,9 @@ pub(super) fn quarantine(
     stranger: &Stranger<'_>,
 ) -> Result<Outcome, Halt> {
     let id = id_of(stranger.provider, stranger.object);
+    if ctx.tx.get::<ResolvedObjects>(&id)?.is_some_and(|resolved| resolved.status == stranger.status) {
+        return Ok(Outcome::Payment(payment::Outcome::Quarantined(id)));
+    }
     let known = ctx.tx.get::<UnmatchedObjects>(&id)?;
     let record = Unmatched {
         provider: stranger.provider,

@@ -1,15 +1,17 @@
 use serde::{Deserialize, Serialize};
+use storage::Read;
 
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::UnmatchedId;
 use crate::outcome::Outcome;
-use crate::payment::UnmatchedObjects;
+use crate::payment::{ResolvedObjects, UnmatchedObjects};
 use crate::rejection::{Halt, Rejection};
+use crate::version::LATE_MATCH_SINCE;
 
-/// Removes an object from the list of unmatched ones, because staff have dealt with it. If it is reported
-/// again, it returns.
+/// Removes an object from the list of unmatched ones, because staff have dealt with it. It returns if it is
+/// reported with another status.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResolveUnmatched {
     pub unmatched: UnmatchedId,
@@ -17,7 +19,11 @@ pub struct ResolveUnmatched {
 
 impl Execute for ResolveUnmatched {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        if ctx.tx.delete::<UnmatchedObjects>(&self.unmatched)? {
+        if let Some(object) = ctx.tx.get::<UnmatchedObjects>(&self.unmatched)? {
+            ctx.tx.delete::<UnmatchedObjects>(&self.unmatched)?;
+            if ctx.active_version >= LATE_MATCH_SINCE {
+                ctx.tx.put::<ResolvedObjects>(&self.unmatched, &object)?;
+            }
             return Ok(Outcome::Done);
         }
         let detail = format!("there is no unmatched object {}", self.unmatched);

@@ -1,5 +1,7 @@
 //! Tests of refunds that the provider has and the order lacks.
 
+use storage::Read;
+
 use super::ordered;
 use crate::actor::Caller;
 use crate::ids::{PaymentId, RefundId};
@@ -7,7 +9,11 @@ use crate::invoice::IssueOn;
 use crate::order::testing::{Desk, dashboard_refund, edit, lines, refund};
 use crate::order::{CancelOrder, CancelUnits, FulfilOrder};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
-use crate::payment::{Operation, RefundReport, Report, RequestRefund, Source, has_failed_refund, queries};
+use crate::payment::{
+    Operation, Provider, RefundReport, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund,
+    queries,
+};
+use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
 use crate::{Command, VERSIONS};
 
@@ -139,4 +145,22 @@ fn an_unsent_refund_takes_a_lost_one_of_its_amount() {
     desk.harness.ok(CancelUnits { order: payment.order(), lines: vec![(0, 1)] });
     hear(&mut desk, payment, Some(2), "re_lost", 999);
     check(&desk, payment, &[(999, Succeeded)], 0);
+}
+
+#[test]
+fn the_second_comparison_covers_the_same_time_and_lists_nothing_that_was_resolved() {
+    let (mut desk, payment) = paid();
+    let moment = desk.harness.now();
+    desk.harness.ok(RecordRestore { moment, report: String::new() });
+    hear(&mut desk, payment, None, "re_too_much", 5_000);
+    let unmatched = queries::unmatched(&desk.harness.view(), None, 1).unwrap().items[0].0;
+    desk.harness.ok(ResolveUnmatched { unmatched });
+    for (hours, since) in [(1, Some(moment)), (26, None)] {
+        let began_at = moment.plus_millis(hours * 3_600_000);
+        desk.harness.ok(ReportReconciled { processor: Provider::Sandbox, began_at });
+        let next = desk.harness.view().get::<Reconciliations>(&"sandbox".to_owned()).unwrap();
+        assert_eq!(next.map(|next| next.since), since);
+    }
+    hear(&mut desk, payment, None, "re_too_much", 5_000);
+    check(&desk, payment, &[], 0);
 }
