@@ -42,7 +42,7 @@ pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
                 },
             }
         }
-        if holder.progress.is_repaired(service.settings.continuous) {
+        if holder.progress.clear_repaired_loss(service.settings.continuous) {
             tracing::info!("the archive is repaired");
         }
         if !holder.pause(EVERY) {

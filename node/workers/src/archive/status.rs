@@ -120,7 +120,7 @@ impl Progress {
     }
 
     /// Forgets a loss that is made up for, and returns whether there was one.
-    pub(super) fn is_repaired(&self, is_continuous: bool) -> bool {
+    pub(super) fn clear_repaired_loss(&self, is_continuous: bool) -> bool {
         let mut known = self.lock();
         let reach = known.reach(is_continuous).filter(|_| known.has_images || !is_continuous);
         // Entries without a command are not archived again.
