@@ -242,30 +242,10 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
-        let Condition {
-            services,
-            disk,
-            certificates,
-            read_model,
-            backup,
-            kafka,
-            mirror,
-            backup_destination,
-            ..
-        } = &self.condition;
         let version = asked.newest.clamp(WITH_PROGRAM, WITH_DESTINATION);
-        let parts = [
-            storage::encode(&(self, self.program)),
-            storage::encode(services),
-            storage::encode(disk),
-            storage::encode(certificates),
-            storage::encode(read_model),
-            storage::encode(backup),
-            storage::encode(&(kafka, mirror)),
-            storage::encode(&backup_destination),
-        ];
         let mut bytes = vec![version];
-        for (_, part) in (WITH_PROGRAM..=version).zip(parts) {
+        bytes.extend(storage::encode(&(self, self.program)).map_err(|fault| fault.to_string())?);
+        for part in added_parts(&self.condition).into_iter().take(usize::from(version - WITH_PROGRAM)) {
             bytes.extend(part.map_err(|fault| fault.to_string())?);
         }
         Ok(bytes.into())
@@ -277,26 +257,7 @@ impl Report {
             body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_DESTINATION).contains(version));
         let (version, report) = known.ok_or("unknown version of a status report")?;
         // An older report gets the parts that it lacks from a node that has reported nothing.
-        let Condition {
-            services,
-            disk,
-            certificates,
-            read_model,
-            backup,
-            kafka,
-            mirror,
-            backup_destination,
-            ..
-        } = Condition::starting();
-        let defaults = [
-            storage::encode(&services),
-            storage::encode(&disk),
-            storage::encode(&certificates),
-            storage::encode(&read_model),
-            storage::encode(&backup),
-            storage::encode(&(kafka, mirror)),
-            storage::encode(&backup_destination),
-        ];
+        let defaults = added_parts(&Condition::starting());
         let mut whole = report.to_vec();
         for part in defaults.into_iter().skip(usize::from(version - WITH_PROGRAM)) {
             whole.extend(part.map_err(|fault| fault.to_string())?);
@@ -322,6 +283,19 @@ impl Report {
         };
         Ok(Report { program, condition, ..report })
     }
+}
+
+/// Encodes what each version from 3 on adds to a report, in the order on the wire.
+fn added_parts(condition: &Condition) -> [Result<Vec<u8>, storage::Fault>; 7] {
+    [
+        storage::encode(&condition.services),
+        storage::encode(&condition.disk),
+        storage::encode(&condition.certificates),
+        storage::encode(&condition.read_model),
+        storage::encode(&condition.backup),
+        storage::encode(&(&condition.kafka, &condition.mirror)),
+        storage::encode(&condition.backup_destination),
+    ]
 }
 
 fn known_digests(host: &Host) -> Vec<DigestAt> {
