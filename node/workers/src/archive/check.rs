@@ -13,7 +13,8 @@ use super::status::Part;
 use super::{EVERY, Holder};
 use crate::payments::restored::cluster_created_at;
 
-/// The finding about a failed check should end soon after its cause.
+/// The finding about a failed check should end soon after a brief outage. In a long one, the delay doubles up to the
+/// usual interval, because a bucket bills each request.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// Another cluster of this shop counts as running for this long after its last change.
 const RUNNING_MILLIS: u64 = 60 * 60 * 1_000;
@@ -25,20 +26,27 @@ pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
     let (service, mut writer, mut checker, mut due) =
         (&holder.node.service, None, Checker::default(), Instant::now());
     let mut tested_at = holder.progress.proven_at().unwrap_or_default();
+    let mut retry_after = RETRY_AFTER;
     let cause = loop {
         tested_at = adopt_test(holder, tested_at).unwrap_or(tested_at);
         if service.passphrase_fingerprint().as_deref() != passphrase {
             break "the passphrase has changed".to_owned();
         }
         if Instant::now() >= due && !storage::planted!("archive-not-checked") {
-            due = Instant::now() + Checker::interval(service.settings.s3.url.is_some());
+            due = Instant::now() + holder.check_interval();
             match holder.step(&mut writer, timeline, RetryPolicy::Request, |writer| {
                 checker.check(writer, &|| holder.goes_on())
             }) {
                 Err(error @ BackupError::Piece(_)) => break error.to_string(),
                 checked => match holder.note(Part::Check, checked) {
-                    Some(()) => report(holder, &checker),
-                    None => due = Instant::now() + RETRY_AFTER,
+                    Some(()) => {
+                        retry_after = RETRY_AFTER;
+                        report(holder, &checker);
+                    }
+                    None => {
+                        due = Instant::now() + retry_after;
+                        retry_after = (retry_after * 2).min(holder.check_interval());
+                    }
                 },
             }
         }

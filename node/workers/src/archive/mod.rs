@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, join_all};
 use raft::{Consistency, Position};
-use shopnode_backup::archive::{ArchiveWriter, Inventory};
+use shopnode_backup::archive::{ArchiveWriter, Checker, Inventory};
 use shopnode_backup::{BackupError, BackupService, RetryPolicy};
 use shopnode_cluster::peers::ExternalService;
 use shopnode_cluster::replica::Replica;
@@ -215,6 +215,10 @@ impl Holder {
             _ => {}
         }
         result.ok()
+    }
+
+    fn check_interval(&self) -> Duration {
+        Checker::interval(self.node.service.settings.s3.url.is_some())
     }
 
     fn position(&self) -> Result<Position, BackupError> {
