@@ -120,6 +120,7 @@ struct Holder {
 
 impl Holder {
     fn run(self) {
+        let mut retry_after = EVERY;
         loop {
             let passphrase = self.node.service.passphrase_fingerprint();
             if let Some(timeline) = self.note(Part::Log, self.find_place()) {
@@ -127,10 +128,13 @@ impl Holder {
                 let threads =
                     Holder { stop: self.stop.child_token(), ..self.clone() }.archive(&timeline, passphrase);
                 self.runtime.block_on(self.stop.run_until_cancelled(join_all(threads)));
+                retry_after = EVERY;
             }
-            if !self.pause(EVERY) {
+            if !self.pause(retry_after) {
                 return;
             }
+            // An attempt makes several requests, and may derive a key.
+            retry_after = (retry_after * 2).min(self.check_interval());
         }
     }
 
@@ -161,8 +165,13 @@ impl Holder {
         let mut survey = writer.survey()?;
         let run = survey.run;
         // After this, the node has applied all that any earlier holder had archived.
-        let read = host.read(Consistency::Linearizable, None, (Instant::now() + BARRIER_LIMIT).into());
-        self.runtime.block_on(read).map_err(|_| BackupError::Stopped)?;
+        let barrier = || host.read(Consistency::Linearizable, None, (Instant::now() + BARRIER_LIMIT).into());
+        // A cluster without a leader is no reason to repeat the upload and the survey.
+        while self.runtime.block_on(barrier()).is_err() {
+            if !self.pause(EVERY) {
+                return Err(BackupError::Stopped);
+            }
+        }
         let applied = self.position()?.index;
         let mut has_forked =
             run.map(|run| run.end()).max(survey.reach).is_some_and(|end| end.index > applied);
