@@ -41,6 +41,13 @@ pub use segment::{MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};
 pub use timeline::{Run, Span, Timeline};
 pub use writer::ArchiveWriter;
 
+/// A test restore that failed. It counts until one that began later succeeds.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FailedTest {
+    pub ended_at: Timestamp,
+    pub cause: String,
+}
+
 /// The state after one entry of the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Point {

@@ -4,7 +4,7 @@ use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use shop::Timestamp;
-use shopnode_backup::archive::{ArchiveWriter, Inventory, Point};
+use shopnode_backup::archive::{ArchiveWriter, FailedTest, Inventory, Point};
 use shopnode_backup::{BackupError, BackupService, RetryPolicy};
 use shopnode_base::backoff;
 use shopnode_base::config::Storage;
@@ -66,20 +66,17 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
         } else if !is_due
             && newest.is_some()
             && Instant::now() >= proofs.next
-            && (holder.progress.has_failed(Part::Proof)
+            && (holder.progress.has_failed_test()
                 || is_older(
                     holder.progress.proven_at().unwrap_or(Timestamp::from_millis(0)),
                     settings.prove_every_hours,
                 ))
         {
-            let proven = test_restore(&holder.node.service, &holder.node.replica.store, now, |rest| {
-                holder.pause(rest)
-            });
+            let proven = run_test(holder);
             // If the test fails again after a new backup, further ones would not help.
             is_damaged = replacement != newest && proven.as_ref().is_err_and(BackupError::is_damage);
-            let done = holder.note(Part::Proof, proven).map(|_| holder.progress.proven(now));
-            replacement = replacement.filter(|_| done.is_none());
-            proofs.note(done.is_some(), HOUR / 12);
+            replacement = replacement.filter(|_| proven.is_err());
+            proofs.note(proven.is_ok(), HOUR / 12);
         }
     }
 }
@@ -99,6 +96,23 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
         warn!(code = error.code(), %error, "expired backups were not removed");
     }
     Ok(())
+}
+
+/// Tests a restore, and records the result.
+fn run_test(holder: &Holder) -> Result<Point, BackupError> {
+    let now = || holder.progress.after_known_tests(holder.context.now());
+    let (node, began_at) = (&holder.node, now());
+    let proven = test_restore(&node.service, &node.replica.store, began_at, |rest| holder.pause(rest));
+    match &proven {
+        Ok(_) => holder.progress.proven(began_at),
+        Err(BackupError::Stopped) => {}
+        Err(error) => {
+            warn!(code = error.code(), %error, "a test restore of the archive failed");
+            let failed = FailedTest { ended_at: now(), cause: format!("{error} [{}]", error.code()) };
+            holder.progress.fail_test(failed);
+        }
+    }
+    proven
 }
 
 /// Restores the end of the cluster's archive beside the node's `state`, and returns the point whose digest was the cluster's.

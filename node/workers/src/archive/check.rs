@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use shop::Timestamp;
 use shop::job::{self, JobKind, JobStatus};
-use shopnode_backup::archive::Checker;
+use shopnode_backup::archive::{Checker, FailedTest};
 use shopnode_backup::{BackupError, RetryPolicy};
 use tracing::warn;
 
@@ -25,10 +25,10 @@ const MAX_JOBS: usize = 10;
 pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
     let (service, mut writer, mut checker, mut due) =
         (&holder.node.service, None, Checker::default(), Instant::now());
-    let mut tested_at = holder.progress.proven_at().unwrap_or_default();
+    let mut adopted_until = Timestamp::from_millis(holder.position().map_or(0, |position| position.now_ms));
     let mut retry_after = RETRY_AFTER;
     let cause = loop {
-        tested_at = adopt_test(holder, tested_at).unwrap_or(tested_at);
+        adopted_until = adopt_tests(holder, adopted_until);
         if service.passphrase_fingerprint().as_deref() != passphrase {
             break "the passphrase has changed".to_owned();
         }
@@ -72,17 +72,21 @@ fn report(holder: &Holder, checker: &Checker) {
     holder.progress.checked(now, shop, cluster);
 }
 
-/// Takes the result of a test restore that an admin has started on any node, if it ended after `since`. Returns when it ended.
-fn adopt_test(holder: &Holder, since: Timestamp) -> Option<Timestamp> {
-    let jobs = holder.context.read_blocking(|view| job::jobs(view, None, MAX_JOBS)).ok()?.items;
-    let (_, job) = jobs
-        .into_iter()
-        .find(|(_, job)| job.kind == JobKind::TestRestore && job.finished_at > Some(since))?;
-    if job.status == JobStatus::Completed {
-        holder.progress.proven(job.created_at);
-        holder.progress.succeed(Part::Proof);
-    } else {
-        holder.progress.fail(Part::Proof, &job.detail.unwrap_or_default());
+/// Takes the results of the test restores that an admin has started on any node. Those that ended after `since`, in the
+/// log's time, are new. Returns the next `since`.
+fn adopt_tests(holder: &Holder, since: Timestamp) -> Timestamp {
+    let Ok(jobs) = holder.context.read_blocking(|view| job::jobs(view, None, MAX_JOBS)) else { return since };
+    let mut newest = since;
+    for (_, job) in jobs.items.into_iter().filter(|(_, job)| job.kind == JobKind::TestRestore) {
+        let Some(at) = job.finished_at else { continue };
+        newest = newest.max(at);
+        if job.status != JobStatus::Completed {
+            let ended_at = if at > since { holder.progress.after_known_tests(at) } else { at };
+            holder.progress.fail_test(FailedTest { ended_at, cause: job.detail.unwrap_or_default() });
+        } else if at > since {
+            // An earlier success counts only if the survey found its proof: the destination may be another by now.
+            holder.progress.proven(job.created_at);
+        }
     }
-    job.finished_at
+    newest
 }

@@ -8,7 +8,7 @@ use shop::Timestamp;
 use shop::cluster::Room;
 use shopnode_api_types::cluster::{ArchiveCondition, BackupCondition, DestinationCondition};
 use shopnode_backup::RetryPolicy;
-use shopnode_backup::archive::{ArchiveWriter, Inventory, Point, Survey};
+use shopnode_backup::archive::{ArchiveWriter, FailedTest, Inventory, Point, Survey};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Backup as Settings;
 use shopnode_telemetry::Metrics;
@@ -31,7 +31,6 @@ pub(super) enum Part {
     Backup,
     Images,
     Check,
-    Proof,
 }
 
 /// The run that is being written, and its last index.
@@ -49,7 +48,9 @@ pub(super) struct Progress(Mutex<Known>);
 struct Known {
     cursor: Option<Cursor>,
     backup: Option<Point>,
+    /// When the newest test restore that succeeded began.
     proven_at: Option<Timestamp>,
+    failed_test: Option<FailedTest>,
     /// The time of the oldest command that waits to be archived.
     waiting_since: Option<Timestamp>,
     /// The time up to which the shop can be restored while no backup starts the run.
@@ -67,6 +68,12 @@ struct Known {
 }
 
 impl Known {
+    /// Keeps the newest failure, unless a later test has succeeded. Results arrive in any order, and more than once.
+    fn update_failed_test(&mut self, failed: Option<FailedTest>) {
+        let newest = self.failed_test.take().max(failed);
+        self.failed_test = newest.filter(|failed| Some(failed.ended_at) >= self.proven_at);
+    }
+
     /// Returns the index that a restore reaches; `None` if no backup leads to the log that is being written.
     fn reach(&self, is_continuous: bool) -> Option<u64> {
         let backup = self.backup.filter(|_| !self.needs_backup(is_continuous))?;
@@ -99,7 +106,7 @@ impl Progress {
         });
         (known.backup, known.proven_at, known.has_images) = (backup, proven_at, false);
         known.destination.is_versioned = is_versioned;
-        known.errors.retain(|part, _| matches!(part, Part::Log | Part::Proof));
+        known.errors.retain(|part, _| *part == Part::Log);
         if let Some(reach) = reach {
             (known.restorable_until, known.waiting_since) = (reach.at, Some(reach.at));
         }
@@ -186,17 +193,30 @@ impl Progress {
         self.lock().proven_at
     }
 
-    pub(super) fn proven(&self, at: Timestamp) {
-        self.lock().proven_at = Some(at);
+    pub(super) fn proven(&self, began_at: Timestamp) {
+        let mut known = self.lock();
+        known.proven_at = known.proven_at.max(Some(began_at));
+        known.update_failed_test(None);
+    }
+
+    pub(super) fn fail_test(&self, failed: FailedTest) {
+        self.lock().update_failed_test(Some(failed));
+    }
+
+    pub(super) fn has_failed_test(&self) -> bool {
+        self.lock().failed_test.is_some()
+    }
+
+    /// Returns `now`, or a time just after the known tests if they were timed by a clock that is ahead.
+    pub(super) fn after_known_tests(&self, now: Timestamp) -> Timestamp {
+        let known = self.lock();
+        let last = known.proven_at.max(known.failed_test.as_ref().map(|failed| failed.ended_at));
+        last.map_or(now, |last| now.max(last.plus_millis(1)))
     }
 
     /// Returns whether the part worked before.
     pub(super) fn fail(&self, part: Part, error: &str) -> bool {
         self.lock().errors.insert(part, error.chars().take(MAX_ERROR_CHARS).collect()).is_none()
-    }
-
-    pub(super) fn has_failed(&self, part: Part) -> bool {
-        self.lock().errors.contains_key(&part)
     }
 
     /// Returns whether the part failed before.
@@ -218,15 +238,17 @@ impl Progress {
             true => MAX_LAG_MILLIS + settings.upload_every_s * 1_000,
             false => 2 * u64::from(settings.every_hours) * 3_600_000,
         };
-        let mut failures = known.errors.iter().filter(|(part, _)| **part != Part::Proof);
         ArchiveCondition {
             archived_index: known.cursor.map_or(0, |cursor| cursor.archived),
             unsaved_since,
             is_behind: unsaved_since.is_some_and(|since| now.since(since) > allowed),
             backup_at: known.backup.map(|backup| backup.at),
             proven_at: known.proven_at,
-            error: failures.next().map(|(_, error)| error.clone()).or(loss),
-            proof_error: known.errors.get(&Part::Proof).cloned(),
+            error: known.errors.values().next().cloned().or(loss),
+            proof_error: known
+                .failed_test
+                .as_ref()
+                .map(|failed| failed.cause.chars().take(MAX_ERROR_CHARS).collect()),
         }
     }
 }
@@ -260,6 +282,7 @@ impl ArchiveStatus {
             cursor: None,
             backup: None,
             proven_at: None,
+            failed_test: None,
             waiting_since: None,
             restorable_until: self.clock.now(),
             new_images: Vec::new(),
@@ -345,4 +368,26 @@ pub async fn follow(node: Archiving, metrics: Metrics) {
         }
     };
     tokio::join!(identifying, following);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ArchiveStatus, FailedTest, SystemClock, Timestamp};
+
+    #[test]
+    fn only_a_later_success_clears_a_failed_test() {
+        let (progress, at) = (ArchiveStatus::new(SystemClock::start()).begin(), Timestamp::from_millis);
+        let fail = |millis| progress.fail_test(FailedTest { ended_at: at(millis), cause: "rot".to_owned() });
+        fail(30);
+        fail(10);
+        progress.proven(at(20));
+        assert!(progress.has_failed_test());
+        progress.proven(progress.after_known_tests(at(25)));
+        assert!(!progress.has_failed_test(), "a slow clock hides a success");
+        progress.proven(at(20));
+        fail(30);
+        assert!(!progress.has_failed_test(), "an old failure is back");
+        fail(progress.after_known_tests(at(26)).millis());
+        assert!(progress.has_failed_test(), "a slow clock hides a failure");
+    }
 }
