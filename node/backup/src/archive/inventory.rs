@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use shop::Timestamp;
 
 use super::timeline::{BACKUP, Run, SEGMENT, chain};
-use super::{ArchiveWriter, Point};
+use super::{ArchiveWriter, FailedTest, Point};
 use crate::error::BackupError;
 use crate::open::OpenBackup;
 use crate::store::{FILES_PER_PAGE, Stamp};
@@ -74,6 +74,8 @@ pub struct Survey {
     /// The run with the last entry.
     pub run: Option<Run>,
     pub proven_at: Option<Timestamp>,
+    /// The last failure, which may be older than the last proof.
+    pub failed_test: Option<FailedTest>,
     /// Why a restore would not reach the last entry.
     pub fault: Option<String>,
 }
@@ -84,7 +86,8 @@ impl ArchiveWriter {
         let (timeline, inventory) = (&self.timeline, &self.inventory);
         let (run, images) = (timeline.runs()?.pop(), self.images()?);
         let proven_at = timeline.proofs()?.into_iter().map(|proof| proof.at).max();
-        let mut survey = Survey { backup: None, reach: None, run, proven_at, fault: None };
+        let failed_test = self.failed_test()?;
+        let mut survey = Survey { backup: None, reach: None, run, proven_at, failed_test, fault: None };
         inventory.lock().needed.clear();
         for hash in &images {
             inventory.add(timeline.image_path(*hash), u64::MAX, None);

@@ -4,6 +4,7 @@
 //! archive/id                                              tells directories apart
 //! archive/CLUSTER.node-N                                  a piece with the settings of a node, as TOML
 //! archive/TIMELINE/backups/INDEX-TIME.shopbackup          a backup without images
+//! archive/TIMELINE/failed-test                            a piece with the last test restore that failed: "TIME CAUSE"
 //! archive/TIMELINE/images/HASH                            a piece with one image
 //! archive/TIMELINE/log/RUN/FOLDER/FIRST-INDEX-TIME.shoplog  a piece with a segment: the entries FIRST to INDEX
 //! archive/TIMELINE/proofs/INDEX-TIME                      a test restore that succeeded at TIME

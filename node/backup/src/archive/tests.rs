@@ -10,7 +10,7 @@ use shopnode_base::secrets::SealKey;
 use storage::{MemoryEngine, Store};
 use zeroize::Zeroizing;
 
-use super::{ArchiveWriter, Checker, Inventory};
+use super::{ArchiveWriter, Checker, FailedTest, Inventory};
 use crate::bucket::tests::server::Server;
 use crate::bucket::tests::{off, settings};
 use crate::{BackupService, RetryPolicy};
@@ -130,6 +130,21 @@ async fn other_shops_and_other_clusters_of_this_shop_are_told_apart() {
             .values()
             .map(|other| (other.is_same_shop, other.changed_at().unwrap().millis()));
         assert_eq!(Vec::from_iter(seen), [(true, 6), (false, 5)]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_survey_finds_the_last_failed_test() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        assert_eq!(cluster.writer.failed_test().unwrap(), None);
+        let failed =
+            |millis| FailedTest { ended_at: Timestamp::from_millis(millis), cause: "no room".to_owned() };
+        cluster.writer.add_failed_test(&failed(7)).unwrap();
+        cluster.writer.add_failed_test(&failed(8)).unwrap();
+        assert_eq!(cluster.writer.survey().unwrap().failed_test, Some(failed(8)));
     })
     .await;
 }

@@ -280,6 +280,10 @@ impl Timeline {
         self.path(&format!("proofs/{}", point.name()))
     }
 
+    pub(super) fn failed_test_path(&self) -> String {
+        self.path("failed-test")
+    }
+
     pub(super) fn image_path(&self, hash: BlobHash) -> String {
         self.path(&format!("images/{hash}"))
     }

@@ -15,7 +15,7 @@ use super::plan::Until;
 use super::replay::Step;
 use super::segment::{MAX_SEGMENT_IMAGES, Segment};
 use super::timeline::{ROOT, Run, SegmentName, Timeline};
-use super::{Point, retention};
+use super::{FailedTest, Point, retention};
 use crate::bucket::RetryPolicy;
 use crate::create::{CapturedState, create};
 use crate::error::BackupError;
@@ -185,5 +185,24 @@ impl ArchiveWriter {
         let proof = self.timeline.proof_path(Point { index: restored.verified.index, at: now });
         self.timeline.store.put(&proof, format!("{}\n", restored.verified).into_bytes())?;
         Ok(restored.verified)
+    }
+
+    /// Stores a failure for the next holder of the lease. A later proof outdates it, which needs no right to delete.
+    pub fn add_failed_test(&self, failed: &FailedTest) -> Result<(), BackupError> {
+        let path = self.timeline.failed_test_path();
+        let text = format!("{} {}", failed.ended_at.millis(), failed.cause);
+        self.timeline.store.put(&path, self.key.seal(&path, text.into_bytes())?).map(drop)
+    }
+
+    pub(super) fn failed_test(&self) -> Result<Option<FailedTest>, BackupError> {
+        let piece = self.timeline.read_pieces(&self.key, &[self.timeline.failed_test_path()])?.pop();
+        Ok(piece.and_then(|piece| {
+            let text = String::from_utf8(piece.ok()?).ok()?;
+            let (millis, cause) = text.split_once(' ')?;
+            Some(FailedTest {
+                ended_at: Timestamp::from_millis(millis.parse().ok()?),
+                cause: cause.to_owned(),
+            })
+        }))
     }
 }

@@ -72,7 +72,7 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
                     settings.prove_every_hours,
                 ))
         {
-            let proven = run_test(holder);
+            let proven = run_test(holder, timeline);
             // If the test fails again after a new backup, further ones would not help.
             is_damaged = replacement != newest && proven.as_ref().is_err_and(BackupError::is_damage);
             replacement = replacement.filter(|_| proven.is_err());
@@ -99,7 +99,7 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
 }
 
 /// Tests a restore, and records the result.
-fn run_test(holder: &Holder) -> Result<Point, BackupError> {
+fn run_test(holder: &Holder, timeline: &str) -> Result<Point, BackupError> {
     let now = || holder.progress.after_known_tests(holder.context.now());
     let (node, began_at) = (&holder.node, now());
     let proven = test_restore(&node.service, &node.replica.store, began_at, |rest| holder.pause(rest));
@@ -109,7 +109,12 @@ fn run_test(holder: &Holder) -> Result<Point, BackupError> {
         Err(error) => {
             warn!(code = error.code(), %error, "a test restore of the archive failed");
             let failed = FailedTest { ended_at: now(), cause: format!("{error} [{}]", error.code()) };
-            holder.progress.fail_test(failed);
+            holder.progress.fail_test(failed.clone());
+            let writer = holder.open(timeline, RetryPolicy::Request);
+            // Only logged, because without a new proof the test is still due for the next holder.
+            if let Err(error) = writer.and_then(|writer| writer.add_failed_test(&failed)) {
+                warn!(code = error.code(), %error, "the failure of a test restore was not archived");
+            }
         }
     }
     proven

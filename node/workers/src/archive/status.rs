@@ -97,7 +97,7 @@ impl Progress {
     }
 
     pub(super) fn found(&self, survey: Survey, is_versioned: bool) {
-        let Survey { backup, reach, run, proven_at, fault } = survey;
+        let Survey { backup, reach, run, proven_at, failed_test, fault } = survey;
         let mut known = self.lock();
         // After a gap, the log is archived again from there.
         known.cursor = run.map(|run| {
@@ -105,6 +105,7 @@ impl Progress {
             Cursor { run: run.name().min(archived + 1), archived }
         });
         (known.backup, known.proven_at, known.has_images) = (backup, proven_at, false);
+        known.update_failed_test(failed_test);
         known.destination.is_versioned = is_versioned;
         known.errors.retain(|part, _| *part == Part::Log);
         if let Some(reach) = reach {
