@@ -412,7 +412,6 @@ async fn an_idle_shop_uploads_nothing_and_damage_is_found() -> Result<()> {
     ensure!(metrics.contains("shopnode_backup_unsaved_seconds 0\n"), "{metrics}");
     ensure!(!metrics.contains("shopnode_backup_proven_timestamp_seconds 0\n"), "{metrics}");
 
-    // No new backup can make up for a damaged image, so its finding stays.
     let image = upload(&admin, '\u{3}').await?;
     let find =
         || async { destination.files().ok()?.into_iter().find(|file| file.ends_with(image_file(&image))) };
@@ -420,19 +419,30 @@ async fn an_idle_shop_uploads_nothing_and_damage_is_found() -> Result<()> {
     dev.kill_node().await?;
     let last =
         files.iter().rfind(|file| file.extension().is_some_and(|it| it == "shoplog")).context("a segment")?;
-    [last, &image].into_iter().try_for_each(|file| std::fs::write(file, b"rot"))?;
+    // The shop has no such image, so its finding stays. It sorts last, so it is named only once the other is repaired.
+    let stray = image.with_file_name("f".repeat(64));
+    [last, &image, &stray].into_iter().try_for_each(|file| std::fs::write(file, b"rot"))?;
     // Without its proof, the next start tests the archive again.
     let proof = files.iter().find(|file| file.parent().is_some_and(|folder| folder.ends_with("proofs")));
     std::fs::remove_file(proof.context("a proof")?)?;
     dev.run_node().await?;
     let names_it = |found: &Value| {
-        has_finding(found, "restore_unproven") && found.to_string().contains(&*image.to_string_lossy())
+        has_finding(found, "restore_unproven") && found.to_string().contains(&*stray.to_string_lossy())
     };
     findings(&admin, "the damage to be found", names_it).await?;
-    std::fs::remove_file(&image)?;
-    wait::until("the image to be archived again", WITHIN, find).await?;
+    ensure!(std::fs::read(&image)? != b"rot", "the image was not archived again");
+
+    let has_failure =
+        || async { destination.files().ok()?.into_iter().find(|file| file.ends_with("failed-test")) };
+    wait::until("the failure to be archived", WITHIN, has_failure).await?;
+    // No test is scheduled now, so the node can know of the failure only from the archive.
+    restart(&mut dev, "SHOPNODE_BACKUP__PROVE_EVERY_HOURS", "0").await?;
+    findings(&admin, "the failure to outlast a restart", |found| has_finding(found, "restore_unproven"))
+        .await?;
+    std::fs::remove_file(&stray)?;
+    findings(&admin, "no finding", |found| is_safe(found) && !has_finding(found, "restore_unproven")).await?;
     shopctl(&[("SHOPNODE_DEV_JSON", &dev.home())], &["backup", "test"], "")?.done()?;
-    findings(&admin, "no finding", |found| !has_finding(found, "restore_unproven")).await.map(drop)
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

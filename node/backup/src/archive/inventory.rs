@@ -49,6 +49,10 @@ impl Inventory {
         self.add(backup, index, None);
     }
 
+    pub(super) fn mark_damaged(&self, paths: Vec<String>) {
+        self.lock().damaged.extend(paths);
+    }
+
     pub(super) fn is_damaged(&self, path: &str) -> bool {
         self.lock().damaged.contains(path)
     }

@@ -49,6 +49,8 @@ pub struct Restored {
     pub backed_up_by: Option<u64>,
     /// Pieces that are damaged or missing, and without which the state is still right.
     pub warnings: Vec<String>,
+    /// The paths of the images among them.
+    pub(super) damaged_images: Vec<String>,
     /// The images that the backup and the replayed segments name.
     images: BTreeSet<BlobHash>,
 }
@@ -86,7 +88,10 @@ impl Plan {
     ) -> Result<Restored, BackupError> {
         let mut restored = self.restore_state(passphrase, store, images, progress)?;
         let (key, expected) = (PieceKey::of(&restored.seal)?, std::mem::take(&mut restored.images));
-        restored.warnings.extend(self.receive_images(&key, expected, images, progress)?);
+        for (path, error) in self.receive_images(&key, expected, images, progress)? {
+            restored.warnings.push(format!("{error}: the shop will lack this image"));
+            restored.damaged_images.push(path);
+        }
         Ok(restored)
     }
 
@@ -122,6 +127,7 @@ impl Plan {
             seal,
             backed_up_by,
             warnings,
+            damaged_images: Vec::new(),
             images: replayer.images,
         })
     }
@@ -218,24 +224,24 @@ impl Plan {
         Ok(opened)
     }
 
-    /// Reads all images of the timeline. Returns a warning for each that is damaged, or `expected` and missing.
+    /// Reads all images of the timeline. Returns the path and the error of each that is damaged, or `expected` and missing.
     fn receive_images(
         &self,
         key: &PieceKey,
         mut expected: BTreeSet<BlobHash>,
         into: Option<&BlobStore>,
         progress: Progress<'_>,
-    ) -> Result<Vec<String>, BackupError> {
+    ) -> Result<Vec<(String, BackupError)>, BackupError> {
         expected.extend(self.timeline.images()?);
         expected.retain(|hash| !into.is_some_and(|images| images.contains(*hash)));
         let paths: Vec<String> = expected.iter().map(|hash| self.timeline.image_path(*hash)).collect();
-        let (mut warnings, mut done) = (Vec::new(), 0);
+        let (mut damaged, mut done) = (Vec::new(), 0);
         for some in paths.chunks(MAX_IMAGES_IN_MEMORY) {
-            for image in self.timeline.read_pieces(key, some)? {
+            for (path, image) in some.iter().zip(self.timeline.read_pieces(key, some)?) {
                 match (image, into) {
                     (Ok(bytes), Some(images)) => drop(images.put(&bytes)?),
                     (Ok(_), None) => {}
-                    (Err(error), _) => warnings.push(format!("{error}: the shop will lack this image")),
+                    (Err(error), _) => damaged.push((path.clone(), error)),
                 }
             }
             done += some.len();
@@ -243,7 +249,7 @@ impl Plan {
                 return Err(BackupError::Stopped);
             }
         }
-        Ok(warnings)
+        Ok(damaged)
     }
 }
 

@@ -170,7 +170,8 @@ impl ArchiveWriter {
     }
 
     /// Restores the end of the timeline into `scratch`, which compares its digests with those that the cluster had.
-    /// It reads all images too. Records the success, and returns the point that it reached.
+    /// It reads all images too, and marks the damaged ones in the inventory. Records the success, and returns the point
+    /// that it reached.
     pub fn prove(
         &self,
         scratch: Arc<Store>,
@@ -179,6 +180,7 @@ impl ArchiveWriter {
     ) -> Result<Point, BackupError> {
         let plan = History::of(self.timeline.clone())?.plan(Until::End)?;
         let restored = plan.restore(&self.service.passphrase()?, scratch, None, &mut |_: Step| go_on())?;
+        self.inventory.mark_damaged(restored.damaged_images);
         if let Some(first) = restored.warnings.first() {
             return Err(BackupError::Unproven(first.clone()));
         }

@@ -72,7 +72,16 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
                     settings.prove_every_hours,
                 ))
         {
-            let proven = run_test(holder, timeline);
+            let mut proven = run_test(holder, timeline);
+            if matches!(proven, Err(BackupError::Unproven(_))) {
+                match open().and_then(|writer| images::repair(holder, &writer)) {
+                    Ok(true) => proven = run_test(holder, timeline),
+                    Ok(false) | Err(BackupError::Stopped) => {}
+                    Err(error) => {
+                        warn!(code = error.code(), %error, "damaged images were not archived again")
+                    }
+                }
+            }
             // If the test fails again after a new backup, further ones would not help.
             is_damaged = replacement != newest && proven.as_ref().is_err_and(BackupError::is_damage);
             replacement = replacement.filter(|_| proven.is_err());
@@ -102,7 +111,9 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
 fn run_test(holder: &Holder, timeline: &str) -> Result<Point, BackupError> {
     let now = || holder.progress.after_known_tests(holder.context.now());
     let (node, began_at) = (&holder.node, now());
-    let proven = test_restore(&node.service, &node.replica.store, began_at, |rest| holder.pause(rest));
+    let proven = prove(&node.service, holder.inventory.clone(), &node.replica.store, began_at, |rest| {
+        holder.pause(rest)
+    });
     match &proven {
         Ok(_) => holder.progress.proven(began_at),
         Err(BackupError::Stopped) => {}
@@ -131,9 +142,19 @@ pub fn test_restore(
     now: Timestamp,
     pause: impl Fn(Duration) -> bool,
 ) -> Result<Point, BackupError> {
+    prove(service, Inventory::default(), state, now, pause)
+}
+
+/// As [`test_restore`], and marks damaged images in the `inventory`.
+fn prove(
+    service: &Arc<BackupService>,
+    inventory: Inventory,
+    state: &Store,
+    now: Timestamp,
+    pause: impl Fn(Duration) -> bool,
+) -> Result<Point, BackupError> {
     let (directory, storage) = &*service.scratch.lock().unwrap_or_else(PoisonError::into_inner);
-    let writer =
-        ArchiveWriter::open(service, &service.timeline_names()?.0, RetryPolicy::Job, Inventory::default())?;
+    let writer = ArchiveWriter::open(service, &service.timeline_names()?.0, RetryPolicy::Job, inventory)?;
     let _ = std::fs::remove_dir_all(directory);
     if !has_room(directory.parent().unwrap_or(directory), state.size_bytes()?) {
         let source = std::io::Error::other("the disk needs free space for twice the size of the state");

@@ -39,6 +39,13 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
     }
 }
 
+/// Archives the images again that a test restore has found damaged or missing. Returns whether it archived any.
+pub(super) fn repair(holder: &Holder, writer: &ArchiveWriter) -> Result<bool, BackupError> {
+    let intact = writer.images()?;
+    let before = intact.len();
+    Ok(copy_missing(holder, writer, intact)?.len() > before)
+}
+
 /// Archives the cluster's images that are not in `archived`, and returns all that the archive has then.
 pub(super) fn copy_missing(
     holder: &Holder,
