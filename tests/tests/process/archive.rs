@@ -464,3 +464,25 @@ async fn directories_or_passphrases_that_differ_are_a_finding() -> Result<()> {
     .await
     .map(drop)
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_change_is_unsaved_until_the_next_upload_is_due() -> Result<()> {
+    let destination = Destination::new()?;
+    let [directory, passphrase] = destination.environment();
+    let dev = Dev::empty_with(&[directory, passphrase, ("SHOPNODE_BACKUP__UPLOAD_EVERY_S", "3600")]).await?;
+    let admin = dev.admin();
+    archived(&admin, 1).await?;
+    mark(&admin).await?;
+    let segment = || async {
+        destination.files().ok()?.into_iter().find(|file| file.extension().is_some_and(|it| it == "shoplog"))
+    };
+    wait::until("the first upload", WITHIN, segment).await?;
+    let index = mark(&admin).await?;
+    // With the default interval, the change would be archived meanwhile.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let found =
+        findings(&admin, "an unsaved change", |found| found["archive"]["unsaved_since"].is_string()).await?;
+    ensure!(found["archive"]["archived_index"].as_u64() < Some(index), "{found:#}");
+    ensure!(!has_finding(&found, "archive_behind"), "{found:#}");
+    Ok(())
+}
