@@ -235,3 +235,26 @@ impl Write for SyncingFile {
         self.file.flush()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::MountPoint;
+
+    #[test]
+    fn an_unmounted_share_is_refused_until_it_is_mounted_again() {
+        let (share, mount_point) = (tempfile::tempdir().unwrap(), MountPoint::default());
+        let check = || mount_point.check(&share.path().join("backups"));
+        let run = |command: &mut Command| command.arg(share.path()).status().unwrap().success();
+        for _ in 0..2 {
+            assert!(run(Command::new("mount").args(["-t", "tmpfs", "tmpfs"])), "mounting needs root");
+            // Unwrapped later, so that a failure leaves nothing mounted.
+            let mounted = check();
+            assert!(run(Command::new("umount").arg("--lazy")));
+            mounted.unwrap();
+            assert!(check().unwrap_err().to_string().contains("is no longer mounted"));
+            assert!(check().is_err(), "a retry accepts the disk below the share");
+        }
+    }
+}
