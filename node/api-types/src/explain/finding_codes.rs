@@ -62,7 +62,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "restore_unproven",
         "A test restore failed",
-        "After damage, the shop backs up anew and repeats the test. If this finding stays, fix the reported cause and run `shopctl backup test`. Remove a damaged image from the archive, so that the shop copies it again.",
+        "After damage, the shop archives the image again or backs up anew, and repeats the test. If this finding stays, fix the reported cause and run `shopctl backup test`. Remove a damaged image that the shop no longer has from the archive.",
     ),
     page(
         "backup_directories_differ",
