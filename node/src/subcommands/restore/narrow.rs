@@ -137,3 +137,6 @@ fn of_endpoint(update: webhook::UpdateWebhook, endpoint: &webhook::Endpoint) -> 
         .into()
     })
 }
+
+#[cfg(test)]
+pub(super) mod tests;

@@ -1,0 +1,187 @@
+use std::sync::Arc;
+
+use shop::ids::{StaffId, WebhookId};
+use shop::providers::{self, MailSecurity, MailServer, SetMailServer, SetStripe};
+use shop::user::Scopes;
+use shop::webhook::{self, RotateWebhookSecret, UpdateWebhook};
+use shop::{Command, Private, Timestamp, oauth, staff};
+use shopnode_base::terms::STORE;
+use storage::{MemoryEngine, Store, Table};
+
+use super::narrow;
+use crate::subcommands::restore::change;
+
+pub const ADA: StaffId = StaffId([1; 16]);
+pub const HOOK: WebhookId = WebhookId([2; 16]);
+pub const AT: Timestamp = Timestamp::from_millis(1);
+const AGE_MILLIS: u64 = 1_000;
+
+pub struct State(pub Store);
+
+impl State {
+    pub fn empty() -> Self {
+        Self(Store::open(Arc::new(MemoryEngine::new())).unwrap())
+    }
+
+    pub fn with<T: Table>(self, key: T::Key, value: T::Value) -> Self {
+        change(&self.0, |tx| tx.put::<T>(&key, &value)).unwrap();
+        self
+    }
+
+    #[track_caller]
+    fn check<C: Into<Command>>(&self, later: C, expected: Option<C>) {
+        let narrowed = narrow(later.into(), AGE_MILLIS, &self.0.view().in_scope(STORE)).unwrap();
+        assert_eq!(narrowed, expected.map(Into::<Command>::into));
+    }
+}
+
+pub fn role(scopes: &str) -> staff::Role {
+    staff::Role { scopes: scopes.parse().unwrap(), updated_at: AT }
+}
+
+pub fn put_role(name: &str, scopes: &str) -> staff::PutRole {
+    staff::PutRole { by: Scopes::EVERY, name: name.into(), scopes: role(scopes).scopes }
+}
+
+pub fn assign(role: &str) -> staff::AssignRole {
+    staff::AssignRole { by: Scopes::EVERY, id: ADA, role: role.into() }
+}
+
+pub fn member(role: &str) -> staff::Member {
+    staff::Member {
+        personal: Private(staff::Personal { email: "ada@example.com".into(), name: None }),
+        role: role.into(),
+        invited_at: AT,
+        joined_at: None,
+        disabled_at: None,
+        invitation: None,
+        credentials: None,
+    }
+}
+
+pub fn endpoint(secret: u8) -> webhook::Endpoint {
+    webhook::Endpoint {
+        url: "https://example.com/old".into(),
+        events: vec!["order.*".into(), "dispute.*".into()],
+        description: String::new(),
+        is_enabled: true,
+        sealed_secret: vec![secret],
+        previous_secret: None,
+        revision: 1,
+        header: None,
+    }
+}
+
+pub fn rotate(secret: u8, overlap_millis: u64) -> RotateWebhookSecret {
+    RotateWebhookSecret { id: HOOK, sealed_secret: vec![secret], overlap_millis }
+}
+
+#[test]
+fn staff_lose_rights_and_gain_none() {
+    let state = State::empty()
+        .with::<staff::Members>(ADA, member("packer"))
+        .with::<staff::Roles>("packer".into(), role("orders:read stock:read"))
+        .with::<staff::Roles>("fewer".into(), role("orders:read"))
+        .with::<staff::Roles>("others".into(), role("catalog:read"));
+    let standing = |is_disabled| staff::SetStanding { by: Scopes::EVERY, id: ADA, is_disabled };
+    state.check(standing(false), None);
+    state.check(standing(true), Some(standing(true)));
+    state.check(assign(staff::OWNER), None);
+    state.check(assign("fewer"), Some(assign("fewer")));
+    state.check::<Command>(assign("others").into(), Some(standing(true).into()));
+    state.check(put_role("fewer", "orders:read stock:read"), None);
+    state.check(put_role("new", "stock:read"), Some(put_role("new", "stock:read")));
+    let limit = |minor| staff::SetRefundLimit { minor };
+    state.check(limit(i64::MAX), None);
+    state.check(limit(0), Some(limit(0)));
+    let reset =
+        |byte, mail| staff::ResetMember { by: Scopes::EVERY, id: ADA, secret_sha256: [byte; 32], mail };
+    state.check(reset(0, Some(vec![1])), Some(reset(255, None)));
+}
+
+#[test]
+fn an_endpoint_gets_fewer_events_or_is_disabled() {
+    let state = State::empty().with::<webhook::Endpoints>(HOOK, endpoint(1));
+    let same = || UpdateWebhook {
+        id: HOOK,
+        if_revision: None,
+        url: None,
+        events: None,
+        description: None,
+        is_enabled: None,
+        header: None,
+    };
+    let events =
+        |names: &str| UpdateWebhook { events: Some(names.split(' ').map(String::from).collect()), ..same() };
+    let enabled = |is_enabled| UpdateWebhook { is_enabled: Some(is_enabled), ..same() };
+    let no_header = || UpdateWebhook { header: Some(None), ..same() };
+    state.check(enabled(true), None);
+    state.check(enabled(false), Some(enabled(false)));
+    state.check(events("order.* dispute.* stock.*"), None);
+    state.check(events("order.*"), Some(events("order.*")));
+    state.check(events("stock.*"), Some(enabled(false)));
+    state.check(no_header(), Some(no_header()));
+    state.check(
+        UpdateWebhook { url: Some("https://example.com/new".into()), ..no_header() },
+        Some(enabled(false)),
+    );
+    state.check(rotate(2, AGE_MILLIS + 5), Some(rotate(2, 5)));
+}
+
+#[test]
+fn a_provider_gets_a_new_secret_but_no_other_account() {
+    let account = |id: &str, key| {
+        let account = providers::StripeAccount { id: id.into(), name: None, is_live: true };
+        Some(providers::StripeConnection {
+            account,
+            sealed_key: vec![key],
+            sealed_webhook_secret: None,
+            publishable_key: None,
+        })
+    };
+    let server = |host: &str, password| {
+        Some(MailServer {
+            host: host.into(),
+            port: 465,
+            security: MailSecurity::Tls,
+            user: None,
+            sealed_password: Some(vec![password]),
+        })
+    };
+    let state = State::empty()
+        .with::<providers::StripeTable>(
+            (),
+            providers::StripeRecord { connection: account("ours", 1), updated_at: AT, revision: 3 },
+        )
+        .with::<providers::MailServerTable>(
+            (),
+            providers::MailServerRecord { server: server("ours", 1), updated_at: AT, revision: 3 },
+        );
+    let stripe = |if_revision, connection| SetStripe { if_revision, connection, is_overridden: false };
+    state.check(stripe(9, account("ours", 2)), Some(stripe(3, account("ours", 2))));
+    state.check(stripe(9, account("theirs", 2)), None);
+    state.check(stripe(9, None), Some(stripe(3, None)));
+    let mail = |if_revision, server| SetMailServer { if_revision, server };
+    state.check(mail(9, server("ours", 2)), Some(mail(3, server("ours", 2))));
+    state.check(mail(9, server("theirs", 2)), None);
+    state.check(mail(9, None), Some(mail(3, None)));
+}
+
+#[test]
+fn an_app_keeps_only_what_both_versions_allow() {
+    let set = |uris: &str, is_trusted: bool| {
+        let uris = Vec::from_iter(uris.split(' ').map(String::from));
+        let app = oauth::App {
+            redirect_uris: uris.clone(),
+            post_logout_redirect_uris: uris,
+            is_public: is_trusted,
+            is_own: is_trusted,
+            audience: oauth::Audience::Staff,
+            requires_pkce: !is_trusted,
+        };
+        oauth::SetApp { client: oauth::SHOPCTL, app }
+    };
+    let state = |is_trusted| State::empty().with::<oauth::Apps>(oauth::SHOPCTL, set("a b", is_trusted).app);
+    state(true).check(set("b c", false), Some(set("b", false)));
+    state(false).check(set("a b c", true), None);
+}
