@@ -2,7 +2,7 @@
 
 use shop::providers::{self, MailServer, SetMailServer, SetStripe};
 use shop::staff::{self, Command as Staff};
-use shop::storefront::{self, UpdateStorefront};
+use shop::storefront::{self, Access, Storefront, UpdateStorefront};
 use shop::user::{self, Command as User, Scopes};
 use shop::webhook::{self, Command as Webhook};
 use shop::{Command, broker, oauth};
@@ -48,12 +48,8 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
             (is_same || set.server.is_none())
                 .then(|| SetMailServer { if_revision: now.revision, ..set }.into())
         }
-        Command::Storefront(storefront::Command::UpdateStorefront(UpdateStorefront { password, .. })) => {
-            let now = storefront::storefront(state)?;
-            let is_replaced = now.password.zip(password).is_some_and(|(old, new)| old != new);
-            is_replaced.then(|| {
-                UpdateStorefront { if_revision: None, settings: Box::new(now.settings), password }.into()
-            })
+        Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
+            of_storefront(&update, storefront::storefront(state)?)
         }
         command => Some(command),
     })
@@ -103,6 +99,17 @@ fn of_staff(command: Staff, state: &View<'_>) -> Result<Option<Command>, Fault> 
         }
         command => Some(command.into()),
     })
+}
+
+/// Keeps a replaced password, and one that closed an open storefront.
+fn of_storefront(update: &UpdateStorefront, now: Storefront) -> Option<Command> {
+    let (mut settings, password) = (Box::new(now.settings), update.password);
+    let is_replaced = now.password.zip(password).is_some_and(|(old, new)| old != new);
+    let closes = settings.access == Access::Open && update.settings.access == Access::Password;
+    if closes {
+        settings.access = Access::Password;
+    }
+    (is_replaced || closes).then(|| UpdateStorefront { if_revision: None, settings, password }.into())
 }
 
 fn of_app(set: oauth::SetApp, before: &oauth::App) -> Option<Command> {

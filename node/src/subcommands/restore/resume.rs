@@ -3,7 +3,7 @@
 use anyhow::Result;
 use shop::cluster::RaiseActiveVersion;
 use shop::invoice::{self, InvoiceSettings, IssueOn, UpdateInvoiceSettings};
-use shop::{Actor, Code, Command, Outcome, VERSIONS, oauth, payment, staff, user, webhook};
+use shop::{Actor, Code, Command, Outcome, VERSIONS, oauth, payment, staff, storefront, user, webhook};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
@@ -105,6 +105,11 @@ fn subject(command: &Command) -> Option<String> {
         Command::Webhook(Webhook::UpdateWebhook(update)) => update.id.to_string(),
         Command::Webhook(Webhook::DeleteWebhook(delete)) => delete.id.to_string(),
         Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => rotate.id.to_string(),
+        Command::Storefront(storefront::Command::UpdateStorefront(update))
+            if update.settings.access == storefront::Access::Password =>
+        {
+            "storefront (now behind its password)".to_owned()
+        }
         _ => "shop".to_owned(),
     };
     Some(subject)

@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use shop::ids::{StaffId, WebhookId};
 use shop::providers::{self, MailSecurity, MailServer, SetMailServer, SetStripe};
+use shop::storefront::{Access, Storefront, StorefrontSettings, StorefrontTable, UpdateStorefront};
 use shop::user::Scopes;
 use shop::webhook::{self, RotateWebhookSecret, UpdateWebhook};
 use shop::{Command, Private, Timestamp, oauth, staff};
@@ -184,4 +185,27 @@ fn an_app_keeps_only_what_both_versions_allow() {
     let state = |is_trusted| State::empty().with::<oauth::Apps>(oauth::SHOPCTL, set("a b", is_trusted).app);
     state(true).check(set("b c", false), Some(set("b", false)));
     state(false).check(set("a b c", true), None);
+}
+
+#[test]
+fn a_storefront_is_closed_again_but_never_opened() {
+    let settings = |access| StorefrontSettings { access, ..StorefrontSettings::default() };
+    let state = |access, password| {
+        State::empty().with::<StorefrontTable>(
+            (),
+            Storefront { settings: settings(access), password, ..Storefront::default() },
+        )
+    };
+    let update = |access, password| UpdateStorefront {
+        if_revision: None,
+        settings: Box::new(settings(access)),
+        password,
+    };
+    let (old, new) = (Some([1; 32]), Some([2; 32]));
+    let closed = || update(Access::Password, new);
+    state(Access::Open, None).check(closed(), Some(closed()));
+    state(Access::Open, new).check(closed(), Some(closed()));
+    state(Access::Off, None).check(closed(), None);
+    state(Access::Password, old).check(update(Access::Open, new), Some(closed()));
+    state(Access::Password, old).check(update(Access::Open, old), None);
 }
