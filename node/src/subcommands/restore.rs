@@ -5,6 +5,7 @@
 //! the last known index. It has its own id, so its nodes and the old ones reject each other.
 
 mod access;
+mod gap;
 mod later;
 mod narrow;
 pub(super) mod report;

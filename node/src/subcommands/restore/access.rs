@@ -43,7 +43,7 @@ impl Later {
         self.compare_sessions(then, end)
     }
 
-    fn add(&mut self, command: impl Into<Command>) {
+    pub fn add(&mut self, command: impl Into<Command>) {
         self.repeat.push((command.into(), Timestamp::default()));
     }
 
@@ -125,7 +125,7 @@ impl Later {
 }
 
 /// Visits the records that both states have, with different values.
-fn each_changed<T: Table<Value: PartialEq>>(
+pub fn each_changed<T: Table<Value: PartialEq>>(
     then: &View<'_>,
     end: &View<'_>,
     mut visit: impl FnMut(T::Key, T::Value, T::Value),
@@ -140,7 +140,7 @@ fn each_changed<T: Table<Value: PartialEq>>(
 }
 
 /// Returns the keys that `from` has and `to` lacks.
-fn gone<T: Table>(from: &View<'_>, to: &View<'_>) -> Result<Vec<T::Key>, Fault> {
+pub fn gone<T: Table>(from: &View<'_>, to: &View<'_>) -> Result<Vec<T::Key>, Fault> {
     let mut found = Vec::new();
     for record in from.scan::<T>(Span::all()) {
         let (key, _) = record?;

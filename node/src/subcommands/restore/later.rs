@@ -126,15 +126,25 @@ impl Search<'_> {
         later: &mut Later,
     ) -> Result<(), BackupError> {
         later.report.note(Section::Gaps, &plan.timeline.name, obstacle);
+        let known = later.repeat.len();
         plan.read_commands(&self.restored.seal, index, |envelope, at| {
             if at >= self.restored.point.at {
                 later.keep(&envelope.command, at);
             }
         })?;
-        match self.load(plan, Until::End)? {
-            Ok(end) if end.index > index => Ok(self.compare(end, lineage, later)?),
-            _ => Ok(()),
+        let Some(point) = self.load(plan, Until::End)?.ok().filter(|point| point.index > index) else {
+            return Ok(());
+        };
+        // Commands beyond a further gap are newer than this state, so their secrets must come last.
+        let older = later.repeat[known..].partition_point(|(_, at)| *at <= point.at);
+        let newer = later.repeat.split_off(known + older);
+        self.compare(point, lineage, later)?;
+        if point.at >= self.restored.point.at {
+            let (then, end) = (self.store.view().in_scope(STORE), self.scratch.view().in_scope(STORE));
+            later.compare_across_gap(&then, &end, lineage)?;
         }
+        later.repeat.extend(newer);
+        Ok(())
     }
 
     fn compare(&self, point: Point, lineage: Lineage, later: &mut Later) -> Result<(), Fault> {

@@ -20,13 +20,14 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
         Command::Grant(oauth::Command::SetApp(set)) => {
             state.get::<oauth::Apps>(&set.client)?.and_then(|app| of_app(set, &app))
         }
-        Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => Some(
-            webhook::RotateWebhookSecret {
-                overlap_millis: rotate.overlap_millis.saturating_sub(age_millis),
-                ..rotate
-            }
-            .into(),
-        ),
+        Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => {
+            // A second rotation to the same secret would end the overlap of the first.
+            let is_done = state
+                .get::<webhook::Endpoints>(&rotate.id)?
+                .is_some_and(|endpoint| endpoint.sealed_secret == rotate.sealed_secret);
+            let overlap_millis = rotate.overlap_millis.saturating_sub(age_millis);
+            (!is_done).then(|| webhook::RotateWebhookSecret { overlap_millis, ..rotate }.into())
+        }
         Command::Webhook(Webhook::UpdateWebhook(update)) => {
             state.get::<webhook::Endpoints>(&update.id)?.and_then(|endpoint| of_endpoint(update, &endpoint))
         }

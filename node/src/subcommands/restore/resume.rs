@@ -56,6 +56,8 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             (Ok(_), Some(subject)) => later.report.add(Section::Repeated, subject, name),
             // Its subject was created after the restored point, or is gone already.
             (Err(rejection), _) if rejection.code == Code::NotFound => {}
+            // Both the log and a later state had this key.
+            (Err(rejection), _) if rejection.code == Code::AlreadyExists && adds_secret(&command) => {}
             (Err(rejection), subject) => later.report.add(
                 Section::NotRepeated,
                 subject.unwrap_or_default(),

@@ -127,6 +127,7 @@ fn an_endpoint_gets_fewer_events_or_is_disabled() {
         Some(enabled(false)),
     );
     state.check(rotate(2, AGE_MILLIS + 5), Some(rotate(2, 5)));
+    state.check(rotate(1, 0), None);
 }
 
 #[test]

@@ -1,0 +1,203 @@
+//! Derives the commands of a stretch whose log is gone from the state after it. They are narrowed like those from a log.
+
+use shop::user::Scopes;
+use shop::{Command, oauth, passkey, providers, staff, storefront, user, webhook};
+use storage::{Fault, Read, Span, View};
+
+use super::access::{Lineage, each_changed, gone};
+use super::later::Later;
+
+impl Later {
+    /// Adds what [`Later::compare_access`] leaves to the log.
+    pub fn compare_across_gap(
+        &mut self,
+        then: &View<'_>,
+        end: &View<'_>,
+        lineage: Lineage,
+    ) -> Result<(), Fault> {
+        if lineage == Lineage::Parallel {
+            return Ok(());
+        }
+        self.compare_staff(then, end)?;
+        self.compare_settings(then, end)?;
+        if lineage == Lineage::Same {
+            self.find_deleted(then, end)?;
+        }
+        self.compare_signing_keys(then, end)
+    }
+
+    fn compare_staff(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        let by = Scopes::EVERY;
+        for record in end.scan::<staff::Roles>(Span::all()) {
+            let (name, role) = record?;
+            self.add(staff::PutRole { by, name, scopes: role.scopes });
+        }
+        self.add(staff::SetRefundLimit { minor: staff::settings(end)?.refund_limit_minor });
+        each_changed::<staff::Members>(then, end, |id, first, last| {
+            self.add(staff::AssignRole { by, id, role: last.role });
+            if last.credentials.is_none() && last.invited_at > first.invited_at {
+                // Each invitation needs its own hash, and nobody knows a secret for this one.
+                let mut secret_sha256 = [0; 32];
+                secret_sha256[..16].copy_from_slice(&id.0);
+                self.add(staff::ResetMember { by, id, secret_sha256, mail: None });
+            }
+        })
+    }
+
+    fn compare_settings(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        each_changed::<webhook::Endpoints>(then, end, |id, first, last| {
+            self.add(webhook::RotateWebhookSecret {
+                id,
+                sealed_secret: last.sealed_secret,
+                overlap_millis: 0,
+            });
+            self.add(webhook::UpdateWebhook {
+                id,
+                if_revision: None,
+                url: Some(last.url),
+                events: Some(last.events),
+                description: None,
+                is_enabled: Some(last.is_enabled),
+                header: (first.header != last.header).then_some(last.header),
+            });
+        })?;
+        each_changed::<providers::StripeTable>(then, end, |(), _, last| {
+            self.add(providers::SetStripe {
+                if_revision: 0,
+                connection: last.connection,
+                is_overridden: false,
+            });
+        })?;
+        each_changed::<providers::MailServerTable>(then, end, |(), _, last| {
+            self.add(providers::SetMailServer { if_revision: 0, server: last.server });
+        })?;
+        each_changed::<storefront::StorefrontTable>(then, end, |(), _, last| {
+            let (settings, password) = (Box::new(last.settings), last.password);
+            self.add(storefront::UpdateStorefront { if_revision: None, settings, password });
+        })?;
+        each_changed::<oauth::Apps>(then, end, |client, _, app| self.add(oauth::SetApp { client, app }))
+    }
+
+    fn find_deleted(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for name in gone::<staff::Roles>(then, end)? {
+            self.add(staff::DeleteRole { by: Scopes::EVERY, name });
+        }
+        for (owner, id) in gone::<passkey::Passkeys>(then, end)? {
+            self.add(passkey::RemovePasskey { owner, id });
+        }
+        for (member, account) in gone::<staff::StaffAccountsByMember>(then, end)? {
+            self.add(staff::UnlinkAccount { member, account });
+        }
+        for (customer, account) in gone::<user::OutsideAccountsByCustomer>(then, end)? {
+            self.add(user::UnlinkAccount { customer, account });
+        }
+        for (person, client) in gone::<oauth::Consents>(then, end)? {
+            self.add(oauth::ForgetApp { person, client });
+        }
+        let mut keys = gone::<user::SigningKeys>(then, end)?;
+        keys.extend(gone::<oauth::IdTokenKeys>(then, end)?);
+        // The log before the gap may add a key that was removed within it.
+        for (command, _) in &self.repeat {
+            let key_id = match command {
+                Command::User(user::Command::AddSigningKey(add)) => &add.key_id,
+                Command::Grant(oauth::Command::AddIdTokenKey(add)) => &add.key_id,
+                _ => continue,
+            };
+            if !end.contains::<user::SigningKeys>(key_id)? && !end.contains::<oauth::IdTokenKeys>(key_id)? {
+                keys.push(key_id.clone());
+            }
+        }
+        for key_id in keys {
+            self.add(user::RemoveSigningKey { key_id });
+        }
+        Ok(())
+    }
+
+    /// The successors of retired keys are added, because the shop could otherwise sign nothing.
+    fn compare_signing_keys(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for record in end.scan::<user::SigningKeys>(Span::all()) {
+            let (key_id, user::SigningKey { public_key, sealed_private_key, retired_at, .. }) = record?;
+            if retired_at.is_some() {
+                self.add(user::RetireSigningKey { key_id });
+            } else if !then.contains::<user::SigningKeys>(&key_id)? {
+                self.add(user::AddSigningKey { key_id, public_key, sealed_private_key });
+            }
+        }
+        for record in end.scan::<oauth::IdTokenKeys>(Span::all()) {
+            let (key_id, oauth::IdTokenKey { modulus, exponent, sealed_private_key, retired_at, .. }) =
+                record?;
+            if retired_at.is_some() {
+                self.add(oauth::RetireIdTokenKey { key_id });
+            } else if !then.contains::<oauth::IdTokenKeys>(&key_id)? {
+                self.add(oauth::AddIdTokenKey { key_id, modulus, exponent, sealed_private_key });
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::ids::PasskeyId;
+    use shop::{Command, Private, passkey, staff, user, webhook};
+    use shopnode_base::terms::STORE;
+
+    use super::{Later, Lineage};
+    use crate::subcommands::restore::narrow::narrow;
+    use crate::subcommands::restore::narrow::tests::{
+        ADA, AT, HOOK, State, assign, endpoint, member, put_role, role, rotate,
+    };
+
+    fn state(assigned: &str, scopes: &str, secret: u8) -> State {
+        let key = user::SigningKey {
+            public_key: [secret; 32],
+            sealed_private_key: vec![secret],
+            created_at: AT,
+            retired_at: None,
+        };
+        State::empty()
+            .with::<staff::Members>(ADA, member(assigned))
+            .with::<staff::Roles>("packer".into(), role(scopes))
+            .with::<webhook::Endpoints>(HOOK, endpoint(secret))
+            .with::<user::SigningKeys>(secret.to_string(), key)
+    }
+
+    #[test]
+    fn a_later_state_shows_what_was_taken_away() {
+        let (owner, id) = (passkey::Owner::Staff(ADA), PasskeyId([3; 16]));
+        let lost = passkey::Passkey {
+            credential: vec![1],
+            party: "example.com".into(),
+            public_key: vec![1],
+            counter: 0,
+            is_backed_up: false,
+            transports: Vec::new(),
+            name: Private("phone".to_owned()),
+            last_used_at: None,
+        };
+        let then = state("manager", "orders:read stock:read", 1).with::<passkey::Passkeys>((owner, id), lost);
+        let end = state("packer", "orders:read catalog:read", 2);
+        let (then, end) = (then.0.view().in_scope(STORE), end.0.view().in_scope(STORE));
+        let repeated = |lineage| {
+            let mut later = Later::default();
+            later.compare_across_gap(&then, &end, lineage).unwrap();
+            Vec::from_iter(
+                later.repeat.into_iter().filter_map(|(command, _)| narrow(command, 0, &then).unwrap()),
+            )
+        };
+        let mut expected: Vec<Command> = vec![
+            put_role("packer", "orders:read").into(),
+            assign("packer").into(),
+            rotate(2, 0).into(),
+            passkey::RemovePasskey { owner, id }.into(),
+            user::RemoveSigningKey { key_id: "1".into() }.into(),
+            user::AddSigningKey { key_id: "2".into(), public_key: [2; 32], sealed_private_key: vec![2] }
+                .into(),
+        ];
+        assert_eq!(repeated(Lineage::Same), expected);
+        // Another timeline may never have had what it lacks.
+        expected.drain(3..5);
+        assert_eq!(repeated(Lineage::Later), expected);
+        assert!(repeated(Lineage::Parallel).is_empty());
+    }
+}
