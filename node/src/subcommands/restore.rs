@@ -95,8 +95,8 @@ pub fn restore(arguments: &RestoreArguments) -> Result<()> {
 
 /// What is restored.
 pub(crate) enum Origin {
-    /// One complete backup. Nothing is known of the time after it.
-    File(Source),
+    /// One complete backup. Nothing is known of the time after it, in which `margin` orders may have followed.
+    File { source: Source, margin: u64 },
     /// A point in a destination. `margin` is the number of orders that may have followed its end.
     Archive { plan: Box<Plan>, margin: u64 },
 }
@@ -108,7 +108,7 @@ fn origin(arguments: &RestoreArguments, passphrase: &Passphrase) -> Result<Origi
         Place::File(source) if until.is_some() || arguments.timeline.is_some() => {
             bail!("{source} is one backup: to choose a point, pass its directory or prefix to --from")
         }
-        Place::File(source) => Ok(Origin::File(source)),
+        Place::File(source) => Ok(Origin::File { source, margin: arguments.margin }),
         Place::Destination(contents) => {
             let plan = archive::choose(
                 &contents,
@@ -159,7 +159,7 @@ impl Restoring {
         }
         // Opened first, so that an unusable backup leaves no files behind.
         let backup = match &self.from {
-            Origin::File(source) => Some(block_in_place(|| open_file(source, &self.passphrase))?),
+            Origin::File { source, .. } => Some(block_in_place(|| open_file(source, &self.passphrase))?),
             Origin::Archive { .. } => None,
         };
         let directory = DataDir::create(&self.root)?;
@@ -234,8 +234,8 @@ impl Restoring {
         let images = BlobStore::open(&directory.blobs())?;
         let mut prepared = match (&self.from, backup) {
             (Origin::Archive { plan, margin }, _) => self.replay(plan, *margin, config, &store, &images)?,
-            (Origin::File(_), backup) => {
-                self.receive(backup.context("the backup is not open")?, config, &store, &images)?
+            (Origin::File { margin, .. }, backup) => {
+                self.receive(backup.context("the backup is not open")?, *margin, config, &store, &images)?
             }
         };
         prepared.seal = match self.is_rehearsal {
@@ -252,6 +252,7 @@ impl Restoring {
     fn receive(
         &self,
         mut backup: OpenBackup,
+        margin: u64,
         config: &Config,
         store: &Store,
         images: &BlobStore,
@@ -262,6 +263,14 @@ impl Restoring {
             backup.receive(store, Some(images), shop::restore::is_kept, each).map_err(with_code)?;
         let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
         raft::restore_as_new_group(store, received, index, Identity::FIRST.node, node_info(config))?;
+        let clock = SystemClock::start();
+        let stamp = (fresh_request_id(&clock)?, clock.now());
+        change(store, |tx| {
+            // A consumer may have read beyond the file's last event, and must still find the announcement ahead of it.
+            let mut next = shop::apply::read_counters(&*tx)?;
+            next.next_seq += margin * EVENTS_PER_ORDER;
+            shop::restore::continue_at(tx, next, index, index, stamp)
+        })?;
         let root = self.root.display();
         Ok(Prepared {
             seal: SealKey::from_bytes(backup.seal_key),
@@ -270,7 +279,8 @@ impl Restoring {
             later: Later::default(),
             lines: vec![
                 format!("restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"),
-                "one file knows nothing of later changes: numbers are reused, and revoked keys work again"
+                "one file knows nothing of later changes: order and invoice numbers are reused, and \
+                 revoked keys work again"
                     .to_owned(),
             ],
         })

@@ -7,7 +7,7 @@ use std::time::Duration;
 use net::Isolated;
 use shop::catalog::CreateCategory;
 use shop::job::{CreateJob, JobKind, JobStatus};
-use shop::{Actor, Command, tables};
+use shop::{Actor, Command, broker, tables};
 use shopnode_backup::open::OpenBackup;
 use shopnode_backup::{
     BackupError, BackupOrigin, CapturedState, Manifest, Passphrase, Source, Strength, create,
@@ -21,7 +21,7 @@ use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
 use shopnode_telemetry::Metrics;
-use storage::{BlobHash, BlobStore, MAX_BLOB_BYTES, MemoryEngine, Scope, Store};
+use storage::{BlobHash, BlobStore, MAX_BLOB_BYTES, MemoryEngine, Read, Scope, Store};
 use zeroize::Zeroizing;
 
 use crate::subcommands::restore::{Origin, Restoring};
@@ -39,7 +39,8 @@ fn right() -> Passphrase {
 }
 
 fn restoring(file: &Path, root: &Path) -> Restoring {
-    let (from, text) = (Origin::File(Source::File(file.to_owned())), SHIPPED.to_owned());
+    let (from, text) =
+        (Origin::File { source: Source::File(file.to_owned()), margin: 10_000 }, SHIPPED.to_owned());
     Restoring {
         from,
         root: root.to_owned(),
@@ -116,6 +117,7 @@ async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
     let (store, path, key) = (replica.store.clone(), file.clone(), seal.bytes().to_owned());
     let captured = CapturedState::of(&store, |view| raft::applied_index(view)).unwrap();
     let digest = store.digest();
+    let counters = shop::apply::read_counters(&store.view().in_scope(STORE)).unwrap();
     let mut more = 0;
     let blobs = Arc::new(BlobStore::open(&directory.blobs()).unwrap());
     let images = [vec![7; MAX_BLOB_BYTES], vec![8; 70_000], vec![9]];
@@ -161,6 +163,12 @@ async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
     let status = |kind| jobs.items.iter().find(|(_, job)| job.kind == kind).unwrap().1.status;
     assert_eq!(status(JobKind::ProductImport), JobStatus::Failed);
     assert_eq!(status(JobKind::Backup), JobStatus::Completed, "this very backup has not failed");
+    // The announcement lies ahead of a consumer that has read the discarded events.
+    let seq = counters.next_seq + 1_000_000;
+    let batch = replica.store.view().in_scope(STORE).get::<broker::Events>(&seq).unwrap().unwrap();
+    let announcement = broker::Event::Restored { index: manifest.index, last_seq: counters.next_seq - 1 };
+    assert_eq!(batch.events, [shop::Event::Broker(announcement)]);
+    assert_eq!(batch.counters.next_order_number, counters.next_order_number);
     // The log continues after the backup's index, and the shop sells.
     assert!(replica.host.status().applied_index > manifest.index);
     let again = replica.proposer.run(Actor::System, category("tea-7")).await.unwrap();
