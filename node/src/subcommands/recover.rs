@@ -1,7 +1,7 @@
 //! `shopnode recover`: turns the remaining node of a lost cluster into the first node of a new one, with all its data.
 //!
 //! ```text
-//! DIR/recovering        how far the recovery is; `run` refuses the directory while this file exists
+//! DIR/recovering        the step, and the time of the last known commit; `run` refuses the directory while this file exists
 //!   1  the node becomes the only voter of its old cluster, and applies its whole log
 //!   2  DIR/state.new has the shop, without the records of the old machines, as after a restore
 //!   3  DIR/before-recovery has the old node's files
@@ -16,7 +16,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use net::Isolated;
-use shop::Timestamp;
+use shop::restore::RecordRestore;
+use shop::{Command, Timestamp};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::{Config, Storage};
 use shopnode_base::data_dir::{DataDir, make_directory, write_private};
@@ -32,6 +33,7 @@ use tokio::time::timeout;
 
 use crate::node::unfinished_recovery::RECOVERY_FILE;
 use crate::subcommands::arguments::RecoverArguments;
+use crate::subcommands::init::first_commands;
 use crate::subcommands::load_config::load_config;
 use crate::subcommands::restore::begin;
 
@@ -63,20 +65,21 @@ struct Recovery {
 
 impl Recovery {
     async fn run(self, is_confirmed: bool) -> Result<()> {
-        let mut step = self.step()?;
+        let (mut step, mut moment) = self.step()?;
         if step == 0 {
-            self.explain(is_confirmed).await?;
-            step = self.save_step(1)?;
+            moment = Some(self.explain(is_confirmed).await?);
+            step = self.save_step(1, moment)?;
         }
         if step == 1 {
             self.copy_shop().await?;
-            step = self.save_step(2)?;
+            step = self.save_step(2, moment)?;
         }
         if step == 2 {
             self.swap_state()?;
-            self.save_step(3)?;
+            self.save_step(3, moment)?;
         }
-        begin(&self.root, &self.config, &self.directory, None, async |_| Ok(())).await?;
+        let first_commands = async |replica: &Replica| record(replica, moment).await;
+        begin(&self.root, &self.config, &self.directory, None, first_commands).await?;
         std::fs::remove_file(&self.mark)
             .context("the recovery is complete, but its marker file cannot be removed")?;
         eprintln!(
@@ -94,21 +97,30 @@ impl Recovery {
         Ok(())
     }
 
-    fn step(&self) -> Result<u8> {
+    /// The marker of an earlier release has no time.
+    fn step(&self) -> Result<(u8, Option<Timestamp>)> {
         match std::fs::read_to_string(&self.mark) {
-            Ok(text) => text.trim().parse().with_context(|| format!("{} is damaged", self.mark.display())),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(0),
+            Ok(text) => {
+                let (step, moment) = text.split_once(' ').unwrap_or((text.as_str(), ""));
+                let step = step
+                    .trim()
+                    .parse::<u8>()
+                    .with_context(|| format!("{} is damaged", self.mark.display()))?;
+                Ok((step, moment.trim().parse().ok()))
+            }
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok((0, None)),
             Err(error) => Err(error).context(self.mark.display().to_string()),
         }
     }
 
-    fn save_step(&self, step: u8) -> Result<u8> {
-        write_private(&self.mark, format!("{step}\n").as_bytes())?;
+    fn save_step(&self, step: u8, moment: Option<Timestamp>) -> Result<u8> {
+        let moment = moment.map(|moment| format!(" {moment}")).unwrap_or_default();
+        write_private(&self.mark, format!("{step}{moment}\n").as_bytes())?;
         Ok(step)
     }
 
-    /// Prints what the node has and what may be missing.
-    async fn explain(&self, is_confirmed: bool) -> Result<()> {
+    /// Prints what the node has and what may be missing. Returns the time of its last known commit.
+    async fn explain(&self, is_confirmed: bool) -> Result<Timestamp> {
         let (state, wal) = (self.directory.state(), self.directory.wal());
         let cache_bytes = self.config.storage.cache_mb * 1024 * 1024;
         let left = tokio::task::spawn_blocking(move || {
@@ -155,7 +167,7 @@ impl Recovery {
                  of a new cluster"
             );
         }
-        Ok(())
+        Ok(Timestamp::from_millis(applied_at_ms))
     }
 
     /// Applies the whole log, and copies the shop's records.
@@ -216,6 +228,20 @@ impl Recovery {
         }
         Ok(Identity::FIRST.store(&self.root)?)
     }
+}
+
+/// Has the payments since `moment` compared with the card processor's, as after a restore.
+async fn record(replica: &Replica, moment: Option<Timestamp>) -> Result<()> {
+    let command = moment.map(|moment| {
+        let report = format!("recovered from one surviving node: changes after {moment} may be lost");
+        Command::from(RecordRestore { moment, report })
+    });
+    // Unlike a restore, a recovery does not finalize an upgrade.
+    match command.filter(|command| command.properties().since <= replica.host.active_version()) {
+        Some(command) => _ = first_commands::run(&replica.proposer, command).await?,
+        None => eprintln!("compare the card processor's latest payments with the orders yourself"),
+    }
+    Ok(())
 }
 
 fn copy(store: &Store, new: &Path, settings: &Storage, info: raft::NodeInfo) -> Result<()> {

@@ -159,6 +159,8 @@ fn the_node_that_is_left_becomes_a_shop_of_its_own() -> Result<()> {
         cluster.start_again(left)?;
         cluster.ready(left).await?;
         is_kept(&cluster, left, &order).await?;
+        let recorded = cluster.admin(left).get("/admin/v1/backups/last-restore").await?;
+        ensure!(recorded.text.contains("surviving node"), "{recorded:?}");
         let order = ordered(&cluster, left).await?;
 
         let joined = cluster.join().await?;
