@@ -32,8 +32,14 @@ pub(super) struct Database {
 }
 
 impl Database {
-    /// Creates what the schema lacks, and takes over from the previous writer of the same shop.
-    pub async fn open(mut client: Client, schema: &str, shop: &str) -> Result<Self> {
+    /// Creates what the schema lacks, and takes over from the previous writer of the same shop, unless that one was
+    /// restored later.
+    pub async fn open(
+        mut client: Client,
+        schema: &str,
+        shop: &str,
+        restored_at: Option<String>,
+    ) -> Result<Self> {
         let tx = begin(&mut client, schema).await?;
         let find = "SELECT 1 FROM pg_namespace WHERE nspname::text = $1";
         // `IF NOT EXISTS` would need the right to create schemas even if this one exists.
@@ -54,6 +60,15 @@ impl Database {
             )
         };
         let writer = taken.with_context(refusal)?.try_get(0)?;
+        let claim = format!(
+            "UPDATE {POSITION} SET restored_at = $1::timestamptz WHERE restored_at IS NULL OR restored_at <= $1::timestamptz"
+        );
+        let claimed = tx.execute_typed(&claim, &[(&restored_at, Type::TEXT)]).await?;
+        ensure!(
+            claimed == 1,
+            "a later restore of this shop has taken over the schema {schema}: stop this cluster, or stop the \
+             restored one and run `UPDATE \"{schema}\".{POSITION} SET restored_at = NULL`"
+        );
         tx.commit().await?;
         Ok(Self { client, schema: schema.to_owned(), writer })
     }

@@ -14,7 +14,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
+use shop::restore::LastRestore;
 use shopnode_base::config;
+use shopnode_base::terms::STORE;
+use storage::Read;
 use tokio::task::spawn_blocking;
 
 use self::changes::Changes;
@@ -57,9 +60,11 @@ impl Mirror {
     /// which the copy has every change, or `None` during the comparison, and whether the copy has caught up.
     pub async fn run(&self, replica: Replica, report: impl Fn(Option<u64>, bool)) -> String {
         let Err(error) = async {
+            let restore = replica.store.view().in_scope(STORE).get::<LastRestore>(&())?;
+            let restored_at = restore.map(|restore| restore.at.to_string());
             let (client, connection) = in_time(self.server.connect()).await.context("cannot connect")?;
             let follow = async {
-                let database = in_time(Database::open(client, &self.settings.schema, &self.shop)).await?;
+                let database = in_time(Database::open(client, &self.settings.schema, &self.shop, restored_at)).await?;
                 self.follow(database, replica, report).await
             };
             tokio::select! {

@@ -39,7 +39,8 @@ pub(super) fn additions(existing: &BTreeSet<(String, String)>) -> String {
     if is_new {
         let _ = write!(
             sql,
-            "CREATE TABLE {POSITION} (log_index bigint, updated_at timestamptz, writer bigint PRIMARY KEY, shop text);
+            "CREATE TABLE {POSITION} (log_index bigint, updated_at timestamptz, writer bigint PRIMARY KEY, shop text,
+                 restored_at timestamptz);
              INSERT INTO {POSITION} (writer) VALUES (0);
              CREATE TABLE {RECORDS} (key bytea PRIMARY KEY, hash bigint NOT NULL);"
         );
@@ -75,7 +76,10 @@ pub(super) fn additions(existing: &BTreeSet<(String, String)>) -> String {
     if !is_new && !existing.contains(&(POSITION.to_owned(), "shop".to_owned())) {
         // Release 0.3.0 also created no key, without which a published table refuses updates ("Publication" in
         // PostgreSQL's manual). Adding one would fail where an admin already has.
-        let _ = write!(sql, "ALTER TABLE {POSITION} ADD shop text, REPLICA IDENTITY FULL;");
+        let _ = write!(
+            sql,
+            "ALTER TABLE {POSITION} ADD shop text, ADD restored_at timestamptz, REPLICA IDENTITY FULL;"
+        );
     }
     sql
 }

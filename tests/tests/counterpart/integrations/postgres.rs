@@ -6,6 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use shopnode_tests::backups::{Destination, Restored, archived, mark};
 use shopnode_tests::{Api, Dev, dev, orders, ports, turn, wait};
 use tempfile::{NamedTempFile, TempDir};
 
@@ -194,7 +195,9 @@ async fn the_copy_shares_a_database_with_others() -> Result<()> {
     let session = "SELECT current_setting('search_path'), current_setting('synchronous_commit'),
         current_setting('statement_timeout'), count(*) FROM pg_prepared_statements";
     let before = database.sql(session)?;
-    let dev = Dev::empty_with(&[UNLIMITED, database.setting()]).await?;
+    let destination = Destination::new()?;
+    let dev =
+        Dev::empty_with(&[&destination.environment()[..], &[UNLIMITED, database.setting()]].concat()).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 10).await?;
     buy(&dev.admin(), 1).await?;
     database.has("SELECT count(*) = 1 FROM shop.orders").await?;
@@ -202,7 +205,7 @@ async fn the_copy_shares_a_database_with_others() -> Result<()> {
     ensure!(after == before, "another client gets {after} instead of {before}");
 
     // As release 0.3.0 has created it.
-    database.sql("ALTER TABLE shop.shopnode_position DROP shop, DROP CONSTRAINT shopnode_position_pkey")?;
+    database.sql("ALTER TABLE shop.shopnode_position DROP shop, DROP restored_at, DROP CONSTRAINT shopnode_position_pkey")?;
     buy(&dev.admin(), 1).await?;
     database.has("SELECT count(*) = 2 FROM shop.orders").await?;
 
@@ -212,5 +215,17 @@ async fn the_copy_shares_a_database_with_others() -> Result<()> {
     })
     .await?;
     ensure!(database.sql("SELECT count(*) FROM shop.orders")? == "2", "the second shop has changed the copy");
-    lags(&other.admin(), "shopnode_mirror_lag_seconds").await
+    lags(&other.admin(), "shopnode_mirror_lag_seconds").await?;
+
+    // The old cluster keeps running.
+    let old = dev.admin();
+    archived(&old, mark(&old).await?).await?;
+    let mut restored = Restored::from(&destination.arguments(), &[])?;
+    let new = restored.start(&dev, &[UNLIMITED, database.setting()]).await?;
+    wait::until("the old cluster to be refused", PATIENCE, || async {
+        old.get("/admin/v1/cluster").await.ok()?.text.contains("a later restore").then_some(())
+    })
+    .await?;
+    buy(&new, 1).await?;
+    database.has("SELECT count(*) = 3 FROM shop.orders").await
 }
