@@ -69,6 +69,27 @@ fn options_become_merge_patches() {
 }
 
 #[test]
+fn the_header_of_a_webhook_comes_from_a_file() {
+    let user = User::new();
+    let (header, id) = ("Authorization: Basic YWRh", ID.replace("prd", "whk"));
+    let path = file(&user, "header", &format!("{header}\n"));
+    for (command, expected) in [
+        (format!("webhook create https://example.com --events order.* --header-file {path}"), json!(header)),
+        (format!("webhook set {id} --header-file {path}"), json!(header)),
+        (format!("webhook set {id} --no-header"), json!("")),
+        (format!("webhook set {id} --description ERP"), Value::Null),
+    ] {
+        assert_eq!(run(&user, &command, "", vec![ok(json!({}))]).1["header"], expected, "{command}");
+    }
+    // An empty file must not remove the header.
+    let shop = FakeShop::start(vec![ok(json!({}))]);
+    let line =
+        format!("--server {} webhook set {id} --header-file {}", shop.url(), file(&user, "empty", "\n"));
+    let ran = user.run_with_input(&line.split(' ').collect::<Vec<_>>(), "");
+    assert_eq!((ran.code, shop.received().len()), (2, 0), "{ran:?}");
+}
+
+#[test]
 fn the_images_of_sections_are_uploaded_first() {
     let user = User::new();
     file(&user, "hero.gif", "GIF89a");
