@@ -18,6 +18,7 @@ pub mod gift_card_details;
 pub mod gift_card_history;
 pub mod gift_card_limit;
 mod hosted;
+mod lost;
 mod manual_refunds;
 mod model;
 pub mod offline;

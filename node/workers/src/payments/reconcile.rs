@@ -2,6 +2,8 @@
 //! rest is listed as unmatched.
 
 use shop::Timestamp;
+use shop::ids::PaymentId;
+use shop::order::Orders;
 use shop::payment::{Observe, Provider, Source, State, queries};
 use shop::restore::{PROCESSORS, Reconciliations, ReportReconciled};
 use shopnode_integrations::payment::{
@@ -84,9 +86,7 @@ impl Comparison<'_> {
         loop {
             let page = self.adapter.list_payments(&request).await?;
             for payment in page.items {
-                let has_failed =
-                    payment.status.is_idle() || matches!(payment.status, PaymentStatus::Declined { .. });
-                if !has_failed && !self.is_recorded(&payment).await? {
+                if self.is_news(&payment).await? {
                     self.report(&payment).await?;
                 }
             }
@@ -124,12 +124,22 @@ impl Comparison<'_> {
         }
     }
 
-    async fn is_recorded(&self, payment: &Observed) -> Result<bool, WorkerError> {
-        let Some(id) = payment.attempt_id.as_deref().and_then(|id| id.parse().ok()) else { return Ok(false) };
-        let order = self.context.read(move |view| queries::get(view, id)).await?;
-        let attempt = order.as_ref().and_then(|order| queries::attempt(order, id));
-        Ok(attempt.is_some_and(|attempt| {
-            attempt.state == State::Captured && attempt.object.as_ref() == Some(&payment.provider_id)
+    /// A payment that has failed matters only to an order that would give its id to a new attempt.
+    async fn is_news(&self, payment: &Observed) -> Result<bool, WorkerError> {
+        if payment.status.is_before_confirmation() {
+            return Ok(false);
+        }
+        let has_failed = matches!(payment.status, PaymentStatus::Canceled | PaymentStatus::Declined { .. });
+        let Some(id) = payment.attempt_id.as_deref().and_then(|id| id.parse::<PaymentId>().ok()) else {
+            return Ok(!has_failed);
+        };
+        let Some(order) = self.context.read(move |view| view.get::<Orders>(&id.order())).await? else {
+            return Ok(!has_failed);
+        };
+        Ok(queries::attempt(&order, id).is_none_or(|attempt| {
+            let is_recorded =
+                attempt.state == State::Captured && attempt.object.as_ref() == Some(&payment.provider_id);
+            !has_failed && !is_recorded
         }))
     }
 

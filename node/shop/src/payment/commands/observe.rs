@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::of_call::touch;
-use super::quarantine::{Stranger, quarantine, release};
+use super::quarantine::{Stranger, is_resolved, quarantine, release, was_listed};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -11,13 +11,13 @@ use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::adopt::adopt;
-use crate::payment::hosted;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
 use crate::payment::{
     self, Answer, Attempt, CaptureMode, Intent, Mismatch, Operation, PaymentReport, PaymentStatus, Provider,
     Refund, RefundReport, RefundState, RefundStatus, Report, Sent, Source, State, queries,
 };
+use crate::payment::{hosted, lost};
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
@@ -72,14 +72,26 @@ impl Observer {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
         let position = usize::from(payment.ordinal()).wrapping_sub(1);
-        let found = Draft::find(ctx, payment.order())?;
-        let Some(mut draft) = found.filter(|draft| draft.order.attempts.get(position).is_some()) else {
+        let Some(mut draft) = self.find_order(ctx, payment, position)? else {
             // A session that nobody has paid needs no attention.
             if session == Some(report.object.as_str()) {
                 return Ok(Outcome::Payment(payment::Outcome::NothingNew));
             }
             return quarantine(ctx, Mismatch::NoSuchPayment, &stranger);
         };
+        if draft.order.attempts[position].is_placeholder() {
+            // A session's payment has a report of its own.
+            if session.is_some() || matches!(report.status, PaymentStatus::Declined | PaymentStatus::Canceled)
+            {
+                return Ok(Outcome::Payment(payment::Outcome::NothingNew));
+            }
+            match lost::attempt(ctx, &draft.order, self.provider, report)? {
+                Some(attempt) if !is_resolved(ctx, self.provider, &report.object)? => {
+                    draft.order.attempts[position] = attempt
+                }
+                _ => return quarantine(ctx, Mismatch::NoSuchPayment, &stranger),
+            }
+        }
         let open_attempt = draft.order.open_attempt().map(|(open, _)| open);
         let currency = draft.order.currency;
         let attempt = &mut draft.order.attempts[position];
@@ -121,6 +133,21 @@ impl Observer {
         release(ctx, self.provider, &report.object)?;
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(payment.order())))
+    }
+
+    /// Returns the order, if it has an attempt at `position` or has lost one there.
+    fn find_order(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        payment: PaymentId,
+        position: usize,
+    ) -> Result<Option<Draft>, Halt> {
+        let Some(mut draft) = Draft::find(ctx, payment.order())? else { return Ok(None) };
+        if lost::add_placeholders(ctx, &mut draft.order, self.provider, position)? {
+            draft.save(ctx)?;
+            draft = Draft::load(ctx, payment.order())?;
+        }
+        Ok((position < draft.order.attempts.len()).then_some(draft))
     }
 
     /// Handles a report without news. After a response or a look-up the shop stores the try, so that the next

@@ -60,6 +60,16 @@ pub(super) fn release(ctx: &mut Ctx<'_, '_>, provider: Provider, object: &str) -
     Ok(())
 }
 
+/// Returns whether staff have dealt with an unmatched object.
+pub(super) fn is_resolved(ctx: &Ctx<'_, '_>, provider: Provider, object: &str) -> Result<bool, Halt> {
+    Ok(ctx.tx.contains::<ResolvedObjects>(&id_of(provider, object))?)
+}
+
+/// Returns whether an object is listed as unmatched, or was until staff resolved it.
+pub(super) fn was_listed(ctx: &Ctx<'_, '_>, provider: Provider, object: &str) -> Result<bool, Halt> {
+    Ok(ctx.tx.contains::<UnmatchedObjects>(&id_of(provider, object))? || is_resolved(ctx, provider, object)?)
+}
+
 /// Returns an id that is derived from the object, so that a repeated report needs no index to find it.
 fn id_of(provider: Provider, object: &str) -> UnmatchedId {
     let mut hash = Sha256::new();

@@ -1,4 +1,4 @@
-//! Tests of refunds that the provider has and the order lacks.
+//! Tests of refunds and payments that the provider has and the order lacks.
 
 use storage::Read;
 
@@ -6,12 +6,12 @@ use super::ordered;
 use crate::actor::Caller;
 use crate::ids::{PaymentId, RefundId};
 use crate::invoice::IssueOn;
-use crate::order::testing::{Desk, dashboard_refund, edit, lines, refund};
+use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, report};
 use crate::order::{CancelOrder, CancelUnits, FulfilOrder};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    Operation, Provider, RefundReport, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund,
-    queries,
+    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, Report, RequestRefund,
+    ResolveUnmatched, Source, has_failed_refund, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
@@ -163,4 +163,43 @@ fn the_second_comparison_covers_the_same_time_and_lists_nothing_that_was_resolve
     }
     hear(&mut desk, payment, None, "re_too_much", 5_000);
     check(&desk, payment, &[], 0);
+}
+
+/// Returns the first payment of a restored order of 19.98, which was declined.
+fn declined_and_restored() -> (Desk, PaymentId) {
+    let (mut desk, _) = paid();
+    let (_, payment) = ordered(&mut desk);
+    desk.see(payment, PaymentStatus::Declined);
+    desk.harness.ok(RecordRestore { moment: desk.harness.now(), report: String::new() });
+    (desk, payment)
+}
+
+#[test]
+fn an_order_takes_a_lost_attempt_that_pays_it() {
+    let (mut desk, first) = declined_and_restored();
+    for (ordinal, status) in
+        [(3, PaymentStatus::Captured), (2, PaymentStatus::Declined), (3, PaymentStatus::Captured)]
+    {
+        desk.observe(report(PaymentId::of(first.order(), ordinal), status, 1_998), Source::Webhook);
+    }
+    assert!(desk.order(first.order()).is_paid());
+    desk.harness.ok(CancelOrder { order: first.order(), caller: Caller::Staff });
+    check(&desk, first, &[(1_998, Created)], 0);
+}
+
+#[test]
+fn a_new_attempt_never_gets_the_id_of_a_lost_one() {
+    for (status, amount, unmatched) in
+        [(PaymentStatus::Declined, 1_998, 0), (PaymentStatus::Captured, 490, 1)]
+    {
+        let (mut desk, first) = declined_and_restored();
+        let order = first.order();
+        desk.observe(report(PaymentId::of(order, 2), status, amount), Source::Webhook);
+        desk.harness.ok(OpenAttempt { order, caller: Caller::Staff, choice: card(CaptureMode::Automatic) });
+        assert_eq!(
+            desk.order(order).open_attempt().map(|(at, attempt)| (at, attempt.amount)),
+            Some((2, 1_998))
+        );
+        check(&desk, first, &[], unmatched);
+    }
 }

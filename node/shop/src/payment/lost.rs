@@ -1,0 +1,66 @@
+//! Gives a restored order the payment attempts that were opened after the restored moment.
+//!
+//! An attempt's id is its position, and the provider knows payments by that id. So each lost attempt gets a canceled
+//! placeholder: a new attempt with its id would be given the lost one's result. If the lost attempt pays what is due, the
+//! order takes it. Any other stays unmatched, because only staff can know what it was for.
+
+use storage::Read;
+
+use crate::ctx::Ctx;
+use crate::money::Money;
+use crate::order::Order;
+use crate::payment::{
+    self, Attempt, CaptureMode, Choice, MAX_ATTEMPTS, PaymentReport, PaymentStatus, Provider, State,
+};
+use crate::rejection::Halt;
+use crate::restore::LastRestore;
+use crate::settings::settings;
+
+/// The failure code of a placeholder.
+const LOST: &str = "lost_in_restore";
+
+impl Attempt {
+    pub(super) fn is_placeholder(&self) -> bool {
+        self.failure.as_deref() == Some(LOST)
+    }
+}
+
+/// Adds placeholders up to `position`, if a restore may have lost those attempts. Returns whether it added any.
+pub(super) fn add_placeholders(
+    ctx: &Ctx<'_, '_>,
+    order: &mut Order,
+    provider: Provider,
+    position: usize,
+) -> Result<bool, Halt> {
+    let is_lost = (order.attempts.len()..MAX_ATTEMPTS).contains(&position)
+        && ctx.tx.get::<LastRestore>(&())?.is_some_and(|restore| order.created_at <= restore.at);
+    if is_lost {
+        let blank = Attempt::new(ctx.now, provider, String::new(), CaptureMode::Automatic, 0);
+        order.attempts.resize(
+            position + 1,
+            Attempt { state: State::Canceled, failure: Some(LOST.to_owned()), ..blank },
+        );
+    }
+    Ok(is_lost)
+}
+
+/// Returns the attempt that the reported payment was, if it is for what the order has due.
+pub(super) fn attempt(
+    ctx: &Ctx<'_, '_>,
+    order: &Order,
+    provider: Provider,
+    report: &PaymentReport,
+) -> Result<Option<Attempt>, Halt> {
+    // Only one attempt can be in progress.
+    if order.open_attempt().is_some() && report.status != PaymentStatus::Captured {
+        return Ok(None);
+    }
+    let capture = (report.status == PaymentStatus::Authorized
+        || (1..report.authorized).contains(&report.captured))
+    .then_some(CaptureMode::Manual);
+    let (mut paying, choice) = (order.clone(), Choice { provider, method: String::new(), capture });
+    let opened = payment::open(ctx, &settings(&*ctx.tx)?, &mut paying, &choice, "").ok();
+    Ok(opened
+        .and(paying.attempts.pop())
+        .filter(|attempt| Money::new(attempt.amount, order.currency) == report.amount))
+}
