@@ -30,7 +30,9 @@ pub fn find(view: &View<'_>, processors: &[Provider], now: Timestamp) -> Result<
         if findings.len() == MAX_FINDINGS {
             break;
         }
-        if !matches!(object.status.as_str(), "declined" | "canceled" | "failed") {
+        // A customer of this shop may still be waiting for a refund that has failed.
+        let is_owed = object.status == "failed" && object.payment.is_some();
+        if is_owed || !matches!(object.status.as_str(), "declined" | "canceled" | "failed") {
             let cause = format!(
                 "{} at {} ({}, {}) is on no order",
                 object.object,

@@ -201,6 +201,13 @@ impl Observer {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
         let Some(mut draft) = Draft::find(ctx, order)? else {
+            // This is how staff have resolved the payment.
+            if let Some((_, object)) = &report.payment
+                && report.status != RefundStatus::Failed
+                && is_resolved(ctx, self.provider, object)?
+            {
+                return Ok(Outcome::Payment(payment::Outcome::NothingNew));
+            }
             return quarantine(ctx, Mismatch::NoSuchPayment, &stranger);
         };
         let position = match self.place_refund(ctx, &mut draft, report)? {
@@ -255,6 +262,14 @@ impl Observer {
         let Some((payment, object)) = &report.payment else {
             return Ok(named.ok_or(Mismatch::NoSuchPayment));
         };
+        let known = refunds.iter().position(|refund| refund.object.as_ref() == Some(&report.object));
+        // A lost refund that has failed is not the one that staff have opened to repeat it.
+        if report.status == RefundStatus::Failed
+            && known.is_none()
+            && was_listed(ctx, self.provider, &report.object)?
+        {
+            return Ok(Err(Mismatch::Unclaimed));
+        }
         // A restored order gives the ids of its lost refunds to new ones, so the id alone proves nothing.
         let fits = |refund: &Refund| {
             refund.object.is_none()
@@ -262,7 +277,6 @@ impl Observer {
                 && refund.payment == *payment
                 && refund.amount == report.amount.amount
         };
-        let known = refunds.iter().position(|refund| refund.object.as_ref() == Some(&report.object));
         if let Some(position) = known.or(named.filter(|at| fits(&refunds[*at]))) {
             return Ok(Ok(position));
         }

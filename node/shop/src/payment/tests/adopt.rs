@@ -10,8 +10,8 @@ use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, r
 use crate::order::{CancelOrder, CancelUnits, FulfilOrder};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, Report, RequestRefund,
-    ResolveUnmatched, Source, has_failed_refund, queries,
+    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
+    RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
@@ -202,4 +202,16 @@ fn a_new_attempt_never_gets_the_id_of_a_lost_one() {
         );
         check(&desk, first, &[], unmatched);
     }
+}
+
+#[test]
+fn a_new_refund_does_not_take_the_failure_of_a_lost_one() {
+    let (mut desk, payment) = paid();
+    let refund = Some(RefundId::of(payment.order(), 1));
+    let failed =
+        RefundReport { refund, status: RefundStatus::Failed, ..dashboard_refund(payment, "re_lost", 500) };
+    desk.observe(Report::Refund(failed.clone()), Source::Webhook);
+    desk.harness.ok(RequestRefund { payment, amount: Some(500) });
+    desk.observe(Report::Refund(failed), Source::Poll);
+    check(&desk, payment, &[(500, Created)], 1);
 }
