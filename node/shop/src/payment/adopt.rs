@@ -93,7 +93,8 @@ pub(super) fn adopt(
     };
     give_back(ctx, draft, position, amount, RefundCause::Requested)?;
     draft.order.refunds[first].origin = RefundOrigin::Provider;
-    give_back(ctx, draft, position, total - amount, RefundCause::Requested)?;
+    let cause = if draft.order.cancel_wanted { RefundCause::OrderCanceled } else { RefundCause::Requested };
+    give_back(ctx, draft, position, total - amount, cause)?;
     purpose::record(ctx, &mut draft.order, first, purpose);
     Ok(Some(first))
 }
