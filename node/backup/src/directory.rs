@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use shopnode_base::clock::random;
-use shopnode_base::data_dir::make_directory;
+use shopnode_base::data_dir::{make_directory, write_private};
 
 use super::error::BackupError;
 use super::name::Name;
@@ -23,28 +23,55 @@ const UNFINISHED: &str = "unfinished";
 /// Shops may share the top folder. An unfinished file there counts as left behind after this time without a write.
 const ABANDONED_AFTER: Duration = Duration::from_secs(3_600);
 
-/// The place at which the directory's file system was last mounted.
-#[derive(Debug, Default)]
+/// The file in the data directory with two lines: the backup directory, and its mount point.
+const MOUNT_FILE: &str = "BACKUP_MOUNT";
+
+/// The file that records where the directory's file system was last mounted.
+#[derive(Debug)]
 pub(crate) struct MountPoint(Mutex<PathBuf>);
 
 impl MountPoint {
+    /// `data` is the node's data directory.
+    pub(crate) fn new(data: &Path) -> MountPoint {
+        MountPoint(Mutex::new(data.join(MOUNT_FILE)))
+    }
+
     /// Fails if that file system is no longer mounted. Backups would then go to the disk below it, and be lost with the machine.
     pub(crate) fn check(&self, directory: &Path) -> Result<(), BackupError> {
         let Some(existing) = directory.ancestors().find_map(|path| path.canonicalize().ok()) else {
             return Ok(());
         };
+        // The mount table would not do: ReadWritePaths= of systemd makes any directory a mount point.
         let device = |path: &Path| fs::metadata(path).ok().map(|metadata| metadata.dev());
         let now = existing
             .ancestors()
             .take_while(|path| device(path) == device(&existing))
             .last()
             .unwrap_or(&existing);
-        let mut before = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if *before != now && before.starts_with(now) {
-            let cause = format!("{} is no longer mounted: mount it again", before.display());
+        let file = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let record = match fs::read_to_string(&*file) {
+            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
+            record => record.map_err(BackupError::io("read", file.display()))?,
+        };
+        let heading = format!("{}\n", directory.display());
+        let before = Path::new(
+            record.strip_prefix(heading.as_str()).and_then(|rest| rest.lines().next()).unwrap_or("/"),
+        );
+        if before == now {
+            return Ok(());
+        }
+        if before.starts_with(now) {
+            let cause = format!(
+                "{} is no longer mounted: mount it again, or delete {} if it was removed on purpose",
+                before.display(),
+                file.display()
+            );
             return Err(BackupError::io("use", directory.display())(io::Error::other(cause)));
         }
-        *before = now.to_owned();
+        // Only logged, because a node whose own disk fails needs its backups most.
+        if let Err(error) = write_private(&file, format!("{heading}{}\n", now.display()).as_bytes()) {
+            tracing::warn!(%error, "the mount point of the backups was not recorded");
+        }
         Ok(())
     }
 }
@@ -240,12 +267,13 @@ impl Write for SyncingFile {
 mod tests {
     use std::process::Command;
 
-    use super::MountPoint;
+    use super::{MOUNT_FILE, MountPoint};
 
     #[test]
     fn an_unmounted_share_is_refused_until_it_is_mounted_again() {
-        let (share, mount_point) = (tempfile::tempdir().unwrap(), MountPoint::default());
-        let check = || mount_point.check(&share.path().join("backups"));
+        let (share, data) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        // Each check is that of a node that has just started.
+        let check = || MountPoint::new(data.path()).check(&share.path().join("backups"));
         let run = |command: &mut Command| command.arg(share.path()).status().unwrap().success();
         for _ in 0..2 {
             assert!(run(Command::new("mount").args(["-t", "tmpfs", "tmpfs"])), "mounting needs root");
@@ -256,5 +284,7 @@ mod tests {
             assert!(check().unwrap_err().to_string().contains("is no longer mounted"));
             assert!(check().is_err(), "a retry accepts the disk below the share");
         }
+        std::fs::remove_file(data.path().join(MOUNT_FILE)).unwrap();
+        check().unwrap();
     }
 }

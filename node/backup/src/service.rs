@@ -57,7 +57,7 @@ impl BackupService {
             node,
             scratch: Mutex::new((data.join(SCRATCH), config.storage.clone())),
             configuration: config.changed_settings()?,
-            mount_point: MountPoint::default(),
+            mount_point: MountPoint::new(data),
         })
     }
 
