@@ -269,6 +269,7 @@ async fn a_disk_that_was_rolled_back_begins_a_new_timeline() -> Result<()> {
     let ctl = |arguments| shopctl(&[("SHOPNODE_DEV_JSON", &dev.home().join("dev.json"))], arguments, "");
     let (timeline, spans) = (first.word_after("of timeline")?, ctl(&["backup", "spans"])?.done()?);
     ensure!(spans.matches(timeline).count() == 2 && spans.contains(&format!("{timeline}-2")), "{spans}");
+    findings(&admin, "the lost changes", |found| has_finding(found, "shop_rolled_back")).await?;
     let doctor = ctl(&["doctor"])?;
     ensure!((doctor.stdout + &doctor.stderr).contains("A restore would now lose"));
     let mut second = Restored::from(&destination.arguments(), &[])?;

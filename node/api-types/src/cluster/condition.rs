@@ -34,6 +34,8 @@ pub struct DestinationCondition {
     pub other_shop: Option<String>,
     /// A timeline to which another cluster of this shop has written in the last hour.
     pub other_cluster: Option<String>,
+    /// A timeline that this cluster has left, because it has changes that the cluster lacks.
+    pub abandoned_timeline: Option<String>,
 }
 
 /// The progress of the archive. Peers send it by position.

@@ -234,4 +234,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "A node cannot write its read model",
         "This node cannot serve search, filtered lists, reports or SQL itself. Orders are not affected. Its log has the cause, which is usually a full disk or wrong permissions on the data directory. Fix the cause: the node retries at least every 30 seconds, and needs no restart.",
     ),
+    page(
+        "shop_rolled_back",
+        "The archive has changes that this shop lacks",
+        "The shop's data has gone back in time, for example to a snapshot of its machine. Orders may be missing, and revoked keys may work again. `shopnode archive list` shows both timelines. To return to the old one, restore it with --timeline: the report lists what this discards. To keep this shop, look up what it lacks in a copy from `shopnode restore --rehearse --timeline`. Then move the old timeline's folder, and its files from `shopctl backup create`, out of the destination. Either way ends the finding.",
+    ),
 ];

@@ -33,6 +33,8 @@ impl OtherTimeline {
 pub struct Checker {
     /// By their names.
     pub others: BTreeMap<String, OtherTimeline>,
+    /// Another timeline of this cluster, which it left when its data went back in time.
+    pub abandoned: Option<String>,
     turn: usize,
     /// The path at which the next page of the inventory begins.
     next: String,
@@ -76,8 +78,14 @@ impl Checker {
             return Err(writer.lost(&own));
         }
         self.others.retain(|name, _| listing.folders.contains(name));
-        for name in listing.folders {
-            let timeline = Timeline { store: store.clone(), name };
+        let timelines =
+            Vec::from_iter(listing.folders.into_iter().map(|name| Timeline { store: store.clone(), name }));
+        self.abandoned = timelines
+            .iter()
+            .filter(|timeline| timeline.is_of(&service.cluster_id) && timeline.name != writer.timeline.name)
+            .map(|timeline| timeline.name.clone())
+            .max();
+        for timeline in timelines {
             // File servers add folders of their own, such as `@eaDir`.
             let is_timeline = timeline.cluster_id().bytes().all(|byte| byte.is_ascii_hexdigit());
             if !is_timeline || timeline.is_of(&service.cluster_id) || self.others.contains_key(&timeline.name)

@@ -148,3 +148,20 @@ async fn a_survey_finds_the_last_failed_test() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_abandoned_timeline_is_reported_until_it_is_moved_away() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let mut cluster = Cluster::new(port, "a", 1);
+        cluster.writer.timeline.name = "a-2".to_owned();
+        cluster.writer.inventory = Inventory::default();
+        cluster.add(1);
+        assert_eq!(cluster.check(2), None);
+        assert_eq!(cluster.checker.abandoned.as_deref(), Some("a"));
+        server.stored().objects.retain(|key, _| !key.contains("archive/a/"));
+        assert_eq!(cluster.check(2), None);
+        assert_eq!(cluster.checker.abandoned, None);
+    })
+    .await;
+}

@@ -82,11 +82,11 @@ impl Timeline {
     }
 
     /// Returns whether this is a history of the cluster with this id.
-    pub(super) fn is_of(&self, cluster_id: &str) -> bool {
+    pub fn is_of(&self, cluster_id: &str) -> bool {
         self.cluster_id() == cluster_id
     }
 
-    pub(super) fn cluster_id(&self) -> &str {
+    pub fn cluster_id(&self) -> &str {
         self.name.split('-').next().unwrap_or_default()
     }
 

@@ -563,8 +563,9 @@ mod tests {
             is_versioned: true,
             other_shop: None,
             other_cluster: Some("c".into()),
+            abandoned_timeline: Some("a".into()),
         });
-        let expect = [&[9][..], &bytes[1..], &[1, 1, 1, b'p', 1, 0, 1, 1, b'c']].concat();
+        let expect = [&[9][..], &bytes[1..], &[1, 1, 1, b'p', 1, 0, 1, 1, b'c', 1, 1, b'a']].concat();
         let bytes = report.encode(asked).unwrap();
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));

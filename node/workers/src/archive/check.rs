@@ -69,7 +69,7 @@ fn report(holder: &Holder, checker: &Checker) {
     let shop = checker.others.iter().find(|(_, other)| !other.is_same_shop);
     let cluster = checker.others.iter().find(|(_, other)| other.is_same_shop && other.changed_at() > since);
     let [shop, cluster] = [shop, cluster].map(|other| other.map(|(name, _)| name.clone()));
-    holder.progress.checked(now, shop, cluster);
+    holder.progress.checked(now, shop, cluster, checker.abandoned.clone());
 }
 
 /// Takes the results of the test restores that an admin has started on any node. Those that ended after `since`, in the

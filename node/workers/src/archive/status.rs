@@ -140,9 +140,16 @@ impl Progress {
         self.lock().has_images = has_images;
     }
 
-    pub(super) fn checked(&self, at: Timestamp, other_shop: Option<String>, other_cluster: Option<String>) {
+    pub(super) fn checked(
+        &self,
+        at: Timestamp,
+        other_shop: Option<String>,
+        other_cluster: Option<String>,
+        abandoned_timeline: Option<String>,
+    ) {
         let mut known = self.lock();
         (known.destination.other_shop, known.destination.other_cluster) = (other_shop, other_cluster);
+        known.destination.abandoned_timeline = abandoned_timeline;
         if known.loss.is_none() {
             known.checked_at = at;
         }

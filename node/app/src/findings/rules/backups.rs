@@ -35,7 +35,8 @@ pub fn apply(cluster: &ClusterView, backups: &Backups, now: Timestamp) -> Vec<Fi
         [] => [off(backups, now), old(backups, now), None],
         _ => [behind(cluster, &configured, now), unproven(cluster), directories_differ(&configured)],
     };
-    let of_destination = [passphrases_differ(&configured), other_shop(cluster), other_cluster(cluster)];
+    let of_destination =
+        [passphrases_differ(&configured), other_shop(cluster), other_cluster(cluster), rolled_back(cluster)];
     failed(backups).into_iter().chain(found.into_iter().chain(of_destination).flatten()).collect()
 }
 
@@ -130,6 +131,11 @@ fn other_cluster(cluster: &ClusterView) -> Option<FindingView> {
         "shop_runs_twice",
         format!("another cluster of this shop has written to archive/{timeline} in the last hour"),
     ))
+}
+
+fn rolled_back(cluster: &ClusterView) -> Option<FindingView> {
+    let timeline = cluster.backup_destination()?.abandoned_timeline.as_ref()?;
+    Some(explained("shop_rolled_back", format!("archive/{timeline} has changes that this shop lacks")))
 }
 
 fn explained(code: &str, cause: String) -> FindingView {
