@@ -308,11 +308,16 @@ impl Restoring {
         } else {
             lines.push("this is the end of the archive: anything later is lost".to_owned());
         }
-        for other in plan.others.iter().filter(|other| other.end.at > restored.point.at) {
-            lines.push(format!(
-                "timeline {} went on until {}, which is discarded too",
-                other.timeline.name, other.end
-            ));
+        for Plan { timeline: other, end, .. } in &plan.others {
+            let name = &other.name;
+            if end.at > restored.point.at {
+                lines.push(format!("timeline {name} went on until {end}, which is discarded too"));
+            } else if other.is_of(plan.timeline.cluster_id()) {
+                lines.push(format!(
+                    "warning: timeline {name} is another history of this cluster, up to {end}; its own \
+                     changes are not restored, repeated or listed: to restore it instead, use --timeline {name}"
+                ));
+            }
         }
         let later = self.find_later(plan, &restored, config, store)?;
         // Each entry that was not replayed may have been an order.

@@ -273,6 +273,7 @@ async fn a_disk_that_was_rolled_back_begins_a_new_timeline() -> Result<()> {
     let doctor = ctl(&["doctor"])?;
     ensure!((doctor.stdout + &doctor.stderr).contains("A restore would now lose"));
     let mut second = Restored::from(&destination.arguments(), &[])?;
+    ensure!(second.ran.stderr.contains(&format!("--timeline {timeline}\n")), "{}", second.ran.stderr);
     ensure!(second.point()?.0 >= index, "{}", second.ran.stderr);
     ensure!(second.start(&dev, &[]).await?.get("/admin/v1/products").await?.json()["data"] == json!([]));
     ensure!(Restored::from(&destination.arguments(), &["--timeline", timeline])?.point()? == first.point()?);
