@@ -32,7 +32,7 @@ pub enum Archive {
         #[command(flatten)]
         archive: ArchiveArguments,
     },
-    /// Print the settings of the old nodes that differ from the defaults; they contain no secrets
+    /// Print the settings of the old nodes that differ from the defaults, with user info and queries in URLs masked
     Config(ArchiveArguments),
 }
 
