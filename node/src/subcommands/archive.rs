@@ -19,7 +19,7 @@ use super::restore::{report, with_code};
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Archive {
-    /// List the shops, and the spans of time that can be restored
+    /// List the shops, and the spans of time for which there are files
     List(ArchiveArguments),
     /// List what staff and API clients have changed, newest first, to find the moment before a mistake
     Audit {
@@ -56,7 +56,11 @@ impl Archive {
         let wanted = arguments.timeline.as_deref();
         let plan = |until| choose(&contents, &passphrase, wanted, until);
         let text = match self {
-            Self::List(_) => list(&contents, &passphrase, wanted)?,
+            Self::List(_) => {
+                let (text, has_read) = list(&contents, &passphrase, wanted)?;
+                ensure!(has_read, "no timeline can be read\n{}", text.trim_end());
+                text
+            }
             Self::Audit { until, limit, .. } => {
                 read_state(&plan(until.map_or(Until::End, Until::Time))?, &passphrase, |view, _| {
                     changes(view, *limit)
@@ -101,44 +105,46 @@ pub(super) fn choose(
 ) -> Result<Plan> {
     match contents.plan(wanted, until) {
         Err(error @ BackupError::SeveralShops) => {
-            Err(anyhow!("{}\n{}", with_code(error), list(contents, passphrase, None)?.trim_end()))
+            Err(anyhow!("{}\n{}", with_code(error), list(contents, passphrase, None)?.0.trim_end()))
         }
         plan => plan.map_err(with_code),
     }
 }
 
-fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> Result<String> {
-    let mut text = String::new();
-    for shop in &contents.shops {
+/// Describes each timeline. Also returns whether any of them could be read.
+fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> Result<(String, bool)> {
+    let (mut text, mut has_read) = (String::new(), false);
+    for (number, shop) in (1_usize..).zip(&contents.shops) {
         let shown = Vec::from_iter(
             shop.iter().rev().filter(|history| wanted.is_none_or(|name| history.timeline.name == name)),
         );
-        let Some(newest) = shown.first() else { continue };
-        let summary = read_state(&newest.plan(Until::End)?, passphrase, |view, point| {
-            let (name, orders) =
-                (shop::settings::settings(view)?.store_name, view.digests().table(tables::ORDERS).count);
-            Ok(format!("shop {name:?}, orders: {orders}, last change: {}", point.at))
-        });
-        writeln!(
-            text,
-            "{}",
-            summary.unwrap_or_else(|error| format!("a shop that cannot be read: {error:#}"))
-        )?;
-        for History { timeline, backups, .. } in shown {
-            writeln!(text, "  timeline {}", timeline.name)?;
+        if !shown.is_empty() {
+            writeln!(text, "shop {number}")?;
+        }
+        for history in shown {
+            let History { timeline, backups, .. } = history;
+            let summary = read_state(&history.plan(Until::End)?, passphrase, |view, point| {
+                let (name, orders) =
+                    (shop::settings::settings(view)?.store_name, view.digests().table(tables::ORDERS).count);
+                Ok(format!("{name:?}, orders: {orders}, read at {point}"))
+            });
+            has_read |= summary.is_ok();
+            let summary = summary.unwrap_or_else(|error| format!("cannot be read: {error:#}"));
+            writeln!(text, "  timeline {}\n    {summary}", timeline.name)?;
             let spans = timeline.spans(usize::MAX).map_err(with_code)?;
             for span in spans.iter().rev() {
-                writeln!(text, "    from {} to {}", span.from, span.to)?;
+                writeln!(text, "    files from {} to {}", span.from, span.to)?;
             }
             for (point, source) in backups {
                 if !spans.iter().any(|span| (span.from.index..=span.to.index).contains(&point.index)) {
-                    writeln!(text, "    at {point}: {source}")?;
+                    writeln!(text, "    a file at {point}: {source}")?;
                 }
             }
         }
     }
     ensure!(!text.is_empty(), "--timeline names none of the timelines: leave it out to list them");
-    Ok(text)
+    writeln!(text, "spans come from file names: a file may be damaged, or need another passphrase")?;
+    Ok((text, has_read))
 }
 
 fn changes(view: &View<'_>, limit: usize) -> Result<String> {

@@ -335,6 +335,12 @@ async fn no_damaged_piece_gives_a_wrong_shop() -> Result<()> {
     findings(&admin, "a test restore", |found| found["archive"]["proven_at"].is_string()).await?;
     dev.kill_node().await?;
     let whole = Restored::from(&from, &[])?.point()?;
+    let other = Destination::new()?;
+    std::fs::write(&other.passphrase, "not the passphrase of this shop")?;
+    let listed = std::process::Command::new(shopnode_tests::dev::binary("shopnode")?)
+        .args(["archive", "list", "--from", &destination.directory, "--passphrase-file", &other.passphrase])
+        .output()?;
+    ensure!(listed.status.code() == Some(1), "{listed:?}");
     let is_right = |point: &(u64, String)| {
         anyhow::Ok(
             *point == whole
