@@ -10,9 +10,12 @@ use shop::{Timestamp, audit, tables};
 use shopnode_backup::archive::{Contents, History, Plan, Point, Until};
 use shopnode_backup::{BackupError, BackupStore, Bucket, Passphrase, RetryPolicy, Source};
 use shopnode_base::config::{BucketUrl, SecretFile, Storage};
+use shopnode_base::data_dir::make_directory;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::compaction::segments::open_state;
 use storage::{Read, Span, View};
+use tempfile::TempDir;
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::{ArchiveArguments, BucketArguments};
 use super::restore::{report, with_code};
@@ -61,11 +64,12 @@ impl Archive {
                 ensure!(has_read, "no timeline can be read\n{}", text.trim_end());
                 text
             }
-            Self::Audit { until, limit, .. } => {
-                read_state(&plan(until.map_or(Until::End, Until::Time))?, &passphrase, |view, _| {
-                    changes(view, *limit)
-                })?
-            }
+            Self::Audit { until, limit, .. } => read_state(
+                &scratch_directory()?,
+                &plan(until.map_or(Until::End, Until::Time))?,
+                &passphrase,
+                |view, _| changes(view, *limit),
+            )?,
             Self::Config(_) => configurations(&contents, &plan(Until::End)?, &passphrase)?,
         };
         match std::io::stdout().write_all(text.as_bytes()) {
@@ -113,6 +117,7 @@ pub(super) fn choose(
 
 /// Describes each timeline. Also returns whether any of them could be read.
 fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> Result<(String, bool)> {
+    let scratch = scratch_directory()?;
     let (mut text, mut has_read) = (String::new(), false);
     for (number, shop) in (1_usize..).zip(&contents.shops) {
         let shown = Vec::from_iter(
@@ -123,7 +128,7 @@ fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> R
         }
         for history in shown {
             let History { timeline, backups, .. } = history;
-            let summary = read_state(&history.plan(Until::End)?, passphrase, |view, point| {
+            let summary = read_state(&scratch, &history.plan(Until::End)?, passphrase, |view, point| {
                 let (name, orders) =
                     (shop::settings::settings(view)?.store_name, view.digests().table(tables::ORDERS).count);
                 Ok(format!("{name:?}, orders: {orders}, read at {point}"))
@@ -182,14 +187,12 @@ fn configurations(contents: &Contents, plan: &Plan, passphrase: &Passphrase) -> 
 
 /// Restores as much of a point as the archive reaches into a temporary directory, and reads it.
 fn read_state(
+    scratch: &TempDir,
     plan: &Plan,
     passphrase: &Passphrase,
     read: impl FnOnce(&View<'_>, Point) -> Result<String>,
 ) -> Result<String> {
-    // /tmp is often in memory, and too small.
-    let parent = std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into());
-    let home = tempfile::Builder::new().prefix("shopnode-archive-").tempdir_in(parent);
-    let home = home.context("cannot create a temporary directory: set TMPDIR")?;
+    let home = tempfile::tempdir_in(scratch.path())?;
     let store = Arc::new(open_state(&home.path().join("state"), &Storage::default())?);
     let mut progress = report::progress("replaying the log", plan.end.index);
     let point = match plan.restore_state(passphrase, store.clone(), None, &mut progress) {
@@ -200,4 +203,33 @@ fn read_state(
         restored => restored.map_err(with_code)?.point,
     };
     read(&store.view().in_scope(STORE), point)
+}
+
+/// Creates a private directory for decrypted states. From then on, SIGINT and SIGTERM remove it and end the process, so a
+/// command may create only one. Must be called in a runtime.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the command only reads, and may be blocked on its destination"
+)]
+fn scratch_directory() -> Result<TempDir> {
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    // /tmp is often in memory, and too small.
+    let parent = std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into());
+    let scratch = tempfile::Builder::new().prefix("shopnode-archive-").tempdir_in(parent);
+    let scratch = scratch.context("cannot create a temporary directory: set TMPDIR")?;
+    let path = scratch.path().to_owned();
+    make_directory(&path)?;
+    tokio::spawn(async move {
+        let code = tokio::select! {
+            Some(()) = interrupt.recv() => 130,
+            Some(()) = terminate.recv() => 143,
+            else => return,
+        };
+        // The replay may add a file meanwhile.
+        if (0..3).all(|_| std::fs::remove_dir_all(&path).is_err()) && path.exists() {
+            eprintln!("warning: cannot remove the decrypted data in {}", path.display());
+        }
+        std::process::exit(code);
+    });
+    Ok(scratch)
 }
