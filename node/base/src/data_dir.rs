@@ -39,15 +39,15 @@ pub enum DataDirError {
          to create a new shop, run `shopnode init --data {}`", .0.display(), .0.display())]
     NotInitialised(PathBuf),
     #[error("{} contains a node's files but no {FORMAT_FILE} file: if that node has run before, recreate the \
-         file with `echo {FORMAT} > {}` and start the node; if `init` was interrupted, move the directory \
-         away and start over", .0.display(), .0.join(FORMAT_FILE).display())]
+         file with `echo {FORMAT} > {}` and start the node; if `init` or `restore` was interrupted, move \
+         the directory away and start over", .0.display(), .0.join(FORMAT_FILE).display())]
     LostFormat(PathBuf),
     #[error("{} already contains a node: start it with `shopnode run --data {}`", .0.display(), .0.display())]
     AlreadyInitialised(PathBuf),
     #[error("{} is not empty and is not a data directory: choose another directory", .0.display())]
     NotEmpty(PathBuf),
-    #[error("{} has files in {part}/ but no {FORMAT_FILE} file: an earlier `init` was interrupted; move the \
-         directory away and start over", directory.display())]
+    #[error("{} has files in {part}/ but no {FORMAT_FILE} file: `init` or `restore` may have been \
+         interrupted; move the directory away and start over", directory.display())]
     HalfMade { directory: PathBuf, part: &'static str },
     #[error("another process uses {}: only one process can use a data directory at a time", .0.display())]
     InUse(PathBuf),

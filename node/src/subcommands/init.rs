@@ -10,7 +10,7 @@ use anyhow::{Context, Result, bail};
 use net::Isolated;
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::{Config, SHIPPED, is_loopback, read_text, text_with};
-use shopnode_base::data_dir::{DataDir, write_private};
+use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
 use shopnode_base::secrets::SealKey;
@@ -120,6 +120,9 @@ pub fn configuration(arguments: &InitArguments) -> Result<String> {
     add("cluster.name", arguments.name.clone());
     if file.exists() {
         if let Some((key, _)) = settings.first() {
+            if DataDir::is_initialised(&arguments.data) {
+                return Err(DataDirError::AlreadyInitialised(arguments.data.clone()).into());
+            }
             bail!("{} already exists: set {key} in that file, or remove the file", file.display());
         }
         return read_text(&file).with_context(|| format!("cannot read {}", file.display()));
