@@ -43,7 +43,7 @@ pub enum BackupError {
     CredentialsShape { file: String, detail: &'static str },
     #[error(transparent)]
     Bucket(#[from] BucketError),
-    #[error("backups are not configured on this node: {0} is set")]
+    #[error("backups are not configured on this node: {0}")]
     NotConfigured(&'static str),
     #[error("backup {0} was not found on this node")]
     Unknown(String),

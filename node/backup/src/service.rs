@@ -81,13 +81,21 @@ impl BackupService {
                 Ok(BackupStore::directory(Directory::open(directory.as_ref())?))
             }
             (None, Some(url)) => Ok(BackupStore::bucket(Bucket::open(url, &self.settings.s3, retry_policy)?)),
-            (None, None) => Err(BackupError::NotConfigured("neither backup.directory nor backup.s3.url")),
+            (None, None) => Err(self.not_configured("neither backup.directory nor backup.s3.url is set")),
         }
     }
 
     pub(crate) fn passphrase(&self) -> Result<Passphrase, BackupError> {
         let file = self.settings.passphrase_file.as_ref();
-        Passphrase::read(file.ok_or(BackupError::NotConfigured("no backup.passphrase_file"))?)
+        Passphrase::read(file.ok_or_else(|| self.not_configured("no backup.passphrase_file is set"))?)
+    }
+
+    fn not_configured(&self, cause: &'static str) -> BackupError {
+        BackupError::NotConfigured(if self.settings.is_rehearsal {
+            "a rehearsal ignores [backup]"
+        } else {
+            cause
+        })
     }
 
     pub(crate) fn origin(&self, active_version: u32, now: Timestamp) -> BackupOrigin {

@@ -302,6 +302,8 @@ async fn a_rehearsal_cannot_act_as_the_shop() -> Result<()> {
         orders::settled(&shop, &paid, "open", "paid").await?;
         shop.with_token(old.token()).get("/admin/v1/orders").await?.expect(401)?;
         ensure!(shop.get("/admin/v1/cluster").await?.json()["is_rehearsal"] == true);
+        let refused = shop.post("/admin/v1/backups", &json!({})).await?;
+        ensure!(refused.text.contains("a rehearsal ignores"), "{refused:?}");
         let own = shop.get("/.well-known/jwks.json").await?.expect(200)?;
         let is_new = |key: &Value| !keys.to_string().contains(&key["kid"].to_string());
         ensure!(

@@ -75,7 +75,7 @@ pub(super) fn make(
     retry_policy: RetryPolicy,
 ) -> Result<AmazonS3, BackupError> {
     let file = settings.credentials_file.as_ref();
-    let file = file.ok_or(BackupError::NotConfigured("no credentials file for the bucket"))?;
+    let file = file.ok_or(BackupError::NotConfigured("no credentials file for the bucket is set"))?;
     let credentials = Credentials::read(file)?;
     let mut options = ClientOptions::new()
         .with_timeout(retry_policy.exchange())
