@@ -14,6 +14,9 @@ pub struct BackupView {
     /// The manifest in the backup file, or null if it cannot be read. Verify the backup to confirm that the
     /// manifest is correct.
     pub manifest: Option<BackupManifest>,
+    /// Whether another cluster wrote it: another shop, or this one on the other side of a restore.
+    #[serde(default)]
+    pub is_other_cluster: bool,
 }
 
 /// The metadata that a backup file contains.
@@ -52,6 +55,9 @@ pub struct BackupSpanView {
     pub to_index: u64,
     /// The number of scheduled backups in the span.
     pub backups: u32,
+    /// Whether another cluster wrote it: another shop, or this one on the other side of a restore.
+    #[serde(default)]
+    pub is_other_cluster: bool,
 }
 
 /// The last restore of the shop.

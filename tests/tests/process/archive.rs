@@ -194,6 +194,7 @@ async fn a_restore_undoes_an_import_and_repeats_no_effect() -> Result<()> {
     ensure!(index > last_index + 100_000, "the log reuses index {index}");
     archived(&new, index).await?;
     let spans = new.get("/admin/v1/backups/spans").await?.expect(200)?["data"].take();
+    ensure!(spans[0]["is_other_cluster"] == false && spans[1]["is_other_cluster"] == true, "{spans:#}");
     ensure!(spans[0]["timeline"] != spans[1]["timeline"] && spans[2].is_null(), "{spans:#}");
     ensure!(Restored::from(&destination.arguments(), &[])?.point()?.0 >= index);
     let before = Restored::from(&destination.arguments(), &["--until", &text(&spans[1]["to"])?])?;

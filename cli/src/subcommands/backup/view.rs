@@ -6,7 +6,8 @@ use crate::table::{Cell, Table, Tone};
 
 /// Makes a table with one line for each backup.
 pub fn list(backups: &[BackupView]) -> Table {
-    let mut table = Table::new(&["NAME", "NODE", "MADE", "INDEX", "RECORDS", "BYTES", "DIGEST", "SHOPNODE"]);
+    let mut table =
+        Table::new(&["NAME", "NODE", "MADE", "INDEX", "RECORDS", "BYTES", "DIGEST", "SHOPNODE", "NOTE"]);
     for backup in backups {
         let (name, node, bytes) =
             (Cell::text(&backup.name), Cell::number(backup.node), Cell::number(backup.bytes));
@@ -20,11 +21,12 @@ pub fn list(backups: &[BackupView]) -> Table {
                 bytes,
                 Cell::text(&manifest.digest),
                 Cell::text(&manifest.shopnode),
+                note(backup.is_other_cluster),
             ],
             None => {
                 let unreadable = Cell::text("unreadable").tone(Tone::Bad);
                 let nothing = || Cell::text("-");
-                vec![name, node, unreadable, nothing(), nothing(), bytes, nothing(), nothing()]
+                vec![name, node, unreadable, nothing(), nothing(), bytes, nothing(), nothing(), nothing()]
             }
         });
     }
@@ -33,7 +35,7 @@ pub fn list(backups: &[BackupView]) -> Table {
 
 /// Makes a table with one line for each span. Its times are exact, so that `shopnode restore --until` can take them.
 pub fn spans(spans: &[BackupSpanView]) -> Table {
-    let mut table = Table::new(&["TIMELINE", "FROM", "TO", "FROM INDEX", "TO INDEX", "BACKUPS"]);
+    let mut table = Table::new(&["TIMELINE", "FROM", "TO", "FROM INDEX", "TO INDEX", "BACKUPS", "NOTE"]);
     for span in spans {
         table.row(vec![
             Cell::text(&span.timeline),
@@ -42,7 +44,12 @@ pub fn spans(spans: &[BackupSpanView]) -> Table {
             Cell::number(span.from_index),
             Cell::number(span.to_index),
             Cell::number(span.backups),
+            note(span.is_other_cluster),
         ]);
     }
     table
+}
+
+fn note(is_other_cluster: bool) -> Cell {
+    Cell::text(if is_other_cluster { "another cluster's" } else { "-" })
 }

@@ -38,11 +38,11 @@ pub async fn list_backups(call: &Call, query: &BackupsQuery) -> Result<Page<Back
     let more = found.len() > limit;
     found.truncate(limit);
     let next_cursor = found.last().filter(|_| more).map(|last| Cursor::at(&last.name.to_string()));
-    let data = found.into_iter().map(|shelved| view(node, shelved)).collect();
+    let data = found.into_iter().map(|shelved| view(node, &call.app.backups.cluster_id, shelved)).collect();
     Ok(Page { data, next_cursor })
 }
 
-fn view(node: u64, shelved: StoredBackup) -> BackupView {
+fn view(node: u64, cluster_id: &str, shelved: StoredBackup) -> BackupView {
     let manifest = shelved.manifest.map(|manifest| BackupManifest {
         cluster: manifest.cluster,
         cluster_id: manifest.cluster_id,
@@ -52,7 +52,8 @@ fn view(node: u64, shelved: StoredBackup) -> BackupView {
         created_at: manifest.created_at,
         shopnode: manifest.shopnode,
     });
-    BackupView { name: shelved.name.to_string(), node, bytes: shelved.bytes, manifest }
+    let is_other_cluster = manifest.as_ref().is_some_and(|manifest| manifest.cluster_id != cluster_id);
+    BackupView { name: shelved.name.to_string(), node, bytes: shelved.bytes, manifest, is_other_cluster }
 }
 
 /// Returns the spans of the archive at this node's destination, newest first.
@@ -76,6 +77,7 @@ pub async fn list_spans(call: &Call) -> Result<BackupSpansView, Problem> {
                     to: to.at,
                     to_index: to.index,
                     backups,
+                    is_other_cluster: !timeline.is_of(&service.cluster_id),
                 }
             }));
         }
