@@ -127,8 +127,8 @@ fn of_app(set: oauth::SetApp, before: &oauth::App) -> Option<Command> {
 /// one whose events were replaced by others.
 fn of_endpoint(update: webhook::UpdateWebhook, endpoint: &webhook::Endpoint) -> Option<Command> {
     let has_moved = update.url.is_some_and(|url| url != endpoint.url);
-    let events = update.events.filter(|events| !endpoint.events.iter().all(|old| events.contains(old)));
-    let has_others = events.iter().flatten().any(|new| !endpoint.events.contains(new));
+    let events = update.events.filter(|events| !endpoint.events.iter().all(|old| covers(events, old)));
+    let has_others = events.iter().flatten().any(|new| !covers(&endpoint.events, new));
     let is_enabled = (has_moved || has_others || update.is_enabled == Some(false)).then_some(false);
     let events = events.filter(|_| !has_others);
     let header = update.header.filter(|_| !has_moved);
@@ -143,6 +143,13 @@ fn of_endpoint(update: webhook::UpdateWebhook, endpoint: &webhook::Endpoint) -> 
             header,
         }
         .into()
+    })
+}
+
+/// Returns whether one of the patterns chooses every event that `other` does.
+fn covers(patterns: &[String], other: &str) -> bool {
+    patterns.iter().any(|pattern| {
+        pattern == other || pattern.strip_suffix('*').is_some_and(|start| other.starts_with(start))
     })
 }
 

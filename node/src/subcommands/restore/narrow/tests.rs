@@ -120,6 +120,8 @@ fn an_endpoint_gets_fewer_events_or_is_disabled() {
     state.check(enabled(false), Some(enabled(false)));
     state.check(events("order.* dispute.* stock.*"), None);
     state.check(events("order.*"), Some(events("order.*")));
+    state.check(events("order.placed"), Some(events("order.placed")));
+    state.check(events("*"), None);
     state.check(events("stock.*"), Some(enabled(false)));
     state.check(no_header(), Some(no_header()));
     state.check(
