@@ -66,7 +66,10 @@ impl Later {
             }
             // The end decides: a card that was disabled and then renewed works, with its new code.
             if first.code != last.code {
-                self.repeat.retain(|(command, _)| *command != DisableGiftCard { id }.into());
+                let disable = Command::from(DisableGiftCard { id });
+                let earlier = self.repeat.iter().take(self.timeline_start);
+                self.timeline_start = earlier.filter(|(command, _)| *command != disable).count();
+                self.repeat.retain(|(command, _)| *command != disable);
                 self.add(RenewGiftCard { id, code: last.code.clone(), expires_at: None });
             }
             if last.is_disabled {

@@ -14,9 +14,10 @@ use shopnode_backup::Passphrase;
 use shopnode_backup::archive::{Plan, Point, Restored, Until, Witness};
 use shopnode_backup::error::BackupError;
 use shopnode_base::terms::STORE;
-use storage::{Fault, Read, Store, Txn};
+use storage::{Fault, Read, Store, Txn, View};
 
 use super::access::Lineage;
+use super::narrow::still_holds;
 use super::report::{self, Report, Section};
 
 /// What the restore discards, and what it must do again.
@@ -27,6 +28,8 @@ pub struct Later {
     pub index: u64,
     /// The commands that may take a right away or erase data, in their order and with their times.
     pub repeat: Vec<(Command, Timestamp)>,
+    /// Where the commands of the timeline that is being read begin in `repeat`.
+    pub timeline_start: usize,
     /// The emails that were sent.
     pub sent: BTreeMap<OrderId, Vec<Kind>>,
     /// The staff whose credentials were replaced, with the new ones.
@@ -79,6 +82,7 @@ impl Search<'_> {
             self.replay(plan, Lineage::Same, &mut later)?;
         }
         for other in plan.others.iter().filter(|other| other.end.at > point.at) {
+            later.timeline_start = later.repeat.len();
             let is_later = other.start().is_some_and(|start| start.at > point.at);
             let lineage = if is_later { Lineage::Later } else { Lineage::Parallel };
             match self.load(other, Until::Time(point.at))? {
@@ -156,6 +160,7 @@ impl Search<'_> {
         // A gap may have kept the replay of another timeline before the restored point.
         if point.at >= self.restored.point.at {
             later.compare_orders(&then, &end)?;
+            later.drop_reversed(&then, &end)?;
             later.compare_access(&then, &end, lineage)?;
         }
         Ok(())
@@ -167,6 +172,16 @@ impl Later {
         if command.properties().restore == AfterRestore::Repeat {
             self.repeat.push((command.clone(), at));
         }
+    }
+
+    /// Forgets what the current timeline took away and then gave back.
+    fn drop_reversed(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for (mut command, at) in self.repeat.split_off(self.timeline_start) {
+            if still_holds(&mut command, then, end)? {
+                self.repeat.push((command, at));
+            }
+        }
+        Ok(())
     }
 
     /// Writes what no command does into the restored state. `now` is the time of the restore.

@@ -56,6 +56,41 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
     })
 }
 
+/// Removes from a command what was reversed by the `end` of its timeline. Returns false if that is all of it.
+pub fn still_holds(command: &mut Command, then: &View<'_>, end: &View<'_>) -> Result<bool, Fault> {
+    Ok(match command {
+        Command::Staff(Staff::SetStanding(set)) => {
+            staff::member(end, set.id)?.is_none_or(|last| last.disabled_at.is_some())
+        }
+        Command::Staff(Staff::AssignRole(assign)) => {
+            let both = staff::member(then, assign.id)?.zip(staff::member(end, assign.id)?);
+            both.is_none_or(|(first, last)| first.role != last.role)
+        }
+        Command::Staff(Staff::PutRole(put)) => {
+            put.scopes = staff::scopes_of(end, &put.name)?.unwrap_or(put.scopes);
+            true
+        }
+        Command::Staff(Staff::SetRefundLimit(limit)) => {
+            limit.minor == staff::settings(end)?.refund_limit_minor
+        }
+        Command::Webhook(Webhook::UpdateWebhook(update)) => {
+            if let Some(last) = end.get::<webhook::Endpoints>(&update.id)? {
+                update.url = update.url.take().and(Some(last.url));
+                update.events = update.events.take().and(Some(last.events));
+                update.is_enabled = update.is_enabled.and(Some(last.is_enabled));
+            }
+            true
+        }
+        Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
+            if storefront::storefront(end)?.settings.access == Access::Open {
+                update.settings.access = Access::Open;
+            }
+            true
+        }
+        _ => true,
+    })
+}
+
 /// Keeps a withdrawn consent, and a new email address, because the old one could sign in.
 fn of_customer(update: user::UpdateCustomer, customer: user::Customer) -> Option<Command> {
     let (before, later) = (customer.personal?, update.personal.reveal());

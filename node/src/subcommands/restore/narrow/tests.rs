@@ -9,7 +9,7 @@ use shop::{Command, Private, Timestamp, oauth, staff};
 use shopnode_base::terms::STORE;
 use storage::{MemoryEngine, Store, Table};
 
-use super::narrow;
+use super::{narrow, still_holds};
 use crate::subcommands::restore::change;
 
 pub const ADA: StaffId = StaffId([1; 16]);
@@ -211,4 +211,28 @@ fn a_storefront_is_closed_again_but_never_opened() {
     state(Access::Off, None).check(closed(), None);
     state(Access::Password, old).check(update(Access::Open, new), Some(closed()));
     state(Access::Password, old).check(update(Access::Open, old), None);
+}
+
+#[test]
+fn what_was_given_back_is_not_taken_again() {
+    let state = State::empty()
+        .with::<staff::Members>(ADA, member("packer"))
+        .with::<webhook::Endpoints>(HOOK, endpoint(1));
+    let view = state.0.view().in_scope(STORE);
+    let pause = UpdateWebhook {
+        id: HOOK,
+        if_revision: None,
+        url: None,
+        events: Some(vec!["order.placed".into()]),
+        description: None,
+        is_enabled: Some(false),
+        header: None,
+    };
+    let disable = staff::SetStanding { by: Scopes::EVERY, id: ADA, is_disabled: true };
+    for mut command in [Command::from(pause), disable.into(), staff::SetRefundLimit { minor: 0 }.into()] {
+        assert!(narrow(command.clone(), 0, &view).unwrap().is_some());
+        if still_holds(&mut command, &view, &view).unwrap() {
+            state.check(command, None);
+        }
+    }
 }
