@@ -48,6 +48,8 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let key = send(&old, Method::POST, &format!("clients/{client}/keys"), scopes).await?;
     let order = buy_and_pay(&old).await?;
     let order_path = format!("orders/{}", text(&order["id"])?);
+    let leak = json!({"name": "leak", "code": "LEAK", "kind": "order_percentage", "percent": "90"});
+    send(&old, Method::PUT, "promotions/leak", leak).await?;
     archived(&old, 1).await?;
     let point = mark(&old).await?.to_string();
 
@@ -58,6 +60,7 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     send(&old, Method::POST, &format!("{order_path}/fulfilments"), json!({})).await?;
     let returned =
         create(&format!("{order_path}/returns"), json!({"lines": [{"line": 0, "quantity": 1}]})).await?;
+    send(&old, Method::DELETE, "promotions/leak", Value::Null).await?;
     let declaration =
         json!({"name": "Ada", "email": order["email"], "contract": order["number"].to_string()});
     ensure!(old.post("/store/v1/withdrawals", &declaration).await?.status < 300);
@@ -88,6 +91,7 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let roles = get("roles").await?["data"].take();
     let role = roles.as_array().into_iter().flatten().find(|role| role["name"] == "packer");
     ensure!(role.is_some_and(|role| role["scopes"] == json!(["orders:read"])), "{roles:#}");
+    ensure!(get("promotions/leak").await?.to_string().contains(r#""paused":true"#));
     let report = text(&get("backups/last-restore").await?["report"])?;
     for named in ["Withdrawals", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");

@@ -3,11 +3,13 @@
 
 use shop::payment::gift_card::GiftCards;
 use shop::payment::{DisableGiftCard, RenewGiftCard};
+use shop::pricing::promotion::Promotions;
 use shop::user::{self, AccountMails};
 use shop::{Command, Timestamp, oauth, staff, webhook};
 use storage::{Fault, Read, Span, Table, View};
 
 use super::later::Later;
+use super::narrow::pause;
 use super::report::Section;
 
 /// How a later state relates to the restored one.
@@ -24,6 +26,7 @@ pub enum Lineage {
 impl Later {
     pub fn compare_access(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
         self.compare_accounts(then, end)?;
+        self.compare_promotions(then, end, lineage)?;
         if lineage == Lineage::Same {
             for id in gone::<staff::Members>(then, end)? {
                 self.add(staff::RemoveMember { by: user::Scopes::EVERY, id });
@@ -45,6 +48,20 @@ impl Later {
 
     pub fn add(&mut self, command: impl Into<Command>) {
         self.repeat.push((command.into(), Timestamp::default()));
+    }
+
+    fn compare_promotions(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
+        for record in then.scan::<Promotions>(Span::all()) {
+            let (name, first) = record?;
+            let was_stopped = end.get::<Promotions>(&name)?.map_or(lineage == Lineage::Same, |last| {
+                let ends_sooner = last.until.is_some_and(|new| first.until.is_none_or(|old| new < old));
+                last.paused || last.code != first.code || ends_sooner
+            });
+            if let Some(command) = pause(first).filter(|_| was_stopped) {
+                self.add(command);
+            }
+        }
+        Ok(())
     }
 
     fn compare_gift_cards(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {

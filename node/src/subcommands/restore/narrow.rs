@@ -1,5 +1,7 @@
 //! Reduces a later command to what it took away. What it granted may be the very mistake that the restore undoes.
 
+use shop::pricing::promotion::{Promotion, Promotions};
+use shop::pricing::{Command as Pricing, DeleteCodes, DeletePromotion, PutPromotion};
 use shop::providers::{self, MailServer, SetMailServer, SetStripe};
 use shop::staff::{self, Command as Staff};
 use shop::storefront::{self, Access, Storefront, UpdateStorefront};
@@ -16,6 +18,9 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
         Command::User(User::UpdateCustomer(update)) => {
             state.get::<user::Customers>(&update.id)?.and_then(|customer| of_customer(update, customer))
         }
+        Command::Pricing(
+            Pricing::DeletePromotion(DeletePromotion { name }) | Pricing::DeleteCodes(DeleteCodes { name }),
+        ) => state.get::<Promotions>(&name)?.and_then(pause),
         Command::Staff(command) => of_staff(command, state)?,
         Command::Grant(oauth::Command::SetApp(set)) => {
             state.get::<oauth::Apps>(&set.client)?.and_then(|app| of_app(set, &app))
@@ -87,6 +92,7 @@ pub fn still_holds(command: &mut Command, then: &View<'_>, end: &View<'_>) -> Re
             }
             true
         }
+        Command::Pricing(Pricing::DeletePromotion(delete)) => !end.contains::<Promotions>(&delete.name)?,
         _ => true,
     })
 }
@@ -104,6 +110,11 @@ fn of_customer(update: user::UpdateCustomer, customer: user::Customer) -> Option
     }
     (personal != before)
         .then(|| user::UpdateCustomer { if_revision: customer.revision, personal, ..update }.into())
+}
+
+/// A paused promotion gives nothing away if its code has leaked, and is not lost if it was ended by mistake.
+pub fn pause(promotion: Promotion) -> Option<Command> {
+    (!promotion.paused).then(|| PutPromotion { promotion: Promotion { paused: true, ..promotion } }.into())
 }
 
 fn of_staff(command: Staff, state: &View<'_>) -> Result<Option<Command>, Fault> {

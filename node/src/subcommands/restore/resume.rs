@@ -112,6 +112,9 @@ fn subject(command: &Command) -> Option<String> {
         {
             "storefront (now behind its password)".to_owned()
         }
+        Command::Pricing(shop::pricing::Command::PutPromotion(put)) => {
+            format!("promotion {} (now paused)", put.promotion.name)
+        }
         _ => "shop".to_owned(),
     };
     Some(subject)
