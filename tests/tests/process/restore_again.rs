@@ -50,6 +50,9 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let order_path = format!("orders/{}", text(&order["id"])?);
     let leak = json!({"name": "leak", "code": "LEAK", "kind": "order_percentage", "percent": "90"});
     send(&old, Method::PUT, "promotions/leak", leak).await?;
+    let notes = format!("{order_path}/notes");
+    send(&old, Method::POST, &notes, json!({"text": "indiscreet"})).await?;
+    send(&old, Method::PATCH, &ada, json!({"phone": "+4915112345678"})).await?;
     archived(&old, 1).await?;
     let point = mark(&old).await?.to_string();
 
@@ -61,6 +64,8 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let returned =
         create(&format!("{order_path}/returns"), json!({"lines": [{"line": 0, "quantity": 1}]})).await?;
     send(&old, Method::DELETE, "promotions/leak", Value::Null).await?;
+    send(&old, Method::DELETE, &format!("{notes}/1"), Value::Null).await?;
+    send(&old, Method::PATCH, &ada, json!({"phone": null})).await?;
     let declaration =
         json!({"name": "Ada", "email": order["email"], "contract": order["number"].to_string()});
     ensure!(old.post("/store/v1/withdrawals", &declaration).await?.status < 300);
@@ -92,6 +97,9 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let role = roles.as_array().into_iter().flatten().find(|role| role["name"] == "packer");
     ensure!(role.is_some_and(|role| role["scopes"] == json!(["orders:read"])), "{roles:#}");
     ensure!(get("promotions/leak").await?.to_string().contains(r#""paused":true"#));
+    ensure!(get(&ada).await?["phone"].is_null());
+    let noted = get(&notes).await?.to_string();
+    ensure!(!noted.contains("indiscreet"), "{noted}");
     let report = text(&get("backups/last-restore").await?["report"])?;
     for named in ["Withdrawals", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");

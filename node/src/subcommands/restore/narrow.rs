@@ -97,11 +97,12 @@ pub fn still_holds(command: &mut Command, then: &View<'_>, end: &View<'_>) -> Re
     })
 }
 
-/// Keeps a withdrawn consent, and a new email address, because the old one could sign in.
+/// Keeps removals, a withdrawn consent, and a new email address, because the old one could sign in.
 fn of_customer(update: user::UpdateCustomer, customer: user::Customer) -> Option<Command> {
     let (before, later) = (customer.personal?, update.personal.reveal());
     let mut personal = before.clone();
     personal.0.email.clone_from(&later.email);
+    repeat_removals(&mut personal.0, later);
     let (consent, wanted) = (&mut personal.0.internal.marketing, &later.internal.marketing);
     for (consent, wanted) in [(&mut consent.email, wanted.email), (&mut consent.sms, wanted.sms)] {
         if wanted == Some(false) || *consent == Some(true) {
@@ -110,6 +111,30 @@ fn of_customer(update: user::UpdateCustomer, customer: user::Customer) -> Option
     }
     (personal != before)
         .then(|| user::UpdateCustomer { if_revision: customer.revision, personal, ..update }.into())
+}
+
+fn repeat_removals(personal: &mut user::Personal, later: &user::Personal) {
+    let user::Personal { name, phone, addresses, details, terms, internal, .. } = personal;
+    for (text, last) in [
+        (name, &later.name),
+        (phone, &later.phone),
+        (&mut details.company, &later.details.company),
+        (&mut details.vat_id, &later.details.vat_id),
+        (&mut details.note, &later.details.note),
+        (&mut internal.note, &later.internal.note),
+    ] {
+        if last.as_deref().is_none_or(str::is_empty) && text.is_some() {
+            text.clone_from(last);
+        }
+    }
+    // A corrected address looks like a removed one, and the customer must not lose both versions.
+    if addresses.iter().any(|address| !later.addresses.contains(address)) {
+        addresses.clone_from(&later.addresses);
+    }
+    if later.terms.group.is_none() {
+        terms.group = None;
+    }
+    terms.tax_exemptions.retain(|old| later.terms.tax_exemptions.iter().any(|new| new.area == old.area));
 }
 
 /// A paused promotion gives nothing away if its code has leaked, and is not lost if it was ended by mistake.

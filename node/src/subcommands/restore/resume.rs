@@ -115,6 +115,7 @@ fn subject(command: &Command) -> Option<String> {
         Command::Pricing(shop::pricing::Command::PutPromotion(put)) => {
             format!("promotion {} (now paused)", put.promotion.name)
         }
+        Command::Order(shop::order::Command::DeleteNote(delete)) => delete.order.to_string(),
         _ => "shop".to_owned(),
     };
     Some(subject)

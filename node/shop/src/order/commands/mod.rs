@@ -45,7 +45,7 @@ crate::commands! {
     "place_draft" => place_draft::PlaceDraft { adds_data: true, audited: true, restore: Discard, since: 9 },
     "request_payment" => request_payment::RequestPayment { adds_data: false, audited: true, restore: Discard, since: 9 },
     "add_note" => add_note::AddNote { adds_data: true, audited: true, restore: Discard, since: 9 },
-    "delete_note" => delete_note::DeleteNote { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "delete_note" => delete_note::DeleteNote { adds_data: false, audited: true, restore: Repeat, since: 9 },
     "record_payment" => record_payment::RecordPayment { adds_data: false, audited: true, restore: Discard, since: 9 },
     "cancel_with_options" => cancel_with_options::CancelWithOptions { adds_data: false, audited: true, restore: Discard, since: 9 },
     "correct_contact" => correct_contact::CorrectContact { adds_data: false, audited: true, restore: Discard, since: 9 },
