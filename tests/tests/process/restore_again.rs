@@ -101,7 +101,7 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let noted = get(&notes).await?.to_string();
     ensure!(!noted.contains("indiscreet"), "{noted}");
     let report = text(&get("backups/last-restore").await?["report"])?;
-    for named in ["Withdrawals", &returned, &deleted, &eve, "role packer", "shipped 1"] {
+    for named in ["declared for #", "--rehearse", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");
     }
     ensure!(shop.get("/console/restore").await?.text.contains(&returned));

@@ -7,7 +7,7 @@ use shop::command::AfterRestore;
 use shop::email::{self, Kind};
 use shop::event::{Batch, Counters};
 use shop::ids::{AccountMailId, OrderId, StaffId};
-use shop::order::Orders;
+use shop::order::{self, Orders};
 use shop::user::AccountMails;
 use shop::{Command, Envelope, Timestamp, invoice, staff};
 use shopnode_backup::Passphrase;
@@ -160,6 +160,7 @@ impl Search<'_> {
         // A gap may have kept the replay of another timeline before the restored point.
         if point.at >= self.restored.point.at {
             later.compare_orders(&then, &end)?;
+            later.compare_guard(&then, &end)?;
             later.drop_reversed(&then, &end)?;
             later.compare_access(&then, &end, lineage)?;
         }
@@ -169,7 +170,11 @@ impl Search<'_> {
 
 impl Later {
     fn keep(&mut self, command: &Command, at: Timestamp) {
-        if command.properties().restore == AfterRestore::Repeat {
+        if let Command::Order(order::Command::EraseOrders(erase)) = command {
+            // One at a time, because the restored state may lack some of them.
+            let single = erase.orders.iter().map(|id| order::EraseOrders { orders: vec![*id] });
+            self.repeat.extend(single.map(|erase| (Command::from(erase), at)));
+        } else if command.properties().restore == AfterRestore::Repeat {
             self.repeat.push((command.clone(), at));
         }
     }

@@ -12,6 +12,8 @@ pub const SHOWN_LINES: usize = 10;
 /// Those that the shop stores for the console. They must fit into one command.
 pub const STORED_LINES: usize = 40;
 pub const MAX_STORED_BYTES: usize = 200_000;
+const LOOK_UP: &str = "\nTo see the buyers and items of what is discarded:\n  run `shopnode restore --rehearse` with \
+                       the old timeline as --timeline, another --data, and no --until\n";
 
 /// Returns a function that prints a step now and then. `log` says what the log is replayed for.
 pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool {
@@ -34,6 +36,8 @@ pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool 
 pub enum Section {
     Gaps,
     NotRepeated,
+    GuardRules,
+    Disputes,
     Withdrawals,
     Returns,
     PaidOrders,
@@ -51,11 +55,15 @@ pub enum Section {
 
 /// One line for each subject of each section. It has ids, amounts and states, never personal data.
 #[derive(Debug, Default)]
-pub struct Report(BTreeMap<Section, BTreeMap<String, String>>);
+pub struct Report {
+    sections: BTreeMap<Section, BTreeMap<String, String>>,
+    /// By order id.
+    order_numbers: BTreeMap<String, u64>,
+}
 
 impl Report {
     fn line(&mut self, section: Section, subject: impl Display) -> &mut String {
-        self.0.entry(section).or_default().entry(subject.to_string()).or_default()
+        self.sections.entry(section).or_default().entry(subject.to_string()).or_default()
     }
 
     /// Replaces a subject's line.
@@ -79,19 +87,42 @@ impl Report {
         }
     }
 
+    /// Makes the text show an order's number wherever its id is a word.
+    pub fn number_order(&mut self, id: impl Display, number: u64) {
+        self.order_numbers.insert(id.to_string(), number);
+    }
+
+    fn numbered(&self, text: &str) -> String {
+        let words = text.split(' ').map(|word| match self.order_numbers.get(word) {
+            Some(number) => format!("#{number} ({word})"),
+            None => word.to_owned(),
+        });
+        Vec::from_iter(words).join(" ")
+    }
+
     pub fn has(&self, section: Section) -> bool {
-        self.0.contains_key(&section)
+        self.sections.contains_key(&section)
     }
 
     /// Returns the sections, each after an empty line and with at most `max_lines`.
     pub fn text(&self, max_lines: usize) -> String {
         let mut text = String::new();
-        for (section, lines) in &self.0 {
+        for (section, lines) in &self.sections {
             text.push_str(&format!("\n{} ({}):\n", title(*section), lines.len()));
-            text.extend(lines.iter().take(max_lines).map(|(subject, line)| format!("  {subject}: {line}\n")));
+            text.extend(
+                lines.iter().take(max_lines).map(|(subject, line)| {
+                    format!("  {}: {}\n", self.numbered(subject), self.numbered(line))
+                }),
+            );
             if lines.len() > max_lines {
                 text.push_str(&format!("  and {} more\n", lines.len() - max_lines));
             }
+        }
+        if [Section::Withdrawals, Section::Returns, Section::PaidOrders, Section::UnpaidOrders]
+            .into_iter()
+            .any(|section| self.has(section))
+        {
+            text.push_str(LOOK_UP);
         }
         text
     }
@@ -101,6 +132,8 @@ fn title(section: Section) -> &'static str {
     match section {
         Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",
+        Section::GuardRules => "Guard rules that were added or changed later; set those again that you need",
+        Section::Disputes => "Disputes whose later steps are discarded; check them at the processor",
         Section::Withdrawals => "Withdrawals that are discarded; enter them again before you ship",
         Section::Returns => {
             "Returns whose later steps are discarded; enter them again, but refund none twice"

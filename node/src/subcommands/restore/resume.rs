@@ -116,6 +116,7 @@ fn subject(command: &Command) -> Option<String> {
             format!("promotion {} (now paused)", put.promotion.name)
         }
         Command::Order(shop::order::Command::DeleteNote(delete)) => delete.order.to_string(),
+        Command::Order(shop::order::Command::EraseOrders(erase)) => erase.orders.first()?.to_string(),
         _ => "shop".to_owned(),
     };
     Some(subject)

@@ -3,8 +3,8 @@
 use shop::command::AfterRestore;
 use shop::order::{self, Order, Orders};
 use shop::{
-    Command, Envelope, Event, Money, Timestamp, audit, email, invoice, pricing, returns, sms, staff, user,
-    webhook,
+    Command, Envelope, Event, Money, Timestamp, audit, email, guard, invoice, payment, pricing, returns, sms,
+    staff, user, webhook,
 };
 use storage::{Fault, Read, View};
 
@@ -37,10 +37,24 @@ impl Later {
         report.count(Section::Systems, "events in the feed", 1);
         match event {
             Event::Order(event) => _ = self.orders.insert(event.order()),
+            Event::Payment(
+                payment::Event::DisputeOpened(dispute)
+                | payment::Event::DisputeUpdated(dispute)
+                | payment::Event::DisputeClosed(dispute),
+            ) => {
+                self.orders.insert(dispute.order_id);
+                let state = if dispute.status.is_open() { "open" } else { "closed" };
+                report.note(
+                    Section::Disputes,
+                    dispute.order_id,
+                    format!("{}, {state} at {at}", dispute.amount),
+                );
+            }
             Event::Payment(event) => self.orders.extend(event.order()),
             Event::Invoice(invoice::Event::Issued(invoice::Issued {
                 number, kind, total, order_id, ..
             })) => {
+                self.orders.insert(*order_id);
                 report.note(
                     Section::Invoices,
                     number,
@@ -50,6 +64,7 @@ impl Later {
             Event::Withdrawal(withdrawal) => {
                 let (changed, kind) = (withdrawal.changed(), event.describe().kind());
                 let order = changed.order_id.map_or("no order".to_owned(), |order| order.to_string());
+                self.orders.extend(changed.order_id);
                 let verb = kind.split('.').nth(2).unwrap_or_default();
                 report.add(
                     Section::Withdrawals,
@@ -66,10 +81,12 @@ impl Later {
                 report.add(Section::Returns, format!("#{order_number} ({return_id})"), status.as_str());
             }
             Event::Notification(email::Event::Sent { order, kind, .. }) => {
+                self.orders.insert(*order);
                 self.sent.entry(*order).or_default().push(*kind);
                 report.add(Section::Messages, order, format!("email {}", kind.as_str()));
             }
             Event::Sms(sms::Event::Sent { order, kind, .. }) => {
+                self.orders.insert(*order);
                 report.add(Section::Messages, order, format!("SMS {}", kind.as_str()))
             }
             Event::User(user::Event::CustomerCreated { customer }) => {
@@ -102,9 +119,23 @@ impl Later {
         }
     }
 
+    /// The rules are only listed, because one that locks everybody out may be the reason for the restore.
+    pub fn compare_guard(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        let restored = guard::guard(then)?.rules;
+        for rule in guard::guard(end)?.rules.iter().filter(|rule| !restored.contains(rule)) {
+            self.report.note(
+                Section::GuardRules,
+                &rule.name,
+                format!("its last action was {}", rule.action.as_str()),
+            );
+        }
+        Ok(())
+    }
+
     pub fn compare_orders(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         for id in std::mem::take(&mut self.orders) {
             let Some(last) = end.get::<Orders>(&id)? else { continue };
+            self.report.number_order(id, last.number);
             let (subject, line) = (format!("#{} ({id})", last.number), facts(&last));
             match then.get::<Orders>(&id)? {
                 None if last.captured() > 0 => self.report.note(Section::PaidOrders, subject, line),
