@@ -99,7 +99,7 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     ensure!(get("promotions/leak").await?.to_string().contains(r#""paused":true"#));
     ensure!(get(&ada).await?["phone"].is_null());
     let noted = get(&notes).await?.to_string();
-    ensure!(!noted.contains("indiscreet"), "{noted}");
+    ensure!(!noted.contains("indiscreet") && noted.contains("A restore discarded"), "{noted}");
     let report = text(&get("backups/last-restore").await?["report"])?;
     for named in ["declared for #", "--rehearse", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");

@@ -39,6 +39,8 @@ pub struct Later {
     pub report: Report,
     /// The orders with events since the last comparison.
     pub orders: BTreeSet<OrderId>,
+    /// The orders that were canceled or withdrawn from, in whole or in part.
+    pub called_off: BTreeSet<OrderId>,
 }
 
 struct Watcher(Arc<Mutex<Later>>);

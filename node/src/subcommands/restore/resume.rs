@@ -15,6 +15,8 @@ use crate::subcommands::init::first_commands::run;
 
 /// The longest prefix that the invoice settings accept.
 const MAX_PREFIX_CHARS: usize = 24;
+const CALLED_OFF: &str =
+    "A restore discarded a cancellation or withdrawal for this order. Check it before you ship.";
 
 /// Raises the active version to this program's, because older programs cannot read what a restore has written.
 pub async fn raise_version(replica: &Replica) -> Result<()> {
@@ -65,6 +67,11 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             ),
             (Ok(_), None) => {}
         }
+    }
+    // These come last, because a repeated deletion could hit a new note's id. A missing or erased order rejects its note.
+    for order in std::mem::take(&mut later.called_off) {
+        let note = shop::order::AddNote { order, text: shop::Private(CALLED_OFF.to_owned()) };
+        replica.proposer.run(Actor::System, note.into()).await?;
     }
     Ok(has_revoked_admin)
 }

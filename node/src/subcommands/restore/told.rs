@@ -36,7 +36,17 @@ impl Later {
         let report = &mut self.report;
         report.count(Section::Systems, "events in the feed", 1);
         match event {
-            Event::Order(event) => _ = self.orders.insert(event.order()),
+            Event::Order(event) => {
+                self.orders.insert(event.order());
+                if matches!(
+                    event,
+                    order::Event::CancelRequested(_)
+                        | order::Event::Canceled(_)
+                        | order::Event::UnitsCanceled(_)
+                ) {
+                    self.called_off.insert(event.order());
+                }
+            }
             Event::Payment(
                 payment::Event::DisputeOpened(dispute)
                 | payment::Event::DisputeUpdated(dispute)
@@ -65,6 +75,9 @@ impl Later {
                 let (changed, kind) = (withdrawal.changed(), event.describe().kind());
                 let order = changed.order_id.map_or("no order".to_owned(), |order| order.to_string());
                 self.orders.extend(changed.order_id);
+                if matches!(withdrawal, shop::withdrawal::Event::Declared(_)) {
+                    self.called_off.extend(changed.order_id);
+                }
                 let verb = kind.split('.').nth(2).unwrap_or_default();
                 report.add(
                     Section::Withdrawals,
