@@ -163,6 +163,7 @@ impl Search<'_> {
         if point.at >= self.restored.point.at {
             later.compare_orders(&then, &end)?;
             later.compare_guard(&then, &end)?;
+            later.compare_kafka_groups(&then, &end)?;
             later.drop_reversed(&then, &end)?;
             later.compare_access(&then, &end, lineage)?;
         }

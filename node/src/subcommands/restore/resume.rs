@@ -84,11 +84,12 @@ fn adds_secret(command: &Command) -> bool {
     )
 }
 
-/// Returns what a command changes, for the report. Sessions have a section of their own.
+/// Returns what a command changes, for the report. Sessions have a section of their own, and offsets are no revocations.
 fn subject(command: &Command) -> Option<String> {
     use {staff::Command as Staff, user::Command as User, webhook::Command as Webhook};
     let subject = match command {
         Command::User(User::EndSessions(_))
+        | Command::Broker(shop::broker::Command::CommitKafkaOffsets(_))
         | Command::Staff(Staff::EndSessions(_))
         | Command::Grant(oauth::Command::EndGrant(_)) => return None,
         Command::User(User::EraseCustomer(erase)) => erase.id.to_string(),

@@ -1,12 +1,13 @@
 //! Lists what people and systems outside the shop were told or have received after the restored point.
 
+use shop::broker::{CommitKafkaOffsets, KafkaGroups};
 use shop::command::AfterRestore;
 use shop::order::{self, Order, Orders};
 use shop::{
     Command, Envelope, Event, Money, Timestamp, audit, email, guard, invoice, payment, pricing, returns, sms,
     staff, user, webhook,
 };
-use storage::{Fault, Read, View};
+use storage::{Fault, Read, Span, View};
 
 use super::later::Later;
 use super::report::Section;
@@ -145,6 +146,24 @@ impl Later {
         Ok(())
     }
 
+    /// A Kafka client without a committed offset may start at the end, and miss the event that announces the restore.
+    pub fn compare_kafka_groups(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        let first_discarded = shop::apply::read_counters(then)?.next_seq;
+        for record in end.scan::<KafkaGroups>(Span::all()) {
+            let (group, last) = record?;
+            let (known, mut offsets) =
+                (then.get::<KafkaGroups>(&group)?.unwrap_or_default().offsets, last.offsets);
+            offsets.retain(|partition, _| !known.contains_key(partition));
+            for (seq, _) in offsets.values_mut() {
+                *seq = first_discarded.min(*seq);
+            }
+            if !offsets.is_empty() {
+                self.add(CommitKafkaOffsets { group, offsets });
+            }
+        }
+        Ok(())
+    }
+
     pub fn compare_orders(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         for id in std::mem::take(&mut self.orders) {
             let Some(last) = end.get::<Orders>(&id)? else { continue };
@@ -173,4 +192,28 @@ fn facts(order: &Order) -> String {
         .map(|amount| Money::new(amount, order.currency));
     let shipped: u32 = order.lines.iter().map(order::Line::shipped).sum();
     format!("{}, total {total}, paid {paid}, refunded {refunded}, shipped {shipped}", order.status.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::Command;
+    use shop::broker::{CommitKafkaOffsets, KafkaGroup, KafkaGroups, KafkaOffsets};
+    use shopnode_base::terms::STORE;
+
+    use super::Later;
+    use crate::subcommands::restore::narrow::tests::{AT, State};
+
+    #[test]
+    fn a_later_kafka_group_continues_at_the_restore() {
+        let offsets = |seq: u64| KafkaOffsets::from([(("orders".to_owned(), 0), (seq, String::new()))]);
+        let group = || KafkaGroup { offsets: offsets(50), updated_at: AT };
+        let state = || State::empty().with::<KafkaGroups>("old".into(), group());
+        let (then, end) = (state(), state().with::<KafkaGroups>("new".into(), group()));
+        let (then, end) = (then.0.view().in_scope(STORE), end.0.view().in_scope(STORE));
+        let mut later = Later::default();
+        later.compare_kafka_groups(&then, &end).unwrap();
+        let next = shop::apply::read_counters(&then).unwrap().next_seq;
+        let expected = Command::from(CommitKafkaOffsets { group: "new".into(), offsets: offsets(next) });
+        assert_eq!(later.repeat, [(expected, shop::Timestamp::default())]);
+    }
 }
