@@ -104,7 +104,9 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     for named in ["declared for #", "--rehearse", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");
     }
-    ensure!(shop.get("/console/restore").await?.text.contains(&returned));
+    let page = shop.get("/console/restore").await?.text;
+    ensure!(page.contains(&returned) && !page.contains("Long lists"), "{page}");
+    ensure!(shop.get("/console").await?.text.contains("The shop was restored"));
     Ok(())
 }
 

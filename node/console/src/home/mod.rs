@@ -10,6 +10,7 @@ use shop::{Code, Timestamp};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::report::SalesReportQuery;
+use shopnode_app::backups::last_restore;
 use shopnode_app::lists::list_orders;
 use shopnode_app::{findings, reports};
 use shopnode_gateway::{Policy, Problem, Routes};
@@ -20,6 +21,7 @@ use crate::reports::chart::{points, today};
 use crate::{orders, returns, stock};
 
 const NEWEST_ORDERS: u16 = 5;
+const RESTORE_NOTICE_MILLIS: u64 = 7 * 86_400_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.get("/console", show, Policy::any_staff()).get(
@@ -57,11 +59,19 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         part(&page, Scope::SettingsWrite, checklist::steps(&page)),
         part(&page, Scope::SettingsWrite, checklist::sample(&page)),
     );
+    let restore = part(&page, Scope::BackupsWrite, async {
+        Ok(page.call.app.read_now(|view| Ok(last_restore(view)?))?.value)
+    })
+    .await?;
+    let restored_at = restore
+        .flatten()
+        .map(|restore| restore.restored_at)
+        .filter(|at| page.call.app.clock.now().since(*at) < RESTORE_NOTICE_MILLIS);
     let content = json!({
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
         "sales": sales?, "newest": newest?, "findings": findings?, "checklist": checklist?, "sample": sample?,
         "returns": returns?, "has_sandbox": page.call.app.providers().sandbox,
-        "withdrawals": withdrawals?,
+        "withdrawals": withdrawals?, "restored_at": restored_at,
     });
     Ok(page.show("home/home.html", content))
 }

@@ -37,5 +37,6 @@ async fn restore(page: Page) -> Result<Screen, Problem> {
     let sections = Vec::from_iter(
         sections.map(|section| Vec::from_iter(section.lines().map(|line| line.trim().trim_end_matches(':')))),
     );
-    Ok(page.show("system/restore.html", json!({"restore": restore, "parts": sections})))
+    let is_cut = sections.iter().flatten().any(|line| line.starts_with("and ") && line.ends_with(" more"));
+    Ok(page.show("system/restore.html", json!({"restore": restore, "parts": sections, "is_cut": is_cut})))
 }
