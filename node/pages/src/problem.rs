@@ -6,7 +6,7 @@ use serde::Serialize;
 use shop::Code;
 use shopnode_gateway::{App, Problem, Reader};
 
-use crate::response::{account_frame, rendered, see_other, shop_name};
+use crate::response::{account_frame, rendered, see_other, shop_name, with_banner};
 
 /// Names the text for a problem: `t.problem[code]`, or `t.problem[group]` if the code has no text of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -71,5 +71,13 @@ fn problem_page(
     let shop = shop_name(app).unwrap_or_else(|_| "Shop".to_owned());
     let content = ErrorPage { problem: Explained::of(problem.code()), request, back };
     let frame = account_frame(app, &reader.target, reader.language).ok().flatten();
-    rendered(problem.status(), "error.html", reader.language, &shop, frame.as_ref(), &content).ok()
+    rendered(
+        problem.status(),
+        "error.html",
+        reader.language,
+        &shop,
+        frame.as_ref(),
+        &with_banner(app, content),
+    )
+    .ok()
 }

@@ -41,7 +41,18 @@ pub fn page(
 ) -> Result<Response, Problem> {
     let (shop, language) = (shop_name(&call.app)?, language(&call.headers));
     let frame = account_frame(&call.app, &call.path, language)?;
-    rendered(status, template, language, &shop, frame.as_ref(), content)
+    rendered(status, template, language, &shop, frame.as_ref(), &with_banner(&call.app, content))
+}
+
+/// Adds what `base.html` needs to mark the pages of a rehearsal.
+pub fn with_banner(app: &App, content: impl Serialize) -> impl Serialize {
+    #[derive(Serialize)]
+    struct Marked<T> {
+        is_rehearsal: bool,
+        #[serde(flatten)]
+        content: T,
+    }
+    Marked { is_rehearsal: app.backups.settings.is_rehearsal, content }
 }
 
 /// Answers with the page of a form that was refused. The content has the form after [`Form::refused`](super::Form::refused).

@@ -305,6 +305,7 @@ async fn a_rehearsal_cannot_act_as_the_shop() -> Result<()> {
         ensure!(shop.get("/admin/v1/cluster").await?.json()["is_rehearsal"] == true);
         let refused = shop.post("/admin/v1/backups", &json!({})).await?;
         ensure!(refused.text.contains("a rehearsal ignores"), "{refused:?}");
+        ensure!(shop.with_token(None).get("/console/login").await?.text.contains("This is a rehearsal"));
         let own = shop.get("/.well-known/jwks.json").await?.expect(200)?;
         let is_new = |key: &Value| !keys.to_string().contains(&key["kid"].to_string());
         ensure!(
