@@ -38,6 +38,10 @@ pub trait PaymentProvider: Send + Sync + 'static {
     fn list_payments<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<Observed>>;
     /// Returns a page of the account's refunds, newest first.
     fn list_refunds<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedRefund>>;
+    /// Returns a page of the account's disputes, newest first.
+    fn list_disputes<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedDispute>>;
+    /// Returns the dispute as it is now.
+    fn retrieve_dispute<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedDispute>;
     /// Refunds captured money.
     fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund>;
     /// Returns the refund as it is now.

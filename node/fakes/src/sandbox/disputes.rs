@@ -3,9 +3,9 @@
 //! Source: <https://docs.stripe.com/api/disputes/object>.
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::store::App;
+use super::store::{App, Intent};
 use super::webhooks::Notice;
 
 /// How long the merchant has for a response.
@@ -65,7 +65,17 @@ pub(super) fn change(app: &App, change: &Change) -> Result<(), &'static str> {
     };
     let created_s = charge.dispute.map_or_else(|| app.now_s(), |dispute| dispute.created_s);
     charge.dispute = Some(Dispute { status, created_s });
-    let object = json!({
+    let notice = object(intent).map(|object| Notice { kind, object });
+    drop(store);
+    app.announce(notice.into_iter().collect());
+    Ok(())
+}
+
+/// Returns the dispute of a payment, if it has one.
+pub(super) fn object(intent: &Intent) -> Option<Value> {
+    let charge = intent.charge.as_ref()?;
+    let Dispute { status, created_s } = charge.dispute?;
+    Some(json!({
         "id": charge.id.replacen("ch_", "du_", 1),
         "object": "dispute",
         "amount": charge.captured,
@@ -80,8 +90,5 @@ pub(super) fn change(app: &App, change: &Change) -> Result<(), &'static str> {
         "payment_intent": intent.id,
         "reason": "fraudulent",
         "status": status,
-    });
-    drop(store);
-    app.announce(vec![Notice { kind, object }]);
-    Ok(())
+    }))
 }

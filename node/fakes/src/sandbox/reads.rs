@@ -12,7 +12,7 @@ use super::pipeline::{admit, apply_before, refused};
 use super::refusal::Refusal;
 use super::server::Disconnect;
 use super::store::{App, Intent, Store};
-use super::{authentication, checkout, objects};
+use super::{authentication, checkout, disputes, objects};
 
 type ReadResult = Result<Value, Refusal>;
 
@@ -194,6 +194,45 @@ pub(super) async fn refunds(
         };
         let newest = ids.iter().rev().take(limit).filter_map(|id| store.refunds.get(*id));
         Ok(objects::list("/v1/refunds", newest.map(objects::refund).collect(), ids.len() > limit))
+    })
+    .await
+}
+
+pub(super) async fn dispute(
+    State(app): State<App>,
+    Extension(disconnect): Extension<Disconnect>,
+    Path(id): Path<String>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Response {
+    answer_read(&app, &disconnect, &headers, query, |store, form| {
+        form.finish()?;
+        let mut all = store.intents.values().filter_map(disputes::object);
+        all.find(|dispute| dispute["id"] == id).ok_or_else(|| Refusal::missing("dispute", &id))
+    })
+    .await
+}
+
+/// Lists disputes, newest first. Source: <https://docs.stripe.com/api/disputes/list>.
+pub(super) async fn disputes(
+    State(app): State<App>,
+    Extension(disconnect): Extension<Disconnect>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Response {
+    answer_read(&app, &disconnect, &headers, query, |store, mut form| {
+        let from_s = form.take_i64("created[gte]")?;
+        let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
+        form.finish()?;
+        let mut found: Vec<Value> = store.intents.values().filter_map(disputes::object).collect();
+        found.sort_by_cached_key(|dispute| (dispute["created"].as_i64(), dispute["id"].to_string()));
+        if let Some(after) = after {
+            let place = found.iter().position(|dispute| dispute["id"] == after);
+            found.truncate(place.ok_or_else(|| Refusal::missing("dispute", &after))?);
+        }
+        found.retain(|dispute| dispute["created"].as_i64() >= from_s);
+        let has_more = found.len() > limit;
+        Ok(objects::list("/v1/disputes", found.into_iter().rev().take(limit).collect(), has_more))
     })
     .await
 }

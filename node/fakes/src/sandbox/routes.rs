@@ -35,6 +35,8 @@ pub(super) fn router(app: App) -> Router {
         .route("/v1/checkout/sessions", post(create_session).get(reads::sessions))
         .route("/v1/checkout/sessions/{id}", get(reads::session))
         .route("/v1/checkout/sessions/{id}/expire", post(expire_session))
+        .route("/v1/disputes", get(reads::disputes))
+        .route("/v1/disputes/{id}", get(reads::dispute))
         .route("/v1/refunds", post(refund).get(reads::refunds))
         .route("/v1/refunds/{id}", get(reads::refund))
         .route(Operation::Calculate.path(), tax(Operation::Calculate))

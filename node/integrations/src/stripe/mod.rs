@@ -7,6 +7,7 @@ mod account;
 mod checkout;
 mod client;
 mod config;
+mod disputes;
 mod failure;
 mod find;
 mod objects;
@@ -31,7 +32,7 @@ use secrecy::{ExposeSecret, SecretString};
 
 use crate::payment::{
     Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, ListSince, Listed, Observed,
-    ObservedRefund, ObservedSession, PaymentProvider, Refund, Retrieve,
+    ObservedDispute, ObservedRefund, ObservedSession, PaymentProvider, Refund, Retrieve,
 };
 
 pub(super) use config::is_loopback;
@@ -98,6 +99,14 @@ impl PaymentProvider for Stripe {
 
     fn list_refunds<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedRefund>> {
         Box::pin(pages::since(&self.client, "/v1/refunds", request, objects::RefundObject::observed))
+    }
+
+    fn list_disputes<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedDispute>> {
+        Box::pin(disputes::list(&self.client, request))
+    }
+
+    fn retrieve_dispute<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedDispute> {
+        Box::pin(disputes::retrieve(&self.client, request))
     }
 
     fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund> {

@@ -13,7 +13,8 @@ use tokio::net::TcpListener;
 
 use super::harness::{Harness, WEBHOOK_SECRET, authorize, key, reserve};
 use crate::payment::{
-    Authorize, Capture, IdempotencyKey, Operation, PaymentProvider, PaymentStatus, Refund, Source,
+    Authorize, Capture, IdempotencyKey, ListSince, Operation, PaymentProvider, PaymentStatus, Refund,
+    Retrieve, Source,
 };
 use crate::stripe::webhook::{Event, Notice, SigningSecrets, receive};
 
@@ -230,4 +231,16 @@ async fn a_disputed_charge_is_refunded_only_after_the_dispute_is_won() {
     assert_eq!(kinds(&events), ["charge.dispute.created", "charge.dispute.closed"]);
     assert!(events.iter().all(|event| event.notice != Notice::Ignored));
     assert_eq!(refund(2).await, Ok(()));
+
+    let list = async |created_from_s: i64, after: Option<String>| {
+        let request = ListSince { created_from_s, after };
+        harness.stripe.list_disputes(&request).await.map(|page| page.items)
+    };
+    let listed = list(0, None).await.unwrap().remove(0);
+    let request = Retrieve { provider_id: listed.dispute.object.clone(), traceparent: None };
+    assert_eq!(harness.stripe.retrieve_dispute(&request).await.unwrap(), listed);
+    assert_eq!(events[1].notice, Notice::Dispute(listed));
+    assert!(list(i64::MAX, None).await.unwrap().is_empty());
+    assert!(list(0, Some(request.provider_id)).await.unwrap().is_empty());
+    assert_eq!(list(0, Some("du_0".to_owned())).await.unwrap_err().code(), "resource_missing");
 }
