@@ -42,6 +42,13 @@ impl Old {
         Ok((text(&placed["id"])?, text(&placed["payment_attempt"]["id"])?))
     }
 
+    async fn dispute(&self, order: &str, status: &str) -> Result<()> {
+        let ledger = orders::ledger(&self.dev).await?;
+        let charge = ledger.iter().find(|entry| entry["metadata"]["order"] == order).context("a charge")?;
+        let change = json!({"dispute": {"payment_intent": charge["payment_intent"], "status": status}});
+        control(&self.dev, &change).await.map(drop)
+    }
+
     async fn again(&mut self, workers: bool) -> Result<()> {
         self.dev.kill_node().await?;
         self.dev.set_environment(WORKERS, if workers { "true" } else { "false" });
@@ -133,16 +140,28 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_never_sent_is_sent_once() -> Result<()> {
+async fn what_was_never_sent_is_sent_once_and_disputes_catch_up() -> Result<()> {
     let mut old = Old::new().await?;
+    let ((won, _), (disputed, _)) = (old.place().await?, old.place().await?);
+    for order in [&won, &disputed] {
+        orders::settled(&old.dev.admin(), order, "open", "paid").await?;
+    }
+    control(&old.dev, &json!({"webhooks": {"mode": "deliver"}})).await?;
+    old.dispute(&won, "needs_response").await?;
+    orders::settled(&old.dev.admin(), &won, "open", "disputed").await?;
+    control(&old.dev, &json!({"webhooks": {"mode": "off"}})).await?;
     old.again(false).await?;
     let (order, _) = old.place().await?;
     let backup = old.back_up().await?;
     old.dev.kill_node().await?;
     did(&old.dev, &order, &[]).await?;
+    old.dispute(&won, "won").await?;
+    old.dispute(&disputed, "needs_response").await?;
     let new = old.restore(&backup).await?;
     new.attempt_is(&order, "captured").await?;
     did(&old.dev, &order, &["charge 1998"]).await?;
+    orders::settled(&new.api, &won, "open", "paid").await?;
+    orders::settled(&new.api, &disputed, "open", "disputed").await?;
     Ok(())
 }
 

@@ -92,7 +92,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "payments_unreconciled",
         "The card processor may have payments that the restored shop does not know",
-        "The shop is reading the processor's payments and refunds. If this finding stays, the log has the cause. A restricted key must be able to list both.",
+        "The shop is reading the processor's payments, refunds and disputes. If this finding stays, the log has the cause. A restricted key must be able to read all three.",
     ),
     page(
         "payment_unmatched",

@@ -4,12 +4,12 @@
 use shop::Timestamp;
 use shop::ids::PaymentId;
 use shop::order::Orders;
-use shop::payment::{Observe, Provider, Source, State, queries};
+use shop::payment::{Observe, ObserveDispute, OpenDisputes, Provider, Source, State, queries};
 use shop::restore::{PROCESSORS, Reconciliations, ReportReconciled};
 use shopnode_integrations::payment::{
-    CallError, ListSince, Observed, PaymentProvider, PaymentStatus, Retrieve,
+    CallError, ListSince, Observed, ObservedDispute, PaymentProvider, PaymentStatus, Retrieve,
 };
-use storage::Read;
+use storage::{Fault, Read, Span, View};
 use tracing::{info, warn};
 
 use super::call_context::seconds;
@@ -24,6 +24,8 @@ const ORDERS_PER_READ: usize = 100;
 enum Failure {
     #[error(transparent)]
     Call(#[from] CallError),
+    #[error("payments and refunds are compared, but disputes cannot be read: {0}")]
+    Disputes(CallError),
     #[error(transparent)]
     Worker(#[from] WorkerError),
 }
@@ -68,10 +70,25 @@ async fn run_if_due(
         }
         comparison.authorizations().await?;
         comparison.refunds(since).await?;
+        // These come last, so that the rest is compared even if the key may not read them.
+        comparison.disputes(since).await?;
         context.submit_and_see(ReportReconciled { processor, began_at }, None).await?;
         info!(processor = name, %since, "the payments since the restore are reconciled");
     }
     Ok(false)
+}
+
+/// Returns the processor's ids of the disputes that the shop has as undecided.
+fn open_disputes(view: &View<'_>, processor: Provider) -> Result<Vec<String>, Fault> {
+    let mut ids = Vec::new();
+    for entry in view.scan::<OpenDisputes>(Span::all()) {
+        let Some(order) = view.get::<Orders>(&entry?.0)? else { continue };
+        for attempt in order.attempts.iter().filter(|attempt| attempt.provider == processor) {
+            let open = attempt.disputes.iter().filter(|dispute| dispute.status.is_open());
+            ids.extend(open.map(|dispute| dispute.object.clone()));
+        }
+    }
+    Ok(ids)
 }
 
 struct Comparison<'a> {
@@ -122,6 +139,42 @@ impl Comparison<'_> {
             let Some(next) = page.next else { return Ok(()) };
             request.after = Some(next);
         }
+    }
+
+    async fn disputes(&self, since: Timestamp) -> Result<(), Failure> {
+        // An older dispute may have ended, and the list selects by the time of opening.
+        let processor = self.processor;
+        for provider_id in self.context.read(move |view| open_disputes(view, processor)).await? {
+            match self.adapter.retrieve_dispute(&Retrieve { provider_id, traceparent: None }).await {
+                Err(error) if error.code() == "resource_missing" => {}
+                dispute => self.report_dispute(dispute.map_err(Failure::Disputes)?).await?,
+            }
+        }
+        let mut request = ListSince { created_from_s: seconds(since), after: None };
+        loop {
+            let page = self.adapter.list_disputes(&request).await.map_err(Failure::Disputes)?;
+            for dispute in page.items {
+                self.report_dispute(dispute).await?;
+            }
+            let Some(next) = page.next else { return Ok(()) };
+            request.after = Some(next);
+        }
+    }
+
+    async fn report_dispute(&self, observed: ObservedDispute) -> Result<(), Failure> {
+        let ObservedDispute { provider_id, dispute } = observed;
+        let payment_object = provider_id.clone().unwrap_or_default();
+        let mut command = ObserveDispute { provider: self.processor, payment: None, payment_object, dispute };
+        if let Some(provider_id) = provider_id {
+            // A dispute does not have the payment's metadata.
+            command.payment = match self.adapter.retrieve(&Retrieve { provider_id, traceparent: None }).await
+            {
+                Err(error) if error.code() == "resource_missing" => None,
+                payment => payment?.attempt_id.and_then(|id| id.parse().ok()),
+            };
+        }
+        self.context.submit(command, None).await?;
+        Ok(())
     }
 
     /// A payment that has failed matters only to an order that would give its id to a new attempt.
