@@ -73,6 +73,10 @@ def move_in(merchant):
 def follow(merchant, port):
     merchant.page.goto(f"{SHOP}/console/settings/webhooks")
     merchant.click("Add an endpoint")
+    merchant.fill({"URL": f"http://127.0.0.1:{port}/", "Events": "custmer.*", "HTTP header": "X-Key: 1"})
+    with merchant.page.expect_navigation():
+        merchant.click("Create endpoint")
+    merchant.sees("Enter this again.")
     merchant.send("Create endpoint", {"URL": f"http://127.0.0.1:{port}/", "Events": "customer.*", "Description": "ERP",
                                       "HTTP header": f"Authorization: Basic {CREDENTIALS}"})
     secret = merchant.page.locator(".secret code").inner_text()

@@ -89,7 +89,13 @@ impl Fields {
         let mut shown = self.shown.lock().unwrap_or_else(PoisonError::into_inner);
         shown.push(Seen(name.to_owned(), kind, stored));
         let error = self.errors.get(name).and_then(|errors| errors.first()).cloned();
-        Ok(context! { id => format!("{}-{}", self.name, shown.len()), name, value, theirs, error })
+        // A secret is never sent back to the browser, so a refused form has lost it.
+        let is_cleared = kind == Kind::Secret
+            && self.problem().is_some()
+            && self.sent.as_ref().is_some_and(|(form, _)| !form.text(name).is_empty());
+        Ok(
+            context! { id => format!("{}-{}", self.name, shown.len()), name, value, theirs, error, is_cleared },
+        )
     }
 
     /// Returns the names of a list's new items: as many as the form had, and one more for its button.
