@@ -98,6 +98,8 @@ def follow(merchant, port):
     merchant.send("Save", {"Send events to this endpoint": False})
     merchant.sees("Nothing is sent now.")
     assert CREDENTIALS not in merchant.page.content() + str(api("GET", "/admin/v1/webhooks"))
+    merchant.click("More actions")
+    merchant.click("Remove the header")
     merchant.send("Remove the header")
     assert api("GET", "/admin/v1/webhooks")["data"][0]["header_name"] is None
     merchant.click("More actions")
