@@ -158,7 +158,11 @@ fn sealed_header(call: &Call, Private(line): Private<String>) -> Result<Option<H
 /// Returns the name and the value. An error never quotes the line, because it is a secret.
 fn split_header(line: &str) -> Result<(&str, &str), &'static str> {
     let expected = "expected a header as `Name: value`, in one line of at most 4,096 ASCII characters";
-    let (name, value) = line.trim().split_once(": ").ok_or(expected)?;
+    // The space tells a header from `user:password`, whose first part would be stored and shown unencrypted.
+    let (name, value) = line
+        .trim()
+        .split_once(": ")
+        .ok_or("expected a header as `Name: value`, with a space after the colon")?;
     let lower = HeaderName::from_bytes(name.as_bytes()).map_err(|_| expected)?;
     if line.len() > MAX_HEADER_BYTES || !value.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
         return Err(expected);
@@ -207,6 +211,7 @@ mod tests {
     #[test]
     fn a_header_is_one_line_with_a_free_name() {
         assert_eq!(split_header(" X-Key:  a: b\n"), Ok(("X-Key", "a: b")));
+        assert!(split_header("X-Key:a").unwrap_err().contains("a space after the colon"));
         let long = format!("A: {}", "b".repeat(MAX_HEADER_BYTES));
         for line in
             ["ada:password", "A: ", "A B: c", "A: b\r\nC: d", "A: é", "Host: a", "Webhook-Id: 1", &long]
