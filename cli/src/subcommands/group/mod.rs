@@ -2,12 +2,15 @@
 
 mod view;
 
+use serde::de::IgnoredAny;
+use shopnode_api_types::Page;
 use shopnode_api_types::broker::{EpochView, GroupView, GroupsQuery, PositionInput};
 use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Paging};
 
 /// Show consumer groups and reset their offsets
@@ -51,12 +54,17 @@ impl Group {
                 if kafka {
                     paging::list(context, &op::ListKafkaGroups.at([]), paging, query, view::kafka).await
                 } else {
-                    paging::list(context, &op::ListGroups.at([]), paging, query, view::list).await
+                    paging::list(context, &op::ListGroups.at([]), paging, query, view::list).await?;
+                    point_to_kafka(context).await;
+                    Ok(())
                 }
             }
             Self::Get { group } => {
-                let answer = context.client.get(&op::GetGroup.at([&group]), &()).await?;
-                context.output.answer(&answer.body, |group: &GroupView| view::one(group))
+                let answer = context.client.get(&op::GetGroup.at([&group]), &()).await;
+                if matches!(&answer, Err(Failure::Refused(refusal)) if refusal.status == 404) {
+                    point_to_kafka(context).await;
+                }
+                context.output.answer(&answer?.body, |group: &GroupView| view::one(group))
             }
             Self::Reset { group, topic, partition, to } => {
                 let sentence = format!("{group} resumes partition {partition} of {topic} after {to}");
@@ -67,5 +75,17 @@ impl Group {
                 })
             }
         }
+    }
+}
+
+/// Mentions the groups of Kafka consumers, if there are any. An older node cannot list them, which is no error.
+async fn point_to_kafka(context: &Context) {
+    if context.output.is_json() {
+        return;
+    }
+    let answer = context.client.get(&op::ListKafkaGroups.at([]), &()).await;
+    let page = answer.and_then(|answer| output::read::<Page<IgnoredAny>>(&answer.body));
+    if page.is_ok_and(|page| !page.data.is_empty()) {
+        context.output.say("groups of Kafka consumers are listed separately: shopctl group list --kafka");
     }
 }

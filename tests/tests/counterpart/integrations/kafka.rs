@@ -111,6 +111,8 @@ async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> R
     ensure!(output == "erp EMPTY\n", "{output}{errors}");
     let listed = shopctl(&[("SHOPNODE_DEV_JSON", &dev.home())], &["group", "list", "--kafka"], "")?.done()?;
     ensure!(listed.contains("erp") && listed.contains("orders"), "{listed}");
+    let missing = shopctl(&[("SHOPNODE_DEV_JSON", &dev.home())], &["group", "get", "erp"], "")?;
+    ensure!(missing.stderr.contains("--kafka"), "{missing:#?}");
     let (output, errors) = run(&key_with(&dev.admin(), "orders:read").await?, "-C -t orders -e").await?;
     ensure!(output.is_empty() && errors.contains("lacks the scope events:read"), "{output}{errors}");
     let (_, errors) = run(key, "-P -t orders <<<hello").await?;
