@@ -21,7 +21,7 @@ pub fn list(groups: &[GroupView]) -> Table {
 
 /// Makes a table with one line for each topic of each Kafka group.
 pub fn kafka(groups: &[KafkaGroupView]) -> Table {
-    let mut table = Table::new(&["GROUP", "TOPIC", "OFFSET", "LAG", "COMMITTED"]);
+    let mut table = Table::new(&["GROUP", "TOPIC", "OFFSET", "LAG (ALL TOPICS)", "COMMITTED"]);
     for group in groups {
         for at in &group.topics {
             table.row(vec![
