@@ -128,3 +128,14 @@ fn product_data_names_images_by_number_and_variants_by_value() {
     assert_eq!(body["details"], details);
     assert_eq!(body["variants"][0]["details"], json!({"net_content": {"quantity": 250, "unit": "g"}}));
 }
+
+#[test]
+fn unmatched_payments_come_with_a_warning_until_they_are_compared() {
+    let finding = json!({"code": "payments_unreconciled", "cause": "not yet compared", "command": ""});
+    for (findings, warns) in [(ok(json!({"data": [finding]})), true), (ok(json!({"data": []})), false)] {
+        let shop = FakeShop::start(vec![ok(json!({"data": [], "next_cursor": null})), findings]);
+        let line = format!("--server {} payment unmatched", shop.url());
+        let ran = User::new().run_with_input(&line.split(' ').collect::<Vec<_>>(), "");
+        assert_eq!((ran.code, ran.stderr.contains("not yet compared")), (0, warns), "{ran:?}");
+    }
+}

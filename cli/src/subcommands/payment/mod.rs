@@ -9,6 +9,7 @@ use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::money::Money;
 use shop::order::{FulfilmentStatus, Status};
 use shop::payment::State;
+use shopnode_api_types::cluster::FindingsView;
 use shopnode_api_types::payment::{AttemptView, CaptureInput, RefundInput, RefundView};
 use shopnode_api_types::{Cursor, Limit, Reference};
 use shopnode_operations::{self as op, Operation, Target};
@@ -99,6 +100,15 @@ pub struct Part {
     pub amount: Option<Money>,
 }
 
+/// Says so if the comparison after a restore is not over. A key that may not read the findings gets no warning.
+async fn warn_if_unreconciled(context: &Context) {
+    let answer = context.client.get(&op::ListFindings.at([]), &()).await;
+    let Ok(findings) = answer.and_then(|answer| output::read::<FindingsView>(&answer.body)) else { return };
+    for finding in findings.data.iter().filter(|finding| finding.code == "payments_unreconciled") {
+        context.output.say(&format!("warning: this list may be incomplete: {}", finding.cause));
+    }
+}
+
 impl Payment {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
@@ -108,7 +118,10 @@ impl Payment {
             }
             Self::Unmatched { paging } => {
                 let query = |limit, cursor| ListQuery { limit, cursor, status: None };
-                paging::list(context, &op::ListUnmatchedPayments.at([]), paging, query, view::unmatched).await
+                paging::list(context, &op::ListUnmatchedPayments.at([]), paging, query, view::unmatched)
+                    .await?;
+                warn_if_unreconciled(context).await;
+                Ok(())
             }
             Self::Resolve { id } => {
                 let answer =
