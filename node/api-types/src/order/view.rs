@@ -152,7 +152,7 @@ impl OrderView {
             phone: personal.and_then(|personal| personal.phone.clone()).map(Private),
             details: Private(personal.map(|personal| personal.details.clone()).unwrap_or_default()),
             internal: Private::default(),
-            payment_attempt: attempts.last().cloned(),
+            payment_attempt: order.latest_attempt().and_then(|(position, _)| attempts.get(position).cloned()),
             payment_attempts: attempts,
             refunds: RefundView::all(id, order),
             fulfilments: FulfilmentView::all(id, order),

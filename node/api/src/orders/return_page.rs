@@ -72,7 +72,7 @@ impl PageStatus {
         match order.status {
             Status::Open | Status::Completed => PageStatus::Confirmed,
             Status::Canceled | Status::Expired => PageStatus::Over,
-            Status::PendingPayment => match order.attempts.last() {
+            Status::PendingPayment => match order.latest_attempt().map(|(_, attempt)| attempt) {
                 Some(attempt) if attempt.provider == Provider::GiftCard => PageStatus::PartlyPaid,
                 Some(attempt) if attempt.is_clearing() => PageStatus::Clearing,
                 Some(attempt) if !attempt.state.is_final() || attempt.state == State::Captured => {

@@ -72,7 +72,9 @@ impl Payment {
             Some((_, attempt)) if attempt.is_clearing() => Payment::Clearing,
             Some(_) if provider_page(order).is_some() => Payment::Started,
             Some(_) => Payment::Checking,
-            None if order.attempts.last().is_some_and(is_declined) => Payment::Failed,
+            None if order.latest_attempt().map(|(_, attempt)| attempt).is_some_and(is_declined) => {
+                Payment::Failed
+            }
             None if is_further => Payment::Balance,
             None => Payment::Needed,
         }

@@ -25,6 +25,13 @@ impl Attempt {
     }
 }
 
+impl Order {
+    /// Returns the last attempt that is no placeholder.
+    pub fn latest_attempt(&self) -> Option<(usize, &Attempt)> {
+        self.attempts.iter().enumerate().rfind(|(_, attempt)| !attempt.is_placeholder())
+    }
+}
+
 /// Adds placeholders up to `position`, if a restore may have lost those attempts. Returns whether it added any.
 pub(super) fn add_placeholders(
     ctx: &Ctx<'_, '_>,
@@ -35,7 +42,8 @@ pub(super) fn add_placeholders(
     let is_lost = (order.attempts.len()..MAX_ATTEMPTS).contains(&position)
         && ctx.tx.get::<LastRestore>(&())?.is_some_and(|restore| order.created_at <= restore.at);
     if is_lost {
-        let blank = Attempt::new(ctx.now, provider, String::new(), CaptureMode::Automatic, 0);
+        // Reports date a cancellation by the latest attempt, which this must not become.
+        let blank = Attempt::new(order.created_at, provider, String::new(), CaptureMode::Automatic, 0);
         order.attempts.resize(
             position + 1,
             Attempt { state: State::Canceled, failure: Some(LOST.to_owned()), ..blank },

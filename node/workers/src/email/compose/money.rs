@@ -95,7 +95,11 @@ impl Facts<'_> {
 
     /// Says what becomes of a payment that was still open when the order was canceled.
     pub(super) fn not_collected(&self) -> Option<String> {
-        let attempt = self.order.attempts.last().filter(|attempt| attempt.captured == 0)?;
+        let attempt = self
+            .order
+            .latest_attempt()
+            .map(|(_, attempt)| attempt)
+            .filter(|attempt| attempt.captured == 0)?;
         let name = match attempt.provider {
             Provider::Manual => "no_need_to_pay",
             _ if attempt.authorized > 0 => "not_charged",
