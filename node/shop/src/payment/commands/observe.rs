@@ -200,19 +200,21 @@ impl Observer {
         else {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
-        let Some(mut draft) = Draft::find(ctx, order)? else {
-            // This is how staff have resolved the payment.
-            if let Some((_, object)) = &report.payment
-                && report.status != RefundStatus::Failed
-                && is_resolved(ctx, self.provider, object)?
+        let unplaced = |ctx: &mut Ctx<'_, '_>, why| match &report.payment {
+            // This is how staff have resolved its payment.
+            Some((_, object))
+                if report.status != RefundStatus::Failed && is_resolved(ctx, self.provider, object)? =>
             {
-                return Ok(Outcome::Payment(payment::Outcome::NothingNew));
+                Ok(Outcome::Payment(payment::Outcome::NothingNew))
             }
-            return quarantine(ctx, Mismatch::NoSuchPayment, &stranger);
+            _ => quarantine(ctx, why, &stranger),
+        };
+        let Some(mut draft) = Draft::find(ctx, order)? else {
+            return unplaced(ctx, Mismatch::NoSuchPayment);
         };
         let position = match self.place_refund(ctx, &mut draft, report)? {
             Ok(position) => position,
-            Err(why) => return quarantine(ctx, why, &stranger),
+            Err(why) => return unplaced(ctx, why),
         };
         let refund_id = RefundId::of(order, position as u8 + 1);
         let currency = draft.order.currency;
