@@ -47,7 +47,7 @@ impl Work<'_> {
                 Ok(mut refunds) => {
                     refunds.retain(|refund| self.is_named(refund, call));
                     namesakes = refunds.len();
-                    refunds.retain(|refund| !matches!(refund.status, RefundStatus::Failed { .. }));
+                    refunds.retain(|refund| !has_failed(refund));
                     Ok(self.unknown_among(&refunds))
                 }
                 Err(error) => Err(error),
@@ -166,6 +166,7 @@ impl Work<'_> {
     ) -> Result<(), WorkerError> {
         let adapter = self.provider(provider)?;
         let traceparent = self.trace.as_ref().map(format_traceparent);
+        let is_search = object.is_none();
         let looked = match (of_refund, object, &self.call_context.hosted) {
             (false, _, Some(hosted)) => self.look_up_session(adapter.as_ref(), hosted, call).await,
             (false, Some(provider_id), None) => {
@@ -194,6 +195,15 @@ impl Work<'_> {
                 self.submit(ReportAbsent { fence: self.fence.clone(), call }).await
             }
             Ok(answers) if self.observe_all(provider, &answers).await? => Ok(()),
+            // Only lost refunds with the same id, and they have sent nothing.
+            Ok(answers)
+                if is_search
+                    && answers
+                        .iter()
+                        .all(|answer| matches!(answer, Answer::Refund(refund) if has_failed(refund))) =>
+            {
+                self.submit(ReportAbsent { fence: self.fence.clone(), call }).await
+            }
             // None of it belongs to the order. Recorded, so that the next look-up waits longer.
             Ok(_) => self.submit(ReportNoAnswer { fence: self.fence.clone(), call }).await,
             Err(error) => {
@@ -278,13 +288,19 @@ impl Work<'_> {
         }
         let refunds = Vec::from_iter(payments.iter().flat_map(Observed::refunds_in_order));
         let is_sought = |refund: &ObservedRefund| {
-            self.is_named(refund, call) && !self.call_context.refunds.contains(&refund.provider_refund_id)
+            self.is_named(refund, call)
+                && !has_failed(refund)
+                && !self.call_context.refunds.contains(&refund.provider_refund_id)
         };
         if payments.iter().all(|payment| payment.refunds_complete) || refunds.iter().any(is_sought) {
             return Ok(refunds);
         }
         Err(unknown("the provider did not list all refunds"))
     }
+}
+
+fn has_failed(refund: &ObservedRefund) -> bool {
+    matches!(refund.status, RefundStatus::Failed { .. })
 }
 
 /// The code of a response that proves nothing.
