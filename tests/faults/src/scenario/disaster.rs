@@ -64,6 +64,9 @@ pub fn configure(disks: &Disks, passphrase: &Path) -> Result<String> {
 impl<P: Platform> Scenario<P> {
     pub(super) async fn survive(&mut self, fault: DestinationFault, passphrase: &Path) -> Result<()> {
         let mut orders = vec![self.buy("automatic").await?, self.buy("manual").await?];
+        let (reduced, retried) =
+            (self.buy("automatic").await?, self.place("card_declined", "automatic").await?);
+        self.wait_for(&path_of(&retried), |order| order["payment_attempt"]["status"] == "declined").await?;
         self.wait(CLAIM_AGE).await?;
         self.claim(|archive| archive["unsaved_since"].is_null()).await?;
         self.say(fault.name());
@@ -82,7 +85,12 @@ impl<P: Platform> Scenario<P> {
         self.say("the destination goes down, and money moves");
         self.disks.command(DESTINATION, Command::Fail(Failing::Writes))?;
         self.providers.control(json!({"webhooks": {"mode": "off"}})).await?;
-        let refunded = format!("/admin/v1/orders/{}", text(&orders[0], "id"));
+        let (cancel, one_unit) =
+            (format!("{}/cancel", path_of(&reduced)), json!({"lines": [{"line": 0, "quantity": 1}]}));
+        self.write(&cancel, one_unit.clone()).await?;
+        let card = json!({"provider": "sandbox", "method": "card_ok", "capture": "automatic"});
+        self.write(&format!("/store/v1/orders/{}/payment-attempts", text(&retried, "id")), card).await?;
+        let refunded = path_of(&orders[0]);
         let part = json!({"amount": {"amount": self.random.between(1, 700), "currency": "EUR"}});
         self.write(&format!("{refunded}/refunds"), part).await?;
         self.write(
@@ -95,11 +103,16 @@ impl<P: Platform> Scenario<P> {
         self.restore(passphrase).await.with_context(|| format!("claim_restorable: the claim was {claim}"))?;
 
         self.write(&format!("{refunded}/cancel"), json!({})).await?;
+        // Before or after the comparison with the processor.
+        self.wait_between(0, 500).await?;
+        self.write(&cancel, one_unit).await?;
         let (shop, mut accounted) = (self.trade.any_node()?, Ok(()));
         for _ in 0..10 {
             self.wait(Duration::from_secs(1)).await?;
             let evidence = Evidence::begin(&shop, &self.providers.cards).await?;
             claim_restorable::check(&claim, &orders, &evidence)?;
+            let refunds = evidence.entries(&reduced, &["refund"]);
+            anyhow::ensure!(refunds.len() <= 1, "one_charge: a lost refund is paid again: {refunds:?}");
             accounted = charges_accounted::check(&evidence, &self.findings().await?);
             if accounted.is_ok() {
                 break;
@@ -194,13 +207,16 @@ impl<P: Platform> Scenario<P> {
 
     /// Returns an order once its card is charged or authorized.
     async fn buy(&mut self, capture: &str) -> Result<Value> {
-        let payment = json!({"provider": "sandbox", "method": "card_ok", "capture": capture});
-        let order =
-            trade::order(&self.trade.name("late"), json!([{"sku": STOCK[0].0, "quantity": 1}]), payment);
-        let order = self.write("/store/v1/orders", order).await?;
-        self.wait_for(&format!("/admin/v1/orders/{}", text(&order, "id")), |order| order["status"] == "open")
-            .await?;
+        let order = self.place("card_ok", capture).await?;
+        self.wait_for(&path_of(&order), |order| order["status"] == "open").await?;
         Ok(order)
+    }
+
+    async fn place(&mut self, method: &str, capture: &str) -> Result<Value> {
+        let payment = json!({"provider": "sandbox", "method": method, "capture": capture});
+        let order =
+            trade::order(&self.trade.name("late"), json!([{"sku": STOCK[0].0, "quantity": 2}]), payment);
+        self.write("/store/v1/orders", order).await
     }
 
     async fn write(&mut self, path: &str, body: Value) -> Result<Value> {
@@ -219,4 +235,8 @@ impl<P: Platform> Scenario<P> {
     async fn findings(&mut self) -> Result<Value> {
         self.insist(Method::GET, "/admin/v1/cluster/findings", Value::Null).await?.expect(200)
     }
+}
+
+fn path_of(order: &Value) -> String {
+    format!("/admin/v1/orders/{}", text(order, "id"))
 }
