@@ -13,7 +13,7 @@ use crate::archive::has_finding;
 
 const WORKERS: &str = "SHOPNODE_WORKERS__ENABLED";
 
-/// A shop that can make backups, with 10 units of TEA-1.
+/// A shop that can make backups, with 20 units of TEA-1.
 struct Old {
     dev: Dev,
     destination: Destination,
@@ -29,7 +29,7 @@ impl Old {
     async fn new() -> Result<Self> {
         let destination = Destination::new()?;
         let dev = Dev::empty_with(&destination.environment()).await?;
-        orders::sell(&dev.admin(), "TEA-1", 10).await?;
+        orders::sell(&dev.admin(), "TEA-1", 20).await?;
         control(&dev, &json!({"webhooks": {"mode": "off"}})).await?;
         Ok(Self { dev, destination })
     }
@@ -93,6 +93,8 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
     orders::settled(&old.dev.admin(), &paid, "open", "paid").await?;
     let (canceled, canceled_payment) = old.place().await?;
     orders::settled(&old.dev.admin(), &canceled, "open", "paid").await?;
+    let (edited, _) = old.place().await?;
+    orders::settled(&old.dev.admin(), &edited, "open", "paid").await?;
     // The backup has a payment and a refund that were not sent yet.
     old.again(false).await?;
     let (created, _) = old.place().await?;
@@ -109,6 +111,13 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
     processor::has_done(&old.dev, &lost, "charge").await?;
     old.dev.admin().post(&format!("/admin/v1/payments/{canceled_payment}/refunds"), &refund).await?;
     processor::has_done(&old.dev, &canceled, "refund").await?;
+    // Nor of this edit and its payment.
+    let (edits, edit) =
+        (format!("/admin/v1/orders/{edited}/edits"), json!({"add": [{"sku": "TEA-1", "quantity": 1}]}));
+    old.dev.admin().post(&edits, &edit).await?.expect(200)?;
+    let card = json!({"provider": "sandbox", "method": "card_ok"});
+    old.dev.admin().post(&format!("/store/v1/orders/{edited}/payment-attempts"), &card).await?;
+    orders::settled(&old.dev.admin(), &edited, "open", "paid").await?;
     old.dev.kill_node().await?;
 
     // Days later the processor has forgotten the keys. While it answers no look-up, the shop sends no call.
@@ -134,6 +143,9 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
         has_finding(found, "payment_unmatched") && !has_finding(found, "payments_unreconciled")
     })
     .await?;
+    new.api.post(&edits, &edit).await?.expect(200)?;
+    orders::settled(&new.api, &edited, "open", "paid").await?;
+    did(&old.dev, &edited, &["charge 1998", "charge 999"]).await?;
     let unmatched = new.api.get("/admin/v1/payments/unmatched").await?.json()["data"].take();
     ensure!(unmatched[0]["payment_id"] == lost_payment && unmatched[1].is_null(), "{unmatched:#}");
     Ok(())

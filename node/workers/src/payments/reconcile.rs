@@ -1,10 +1,15 @@
 //! After a restore, reads what the card processor has done since the restored moment. Orders take what is theirs, and the
 //! rest is listed as unmatched.
 
+use std::time::Duration;
+
 use shop::Timestamp;
 use shop::ids::PaymentId;
 use shop::order::Orders;
-use shop::payment::{Observe, ObserveDispute, OpenDisputes, Provider, Source, State, queries};
+use shop::payment::{
+    Mismatch, Observe, ObserveDispute, OpenDisputes, Provider, Source, State, UnmatchedObjects, is_wanted,
+    queries,
+};
 use shop::restore::{PROCESSORS, Reconciliations, ReportReconciled};
 use shopnode_integrations::payment::{
     CallError, ListSince, Observed, ObservedDispute, PaymentProvider, PaymentStatus, Retrieve,
@@ -19,6 +24,9 @@ use crate::context::{WorkerContext, WorkerError};
 /// The lists begin this much earlier, because clocks differ.
 const SLACK_MILLIS: u64 = 5 * 60 * 1_000;
 const ORDERS_PER_READ: usize = 100;
+/// An order must take its lost payment before the customer can follow a new payment link.
+const EVERY: Duration = Duration::from_secs(5);
+const MAX_UNMATCHED: usize = 10_000;
 
 #[derive(Debug, thiserror::Error)]
 enum Failure {
@@ -32,21 +40,22 @@ enum Failure {
 
 /// Makes each comparison when it is due, and ends when none is left. Only a restore adds one.
 pub(super) async fn run(context: WorkerContext, providers: FindProvider) {
-    let mut rounds = 0;
+    let mut failures = 0_u32;
     loop {
-        let mut is_over = true;
+        let (mut is_over, mut has_failed) = (true, false);
         for processor in PROCESSORS {
             let result = run_if_due(&context, &providers, processor).await;
             is_over &= matches!(result, Ok(true));
             if let Err(error) = result {
+                has_failed = true;
                 warn!(processor = processor.as_str(), %error, "cannot reconcile the payments since the restore");
             }
         }
         if is_over {
             return;
         }
-        rounds = u32::saturating_add(rounds, 1);
-        tokio::time::sleep(context.backoff(rounds)).await;
+        failures = if has_failed { failures.saturating_add(1) } else { 0 };
+        tokio::time::sleep(if has_failed { context.backoff(failures) } else { EVERY }).await;
     }
 }
 
@@ -61,10 +70,13 @@ async fn run_if_due(
         return Ok(true);
     };
     // The admin may configure the processor later.
-    if let Some(adapter) = providers(name).filter(|_| open.due_at <= began_at) {
+    let Some(adapter) = providers(name) else { return Ok(false) };
+    let comparison = Comparison { context, adapter: adapter.as_ref(), processor };
+    if began_at < open.due_at {
+        comparison.wanted_payments().await?;
+    } else {
         // The shop's time is ahead of the processor's after a wrong clock.
         let since = open.since.minus_millis(SLACK_MILLIS + began_at.since(context.wall_time()));
-        let comparison = Comparison { context, adapter: adapter.as_ref(), processor };
         if !storage::planted!("lost-charge-not-reported") {
             comparison.payments(since).await?;
         }
@@ -91,6 +103,25 @@ fn open_disputes(view: &View<'_>, processor: Provider) -> Result<Vec<String>, Fa
     Ok(ids)
 }
 
+/// Returns the processor's ids of the unmatched payments whose orders have just that amount due.
+fn wanted_payments(view: &View<'_>, processor: Provider) -> Result<Vec<String>, Fault> {
+    let mut ids = Vec::new();
+    for record in view.scan::<UnmatchedObjects>(Span::all()).take(MAX_UNMATCHED) {
+        let (_, lost) = record?;
+        if (lost.provider, lost.why) == (processor, Mismatch::NoSuchPayment)
+            && matches!(lost.status.as_str(), "authorized" | "captured")
+            && let Some(payment) = lost.payment
+            && let Some(order) = view.get::<Orders>(&payment.order())?
+            && is_wanted(&order)
+            && order.open_attempt().is_none()
+            && order.due() == lost.amount.amount
+        {
+            ids.push(lost.object);
+        }
+    }
+    Ok(ids)
+}
+
 struct Comparison<'a> {
     context: &'a WorkerContext,
     adapter: &'a dyn PaymentProvider,
@@ -110,6 +141,18 @@ impl Comparison<'_> {
             let Some(next) = page.next else { return Ok(()) };
             request.after = Some(next);
         }
+    }
+
+    /// An order can take a payment later: once staff have repeated the edit that it paid for, or an older attempt has ended.
+    async fn wanted_payments(&self) -> Result<(), Failure> {
+        let processor = self.processor;
+        for provider_id in self.context.read(move |view| wanted_payments(view, processor)).await? {
+            let payment = self.adapter.retrieve(&Retrieve { provider_id, traceparent: None }).await?;
+            if payment.refunded_minor == 0 {
+                self.report(&payment).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Staff may have captured or released an older payment, which no list since the restored moment has.
