@@ -1,6 +1,7 @@
 //! Finds money at a card processor that no order accounts for.
 
 use shop::Timestamp;
+use shop::order::Orders;
 use shop::payment::{Provider, UnmatchedObjects};
 use shop::restore::Reconciliations;
 use shopnode_api_types::cluster::FindingView;
@@ -33,11 +34,16 @@ pub fn find(view: &View<'_>, processors: &[Provider], now: Timestamp) -> Result<
         // A customer of this shop may still be waiting for a refund that has failed.
         let is_owed = object.status == "failed" && object.payment.is_some();
         if is_owed || !matches!(object.status.as_str(), "declined" | "canceled" | "failed") {
+            let order =
+                object.payment.map(|payment| view.get::<Orders>(&payment.order())).transpose()?.flatten();
+            let place = order.map_or("is on no order".to_owned(), |order| {
+                format!("is missing from order {}", order.number)
+            });
             let cause = format!(
-                "{} at {} ({}, {}) is on no order",
-                object.object,
-                object.provider.as_str(),
+                "{} at {} ({}, {}) {place}",
                 object.amount,
+                object.provider.as_str(),
+                object.object,
                 object.status
             );
             let found = finding("payment_unmatched", None, cause, "shopctl payment unmatched");
