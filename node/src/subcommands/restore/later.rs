@@ -208,12 +208,18 @@ impl Later {
         for (order, kinds) in &self.sent {
             // A document that is issued again has a new number, so its email is no repeat.
             let kept = tx.get::<invoice::Ledgers>(order)?.map_or(0, |ledger| ledger.documents.len());
+            let Some(restored) = tx.get::<Orders>(order)? else { continue };
             let is_discarded = |kind: &Kind| match kind {
+                // The next edit or return gets this number, and may be quite another one.
+                Kind::Edited(ordinal) => usize::from(*ordinal) > restored.edits.len(),
+                Kind::Return(ordinal, _) | Kind::NewReturn(ordinal, _) => {
+                    usize::from(*ordinal) > restored.returns.len()
+                }
                 Kind::Invoice(at) | Kind::CreditNote(at) => usize::from(*at) >= kept,
                 _ => false,
             };
             let kinds: Vec<Kind> = kinds.iter().copied().filter(|kind| !is_discarded(kind)).collect();
-            if !kinds.is_empty() && tx.contains::<Orders>(order)? {
+            if !kinds.is_empty() {
                 tx.put::<email::SentBeforeRestore>(order, &email::SentEmails { kinds, restored_at: now })?;
             }
         }
