@@ -126,8 +126,13 @@ pub(super) fn own_email(view: &View<'_>, cause: Cause<'_>) -> Result<Option<Item
         ) => *order_id,
         _ => return Ok(None),
     };
-    let Some(id) = due(view, cause, order)?.pop() else { return Ok(None) };
+    let mut documents = due(view, cause, order)?;
+    let Some(id) = documents.pop() else { return Ok(None) };
     let found = view.get::<Ledgers>(&order)?.zip(invoice::queries::invoice(view, id)?);
+    // A credit note over nothing only names the items of an earlier one.
+    let found = found.filter(|(_, last)| {
+        last.kind != invoice::Kind::CreditNote || last.total().amount != 0 || !documents.is_empty()
+    });
     let kind = found.and_then(|(ledger, invoice)| Kind::of_document(&ledger, id, invoice.kind));
     Ok(kind.map(|kind| Item { seq: cause.seq, kind, order }))
 }
