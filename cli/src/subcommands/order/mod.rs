@@ -17,6 +17,7 @@ use std::fmt::Display;
 use shop::ids::OrderId;
 use shop::money::Money;
 use shop::order::{CancelReason, Status};
+use shop::payment::RefundOrigin;
 use shop::private::Private;
 use shopnode_api_types::Reference;
 use shopnode_api_types::email::ResendInput;
@@ -267,7 +268,13 @@ fn partly_canceled(order: &OrderView) -> String {
     with_open_refunds(sentence, order)
 }
 
-fn with_open_refunds(sentence: String, order: &OrderView) -> String {
+fn with_open_refunds(mut sentence: String, order: &OrderView) -> String {
+    for refund in &order.refunds {
+        if refund.origin == RefundOrigin::Assigned && refund.created_at == order.updated_at {
+            sentence +=
+                &format!("; {} had been refunded before, and is not sent again", format_money(refund.amount));
+        }
+    }
     [vec![sentence], open_refunds(order)].concat().join("\n")
 }
 
