@@ -277,6 +277,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::SENT_BEFORE_RESTORE,
         tables::LAST_RESTORE,
         tables::RECONCILIATIONS,
+        tables::RESOLVED_UNMATCHED,
         tables::OPEN_DISPUTES,
         tables::DISPUTE_LOSSES,
         tables::GIFT_CARD_HISTORY,
