@@ -18,6 +18,7 @@
 //! | any refusal of `MAIL FROM`, but X.3.4 and X.6 | RFC 5321, 3.3 | holds all mail back |
 //! | X.1.7, X.1.8, X.2.252 (the sender's address), X.3 but X.3.4 (the mail system), X.4.5 (congestion, a used-up quota), X.5 (the protocol), 5.7 (no right to send) | RFC 3463, 3.2 to 3.8 | holds all mail back |
 //! | another 5xx without a status, whose text names relaying, the sender, or a blacklist | none: Exim's usage | holds all mail back |
+//! | 554 after the message, without a status, whose text names an unverified address, missing rights or a pause | Amazon, "Amazon SES SMTP issues" and "Amazon SES email sending errors" | holds all mail back |
 //! | another 4xx to `RCPT TO` or the message: greylisting (4.7.1), a mailbox that is full for now | RFC 5321, 4.5.4.1 | tries this mail again later |
 //! | 5.4 (routing); 5.5 or 5.7 after the message, or with words that name the recipient; 5.2.0 after the message | RFC 3463, 3.3 to 3.8 | tries this mail again later |
 //! | no response, once the server has the whole mail | RFC 5321, 4.5.3.2.6 | tries this mail again, 12 times at most: it may arrive each time |
@@ -71,6 +72,9 @@ pub struct Reply {
 
 /// Words in refusals that concern the sender. Servers without an enhanced status use them, Exim above all.
 const OF_SENDER: [&str; 6] = ["relay", "sender", "helo", "authenti", "prohibition", "blacklist"];
+/// Words with which Amazon SES refuses the account. A new account may also send only to verified recipients.
+const OF_ACCOUNT: [&str; 5] =
+    ["not verified", "not authorized", "access denied", "paused", "sending suspended"];
 /// Words in refusals that concern the recipient although their status does not.
 const OF_RECIPIENT: [&str; 2] = ["recipient", "mailbox"];
 /// Words in deferrals that concern a limit.
@@ -161,6 +165,9 @@ impl Reply {
             // send, or not to this recipient.
             Some((7, _)) if !is_transient => Subject::Us(sender),
             None if !is_transient && has_word(text, &OF_SENDER) => Subject::Us(sender),
+            None if (self.code, stage) == (554, Stage::Message) && has_word(text, &OF_ACCOUNT) => {
+                Subject::Us(sender)
+            }
             _ => Subject::Mail,
         }
     }

@@ -117,6 +117,20 @@ async fn what_only_words_say_of_the_sender_holds_all_mail_back() {
 }
 
 #[tokio::test]
+async fn amazon_ses_refusing_the_account_holds_all_mail_back() {
+    let answers = [
+        (
+            ".",
+            "554 Message rejected: Email address is not verified. The following identities failed the check in region EU-WEST-1: ada@example.com",
+        ),
+        (".", "554 Access denied: User `shop' is not authorized to perform `ses:SendRawEmail'"),
+        (".", "554 Message rejected: Sending paused for this account."),
+    ];
+    row(AllWait, &answers).await;
+    row(GivenUp, &[(".", "554 Transaction failed: Illegal address"), ("RCPT", "550 access denied")]).await;
+}
+
+#[tokio::test]
 async fn a_deferred_mail_waits_alone() {
     let answers = [
         ("RCPT", "450 4.7.1 greylisted"),
