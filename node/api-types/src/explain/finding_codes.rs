@@ -171,7 +171,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "mail_failed",
-        "More than ten emails have failed within a day",
+        "More than ten emails have failed within a day, or the last three",
         "`shopctl notification list --status failed` shows the reasons. Resend an email with `shopctl notification retry`.",
     ),
     page(
@@ -181,7 +181,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "sms_failed",
-        "More than ten SMS messages have failed within a day",
+        "More than ten SMS messages have failed within a day, or the last three",
         "`shopctl sms list --status failed` shows the reasons. Resend a message with `shopctl sms retry`.",
     ),
     page(

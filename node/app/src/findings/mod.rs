@@ -16,7 +16,7 @@ use shopnode_workers::backlog::Part;
 use storage::{Fault, Read, Span, Table, View};
 
 use self::rules::backups::{Backups, FailedBackup};
-use self::rules::{MAX_FAILED, Messages, Work};
+use self::rules::{MAX_FAILED, Messages, NEWEST, Work};
 use crate::backlog::count_backlog;
 
 /// The maximum number of jobs, newest first, that are searched for the last backup.
@@ -48,9 +48,19 @@ fn work(view: &View<'_>) -> Result<Work, Fault> {
     });
     let texts = sms::queries::list(view, Some(sms::Status::Failed), None, MAX_FAILED + 1)?;
     let text_failed = texts.items.iter().filter_map(|(_, text)| text.state.ended_at());
+    let newest_mails = email::queries::list(view, None, None, NEWEST)?.items;
+    let newest_texts = sms::queries::list(view, None, None, NEWEST)?.items;
     Ok(Work {
-        mails: Messages { due: oldest::<NotificationsDue>(view)?, failed: mail_failed.collect() },
-        texts: Messages { due: oldest::<MessagesDue>(view)?, failed: text_failed.collect() },
+        mails: Messages {
+            due: oldest::<NotificationsDue>(view)?,
+            failed: mail_failed.collect(),
+            newest_failed: newest_mails.iter().filter(|mail| mails.items.contains(mail)).count(),
+        },
+        texts: Messages {
+            due: oldest::<MessagesDue>(view)?,
+            failed: text_failed.collect(),
+            newest_failed: newest_texts.iter().filter(|text| texts.items.contains(text)).count(),
+        },
         backups: backups(view)?,
         settings: shop::settings::settings(view)?,
         ..Work::default()

@@ -23,6 +23,8 @@ const CERTIFICATE_LEFT_MS: u64 = 7 * DAY_MS;
 const DUE_MS: u64 = 10 * MINUTE_MS;
 /// More failures than this in a day suggest a problem other than a few invalid addresses.
 pub const MAX_FAILED: usize = 10;
+/// So many of the newest messages show a fault in a shop that sends fewer than [`MAX_FAILED`] a day.
+pub const NEWEST: usize = 3;
 /// As in the alert `PaymentsWait`.
 const MAX_PAYMENTS_DUE: u64 = 100;
 const MAX_GROUP_LAG: u64 = 10_000;
@@ -46,6 +48,8 @@ pub struct Messages {
     pub due: Option<Timestamp>,
     /// When the newest failed messages failed: at most one more than [`MAX_FAILED`].
     pub failed: Vec<Timestamp>,
+    /// How many of the [`NEWEST`] messages have failed.
+    pub newest_failed: usize,
 }
 
 /// Applies all rules.
@@ -232,8 +236,12 @@ fn messages(messages: &Messages, [waits, failed]: [&str; 2], noun: &str, now: Ti
         FindingView { since: Some(due), ..finding(waits, None, cause, in_log(noun)) }
     });
     let of_today = || messages.failed.iter().filter(|at| now.since(**at) < DAY_MS);
-    let failing = (of_today().count() > MAX_FAILED).then(|| {
-        let cause = format!("more than {MAX_FAILED} messages have failed in the last 24 hours");
+    let cause = if of_today().count() > MAX_FAILED {
+        Some(format!("more than {MAX_FAILED} messages have failed in the last 24 hours"))
+    } else {
+        (messages.newest_failed == NEWEST).then(|| format!("the last {NEWEST} messages have all failed"))
+    };
+    let failing = cause.map(|cause| {
         let found = finding(failed, None, cause, format!("shopctl {noun} list --status failed"));
         FindingView { since: of_today().min().copied(), ..found }
     });

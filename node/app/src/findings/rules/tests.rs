@@ -244,13 +244,23 @@ fn work_may_wait_up_to_a_bound() {
 #[test]
 fn messages_may_be_late_and_a_few_may_fail() {
     let check_mails = |late_ms, failed: Vec<Timestamp>, expect: &[(&str, Option<u64>)]| {
-        let mails = Messages { due: Some(NOW.minus_millis(late_ms)), failed };
+        let mails = Messages { due: Some(NOW.minus_millis(late_ms)), failed, newest_failed: 0 };
         check(messages(&mails, ["mail_waits", "mail_failed"], "notification", NOW), expect);
     };
     check_mails(DUE_MS, vec![NOW; MAX_FAILED], &[]);
     check_mails(DUE_MS + 1, Vec::new(), &[("mail_waits", None)]);
     check_mails(0, vec![NOW; MAX_FAILED + 1], &[("mail_failed", None)]);
     check_mails(0, vec![NOW.minus_millis(DAY_MS); MAX_FAILED + 1], &[]);
+}
+
+#[test]
+fn a_small_shop_learns_that_its_last_messages_have_all_failed() {
+    let found = |newest_failed| {
+        let mails = Messages { due: None, failed: vec![NOW; 3], newest_failed };
+        messages(&mails, ["mail_waits", "mail_failed"], "notification", NOW)
+    };
+    check(found(2), &[]);
+    check(found(3), &[("mail_failed", None)]);
 }
 
 #[test]
