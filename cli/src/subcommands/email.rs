@@ -171,6 +171,7 @@ async fn test(context: &Context, to: String, sample: Sample) -> Result<(), Failu
         return Err(Failure::Failed(clean(&format!("{}{reply}", result.detail.unwrap_or_default()))));
     }
     context.output.say(&format!("the mail server accepted the email to {}", clean(&result.to)));
+    context.output.say("when it arrives, check that its Authentication-Results header has spf=pass, dkim=pass and dmarc=pass");
     Ok(())
 }
 
