@@ -81,7 +81,8 @@ operations! { "orders":
     /// Corrects an order's addresses, email address or phone number with a JSON merge patch (RFC 7396).
     ///
     /// The order's amounts never change. An address for which the tax or the shipping would differ is rejected with
-    /// `conflict`, unless `keep_amounts` is true. Requires active version 9.
+    /// `conflict`, unless `keep_amounts` is true. From active version 10, an address that changes how or where the order
+    /// is taxed is always rejected. Requires active version 9.
     CorrectOrderContact: PATCH "/admin/v1/orders/{id}/contact", Policy::only(OrdersWrite).conditional(),
         (Named<OrderId>, Patch<ContactPatch>) -> 204 "The order was corrected";
 

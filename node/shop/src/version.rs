@@ -98,6 +98,8 @@ pub const NUMBERED_STATUS_SINCE: u32 = 10;
 pub const LATE_MATCH_SINCE: u32 = 10;
 /// An order records the refunds that were made at the provider, or by a shop that was lost.
 pub const OUTSIDE_REFUNDS_SINCE: u32 = 10;
+/// A correction of an address cannot change how or where the order is taxed.
+pub const SAME_TAX_SINCE: u32 = 10;
 /// A job can be a test restore.
 pub const TEST_RESTORE_SINCE: u32 = 10;
 

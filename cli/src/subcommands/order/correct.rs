@@ -31,7 +31,7 @@ pub struct Correct {
     /// A field of the billing address
     #[arg(long, value_name = "FIELD=VALUE", value_parser = pair)]
     billing: Vec<(String, String)>,
-    /// Accept an address for which the tax or the shipping would differ
+    /// Accept an address for which the shipping would differ
     #[arg(long)]
     keep_amounts: bool,
     /// A JSON merge patch with these fields, or - for stdin

@@ -23,7 +23,8 @@ pub struct ContactPatch {
     pub shipping_address: Private<Option<Address>>,
     #[schema(value_type = Option<Address>)]
     pub billing_address: Private<Option<Address>>,
-    /// Accepts an address for which the tax or the shipping would differ. The order's amounts never change.
+    /// Accepts an address for which the shipping would differ, or for which the tax provider may have other local rates.
+    /// The order's amounts never change.
     pub keep_amounts: bool,
 }
 

@@ -102,7 +102,15 @@ pub async fn correct(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Res
         let contact = json!({
             "email": email, "phone": phone, "shipping_address": shipping_address, "billing_address": billing_address,
         });
-        correct_contact(&form.call, id, form.patch(&contact)?, form.fingerprint).await?;
+        correct_contact(&form.call, id, form.patch(&contact)?, form.fingerprint).await.map_err(
+            |problem| {
+                // After a conflict, the form offers to keep the amounts. That does not help if the address itself is refused.
+                let of_address = problem.errors().iter().find(|error| error.pointer.ends_with("_address"));
+                let detail =
+                    of_address.filter(|_| problem.code() == Code::Conflict).map(|error| error.detail.clone());
+                detail.map_or(problem, |detail| Problem::new(Code::InvalidValue, detail))
+            },
+        )?;
         Ok("saved")
     };
     submit(page, id, &form, corrected).await

@@ -7,14 +7,15 @@ use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
 use crate::order::{self, Corrected, Order};
 use crate::pricing::tax::TaxProvider;
-use crate::pricing::{Area, Basket, Checkout, Item, Priced, price};
+use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
 use crate::private::Private;
 use crate::rejection::check_revision;
 use crate::user::Address;
+use crate::version::SAME_TAX_SINCE;
 use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
 
-/// Corrects how the customer is reached. An order's amounts never change with it, so an address for which the tax or the
-/// shipping would differ is rejected, unless `keep_amounts` is set.
+/// Corrects how the customer is reached. An order's amounts never change with it, so an address that is taxed
+/// differently is rejected. So is one for which only amounts may differ, unless `keep_amounts` is set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CorrectContact {
     pub order: OrderId,
@@ -52,8 +53,8 @@ impl Execute for CorrectContact {
         }
         let before = places([&personal.shipping_address, &personal.billing_address]);
         let after = places([&shipping_address, &billing_address]);
-        if before != after && !self.keep_amounts {
-            check_amounts(ctx, &draft.order, &before, &after)?;
+        if before != after && (!self.keep_amounts || ctx.active_version >= SAME_TAX_SINCE) {
+            check_amounts(ctx, &draft.order, &before, &after, self.keep_amounts)?;
         }
         let fields = [
             ("email", email != personal.email),
@@ -76,7 +77,13 @@ impl Execute for CorrectContact {
 }
 
 /// Prices the order for both addresses by today's rules, so that only the address makes a difference.
-fn check_amounts(ctx: &Ctx<'_, '_>, order: &Order, before: &Places, after: &Places) -> Result<(), Halt> {
+fn check_amounts(
+    ctx: &Ctx<'_, '_>,
+    order: &Order,
+    before: &Places,
+    after: &Places,
+    keep_amounts: bool,
+) -> Result<(), Halt> {
     let rules = ctx.rules.get(&*ctx.tx)?;
     let mut variants = Vec::new();
     for line in &order.lines {
@@ -117,6 +124,14 @@ fn check_amounts(ctx: &Ctx<'_, '_>, order: &Order, before: &Places, after: &Plac
     if let Some(incomplete) = new.obstacles.iter().find(is_incomplete) {
         return Err(incomplete.clone().into());
     }
+    if ctx.active_version >= SAME_TAX_SINCE && !is_taxed_alike(&old, &new) {
+        let pointer = if before[0] == after[0] { "/billing_address" } else { "/shipping_address" };
+        let detail = "this address is taxed differently: cancel or refund the order, and place a new one";
+        return Err(Rejection::at(Code::Conflict, pointer, detail).into());
+    }
+    if keep_amounts {
+        return Ok(());
+    }
     let shipping = |priced: &Priced| priced.breakdown.shipping.as_ref().map(|charge| charge.price);
     let reasons = |priced: &Priced| Vec::from_iter(priced.breakdown.lines.iter().map(|line| line.tax_reason));
     let cause = if shipping(&old).is_some() && shipping(&new).is_none() {
@@ -132,4 +147,26 @@ fn check_amounts(ctx: &Ctx<'_, '_>, order: &Order, before: &Places, after: &Plac
     };
     let detail = format!("{cause}: confirm that the amounts stay as they are, or cancel and order again");
     Err(Rejection::at(Code::Conflict, "/keep_amounts", detail).into())
+}
+
+/// Returns whether each line is taxed for the same reason, in the same place and at the same rates. Amounts do not count,
+/// because they change with the price of shipping.
+fn is_taxed_alike(old: &Priced, new: &Priced) -> bool {
+    let mut lines = old.breakdown.lines.iter().zip(&new.breakdown.lines);
+    if lines.clone().any(|(before, after)| before.tax_reason != after.tax_reason) {
+        return false;
+    }
+    // Only the provider knows its local rates. Within a state, staff decide, so that they can correct a postal code.
+    if let (Some(before), Some(after)) = (&old.tax_question, &new.tax_question) {
+        let (before, after) = (&before.place, &after.place);
+        let taxes_by_state = matches!(before.country(), "US" | "CA");
+        return before.country() == after.country() && (!taxes_by_state || before.region() == after.region());
+    }
+    let rates = |priced: &Priced, line: &PricedLine| {
+        let taxes = line.taxes.iter().filter_map(|share| priced.breakdown.taxes.get(usize::from(share.tax)));
+        Vec::from_iter(
+            taxes.map(|tax| (tax.area.country().to_owned(), tax.area.region().to_owned(), tax.percent)),
+        )
+    };
+    lines.all(|(before, after)| rates(old, before) == rates(new, after))
 }

@@ -12,7 +12,7 @@ use crate::order::{
     RecordPayment, ResendEmail, SetTracking, Status, Tracking, unclaimed,
 };
 use crate::payment::{Choice, Operation, Provider};
-use crate::pricing::SetShipping;
+use crate::pricing::{SetShipping, SetTax};
 use crate::user::Address;
 use crate::{Code, Private, VERSIONS};
 
@@ -107,6 +107,50 @@ fn an_address_with_other_amounts_needs_a_confirmation() {
     assert_eq!(desk.order(order).totals, totals);
     let found = |email| unclaimed(&desk.harness.view(), email, None, 9).unwrap().items.len();
     assert_eq!((found("ada@example.com"), found("eve@example.com")), (0, 1));
+}
+
+#[test]
+fn keeping_the_amounts_does_not_move_an_order_to_another_tax() {
+    let address = |(country, region, postal_code): (&str, Option<&str>, &str)| Address {
+        country: country.into(),
+        region: region.map(Into::into),
+        postal_code: Some(postal_code.into()),
+        ..Address::default()
+    };
+    let (zurich, berlin) = (("CH", None, "8001"), ("DE", None, "10115"));
+    let austin = ("US", Some("TX"), "78701");
+    for (version, provider, from, to, is_accepted) in [
+        (9, "own", zurich, berlin, true),
+        (10, "own", zurich, berlin, false),
+        (10, "own", berlin, ("DE", None, "80331"), true),
+        (10, "own", berlin, ("CY", None, "1010"), false),
+        (10, "outside_or_own", austin, ("US", Some("TX"), "78702"), true),
+        (10, "outside_or_own", austin, ("US", Some("NY"), "10001"), false),
+    ] {
+        let mut desk = desk();
+        desk.harness.active_version = version;
+        let rates = ["DE", "CY"].map(|area| json!({"area": area, "name": "VAT", "percent": "19"}));
+        let table = json!({
+            "home": "DE", "prices_include_tax": false, "provider": provider, "rates": rates,
+            "registrations": [{"area": "CY"}],
+        });
+        desk.harness.ok(SetTax { table: serde_json::from_value(table).unwrap() });
+        let mut place = lines(&[("TEA-1", 1)]);
+        place.personal.0.shipping_address = Some(address(from));
+        let order = desk.place(place);
+        let shipping_address = Some(address(to));
+        let contact = Private(Contact {
+            email: "ada@example.com".into(),
+            phone: None,
+            shipping_address,
+            billing_address: None,
+        });
+        let if_revision = desk.order(order).revision;
+        let refused =
+            desk.harness.run(CorrectContact { order, if_revision, contact, keep_amounts: true }).err();
+        let pointer = refused.as_ref().map(|refused| refused.errors[0].pointer.as_str());
+        assert_eq!(pointer, (!is_accepted).then_some("/shipping_address"), "{from:?} to {to:?}");
+    }
 }
 
 #[test]
