@@ -100,6 +100,8 @@ pub const LATE_MATCH_SINCE: u32 = 10;
 pub const OUTSIDE_REFUNDS_SINCE: u32 = 10;
 /// A correction of an address cannot change how or where the order is taxed.
 pub const SAME_TAX_SINCE: u32 = 10;
+/// Goods that were refunded before they shipped can only be canceled.
+pub const REFUNDED_GOODS_SINCE: u32 = 10;
 /// A job can be a test restore.
 pub const TEST_RESTORE_SINCE: u32 = 10;
 

@@ -179,7 +179,7 @@ fn count_orders(
         note(backlog, id, &order, |warning| match warning {
             Warning::NotCaptured { expires_at, .. } => expires_at.since(now) <= AUTHORIZATION_NOTICE_MS,
             Warning::AuthorizationEnded { .. } => true,
-            Warning::Disputed { .. } | Warning::BalanceDue { .. } => false,
+            Warning::Disputed { .. } | Warning::BalanceDue { .. } | Warning::Refunded { .. } => false,
         });
         if status == Status::PendingPayment {
             backlog.active_holds += 1;

@@ -191,7 +191,7 @@ async fn money_that_did_not_go_back_is_told_with_the_way_out() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_order_whose_money_went_back_is_not_shipped_unawares() -> Result<()> {
+async fn an_order_whose_money_went_back_is_not_shipped() -> Result<()> {
     let operator = Operator::new().await?;
     operator.feed(&["product", "import", "-"], CSV)?.done()?;
     let admin = operator.dev.admin();
@@ -210,15 +210,15 @@ async fn an_order_whose_money_went_back_is_not_shipped_unawares() -> Result<()> 
         "{no:#?}"
     );
     assert_eq!(operator.json(&["order", "get", &order])?["fulfilment_status"], "unfulfilled");
-    typed("y\n")?.ended(0)?;
-    assert_eq!(operator.json(&["order", "get", &order])?["fulfilment_status"], "fulfilled");
+    assert!(typed("y\n")?.ended(1)?.stdout.contains("cancel them"));
+    assert_eq!(operator.json(&["order", "get", &order])?["fulfilment_status"], "unfulfilled");
 
-    // Scripts go on as before. They get a warning, unless they pass `--yes`.
+    // Scripts are refused too. They get a warning, unless they pass `--yes`.
     for (more, warnings) in [(&[][..], 1), (&["--yes"][..], 0)] {
         let (order, payment) = operator.order("card_ok").await?;
         orders::settled(&admin, &order, "open", "paid").await?;
         operator.run(&["payment", "refund", &payment])?.done()?;
-        let shipped = operator.run(&[&["order", "ship", &order], more].concat())?.ended(0)?;
+        let shipped = operator.run(&[&["order", "ship", &order], more].concat())?.ended(1)?;
         let found = shipped
             .stderr
             .lines()

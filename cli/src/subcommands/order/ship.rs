@@ -2,6 +2,7 @@
 
 use shop::ids::OrderId;
 use shop::order::Tracking;
+use shop::payment::Warning;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{FulfilmentInput, FulfilmentLineInput, OrderView};
 use shopnode_operations::{self as op, Operation};
@@ -36,7 +37,7 @@ pub struct Ship {
     #[arg(long, value_name = "URL", requires = "tracking_number")]
     tracking_url: Option<String>,
 
-    /// Ship without confirmation, even if the payment is refunded, disputed or not captured
+    /// Ship without confirmation, even if the payment is disputed or not captured
     #[arg(long)]
     yes: bool,
 }
@@ -47,7 +48,7 @@ impl Ship {
         if !self.yes
             && let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await
         {
-            let mut doubts = warnings::sentences(&order.body, |_| true);
+            let mut doubts = warnings::sentences(&order.body, |warning| warning.code != Warning::REFUNDED);
             let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
             doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
             if !doubts.is_empty() {

@@ -93,7 +93,7 @@ impl From<Dispute> for DisputeView {
 /// A reason why the shop might not receive or keep the payment for an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WarningView {
-    /// `payment_disputed`, `payment_not_captured`, `authorization_ended` or `balance_due`. More may be added.
+    /// `payment_disputed`, `payment_not_captured`, `authorization_ended`, `balance_due` or `items_refunded`. More may be added.
     #[schema(example = "payment_disputed")]
     pub code: String,
     pub detail: String,

@@ -96,7 +96,10 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
 
 /// Returns the goods that are left to ship. Once all have shipped, it returns those of the latest shipment.
 fn to_pack<'a>(view: &View<'_>, order: &'a Order) -> Result<Vec<(&'a Line, u32)>, Fault> {
-    if !matches!(order.status, Status::Open | Status::Completed) || order.cancel_wanted {
+    if !matches!(order.status, Status::Open | Status::Completed)
+        || order.cancel_wanted
+        || order.has_refunded_goods_left()
+    {
         return Ok(Vec::new());
     }
     let deliveries = Deliveries::of(view, order)?;

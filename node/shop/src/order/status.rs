@@ -1,7 +1,7 @@
 //! The statuses that are computed from an order and never stored.
 
 use crate::money::Money;
-use crate::order::{FulfilmentStatus, Order, PaymentStatus};
+use crate::order::{FulfilmentStatus, Order, PaymentStatus, Status};
 use crate::payment::{Provider, RefundState, State};
 
 impl Order {
@@ -49,6 +49,20 @@ impl Order {
             (true, true) if delivered => FulfilmentStatus::Delivered,
             (true, true) => FulfilmentStatus::Fulfilled,
         }
+    }
+
+    /// Returns whether an open order has goods left to ship whose money has gone back, or is on its way back.
+    pub fn has_refunded_goods_left(&self) -> bool {
+        if self.refunds.is_empty() || self.status != Status::Open || self.cancel_wanted {
+            return false;
+        }
+        // A refund does not always name all items: a part of the money may have gone back as goodwill.
+        let keeps_nothing = self.totals.total > 0 && self.is_paid() && self.refunding() >= self.captured();
+        (0..=u8::MAX).zip(&self.lines).any(|(position, line)| {
+            let is_covered = self.refunded_units(position) > line.shipped()
+                && self.refunded_amount(position) >= line.total;
+            !line.is_gift_card() && line.outstanding() > 0 && (keeps_nothing || is_covered)
+        })
     }
 
     /// Returns the amount that the customer still has to pay by a manual payment.

@@ -19,10 +19,13 @@ pub enum Warning {
     AuthorizationEnded { payment: PaymentId, at: Timestamp },
     /// An edit has raised the total, and the difference is not paid.
     BalanceDue { order: OrderId, amount: Money },
+    /// Goods that have not shipped are refunded, and not canceled.
+    Refunded { order: OrderId },
 }
 
 impl Warning {
     pub const DISPUTED: &'static str = "payment_disputed";
+    pub const REFUNDED: &'static str = "items_refunded";
 
     /// Returns the warnings of an order.
     pub fn all(id: OrderId, order: &Order) -> Vec<Self> {
@@ -54,6 +57,7 @@ impl Warning {
         let balance =
             order.balance_due().filter(|_| warnings.iter().all(|other| other.code() == Self::DISPUTED));
         warnings.extend(balance.map(|amount| Self::BalanceDue { order: id, amount }));
+        warnings.extend(order.has_refunded_goods_left().then_some(Self::Refunded { order: id }));
         warnings
     }
 
@@ -63,6 +67,7 @@ impl Warning {
             Self::NotCaptured { .. } => "payment_not_captured",
             Self::AuthorizationEnded { .. } => "authorization_ended",
             Self::BalanceDue { .. } => "balance_due",
+            Self::Refunded { .. } => Self::REFUNDED,
         }
     }
 }
@@ -79,6 +84,9 @@ impl fmt::Display for Warning {
                     }
                     _ => f.write_str("; the bank has not decided yet"),
                 }
+            }
+            Self::Refunded { .. } => {
+                f.write_str("items that have not shipped are refunded: cancel them, or the whole order")
             }
             Self::BalanceDue { amount, .. } => {
                 write!(f, "the order was edited, and {amount} is not paid yet")

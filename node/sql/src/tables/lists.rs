@@ -85,10 +85,13 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     let is_problem = |warning: &Warning| match warning {
         Warning::Disputed { dispute, .. } => dispute.status.is_open(),
         Warning::AuthorizationEnded { .. } => true,
-        Warning::NotCaptured { .. } | Warning::BalanceDue { .. } => false,
+        Warning::NotCaptured { .. } | Warning::BalanceDue { .. } | Warning::Refunded { .. } => false,
     };
     let awaits_only_gift_cards = order.all_goods_shipped() && !order.all_shipped();
-    let is_held = order.cancel_wanted || order.awaits_prepayment() || awaits_only_gift_cards;
+    let is_held = order.cancel_wanted
+        || order.awaits_prepayment()
+        || awaits_only_gift_cards
+        || order.has_refunded_goods_left();
     let states = [
         (refund_mark(RefundFilter::Failed), failed),
         (refund_mark(RefundFilter::ToSend), to_send),

@@ -100,6 +100,17 @@ async fn a_refund_and_a_cancellation_add_up_in_either_order() {
 }
 
 #[tokio::test]
+async fn a_refunded_order_is_not_offered_for_shipping() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let order = act(&shop, &paid(&shop, json!({})).await, "refunds", json!({})).await;
+    assert_eq!(order["warnings"][0]["code"], "items_refunded");
+    assert_eq!(shop.get("/admin/v1/orders?view=to_ship").await["data"], json!([]));
+    assert_eq!(shop.get("/admin/v1/packing-list?orders=1001").await["skipped"], json!([1001]));
+    let page = shop.harness.admin(&format!("GET /console/orders/{}", id(&order)), &[], "").await.text;
+    assert!(page.contains("Cancel them") && !page.contains("Mark as shipped"), "{page}");
+}
+
+#[tokio::test]
 async fn a_refund_records_what_it_is_for() {
     let shop = Shop::with(&[(1000, 3), (500, 1)]).await;
     shop.ship_for(490).await;

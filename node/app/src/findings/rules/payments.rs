@@ -19,7 +19,9 @@ pub(super) fn at_risk(number: u64, warning: &Warning) -> FindingView {
         Warning::AuthorizationEnded { payment, at } => {
             ("authorization_ended", format!("shopctl order get {}", payment.order()), Some(*at))
         }
-        Warning::BalanceDue { order, .. } => (warning.code(), format!("shopctl order get {order}"), None),
+        Warning::BalanceDue { order, .. } | Warning::Refunded { order } => {
+            (warning.code(), format!("shopctl order get {order}"), None)
+        }
     };
     let found = finding(code, None, format!("order {number}: {warning}"), command);
     FindingView { subject: Some(format!("order {number}")), since, ..found }

@@ -10,7 +10,9 @@ use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
 use crate::order::{self, Fulfilment, Line, MAX_FULFILMENTS, Order, Shipped, Status, Tracking};
 use crate::outcome::Outcome;
+use crate::payment::Warning;
 use crate::rejection::{Halt, Rejection};
+use crate::version::REFUNDED_GOODS_SINCE;
 
 /// Ships units of an open order: some lines, some units, or all that is left.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +35,10 @@ impl FulfilOrder {
     pub(crate) fn ship(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         self.check(&draft.order)?;
+        if ctx.active_version >= REFUNDED_GOODS_SINCE && draft.order.has_refunded_goods_left() {
+            let detail = Warning::Refunded { order: self.order }.to_string();
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
         let mut lines = if self.lines.is_empty() { all_left(&draft.order) } else { self.lines.clone() };
         lines.retain(|(position, _)| !is_gift_card(&draft.order, *position));
         let rows = ship(&mut draft.order, &lines)?;
@@ -142,9 +148,32 @@ pub(super) fn line_with(
 mod tests {
     use super::FulfilOrder;
     use crate::codes::Code;
-    use crate::ids::FulfilmentId;
-    use crate::order::testing::{Desk, lines};
-    use crate::order::{DeliverFulfilment, FulfilmentStatus};
+    use crate::ids::{FulfilmentId, RefundId};
+    use crate::order::testing::{Desk, lines, refund_report};
+    use crate::order::{CancelUnits, DeliverFulfilment, FulfilmentStatus};
+    use crate::payment::{RefundOrder, RefundStatus, Source, Warning};
+
+    #[test]
+    fn what_is_refunded_is_canceled_and_not_shipped() {
+        let mut desk = Desk::new();
+        desk.harness.active_version = crate::VERSIONS.most;
+        let order = desk.place(lines(&[("TEA-1", 3)]));
+        desk.pay(order);
+        let ship = || FulfilOrder { order, lines: vec![(0, 1)], tracking: None };
+        let refund = |amount| RefundOrder { order, amount, items: Default::default() };
+        desk.harness.ok(refund(Some(997)));
+        desk.harness.ok(ship());
+        desk.harness.ok(refund(None));
+        assert!(desk.harness.refused(ship()).detail.contains("cancel them"));
+        assert_eq!(Warning::all(order, &desk.order(order)), [Warning::Refunded { order }]);
+
+        desk.observe(refund_report(RefundId::of(order, 2), RefundStatus::Failed, 2_000), Source::Webhook);
+        desk.harness.ok(ship());
+        desk.harness.ok(refund(None));
+        desk.harness.ok(CancelUnits { order, lines: Vec::new() });
+        assert!(Warning::all(order, &desk.order(order)).is_empty());
+        assert_eq!(desk.order(order).refunding(), 2_997);
+    }
 
     #[test]
     fn only_what_is_paid_and_has_not_shipped_is_shipped() {
