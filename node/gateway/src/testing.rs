@@ -409,7 +409,7 @@ impl<S: Site> Harness<S> {
             rate_limit: config.rate_limit,
             balance: config.balance,
             cache: config.cache,
-            configured_providers: Providers { sandbox: true, stripe: has_stripe },
+            configured_providers: Providers { sandbox: true, stripe: has_stripe, has_test_key: false },
             configured_payments: payments,
             backups: Arc::new(backups),
             outside_provider,

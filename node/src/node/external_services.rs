@@ -21,13 +21,17 @@ const PEM_CERTIFICATE: &[u8] = b"-----BEGIN CERTIFICATE-----";
 
 /// Returns the card processors of the configuration file.
 pub fn accepted(config: &Config) -> Providers {
-    Providers { sandbox: config.payments.sandbox.enabled, stripe: config.payments.stripe.key_file.is_some() }
+    Providers {
+        sandbox: config.payments.sandbox.enabled,
+        stripe: config.payments.stripe.key_file.is_some(),
+        ..Providers::default()
+    }
 }
 
 /// Returns the outside services of the configuration file. Nodes that have one do its work, so the file wins in the whole
 /// cluster. Without any, all nodes share the work, with the settings in the state.
 pub fn configured(config: &Config) -> ExternalServices {
-    let Providers { sandbox, stripe } = accepted(config);
+    let Providers { sandbox, stripe, .. } = accepted(config);
     ExternalServices {
         cards: sandbox || stripe,
         mail: config.mail.smtp_url.is_some(),

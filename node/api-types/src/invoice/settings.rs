@@ -34,7 +34,7 @@ pub struct InvoiceSettingsView {
     pub next_invoice_number: u64,
     #[schema(required = false, minimum = 1, maximum = 999999999)]
     pub next_credit_note_number: u64,
-    /// Whether orders that are paid with the sandbox get numbers that start with `TEST-`, and stay out of the books.
+    /// Whether test orders get numbers that start with `TEST-`, and stay out of the books.
     #[schema(required = false)]
     pub separate_test_orders: bool,
     /// The seller's national tax number. Required if the shop has no VAT id.

@@ -268,7 +268,7 @@ mod tests {
             owner: None,
             is_guest: true,
             customer: None,
-            providers: Providers { sandbox: true, stripe: false },
+            providers: Providers { sandbox: true, stripe: false, has_test_key: false },
         };
         let command = from_value::<PlaceOrderInput>(body).and_then(|input| input.command(placing));
         command.err().map_or_else(Vec::new, |rejection| {

@@ -254,7 +254,8 @@ fn is_test_code(code: &str) -> bool {
 
 /// Returns why a code cannot pay in a shop with these providers. Play money must not buy what real money buys.
 pub fn test_obstacle(code: &str, enabled: Providers) -> Option<&'static str> {
-    (is_test_code(code) && (enabled.stripe || !enabled.sandbox))
+    let is_test_mode = if enabled.stripe { enabled.has_test_key } else { enabled.sandbox };
+    (is_test_code(code) && !is_test_mode)
         .then_some("this gift card is from a test order, and the shop is no longer in test mode")
 }
 
@@ -292,7 +293,7 @@ pub struct GiftCardView {
     /// What refunds and lost disputes of that order have taken off the balance. Omitted if nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Money>,
-    /// Whether a test order bought the card. It pays only while the sandbox is the shop's only card processor.
+    /// Whether the card is from a test order. It pays only while the shop's card processor is in test mode.
     #[serde(default)]
     pub is_test: bool,
 }

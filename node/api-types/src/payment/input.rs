@@ -19,6 +19,8 @@ use crate::order::fulfil::{check_lines, check_units, positions};
 pub struct Providers {
     pub sandbox: bool,
     pub stripe: bool,
+    /// Whether Stripe's key is one of its test mode.
+    pub has_test_key: bool,
 }
 
 /// How a customer pays. A field in the body of `POST /store/v1/orders`, and the whole body of
@@ -207,7 +209,8 @@ mod tests {
     fn how_to_pay_is_checked() {
         let check = |json: &str, expect: Result<(), &str>| {
             let input: PaymentInput = serde_json::from_str(json).unwrap();
-            let found = input.choice("/payment", Providers { sandbox: true, stripe: false });
+            let found =
+                input.choice("/payment", Providers { sandbox: true, stripe: false, has_test_key: false });
             let found = found
                 .map(|_| ())
                 .map_err(|rejection| format!("{} {}", rejection.code, rejection.errors[0].pointer));

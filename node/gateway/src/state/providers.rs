@@ -30,7 +30,13 @@ impl App {
     /// Returns the card processors that an order may choose.
     pub fn providers(&self) -> Providers {
         let configured = self.configured_providers;
-        Providers { stripe: configured.stripe || self.stored_stripe().is_some(), ..configured }
+        let of_file = self.connections.configured_stripe.as_ref().map(|stripe| stripe.is_live());
+        let is_live = of_file.or_else(|| Some(self.stored_stripe()?.account.is_live));
+        Providers {
+            stripe: configured.stripe || is_live.is_some(),
+            has_test_key: is_live == Some(false),
+            ..configured
+        }
     }
 
     /// Returns a provider by the name that orders carry.

@@ -87,6 +87,7 @@ fn locale(tag: &str) -> Option<&'static str> {
 #[derive(Deserialize)]
 struct Session {
     id: String,
+    livemode: Option<bool>,
     status: String,
     amount_total: i64,
     currency: String,
@@ -142,6 +143,7 @@ impl Session {
             refunds: Vec::new(),
             refunds_complete: true,
             capture_before: None,
+            is_test: self.livemode == Some(false),
             created_s: self.created,
             source,
         };

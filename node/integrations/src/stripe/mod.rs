@@ -62,6 +62,11 @@ impl Stripe {
             payments::Browser { return_url: config.return_url, publishable_key: config.publishable_key };
         Ok(Stripe { name: config.name, browser, client, is_live })
     }
+
+    /// Returns whether the key charges real cards.
+    pub fn is_live(&self) -> bool {
+        self.is_live
+    }
 }
 
 impl PaymentProvider for Stripe {

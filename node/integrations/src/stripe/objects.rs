@@ -28,6 +28,7 @@ pub(super) type Metadata = BTreeMap<String, Value>;
 #[derive(Debug, Deserialize)]
 pub(super) struct Intent {
     id: String,
+    livemode: Option<bool>,
     amount: i64,
     amount_capturable: Option<i64>,
     amount_received: Option<i64>,
@@ -78,6 +79,7 @@ enum Expandable<T> {
 #[derive(Debug, Deserialize)]
 pub(super) struct Charge {
     id: String,
+    livemode: Option<bool>,
     amount: i64,
     amount_captured: Option<i64>,
     amount_refunded: Option<i64>,
@@ -198,6 +200,7 @@ impl Intent {
             refunds,
             refunds_complete,
             capture_before,
+            is_test: self.livemode == Some(false),
             created_s: self.created,
             source,
         })
@@ -285,6 +288,7 @@ impl Charge {
             refunds,
             refunds_complete,
             capture_before,
+            is_test: self.livemode == Some(false),
             created_s: self.created,
             source,
         })

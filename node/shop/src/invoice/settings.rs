@@ -53,7 +53,7 @@ pub struct InvoiceSettings {
     /// As `invoice_prefix`. If both are the same, invoices and credit notes share one series.
     #[schema(example = "CN-{year}-", max_length = 24)]
     pub credit_note_prefix: String,
-    /// Whether orders that are paid with the sandbox get numbers that start with `TEST-`, and stay out of the books.
+    /// Whether test orders get numbers that start with `TEST-`, and stay out of the books.
     pub separate_test_orders: bool,
     /// The seller's national tax number. Required if the shop has no VAT id.
     pub tax_number: Option<String>,

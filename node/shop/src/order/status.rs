@@ -72,7 +72,7 @@ impl Order {
             .then(|| Money::new(attempt.amount, self.currency))
     }
 
-    /// Returns whether the order is paid with the sandbox's play money, or has tried nothing else.
+    /// Returns whether the order is paid with test money, or has tried nothing else.
     pub fn is_test(&self) -> bool {
         let mut tests =
             self.attempts.iter().filter(|attempt| attempt.provider == Provider::Sandbox || attempt.is_test);

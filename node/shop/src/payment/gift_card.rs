@@ -59,7 +59,7 @@ pub struct Purchase {
     pub order: OrderId,
     /// The position of the line.
     pub line: u8,
-    /// Whether the order was paid with the sandbox's play money.
+    /// Whether the order was paid with test money.
     pub is_test: bool,
     /// The minor units that refunds and lost disputes have taken off the balance.
     pub revoked: i64,

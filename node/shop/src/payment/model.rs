@@ -240,7 +240,7 @@ pub struct Attempt {
     /// Set if the customer pays on the provider's page.
     #[serde(with = "Since::<9>")]
     pub hosted: Option<Hosted>,
-    /// Whether it uses a gift card that a test order has bought.
+    /// Whether it is in Stripe's test mode, or uses a gift card or a return of a test order.
     #[serde(with = "Since::<9>")]
     pub is_test: bool,
 }

@@ -46,6 +46,9 @@ pub struct PaymentReport {
     /// When the authorization expires.
     #[serde(with = "Since::<9>")]
     pub capture_before: Option<Timestamp>,
+    /// Whether the provider says that the payment is in its test mode.
+    #[serde(with = "Since::<10>")]
+    pub is_test: bool,
 }
 
 /// The status of a provider's payment. Append-only.

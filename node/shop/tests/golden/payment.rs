@@ -106,6 +106,7 @@ fn payment_report(status: PaymentStatus) -> Report {
         next_action: Some(NextAction::ProviderLibrary),
         failure: Some("card_declined".into()),
         capture_before: None,
+        is_test: false,
     })
 }
 
@@ -344,6 +345,7 @@ fn since_9() -> Vec<crate::Golden> {
             if_revision: Some(7),
         }),
         part("refund of items", &RefundOrder { order: ORDER, amount: None, items }),
+        part("report of test mode", &PaymentReport { is_test: true, ..report.clone() }),
         part("report of an expiry", &PaymentReport { capture_before: Some(AT), ..report }),
         part("manual payers", &[ManualPayers::Everyone, ManualPayers::Customers, ManualPayers::Clients]),
         part("settings for paying later", &settings),

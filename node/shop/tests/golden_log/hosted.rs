@@ -66,6 +66,7 @@ fn report(payment: PaymentId, prefix: &str, status: PaymentStatus) -> PaymentRep
         next_action: None,
         failure: None,
         capture_before: None,
+        is_test: false,
     }
 }
 

@@ -343,6 +343,7 @@ pub fn pay(player: &mut Player, order: OrderId) {
         next_action: None,
         failure: None,
         capture_before: None,
+        is_test: false,
     });
     let provider = Provider::Sandbox;
     let answer = Observe { fence: Some(fence()), provider, source: Source::Answer, report };

@@ -111,7 +111,7 @@ table! {
         /// The sum of all refunds that have not failed
         refunded INTEGER = order.refunding(),
         shipping_method TEXT = order.pricing.as_ref().and_then(|pricing| Some(&pricing.shipping.as_ref()?.method)),
-        /// 1 if the order is paid through the sandbox
+        /// 1 if the order is paid with test money
         is_test INTEGER = order.is_test(),
         customer_id TEXT = order.customer,
         /// The API client that placed the order

@@ -197,10 +197,15 @@ async fn each_recipient_has_an_item_of_their_own() {
 #[test]
 fn a_test_card_pays_only_where_no_real_card_does() {
     let (code, _) = code_of(&[7; 32], true).unwrap();
-    for (sandbox, stripe, pays) in [(true, false, true), (true, true, false), (false, false, false)] {
+    for (sandbox, stripe, has_test_key, pays) in [
+        (true, false, false, true),
+        (true, true, false, false),
+        (false, false, false, false),
+        (false, true, true, true),
+    ] {
         let input: PaymentInput =
             serde_json::from_value(with(code.reveal().to_lowercase())["payment"].take()).unwrap();
-        assert_eq!(input.choice("", Providers { sandbox, stripe }).is_ok(), pays);
+        assert_eq!(input.choice("", Providers { sandbox, stripe, has_test_key }).is_ok(), pays);
     }
     assert_ne!(hash_of(code.reveal(), "").unwrap(), hash_of(&code.reveal()[5..], "").unwrap());
 }

@@ -87,6 +87,7 @@ impl Shop {
             next_action: None,
             failure: None,
             capture_before: None,
+            is_test: false,
         }));
     }
 

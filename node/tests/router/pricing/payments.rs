@@ -112,6 +112,17 @@ async fn an_uncaptured_order_ships_with_a_warning_and_its_authorization_is_watch
 }
 
 #[tokio::test]
+async fn a_payment_in_stripe_s_test_mode_makes_a_test_order() {
+    for (version, livemode, is_test) in [(10, false, true), (10, true, false), (9, false, false)] {
+        let shop = Shop::with(&[(1000, 1)]).await;
+        shop.harness.core.active_version.store(version, Ordering::Relaxed);
+        let order = shop.place(card(None)).await.expect(201);
+        shop.report(&order, "succeeded", json!({"livemode": livemode})).await;
+        assert_eq!(shop.reread(&order).await["is_test"], is_test);
+    }
+}
+
+#[tokio::test]
 async fn a_gift_card_leaves_at_least_what_a_card_can_be_charged() {
     let shop = Shop::with(&[(5000, 1)]).await;
     let issue = async |amount| {

@@ -103,6 +103,7 @@ impl Harness {
             next_action: None,
             failure: None,
             capture_before: None,
+            is_test: false,
         };
         self.hear(Report::Payment(paid)).await;
         payment

@@ -126,7 +126,12 @@ impl Observer {
             return self.nothing_new(ctx, draft, position, report);
         }
         let act_until = ctx.now.plus_millis(u64::from(settings(&*ctx.tx)?.payment_deadline_minutes) * 60_000);
+        // The sandbox needs no mark. An order that has taken real money must stay in the books.
+        let is_test = report.is_test
+            && self.provider == Provider::Stripe
+            && (draft.order.captured() == 0 || draft.order.is_test());
         let attempt = &mut draft.order.attempts[position];
+        attempt.is_test |= is_test;
         change(attempt, next, gained, report, ctx.now, act_until);
         emit_change(ctx, payment, currency, attempt, gained);
         settle(ctx, &mut draft, position, gained)?;
