@@ -63,6 +63,12 @@ async fn stripe_is_asked_about_a_key_which_is_used_at_once_and_never_shown() {
     send(&harness, "POST /admin/v1/providers/stripe/check", json!({})).await.expect(200);
     assert!(!is_shown(&harness, "sk_test_1").await && !is_shown(&harness, "whsec_hidden").await);
 
+    for (access, is_found) in [("open", true), ("off", false)] {
+        send(&harness, "PATCH /admin/v1/storefront", json!({"access": access})).await.expect(200);
+        let findings = harness.admin("GET /admin/v1/cluster/findings", &[], "").await.text;
+        assert_eq!(findings.contains("stripe_test_key"), is_found, "{findings}");
+    }
+
     let key = json!({"secret_key": "sk_test_1"});
     assert_eq!(send(&harness, STRIPE, key.clone()).await.expect(200)["has_webhook_secret"], true);
     let mut other = harness.app.read_now(|view| Ok(shop::providers::stripe(view)?)).unwrap().value;

@@ -220,6 +220,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Submit evidence or accept the dispute at the card processor before its deadline. Do not refund by other means: the bank returns the money itself if the dispute is lost.",
     ),
     page(
+        "stripe_test_key",
+        "The storefront is open, but Stripe has a test key",
+        "Connect Stripe with a live key, or protect the storefront with a password while you test. Do not ship orders that are marked as tests.",
+    ),
+    page(
         "pay_later_open",
         "Any guest can reserve stock without paying, for an unlimited time",
         "Choose who may pay later with `shopctl payment pay-later --for`, or set a deadline with `--days`. `--for everyone` keeps the current behavior and clears this finding.",

@@ -3,6 +3,7 @@
 mod pricing;
 mod rules;
 mod tax;
+mod test_key;
 mod unmatched;
 mod webhooks;
 
@@ -34,6 +35,9 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let mut processors = shop::restore::PROCESSORS.to_vec();
     processors.retain(|processor| app.payment_provider(processor.as_str()).is_some());
     findings.extend(app.read_local(move |view| Ok(unmatched::find(view, &processors, now)?)).await?.value);
+    if app.providers().has_test_key {
+        findings.extend(app.read_local(|view| Ok(test_key::find(view)?)).await?.value);
+    }
     let active_version = cluster.active_version;
     findings.extend(app.read_local(move |view| Ok(pricing::find(view, now, active_version)?)).await?.value);
     Ok(findings)
