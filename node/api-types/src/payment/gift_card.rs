@@ -300,6 +300,7 @@ pub struct GiftCardView {
 
 impl GiftCardView {
     pub fn of(id: GiftCardId, card: GiftCard) -> Self {
+        let is_test = card.is_test();
         let GiftCard {
             code: GiftCode { ending, .. },
             amount,
@@ -308,6 +309,7 @@ impl GiftCardView {
             is_disabled,
             orders,
             purchase,
+            ..
         } = card;
         Self {
             id,
@@ -326,7 +328,7 @@ impl GiftCardView {
             revoked: purchase
                 .filter(|purchase| purchase.revoked > 0)
                 .map(|purchase| Money::new(purchase.revoked, amount.currency)),
-            is_test: purchase.is_some_and(|purchase| purchase.is_test),
+            is_test,
         }
     }
 

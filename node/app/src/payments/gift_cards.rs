@@ -153,7 +153,10 @@ pub(crate) async fn card_for_refund(
         let detail = "the gift card cannot be emailed: refund to the original payment";
         return Err(Problem::at(Code::InvalidValue, "/refund/to", detail));
     };
-    let (shown, code) = new_code(call, fingerprint, false)?;
+    let active_version = call.app.health.active_version();
+    let is_separate =
+        call.read_records(|view| Ok(payment::test_money::is_separate(view, active_version)?)).await?.value;
+    let (shown, code) = new_code(call, fingerprint, is_separate && order.is_test())?;
     let is_german = |tag: &String| Language::accepted(tag) == Language::German;
     let language =
         buyer.details.language.as_ref().map(|tag| if is_german(tag) { "de" } else { "en" }.to_owned());

@@ -49,6 +49,9 @@ pub struct GiftCard {
     /// Set if an order has bought the card.
     #[serde(with = "Since::<9>")]
     pub purchase: Option<Purchase>,
+    /// Whether the card was issued for a return of a test order.
+    #[serde(with = "Since::<10>")]
+    pub is_test_refund: bool,
 }
 
 storage::versioned!(GiftCard, 1);
@@ -86,7 +89,13 @@ impl GiftCard {
             is_disabled: false,
             orders: Vec::new(),
             purchase: None,
+            is_test_refund: false,
         }
+    }
+
+    /// Returns whether the card holds test money.
+    pub fn is_test(&self) -> bool {
+        self.is_test_refund || self.purchase.is_some_and(|purchase| purchase.is_test)
     }
 
     /// Returns the purchase, or rejects a card that staff have issued.
@@ -223,7 +232,7 @@ pub(crate) fn pay(
         state: State::Captured,
         authorized: amount,
         captured: amount,
-        is_test: card.purchase.is_some_and(|purchase| purchase.is_test),
+        is_test: card.is_test(),
         ..unsent
     });
     let (order_id, payment_id) = (draft.id, payment_id(draft.id, position));

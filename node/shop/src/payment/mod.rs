@@ -29,6 +29,7 @@ mod refundable;
 mod report;
 pub(crate) mod settle;
 mod step;
+pub mod test_money;
 #[cfg(test)]
 mod tests;
 mod transition;

@@ -14,7 +14,7 @@ use crate::order::Order;
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::gift_card::GiftCode;
+use crate::payment::gift_card::{GiftCard, GiftCards, GiftCode};
 use crate::payment::gift_card_details::Details;
 use crate::payment::{self, Destination, GiveGiftCard, GivenCard, IssueGiftCard, RefundCause};
 use crate::rejection::{Halt, Rejection};
@@ -99,7 +99,12 @@ impl NewGiftCard {
         let issue = IssueGiftCard { code: self.code.clone(), amount, expires_at: None };
         let details = Details { customer: order.customer.filter(|_| order.personal.is_some()), note: None };
         match (GiveGiftCard { card: GivenCard::New(issue, details), mail: self.mail.clone() }).execute(ctx)? {
-            Outcome::Payment(payment::Outcome::GiftCard(id, _)) => Ok(id),
+            Outcome::Payment(payment::Outcome::GiftCard(id, card)) => {
+                if order.is_test() && payment::test_money::is_separate(&*ctx.tx, ctx.active_version)? {
+                    ctx.tx.put::<GiftCards>(&id, &GiftCard { is_test_refund: true, ..card })?;
+                }
+                Ok(id)
+            }
             _ => Err(Rejection::new(Code::Internal, "the gift card was not issued").into()),
         }
     }

@@ -211,6 +211,28 @@ fn a_refund_to_a_gift_card_never_reaches_the_card_and_lowers_what_it_can_get() {
 }
 
 #[test]
+fn test_money_stays_test_money_through_gift_cards_and_exchanges() {
+    for (version, is_test) in [(9, false), (10, true)] {
+        let mut desk = Desk::new();
+        desk.harness.active_version = version;
+        let mut order = desk.place(lines(&[("POT-1", 1)]));
+        desk.pay(order);
+        for hash in ["first", "second"] {
+            ship(&mut desk, order, &[]);
+            let id = run(&mut desk, at_once(order, &[(0, 1)], exchange("POT-1", 1)));
+            order = new_order(&desk, id);
+            ship(&mut desk, order, &[]);
+            let code = GiftCode { hash: hash.into(), ending: "WXYZ".into() };
+            let gift_card = Some(NewGiftCard { code, amount: 4_500, mail: None });
+            run(&mut desk, at_once(order, &[(0, 1)], ReturnRefund { gift_card, ..ReturnRefund::default() }));
+            let payment = Some(Choice { provider: Provider::GiftCard, method: hash.into(), capture: None });
+            order = desk.place(PlaceOrder { payment, ..lines(&[("POT-1", 1)]) });
+            assert_eq!(desk.order(order).is_test(), is_test);
+        }
+    }
+}
+
+#[test]
 fn a_return_of_an_unpaid_order_lowers_what_is_due() {
     let mut desk = open_shop();
     desk.settings(|settings| settings.manual_payments = true);

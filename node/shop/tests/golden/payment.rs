@@ -159,6 +159,7 @@ fn payments() {
         is_disabled: true,
         orders: vec![ORDER],
         purchase: None,
+        is_test_refund: false,
     };
     let purchase = Purchase { order: ORDER, line: 2, is_test: true, revoked: 300, is_suspended: false };
     let recipient =
@@ -210,6 +211,7 @@ fn payments() {
         part("refund cause order_expired", &RefundCause::OrderExpired),
         value("GiftCard", &card),
         value("GiftCardId", &gift_card),
+        value("GiftCard of a test refund", &GiftCard { is_test_refund: true, ..card.clone() }),
         value("GiftCard bought", &GiftCard { purchase: Some(purchase), ..card.clone() }),
         value(
             "Recipients",
