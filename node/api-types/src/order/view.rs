@@ -37,7 +37,7 @@ pub struct OrderView {
     /// Why staff canceled the order. Returned only when staff read the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancel_reason: Option<CancelReason>,
-    /// Whether the order is paid through the sandbox, so that no real money moves.
+    /// Whether the order is paid through the sandbox or in Stripe's test mode, so that no real money moves.
     #[serde(default)]
     pub is_test: bool,
     pub currency: Currency,

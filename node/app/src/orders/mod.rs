@@ -12,7 +12,7 @@ use serde_json::Value;
 use shop::actor::Caller;
 use shop::ids::OrderId;
 use shop::order::{self, CancelOrder, EraseOrders, Order, queries};
-use shop::payment::{CancelAttempt, LimitedCommand, OpenAttempt};
+use shop::payment::{CancelAttempt, LimitedCommand, OpenAttempt, Provider, test_money};
 use shop::private::Private;
 use shop::user::Scope;
 use shop::{Code, Outcome};
@@ -133,6 +133,16 @@ pub async fn pay_order(
 ) -> Result<CommandResult, Problem> {
     let caller = caller(call, order, Scope::OrdersWrite).await?;
     let choice = placing(call).choice(input, "")?;
+    if choice.provider == Provider::Stripe {
+        let (active_version, is_test) = (call.app.health.active_version(), call.app.providers().has_test_key);
+        let checked = call.read_records(|view| {
+            if let Some(found) = queries::get(view, order)?.filter(|found| caller.may_touch(found.owner)) {
+                test_money::check_payment(view, active_version, &found, is_test)?;
+            }
+            Ok(())
+        });
+        checked.await?;
+    }
     call.execute(OpenAttempt { order, caller, choice }, fingerprint).await
 }
 

@@ -37,6 +37,11 @@ pub fn settings(change: impl FnOnce(&mut InvoiceSettings)) -> UpdateInvoiceSetti
 }
 
 impl Desk {
+    /// Lets the sandbox stand for a real card in a shop without invoices.
+    pub fn mix_test_money(&mut self) {
+        self.harness.ok(settings(|settings| settings.issue_on = IssueOn::Never));
+    }
+
     /// Raises the active version, names the seller, and switches invoices on.
     pub fn issue_invoices(&mut self, issue_on: IssueOn) {
         self.harness.active_version = self.harness.active_version.max(9);

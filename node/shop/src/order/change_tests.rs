@@ -49,6 +49,7 @@ fn a_swap_moves_only_the_difference_and_refunded_money_pays_for_nothing() {
     assert_eq!(edited.payment_status(), PaymentStatus::PartiallyPaid);
     desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
     assert_eq!(desk.order(order).status, Status::Open);
+    desk.mix_test_money();
     desk.harness.ok(MarkPaid { order });
     let done = desk.order(order);
     assert_eq!((done.status, done.captured(), done.refunds.len()), (Status::Completed, 4500 + 1998, 1));

@@ -208,6 +208,7 @@ pub(crate) fn pay(
         let detail = "an order that contains a gift card cannot be paid with a gift card";
         return Err(Rejection::at(Code::GiftCardNotUsable, pointer, detail).into());
     }
+    payment::test_money::check_payment(&*ctx.tx, ctx.active_version, &draft.order, card.is_test())?;
     let due = draft.order.due();
     let mut amount = card.balance.amount.min(due);
     if let Some(limits) = CardLimits::of(ctx, Provider::Stripe, currency).filter(|_| amount < due) {

@@ -67,8 +67,8 @@ pub(super) fn attempt(
         || (1..report.authorized).contains(&report.captured))
     .then_some(CaptureMode::Manual);
     let (mut paying, choice) = (order.clone(), Choice { provider, method: String::new(), capture });
-    let opened = payment::open(ctx, &settings(&*ctx.tx)?, &mut paying, &choice, "").ok();
-    Ok(opened
-        .and(paying.attempts.pop())
-        .filter(|attempt| Money::new(attempt.amount, order.currency) == report.amount))
+    if let Err(halt) = payment::open(ctx, &settings(&*ctx.tx)?, &mut paying, &choice, "") {
+        return if matches!(halt, Halt::Fault(_)) { Err(halt) } else { Ok(None) };
+    }
+    Ok(paying.attempts.pop().filter(|attempt| Money::new(attempt.amount, order.currency) == report.amount))
 }

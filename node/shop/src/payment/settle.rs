@@ -337,7 +337,16 @@ pub(crate) fn open(
     order: &mut Order,
     choice: &payment::Choice,
     pointer: &str,
-) -> Result<usize, Rejection> {
+) -> Result<usize, Halt> {
+    // Stripe's key may be in a configuration file, so the node checks its mode.
+    if choice.provider != Provider::Stripe {
+        payment::test_money::check_payment(
+            &*ctx.tx,
+            ctx.active_version,
+            order,
+            choice.provider == Provider::Sandbox,
+        )?;
+    }
     let by_settings = if settings.automatic_capture { CaptureMode::Automatic } else { CaptureMode::Manual };
     let capture = choice.capture.unwrap_or(by_settings);
     let due = order.due();

@@ -97,6 +97,7 @@ async fn the_payment_of_the_rest_decides_the_status() {
     let shop = Shop::with(&[(1000, 1)]).await;
     let order = shop.place(with(issue(&shop, eur(300)).await["code"].take())).await.expect(201);
     assert_eq!(order["payment_status"], "partially_paid");
+    shop.change("PATCH /admin/v1/invoice-settings", json!({"separate_test_orders": false})).await;
     let rest = json!({"provider": "sandbox", "method": "card_ok"});
     shop.change(&format!("POST /store/v1/orders/{}/payment-attempts", id(&order)), rest).await;
     let order = shop.get(&format!("/admin/v1/orders/{}", id(&order))).await;

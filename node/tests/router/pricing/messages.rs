@@ -280,6 +280,7 @@ async fn an_authorized_card_is_not_charged_yet() {
 #[tokio::test]
 async fn each_part_of_a_split_payment_is_named() {
     let shop = Shop::with(&[(1000, 3)]).await;
+    shop.change("PATCH /admin/v1/invoice-settings", json!({"separate_test_orders": false})).await;
     let pay_rest = async |payment: Value| {
         let order = shop.placed(shop.gift_card(1000).await).await;
         shop.act(&order.replace("admin", "store"), "payment-attempts", payment).await;

@@ -94,6 +94,7 @@ async fn the_worked_examples_hold() {
     assert_eq!(withdraw(&shop, &half_shipped).await, 1815);
 
     let shop = open(&[(4000, 2)], "DE").await;
+    shop.change("PATCH /admin/v1/invoice-settings", json!({"separate_test_orders": false})).await;
     let gift = shop.send("POST /admin/v1/gift-cards", json!({"amount": eur(5000)})).await.expect(201);
     let order = shop.placed(json!({"payment": {"provider": "gift_card", "method": gift["code"]}})).await;
     shop.act(&order.replace("/admin", "/store"), "payment-attempts", card()).await;

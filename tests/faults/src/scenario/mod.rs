@@ -160,7 +160,10 @@ impl<P: Platform> Scenario<P> {
         let address = json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
         for (path, patch) in [
             ("/admin/v1/storefront", json!({"identity": {"address": address}})),
-            ("/admin/v1/invoice-settings", json!({"issue_on": "payment", "tax_number": "1/2/3"})),
+            (
+                "/admin/v1/invoice-settings",
+                json!({"issue_on": "payment", "tax_number": "1/2/3", "separate_test_orders": false}),
+            ),
         ] {
             self.insist(Method::PATCH, path, patch).await?.expect(200)?;
         }

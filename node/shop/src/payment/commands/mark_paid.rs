@@ -62,6 +62,6 @@ impl MarkPaid {
         let choice =
             Choice { provider: Provider::Manual, method: String::new(), capture: Some(CaptureMode::Manual) };
         let settings = settings(&*ctx.tx)?;
-        Ok(payment::open(ctx, &settings, &mut draft.order, &choice, "")?)
+        payment::open(ctx, &settings, &mut draft.order, &choice, "")
     }
 }
