@@ -94,7 +94,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "order": OrderView::for_staff(id, &order),
             "lines": lines,
             "is_active": is_active,
-            "can_cancel": is_active && !order.any_goods_shipped(),
+            "can_cancel": is_active && (!order.any_goods_shipped() || (order.has_refunded_goods_left() && order.refundable() == 0)),
             "has_gift_cards_due": order.has_gift_cards_due(),
             "sends_email": sends_email,
             "captured": order.captured(),

@@ -48,9 +48,11 @@ pub async fn cancel(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Resp
         if !order.cancel_wanted {
             check_amount(&form, order.refundable())?;
         }
-        execute_refund(&form.call, form.read::<CancelInput>()?.command(id)?, form.fingerprint).await?;
+        let rest = !form.text("_rest").is_empty();
+        let input = CancelInput { rest, ..form.read::<CancelInput>()? };
+        execute_refund(&form.call, input.command(id)?, form.fingerprint).await?;
         wait_for_provider(&form.call, id).await;
-        Ok("canceled")
+        Ok(if rest { "edited" } else { "canceled" })
     };
     submit(page, id, &form, canceled).await
 }
