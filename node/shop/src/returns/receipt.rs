@@ -48,7 +48,7 @@ impl Receipt {
             let detail = format!("there is no location {wanted}");
             return Err(Rejection::at(Code::InvalidValue, "/location_id", detail).into());
         }
-        let (before, rows) = self.record(&mut draft.order, id, ctx.now)?;
+        let (before, rows) = self.record(&mut draft.order, id, ctx.now, ctx.active_version)?;
         announce(ctx, &draft.order, id, Some(before), is_passing)?;
         inventory::adjust_for_refund(ctx, draft.id, rows)
     }
@@ -59,6 +59,7 @@ impl Receipt {
         order: &mut Order,
         id: ReturnId,
         now: Timestamp,
+        active_version: u32,
     ) -> Result<(Status, Outstanding), Rejection> {
         let mut lines = order.find_return(id)?.lines.clone();
         let elsewhere = Vec::from_iter(lines.iter().map(|line| order.elsewhere(line.line)[id.position()]));
@@ -89,14 +90,11 @@ impl Receipt {
             }
             (line.received, line.restocked) = (quantity, restock.saturating_sub(elsewhere.restocked));
             let sold = &order.lines[usize::from(position)];
-            let source = sold.allocations.iter().find(|allocation| allocation.shipped > 0);
-            if let Some(source) = source.filter(|_| line.restocked > 0 && !sold.is_custom()) {
-                inventory::add_to(
-                    &mut rows,
-                    &sold.sku,
-                    self.location.unwrap_or(source.location),
-                    line.restocked,
-                );
+            if line.restocked > 0 && !sold.is_custom() {
+                match self.location {
+                    Some(chosen) => inventory::add_to(&mut rows, &sold.sku, chosen, line.restocked),
+                    None => order.add_to_sources(&mut rows, position, line.restocked, active_version),
+                }
             }
         }
         if lines.iter().all(|line| line.received == 0) {

@@ -1,5 +1,7 @@
 //! The rules of returns and exchanges. `TEA-1` costs 9.99 and `POT-1` 45.00, and there are 10 of each.
 
+mod restocking;
+
 use crate::actor::{Actor, Caller};
 use crate::codes::Code;
 use crate::ids::{OrderId, PaymentId, RefundId, ReturnId, StaffId};

@@ -3,10 +3,12 @@
 //! Staff can also refund units on the order itself. Such a refund counts for the returns that existed before it, oldest
 //! first, so that a unit is never refunded or restocked twice.
 
+use crate::inventory::{self, Outstanding};
 use crate::order::Order;
 use crate::payment::{Purpose, RefundState};
 use crate::returns::Return;
 use crate::time::Timestamp;
+use crate::version::RESTOCK_AT_SOURCE_SINCE;
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -72,10 +74,35 @@ impl Order {
         left.min(self.unsettled(one, position) - self.elsewhere(position)[at].refunded)
     }
 
-    /// Returns the units of a line that returns have put back into stock.
-    pub(crate) fn restocked_by_returns(&self, position: u8) -> u32 {
+    /// Returns the units of a line that returns and refunds have put back into stock.
+    pub(crate) fn restocked_units(&self, position: u8) -> u32 {
         let lines = self.returns.iter().flat_map(|one| &one.lines);
-        lines.filter(|line| line.line == position).map(|line| line.restocked).sum()
+        let purposes = self.refunds.iter().filter_map(|refund| refund.purpose.as_ref());
+        let by_refunds = purposes.flat_map(|purpose| purpose.restocked.iter().copied());
+        let all = lines.map(|line| (line.line, line.restocked)).chain(by_refunds);
+        all.filter(|(line, _)| *line == position).map(|(_, units)| units).sum()
+    }
+
+    /// Adds further units of a line to the rows that shipped them. Units are alike, so the locations get them back in the
+    /// order in which they shipped.
+    pub(crate) fn add_to_sources(
+        &self,
+        rows: &mut Outstanding,
+        position: u8,
+        mut units: u32,
+        active_version: u32,
+    ) {
+        let Some(line) = self.lines.get(usize::from(position)) else { return };
+        let mut earlier = self.restocked_units(position);
+        let mut sources = line.allocations.iter().filter(|allocation| allocation.shipped > 0).peekable();
+        while let Some(source) = sources.next() {
+            let takes_rest = active_version < RESTOCK_AT_SOURCE_SINCE || sources.peek().is_none();
+            let part = if takes_rest { units } else { units.min(source.shipped.saturating_sub(earlier)) };
+            if part > 0 {
+                inventory::add_to(rows, &line.sku, source.location, part);
+            }
+            (units, earlier) = (units - part, earlier.saturating_sub(source.shipped));
+        }
     }
 
     /// Returns a return's units of a line that it has not refunded itself, or whose refund has failed.

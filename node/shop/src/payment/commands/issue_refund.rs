@@ -67,7 +67,7 @@ impl Execute for IssueRefund {
             RefundOrder { amount: Some(plan.requested), ..self.refund.clone() }.execute(ctx)?;
         }
         let (restocked, rows) = match self.restock {
-            Some(true) => self.returned(&before),
+            Some(true) => self.returned(&before, ctx.active_version),
             Some(false) => {
                 (Vec::new(), plan.released.into_iter().map(|(row, units)| (row, -units)).collect())
             }
@@ -161,20 +161,14 @@ impl IssueRefund {
     }
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.
-    fn returned(&self, order: &Order) -> (Vec<(u8, u32)>, Outstanding) {
+    fn returned(&self, order: &Order, active_version: u32) -> (Vec<(u8, u32)>, Outstanding) {
         let (mut lines, mut rows) = (Vec::new(), Outstanding::new());
         for &(position, units) in &self.refund.items.lines {
-            let purposes = order.refunds.iter().filter_map(|refund| refund.purpose.as_ref());
-            let of_line =
-                purposes.flat_map(|purpose| &purpose.restocked).filter(|(line, _)| *line == position);
-            let earlier = of_line.map(|(_, units)| units).sum::<u32>() + order.restocked_by_returns(position);
+            let earlier = order.restocked_units(position);
             let units = (order.refunded_units(position) + units).saturating_sub(earlier).min(units);
-            if let Some(line) =
-                order.lines.get(usize::from(position)).filter(|line| units > 0 && !line.is_gift_card())
-                && let Some(source) = line.allocations.iter().find(|allocation| allocation.shipped > 0)
-            {
+            if units > 0 && order.lines.get(usize::from(position)).is_some_and(|line| !line.is_gift_card()) {
                 lines.push((position, units));
-                inventory::add_to(&mut rows, &line.sku, source.location, units);
+                order.add_to_sources(&mut rows, position, units, active_version);
             }
         }
         (lines, rows)

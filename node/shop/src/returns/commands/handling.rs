@@ -62,12 +62,14 @@ impl Handling {
             Self::Create(command) => {
                 let id = add(command.order, &mut order, &command.lines, Origin::Staff, now)?;
                 if let Some(receipt) = command.receipt()? {
-                    receipt.record(&mut order, id, now).map_err(|refused| refused.within("/receive"))?;
+                    receipt
+                        .record(&mut order, id, now, active_version)
+                        .map_err(|refused| refused.within("/receive"))?;
                 }
                 id
             }
             Self::Receive(command) => {
-                command.receipt.record(&mut order, command.id, now).map(|_| command.id)?
+                command.receipt.record(&mut order, command.id, now, active_version).map(|_| command.id)?
             }
             Self::Close(command) => command.id,
         };
