@@ -191,11 +191,13 @@ pub struct Order {
     pub returns: Vec<Return>,
     /// The return for which this order is the exchange.
     pub exchange_of: Option<ReturnId>,
+    /// Whether it has an accepted withdrawal that staff have neither declined nor dismissed.
+    pub has_withdrawal: bool,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
-    returns since 9, exchange_of since 9);
+    returns since 9, exchange_of since 9, has_withdrawal since 10);
 
 storage::versioned!(Order, 1);
 

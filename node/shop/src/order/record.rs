@@ -71,7 +71,7 @@ impl Draft {
     /// change that breaks a rule about the order's money. Returns the order without personal data, for the
     /// response.
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
-        crate::withdrawal::settle(ctx, self.id, &self.order)?;
+        crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
         self.order.revision += 1;
         self.order.updated_at = ctx.now;
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;

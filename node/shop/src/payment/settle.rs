@@ -108,7 +108,11 @@ pub(crate) fn settle_lower_total(
     draft: &mut Draft,
     mut units: Purpose,
 ) -> Result<(), Halt> {
-    let owed = owed_for(&draft.order, units.total(), ctx.active_version);
+    let owed = owed_for(&draft.order, &units, ctx.active_version);
+    if units.shipping > 0 {
+        // Units that were paid only in part must not take the share of the delivery.
+        units.lines = units.take(owed - units.shipping).lines;
+    }
     let assigned = assign(ctx, draft, owed, RefundCause::UnitsCanceled, &mut units)?;
     give_back_of_all(ctx, draft, owed - assigned, RefundCause::UnitsCanceled, Some(units))?;
     ask_for_less(ctx, draft);
@@ -128,12 +132,13 @@ pub(crate) fn ask_for_less(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
     }
 }
 
-/// Returns how much goes back for units of this value, which the order's total no longer includes.
-pub(crate) fn owed_for(order: &Order, value: i64, active_version: u32) -> i64 {
+/// Returns how much goes back for canceled units, which the order's total no longer includes, and for their delivery.
+pub(crate) fn owed_for(order: &Order, units: &Purpose, active_version: u32) -> i64 {
     // What staff have refunded was for something else, so it does not count as a refund of these units.
     let returned =
         if active_version >= REFUND_PURPOSE_SINCE { refunded_by_itself(order) } else { order.refunding() };
-    value.min(beyond_total(order, returned))
+    let for_units = (units.total() - units.shipping).min(beyond_total(order, returned));
+    if units.shipping > 0 { for_units.max(0) + units.shipping } else { for_units }
 }
 
 /// Returns the minor units that the order has beyond its total, after `returned` went back.
@@ -417,5 +422,10 @@ fn surplus(order: &Order) -> i64 {
 fn refunded_by_itself(order: &Order) -> i64 {
     let counts =
         |refund: &&Refund| refund.state != RefundState::Failed && refund.cause != RefundCause::Requested;
-    order.refunds.iter().filter(counts).map(|refund| refund.amount).sum()
+    // The total still includes a delivery that went back with canceled units.
+    let delivery = |refund: &Refund| match (refund.cause, &refund.purpose) {
+        (RefundCause::UnitsCanceled, Some(purpose)) => purpose.shipping,
+        _ => 0,
+    };
+    order.refunds.iter().filter(counts).map(|refund| refund.amount - delivery(refund)).sum()
 }

@@ -63,8 +63,9 @@ impl Plan {
                 });
             }
         }
-        let is_withdrawn = one.withdrawn_at.is_some() && is_all_that_is_left(order, &lines);
-        plan.shipping = refund.shipping.unwrap_or(if is_withdrawn { standard_delivery(order) } else { 0 });
+        let is_withdrawn = one.withdrawn_at.is_some() || order.has_withdrawal;
+        let units = Vec::from_iter(lines.iter().map(|line| (line.line, line.quantity)));
+        plan.shipping = refund.shipping.unwrap_or(if is_withdrawn { order.delivery_with(&units) } else { 0 });
         if !(0..=order.refundable_shipping()).contains(&plan.shipping) {
             let detail = format!(
                 "at most {} of the shipping charge can be refunded",
@@ -111,18 +112,4 @@ impl Plan {
     pub fn amount(&self) -> i64 {
         self.credit + self.refund()
     }
-}
-
-/// Returns whether the customer keeps no goods after these units are refunded.
-fn is_all_that_is_left(order: &Order, refunded: &[RefundedLine]) -> bool {
-    (0..=u8::MAX).zip(&order.lines).filter(|(_, line)| !line.is_gift_card()).all(|(position, line)| {
-        let now = refunded.iter().find(|refunded| refunded.line == position);
-        order.refunded_units(position) + now.map_or(0, |now| now.quantity) >= order.priced_units(line)
-    })
-}
-
-/// Directive 2011/83/EU, Article 13: a withdrawal refunds the delivery, but not the extra cost of a dearer kind.
-fn standard_delivery(order: &Order) -> i64 {
-    let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
-    (order.refundable_shipping() - charge.map_or(0, |charge| charge.surcharge())).max(0)
 }

@@ -74,6 +74,13 @@ impl Order {
         left.min(self.unsettled(one, position) - self.elsewhere(position)[at].refunded)
     }
 
+    /// Returns the units of a line that have come back, and whose refund has failed and was not repeated.
+    pub(crate) fn units_of_failed_returns(&self, position: u8) -> u32 {
+        let settled =
+            self.returns.iter().zip(self.elsewhere(position)).filter(|(one, _)| one.settlement.is_some());
+        settled.map(|(one, elsewhere)| self.unsettled(one, position) - elsewhere.refunded).sum()
+    }
+
     /// Returns the units of a line that returns and refunds have put back into stock.
     pub(crate) fn restocked_units(&self, position: u8) -> u32 {
         let lines = self.returns.iter().flat_map(|one| &one.lines);

@@ -7,6 +7,7 @@ use crate::ids::{OrderId, WithdrawalId};
 use crate::order::record::Draft;
 use crate::order::{Fulfilment, Line, Order, Orders, Status};
 use crate::returns::{self, MAX_RETURNS, Origin, Return, WantedLine};
+use crate::version::WITHDRAWN_DELIVERY_SINCE;
 use crate::withdrawal::{Event, Resolution, Resolved, Withdrawal, queries, record};
 use crate::{Code, Ctx, Halt, Rejection, Timestamp};
 
@@ -189,12 +190,16 @@ pub(super) fn held_back(ctx: &Ctx<'_, '_>, withdrawal: &Withdrawal) -> Result<He
 
 type HeldBack = (OrderId, Order, Vec<(u8, u32)>);
 
-/// Resolves the withdrawals of which nothing is left to cancel or to take back. It runs whenever an order is stored.
-pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
+/// Resolves the withdrawals of which nothing is left to cancel or to take back, and updates
+/// [`Order::has_withdrawal`]. It runs whenever an order is stored.
+pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Fault> {
     if order.status == Status::PendingPayment {
         return Ok(());
     }
-    for (id, mut withdrawal) in queries::of_order(&*ctx.tx, id)? {
+    let all = queries::of_order(&*ctx.tx, id)?;
+    order.has_withdrawal =
+        ctx.active_version >= WITHDRAWN_DELIVERY_SINCE && all.iter().any(|(_, it)| is_upheld(it));
+    for (id, mut withdrawal) in all {
         let is_awaited = withdrawal
             .returns
             .iter()
@@ -210,6 +215,11 @@ pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Resul
         }
     }
     Ok(())
+}
+
+fn is_upheld(withdrawal: &Withdrawal) -> bool {
+    withdrawal.is_accepted
+        && withdrawal.resolved.as_ref().is_none_or(|it| it.resolution == Resolution::Settled)
 }
 
 fn claimed(line: &Line) -> u32 {

@@ -4,6 +4,7 @@
 //! at most it opens a return for what has shipped, and stops the rest from shipping until staff decide.
 
 mod commands;
+mod delivery;
 mod event;
 mod goods;
 mod model;

@@ -118,6 +118,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         edits: Vec::new(),
         returns: Vec::new(),
         exchange_of: None,
+        has_withdrawal: false,
     }
 }
 

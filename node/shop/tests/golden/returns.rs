@@ -51,11 +51,13 @@ fn returns() {
         is_withdrawal: true,
         is_passing: false,
     };
+    let withdrawn = shop::order::Order { has_withdrawal: true, ..returned.clone() };
     let golden = vec![
         value("Texts", &texts),
         value("StoredSettings", &StoredSettings { settings, revision: 300 }),
         part("outcome return", &shop::Outcome::Return(Outcome::Return(id, returned))),
         part("refund destinations", &[Destination::GiftCard(card), Destination::Order(new)]),
+        part("outcome return of a withdrawn order", &shop::Outcome::Return(Outcome::Return(id, withdrawn))),
         part("return statuses", &Status::ALL),
         part("return reasons", &Reason::ALL),
         event(shop::Event::Return(Event::Changed(changed))),

@@ -33,7 +33,7 @@ impl Execute for CancelUnits {
         let mut draft = Draft::load(ctx, self.order)?;
         self.check(&draft.order)?;
         let lines = if self.lines.is_empty() { all_left(&draft.order) } else { self.lines.clone() };
-        let (rows, value) = take_out(&mut draft.order, &lines)?;
+        let (rows, mut value) = take_out(&mut draft.order, &lines)?;
         if draft.order.all_shipped() && !draft.order.any_shipped() {
             return CancelOrder { order: self.order, caller: Caller::Staff }.execute(ctx);
         }
@@ -45,6 +45,7 @@ impl Execute for CancelUnits {
             units: lines.iter().map(|(_, units)| u64::from(*units)).sum(),
         })));
         let edit = Edit::of(&draft.order, ctx.now, &value);
+        draft.order.cancel_delivery(&mut value);
         payment::settle_lower_total(ctx, &mut draft, value)?;
         draft.order.record_cancellation(edit)?;
         complete_if_done(ctx, &mut draft);
@@ -79,7 +80,9 @@ impl Order {
         if self.has_only(lines) {
             return self.refundable();
         }
-        let value = take_out(&mut self.clone(), lines).map_or(0, |(_, value)| value.total());
+        let mut after = self.clone();
+        let value = take_out(&mut after, lines).map_or(0, |(_, value)| value.total());
+        let value = value + if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
         let mut payments = Refundable::of(self, OUTSIDE_REFUNDS_SINCE);
         payments.after_assigning(value - self.due().max(0)).min(self.refundable()).max(0)
     }

@@ -130,7 +130,7 @@ impl EditOrder {
             return Err(Rejection::at(Code::LimitReached, "/add", detail).into());
         }
         let mut order = before.clone();
-        let (released, removed) =
+        let (released, mut removed) =
             take_out(&mut order, &self.remove).map_err(|refused| refused.of_lines_in("/remove"))?;
         if self.add.is_empty() && order.all_shipped() && !order.any_shipped() {
             let detail = "no item would be left: cancel the order instead";
@@ -146,9 +146,11 @@ impl EditOrder {
             Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };
         edit.added.end = order.lines.len() as u8;
         order.edits.push(edit);
+        if self.add.is_empty() {
+            order.cancel_delivery(&mut removed);
+        }
         let mut payments = Refundable::of(&order, occasion.active_version);
-        let owed =
-            payments.after_assigning(payment::owed_for(&order, removed.total(), occasion.active_version));
+        let owed = payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version));
         payments.take(owed);
         let opened = payments.planned.len() + usize::from(payments.assigned > 0);
         order.edits[before.edits.len()].refunds.end = (order.refunds.len() + opened) as u8;

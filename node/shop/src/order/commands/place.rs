@@ -130,6 +130,7 @@ impl Execute for PlaceOrder {
             edits: Vec::new(),
             returns: Vec::new(),
             exchange_of: None,
+            has_withdrawal: false,
             cancel_wanted: false,
             cancel_reason: None,
             attempts: Vec::new(),

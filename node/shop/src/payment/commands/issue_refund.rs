@@ -46,6 +46,8 @@ pub struct RefundPlan {
     pub cancels_order: bool,
     /// The part that is not for unshipped units.
     requested: i64,
+    /// What that part is for.
+    requested_items: RefundItems,
     released: Outstanding,
 }
 
@@ -64,7 +66,8 @@ impl Execute for IssueRefund {
             CancelUnits { order: id, lines: self.unshipped.clone() }.execute(ctx)?;
         }
         if plan.requested > 0 {
-            RefundOrder { amount: Some(plan.requested), ..self.refund.clone() }.execute(ctx)?;
+            RefundOrder { order: id, amount: Some(plan.requested), items: plan.requested_items }
+                .execute(ctx)?;
         }
         let (restocked, rows) = match self.restock {
             Some(true) => self.returned(&before, ctx.active_version),
@@ -94,19 +97,26 @@ impl IssueRefund {
         let RefundOrder { amount, items, .. } = &self.refund;
         let money = |minor| Money::new(minor, order.currency);
         let wrong = |detail: String| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
-        let priced = Purpose::of_items(order, items)?.total();
+        let for_shipped = Purpose::of_items(order, items)?.total() - items.shipping;
         let mut payments = Refundable::of(order, active_version);
         let most = payments.left();
-        let mut plan = RefundPlan { shipping: items.shipping, ..RefundPlan::default() };
+        let (mut plan, mut after) = (RefundPlan::default(), order.clone());
         if !self.unshipped.is_empty() {
-            let owed = self.plan_cancellation(order, active_version, &mut plan)?;
+            let owed = self.plan_cancellation(order, &mut after, active_version, &mut plan)?;
             let owed = if plan.cancels_order { owed } else { payments.after_assigning(owed) };
             payments.take(owed);
         }
+        let mut items = self.refund.with_delivery(&after, payments.left())?;
+        if !plan.cancels_order {
+            // The cancellation may have given back the delivery already.
+            items.shipping = (items.shipping - plan.shipping).clamp(0, after.refundable_shipping());
+            plan.shipping += items.shipping;
+        }
+        let priced = for_shipped + items.shipping;
         for (position, units) in &items.lines {
             plan.items = plan.items.plus(value_of(order, *position, *units)).unwrap_or(plan.items);
         }
-        let (for_unshipped, has_items) = (payments.total(), *items != RefundItems::default());
+        let (for_unshipped, has_items) = (payments.total(), items != RefundItems::default());
         plan.requested = match amount {
             Some(amount) => amount - for_unshipped,
             None if plan.cancels_order => 0,
@@ -128,13 +138,14 @@ impl IssueRefund {
         }
         let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
         plan.shipping_tax = charge.map_or(0, |charge| half_up(charge.tax, plan.shipping, charge.total));
-        Ok(RefundPlan { refunds: payments.planned, ..plan })
+        Ok(RefundPlan { refunds: payments.planned, requested_items: items, ..plan })
     }
 
-    /// Returns the minor units that are owed for the unshipped units.
+    /// Takes the unshipped units out of `after`, and returns the minor units that are owed for them.
     fn plan_cancellation(
         &self,
         order: &Order,
+        after: &mut Order,
         active_version: u32,
         plan: &mut RefundPlan,
     ) -> Result<i64, Rejection> {
@@ -146,9 +157,9 @@ impl IssueRefund {
             ));
         }
         payment::check_at_rest(self.refund.order, order)?;
-        let mut after = order.clone();
-        (plan.released, _) = order::take_out(&mut after, &self.unshipped)
-            .map_err(|refused| refused.of_lines_in("/unshipped"))?;
+        let (released, mut canceled) =
+            order::take_out(after, &self.unshipped).map_err(|refused| refused.of_lines_in("/unshipped"))?;
+        plan.released = released;
         plan.items = order.totals;
         plan.items.take(after.totals);
         plan.items.shipping = 0;
@@ -157,7 +168,9 @@ impl IssueRefund {
             plan.shipping = order.refundable_shipping();
             return Ok(order.refundable());
         }
-        Ok(payment::owed_for(&after, plan.items.total, active_version))
+        after.cancel_delivery(&mut canceled);
+        plan.shipping = canceled.shipping;
+        Ok(payment::owed_for(after, &canceled, active_version))
     }
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.

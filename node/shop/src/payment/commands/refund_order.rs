@@ -6,6 +6,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::{OrderId, RefundId};
 use crate::money::Money;
+use crate::order::Order;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::settle::{give_back_of_all, refundable_of_all};
@@ -27,7 +28,8 @@ impl Execute for RefundOrder {
         let mut draft = Draft::load(ctx, self.order)?;
         let left = refundable_of_all(&draft);
         let has_items = self.items != RefundItems::default();
-        let mut items = has_items.then(|| Purpose::of_items(&draft.order, &self.items)).transpose()?;
+        let wanted = self.with_delivery(&draft.order, left)?;
+        let mut items = has_items.then(|| Purpose::of_items(&draft.order, &wanted)).transpose()?;
         let amount = self.amount.or(items.as_ref().map(Purpose::total)).unwrap_or(left);
         let assigned = match &mut items {
             Some(items) => assign(ctx, &mut draft, amount, RefundCause::Requested, items)?,
@@ -45,5 +47,23 @@ impl Execute for RefundOrder {
         give_back_of_all(ctx, &mut draft, amount - assigned, RefundCause::Requested, purpose)?;
         let (id, order) = draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Refund(RefundId::of(id, order.refunds.len() as u8), order)))
+    }
+}
+
+impl RefundOrder {
+    /// Returns the items. The last units of a withdrawn order bring its delivery, as far as the payments have money `left`,
+    /// unless staff name an amount.
+    pub(super) fn with_delivery(&self, order: &Order, left: i64) -> Result<RefundItems, Rejection> {
+        let mut items = self.items.clone();
+        if order.has_withdrawal && self.amount.is_none() && items.shipping == 0 && !items.lines.is_empty() {
+            let room = left - Purpose::of_items(order, &items)?.total();
+            // Units whose failed refund is repeated have come back already.
+            let further = |&(line, units): &(u8, u32)| {
+                (line, units.saturating_sub(order.units_of_failed_returns(line)))
+            };
+            items.shipping =
+                room.clamp(0, order.delivery_with(&Vec::from_iter(items.lines.iter().map(further))));
+        }
+        Ok(items)
     }
 }

@@ -1,0 +1,35 @@
+//! A withdrawal refunds the delivery, but not the extra cost of a dearer kind (Directive 2011/83/EU, Article 13).
+//!
+//! The step after which the buyer keeps nothing refunds it. Of two units at 20.00 with 4.90 for delivery, the first comes
+//! back as 20.00 and the second as 24.90, whether it is returned, refunded on the order, or canceled.
+
+use crate::order::Order;
+use crate::payment::Purpose;
+
+impl Order {
+    /// Returns what is left of standard delivery if the buyer keeps no goods after these units are refunded, and else 0.
+    pub(crate) fn delivery_with(&self, units: &[(u8, u32)]) -> i64 {
+        let mut goods = (0..=u8::MAX).zip(&self.lines).filter(|(_, line)| !line.is_gift_card());
+        let keeps_goods = goods.any(|(position, line)| {
+            let now = units.iter().find(|(at, _)| *at == position).map_or(0, |(_, units)| *units);
+            let owed = if self.has_withdrawal { self.units_of_failed_returns(position) } else { 0 };
+            self.refunded_units(position) + owed + now < self.priced_units(line)
+        });
+        let charge = self.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
+        let standard = self.refundable_shipping() - charge.map_or(0, |charge| charge.surcharge());
+        if keeps_goods { 0 } else { standard.max(0) }
+    }
+
+    /// Adds the delivery to units that were just taken out, if they were the last. What is not paid of it is no longer due.
+    pub(crate) fn cancel_delivery(&mut self, canceled: &mut Purpose) {
+        if !self.has_withdrawal {
+            return;
+        }
+        let delivery = self.delivery_with(&[]);
+        let unpaid = self.due().clamp(0, delivery);
+        if let Some(settlement) = self.returns.iter_mut().rev().find_map(|one| one.settlement.as_mut()) {
+            settlement.credit.shipping += unpaid;
+        }
+        canceled.shipping = delivery - unpaid;
+    }
+}
