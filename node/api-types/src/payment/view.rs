@@ -213,6 +213,9 @@ pub struct RefundView {
     /// The new order of an exchange that the refund paid for instead. Omitted otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exchange_order_id: Option<OrderId>,
+    /// For a refund of an exchange: the first order, which sends the money to its own payments. Omitted otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original_order_id: Option<OrderId>,
     /// The order's warnings. Returned only when the refund is created.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WarningView>,
@@ -280,7 +283,8 @@ impl RefundView {
             created_at: refund.created_at,
             updated_at: refund.updated_at,
             gift_card_id: refund.to_gift_card(),
-            exchange_order_id: refund.to_order(),
+            exchange_order_id: refund.to_order().filter(|_| !order.has_passed_back(refund)),
+            original_order_id: refund.to_order().filter(|_| order.has_passed_back(refund)),
             purpose: refund.purpose.as_ref().map(|purpose| PurposeView::of(purpose, order.currency)),
             warnings: Vec::new(),
         })

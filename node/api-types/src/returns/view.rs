@@ -5,7 +5,7 @@ use shop::catalog::Sku;
 use shop::ids::{GiftCardId, OrderId, RefundId, ReturnId};
 use shop::money::Money;
 use shop::order::Order;
-use shop::payment::Refund;
+use shop::payment::{Provider, Refund};
 use shop::private::Private;
 use shop::returns::texts::Texts;
 use shop::returns::{Line, Origin, Plan, Reason, Return, Settlement, Status, number};
@@ -67,7 +67,7 @@ pub struct ReturnMessageView {
 pub struct SettlementView {
     /// What was taken off the amount that the order had left to pay.
     pub credit: Money,
-    /// What paid for the order `exchange_order_id`.
+    /// What paid for the order `exchange_order_id`, less what that order has refunded since.
     pub exchanged: Money,
     /// What goes to the order's payments, or to the gift card `gift_card_id`. The order's refunds tell whether it has arrived.
     pub refund: Money,
@@ -118,7 +118,9 @@ impl SettlementView {
         let money = |amount| Money::new(amount, order.currency);
         let sum = |is_exchanged: bool| {
             let refunds = settlement.refunds.clone().filter_map(|at| order.refunds.get(usize::from(at)));
-            let is_wanted = |refund: &&Refund| refund.to_order().is_some() == is_exchanged;
+            let is_wanted = |refund: &&Refund| {
+                (refund.to_order().is_some() && !order.has_passed_back(refund)) == is_exchanged
+            };
             money(refunds.filter(is_wanted).map(|refund| refund.amount).sum())
         };
         Self {
@@ -181,12 +183,12 @@ pub struct ReturnPreview {
     pub exchange_due: Money,
     /// What goes back to the customer.
     pub refund: Money,
-    /// The payments that `refund` comes from.
+    /// The payments that `refund` comes from. For an exchange they are the first order's, less any lost dispute.
     pub refunds: Vec<PlannedRefund>,
 }
 
 impl ReturnPreview {
-    pub fn of(order: &Order, plan: &Plan) -> Self {
+    pub fn of(order: &Order, plan: &Plan, refunds: &[(Provider, i64)]) -> Self {
         let money = |amount| Money::new(amount, order.currency);
         Self {
             amount: money(plan.amount()),
@@ -201,7 +203,7 @@ impl ReturnPreview {
             exchanged: money(plan.exchanged),
             exchange_due: money(plan.exchange_total - plan.exchanged),
             refund: money(plan.refund()),
-            refunds: PlannedRefund::all(&plan.refunds, order.currency),
+            refunds: PlannedRefund::all(refunds, order.currency),
         }
     }
 }

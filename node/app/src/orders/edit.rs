@@ -39,7 +39,10 @@ pub async fn preview_edit(
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
         let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
-        let plan = with_known_skus(view, command)?.plan(view, &*app.rules.get(view)?, occasion, &order)?;
+        let mut plan =
+            with_known_skus(view, command)?.plan(view, &*app.rules.get(view)?, occasion, &order)?;
+        plan.refunds =
+            shop::payment::final_refunds(view, (id, &order), &plan.refunds, 0, occasion.active_version)?;
         Ok(EditPreview::of(&order, &plan))
     })
     .await

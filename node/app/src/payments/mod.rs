@@ -83,7 +83,9 @@ pub async fn preview_refund(
     let active_version = call.app.health.active_version();
     call.read_records(|view| {
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
-        Ok(RefundPreview::of(&order, &command.plan(&order, active_version)?))
+        let mut plan = command.plan(&order, active_version)?;
+        plan.refunds = shop::payment::final_refunds(view, (id, &order), &plan.refunds, 0, active_version)?;
+        Ok(RefundPreview::of(&order, &plan))
     })
     .await
 }

@@ -2,7 +2,7 @@
 
 use shop::ids::{OrderId, ReturnId};
 use shop::order::{Order, PlaceOrder, Settlement, queries as orders};
-use shop::payment::LimitedCommand;
+use shop::payment::{LimitedCommand, final_refunds};
 use shop::returns::{CloseReturn, CreateReturn, Exchange, Handling, Plan, ReceiveReturn};
 use shop::user::Scope;
 use shop::{Code, Halt, Money};
@@ -124,8 +124,11 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
         total = Box::pin(quote_order(call, *new_order, prepared.order.currency)).await?.value.total.amount;
     }
     call.read_records(|view| {
-        let order = orders::get(view, prepared.handling.order())?.ok_or_else(order_not_found)?;
-        Ok(ReturnPreview::of(&order, &prepared.plan(call, &order, total)?))
+        let (id, active_version) = (prepared.handling.order(), call.app.health.active_version());
+        let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
+        let plan = prepared.plan(call, &order, total)?;
+        let refunds = final_refunds(view, (id, &order), &plan.refunds, plan.exchanged, active_version)?;
+        Ok(ReturnPreview::of(&order, &plan, &refunds))
     })
     .await
 }

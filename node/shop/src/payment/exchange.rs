@@ -1,7 +1,7 @@
 //! The payment of an exchange: the value of a return pays for a new order.
 //!
 //! No money moves. The first order has a refund whose destination is the new one, and the new order has a manual payment
-//! whose method is the return's id. So a refund of that payment is sent by hand, or goes to a gift card.
+//! whose method is the return's id. `pass_back.rs` refunds that payment.
 
 use crate::codes::Code;
 use crate::ctx::Ctx;

@@ -9,7 +9,7 @@ use storage::Fault;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::{Order, PaymentOrdinal};
-use crate::payment::{IndexProgress, Refund, RefundCause, RefundState};
+use crate::payment::{IndexProgress, Refund, RefundCause, RefundOrigin, RefundState};
 use crate::table;
 use crate::tables::Present;
 use crate::version::FAILED_REFUNDS_SINCE;
@@ -32,8 +32,10 @@ pub fn not_given_back(order: &Order, position: PaymentOrdinal) -> i64 {
     let is_of_it = |refund: &&Refund| usize::from(refund.payment.ordinal()) == position + 1;
     let of_it = || order.refunds.iter().filter(is_of_it).filter(|refund| !refund.is_replaced());
     let is_failed = |refund: &&Refund| refund.state == RefundState::Failed;
-    let repeats =
-        |refund: &&Refund| matches!(refund.cause, RefundCause::Requested | RefundCause::OrderCanceled);
+    let repeats = |refund: &&Refund| {
+        matches!(refund.cause, RefundCause::Requested | RefundCause::OrderCanceled)
+            && refund.origin != RefundOrigin::Exchange
+    };
     let opened = of_it().filter(repeats).map(|refund| (refund.created_at, false, refund.amount));
     // A failed refund never changes, so its last change is the failure.
     let failed = of_it().filter(is_failed).map(|refund| (refund.updated_at, true, refund.amount));

@@ -22,6 +22,7 @@ mod lost;
 mod manual_refunds;
 mod model;
 pub mod offline;
+mod pass_back;
 pub(crate) mod pay_later;
 mod purpose;
 pub mod queries;
@@ -56,6 +57,7 @@ pub use model::{
     PaymentWork, Provider, Refund, RefundCause, RefundOrigin, RefundState, ResolvedObjects, Sent, State,
     Unmatched, UnmatchedObjects,
 };
+pub use pass_back::final_refunds;
 pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;
 pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};

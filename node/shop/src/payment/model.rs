@@ -360,6 +360,8 @@ pub enum RefundOrigin {
     Provider,
     /// It replaces a refund from the provider, and names its items. No further money was sent.
     Assigned,
+    /// Its amount had paid for an exchange, whose new order was refunded.
+    Exchange,
 }
 
 /// Where a refund goes instead of to its payment. Append-only.
@@ -367,7 +369,7 @@ pub enum RefundOrigin {
 pub enum Destination {
     /// A gift card that was issued for it.
     GiftCard(GiftCardId),
-    /// The new order of an exchange.
+    /// The new order of an exchange, or the first order if the value goes back to its payments.
     Order(OrderId),
 }
 
@@ -378,7 +380,7 @@ impl Refund {
         Some(id)
     }
 
-    /// Returns the new order of an exchange that this refund has paid for.
+    /// Returns the other order of an exchange, which got this refund.
     pub fn to_order(&self) -> Option<OrderId> {
         let Some(Destination::Order(id)) = self.destination else { return None };
         Some(id)

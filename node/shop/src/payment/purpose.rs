@@ -10,7 +10,8 @@ use crate::payment::{RefundState, has_failed_refund};
 use crate::rejection::Rejection;
 use crate::version::REFUND_PURPOSE_SINCE;
 
-/// The parts of a refund, in minor units and with tax. They add up to its amount.
+/// The parts of a refund, in minor units and with tax. They add up to its amount, unless a lost dispute has repaid an
+/// exchange (`pass_back.rs`).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Purpose {
     pub lines: Vec<RefundedLine>,

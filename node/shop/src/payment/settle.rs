@@ -16,6 +16,7 @@ use crate::order::lifecycle::{self, complete_if_done};
 use crate::order::record::Draft;
 use crate::order::{Order, Status, payment_id};
 use crate::payment::card_limits::CardLimits;
+use crate::payment::pass_back::pass_back;
 use crate::payment::purpose::{self, Purpose};
 use crate::payment::step::is_wanted;
 use crate::payment::{
@@ -275,6 +276,10 @@ fn open_refund(
     if provider == Provider::GiftCard && destination.is_none() {
         payment::gift_card::credit(ctx, &draft.order.attempts[position], amount)?;
     }
+    let destination = match destination {
+        None => pass_back(ctx, draft, position, amount)?.map(Destination::Order),
+        chosen => chosen,
+    };
     let state = match provider {
         _ if destination.is_some() => RefundState::Succeeded,
         Provider::Manual if ctx.active_version >= MANUAL_REFUNDS_SINCE => RefundState::Pending,

@@ -1,5 +1,6 @@
 //! The rules of returns and exchanges. `TEA-1` costs 9.99 and `POT-1` 45.00, and there are 10 of each.
 
+mod exchange_refunds;
 mod restocking;
 mod withdrawn_delivery;
 
@@ -292,7 +293,8 @@ fn an_exchange_refunds_or_requests_the_difference() {
     assert!(dearer.link_ends_at().is_some());
     desk.harness.ok(order::CancelOrder { order: new, caller: Caller::Shopper(None) });
     let canceled = desk.order(new);
-    assert!(canceled.refunding() == 1_998 && payment::is_to_send(&canceled, &canceled.refunds[0]));
+    assert!(canceled.refunding() == 1_998 && canceled.has_passed_back(&canceled.refunds[0]));
+    assert_eq!(refunds(&desk, order), [999, 3_501, 0, 1_998]);
 }
 
 #[test]

@@ -58,6 +58,7 @@ fn returns() {
         part("outcome return", &shop::Outcome::Return(Outcome::Return(id, returned))),
         part("refund destinations", &[Destination::GiftCard(card), Destination::Order(new)]),
         part("outcome return of a withdrawn order", &shop::Outcome::Return(Outcome::Return(id, withdrawn))),
+        part("refund origin exchange", &shop::payment::RefundOrigin::Exchange),
         part("return statuses", &Status::ALL),
         part("return reasons", &Reason::ALL),
         event(shop::Event::Return(Event::Changed(changed))),

@@ -71,6 +71,7 @@ pub fn only_failed_refunds(
 pub(super) fn is_due(view: &View<'_>, kind: Kind, order: OrderId, events: &[Event]) -> Result<bool, Fault> {
     Ok((kind != Kind::Canceled || was_confirmed(view, order, events)?)
         && !is_said_elsewhere(view, kind, order)?
+        && !is_said_for_exchange(view, kind, order, events)?
         && !is_muted(view, kind, order, events)?)
 }
 
@@ -153,6 +154,20 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
         }
     }
     Ok(false)
+}
+
+/// A refund of an exchange is recorded on both orders. Only the new order's email about its cause tells of it.
+fn is_said_for_exchange(view: &View<'_>, kind: Kind, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
+    let Kind::Refunded(ordinal) = kind else { return Ok(false) };
+    let Some(found) = order::queries::get(view, id)? else { return Ok(false) };
+    let Some(refund) = payment::queries::refund(&found, RefundId::of(id, ordinal)) else { return Ok(false) };
+    let cause = events.iter().filter_map(notification).find(|(kind, of)| {
+        *of == id && matches!(kind, Kind::Canceled | Kind::PartlyCanceled | Kind::Edited(_))
+    });
+    match cause {
+        Some((cause, _)) if found.has_passed_back(refund) => is_due(view, cause, id, events),
+        _ => Ok(refund.origin == payment::RefundOrigin::Exchange),
+    }
 }
 
 /// Returns whether the email is about a cancellation for which staff chose not to notify the customer, or about its refund.

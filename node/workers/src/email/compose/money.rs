@@ -2,6 +2,7 @@
 
 use shop::event::Event;
 use shop::ids::RefundId;
+use shop::order::{Order, Orders};
 use shop::payment::gift_card::{GiftCard, GiftCards};
 use shop::payment::offline::OfflineKind;
 use shop::payment::{
@@ -116,8 +117,34 @@ impl Facts<'_> {
 
     /// Returns whether the money of a refund is known to have left the shop, and the sentence about it.
     pub(super) fn refund(&self, id: RefundId, refund: &Refund) -> Result<(bool, String), Fault> {
+        if !self.order.has_passed_back(refund) || self.created_refunds().all(|created| created != id) {
+            return self.refund_of(self.order, id, refund);
+        }
+        // The refunds that send the money were opened on earlier orders, just before this one.
+        let created = self.events.iter().rev().filter_map(|event| match event {
+            Event::Payment(payment::Event::RefundCreated { refund_id, .. }) => Some(*refund_id),
+            _ => None,
+        });
+        let (mut told, mut disputed) = (Vec::new(), refund.amount);
+        for sent in created.skip_while(|other| *other != id).skip(1).take_while(|it| it.order() != self.id) {
+            if let Some(order) = self.view.get::<Orders>(&sent.order())?
+                && let Some(refund) = queries::refund(&order, sent).filter(|it| it.destination.is_none())
+            {
+                told.push(self.refund_of(&order, sent, refund)?);
+                disputed -= refund.amount;
+            }
+        }
+        if disputed > 0 {
+            let (amount, to) = (self.money(disputed), self.say("to_method", &[]));
+            told.push((false, self.say("refund_disputed", &[("amount", &amount), ("to", &to)])));
+        }
+        let (are_sent, sentences): (Vec<bool>, Vec<String>) = told.into_iter().unzip();
+        Ok((!are_sent.contains(&false), sentences.join(" ")))
+    }
+
+    fn refund_of(&self, order: &Order, id: RefundId, refund: &Refund) -> Result<(bool, String), Fault> {
         let amount = self.money(refund.amount);
-        let attempt = queries::attempt(self.order, refund.payment);
+        let attempt = queries::attempt(order, refund.payment);
         let (to, is_sent) = match attempt {
             Some(attempt) if attempt.provider == Provider::GiftCard => {
                 let card = self.gift_card(attempt)?;

@@ -80,7 +80,7 @@ impl Facts<'_> {
         for id in settlement.refunds.clone().map(|at| RefundId::of(self.id, at + 1)) {
             let Some(refund) = queries::refund(self.order, id) else { continue };
             shipping += refund.purpose.as_ref().map_or(0, |purpose| purpose.shipping);
-            match refund.destination {
+            match refund.destination.filter(|_| !self.order.has_passed_back(refund)) {
                 None => sentences.push(self.refund(id, refund)?.1),
                 Some(Destination::GiftCard(_)) => on_card += refund.amount,
                 Some(Destination::Order(_)) => exchanged += refund.amount,
