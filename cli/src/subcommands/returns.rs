@@ -22,6 +22,7 @@ use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
 
@@ -151,6 +152,9 @@ pub struct Refund {
     /// Show the amounts without changing anything
     #[arg(long, requires = "giving")]
     dry_run: bool,
+    /// Do not ask or warn if a payment of the order is disputed
+    #[arg(long)]
+    yes: bool,
     /// Text for the customer's email
     #[arg(long, value_name = "TEXT")]
     message: Option<String>,
@@ -200,13 +204,16 @@ impl Return {
                     lines: lines.into_iter().map(line).collect(),
                     receive: has_arrived.then_some(receipt),
                     refund: refund.input(),
-                    message: refund.message.map(Private),
+                    message: refund.message.clone().map(Private),
                 };
-                let target = match refund.dry_run {
-                    true => op::PreviewCreateReturn.at([&order]),
-                    false => op::CreateReturn.at([&order]),
-                };
-                send(context, &target, &body, refund.dry_run).await
+                refund
+                    .send(
+                        context,
+                        &op::PreviewCreateReturn.at([&order]),
+                        &op::CreateReturn.at([&order]),
+                        &body,
+                    )
+                    .await
             }
             Self::Approve(decision) => decision.send(context, &op::ApproveReturn.at([&decision.id])).await,
             Self::Reject(decision) => decision.send(context, &op::RejectReturn.at([&decision.id])).await,
@@ -226,25 +233,22 @@ impl Return {
                     restock: Some(!stock.no_restock),
                     location_id: stock.location,
                     refund: refund.input(),
-                    message: refund.message.map(Private),
+                    message: refund.message.clone().map(Private),
                 };
-                let target = match refund.dry_run {
-                    true => op::PreviewReceiveReturn.at([&id]),
-                    false => op::ReceiveReturn.at([&id]),
-                };
-                send(context, &target, &body, refund.dry_run).await
+                refund
+                    .send(context, &op::PreviewReceiveReturn.at([&id]), &op::ReceiveReturn.at([&id]), &body)
+                    .await
             }
             Self::Close { id, no_refund, refund } => {
                 if !no_refund && refund.input().is_none() {
                     let advice = "choose --refund, --gift-card, --exchange or --no-refund";
                     return Err(Failure::Usage(advice.to_owned()));
                 }
-                let body = CloseReturnInput { refund: refund.input(), message: refund.message.map(Private) };
-                let target = match refund.dry_run {
-                    true => op::PreviewCloseReturn.at([&id]),
-                    false => op::CloseReturn.at([&id]),
-                };
-                send(context, &target, &body, refund.dry_run).await
+                let body =
+                    CloseReturnInput { refund: refund.input(), message: refund.message.clone().map(Private) };
+                refund
+                    .send(context, &op::PreviewCloseReturn.at([&id]), &op::CloseReturn.at([&id]), &body)
+                    .await
             }
             Self::Settings { window_days: None, address: None, instructions: None } => {
                 context.output.answer(&client.get(&op::GetReturnSettings.at([]), &()).await?.body, policy)
@@ -270,11 +274,36 @@ impl Return {
 impl Decision {
     async fn send(&self, context: &Context, target: &Target) -> Result<(), Failure> {
         let body = ReturnMessageInput { message: self.message.clone().map(Private) };
-        send(context, target, &body, false).await
+        send(context, target, &body).await
     }
 }
 
 impl Refund {
+    /// Shows the preview, or takes the step. Before a refund during a dispute, it asks at a terminal and warns a script.
+    async fn send(
+        &self,
+        context: &Context,
+        preview_target: &Target,
+        target: &Target,
+        body: &impl Serialize,
+    ) -> Result<(), Failure> {
+        if self.dry_run || (self.input().is_some() && !self.yes) {
+            let answer = context.client.change(preview_target, Payload::json(body)?).await;
+            if self.dry_run {
+                return context.output.answer(&answer?.body, preview);
+            }
+            // The step reports its own errors, and may be the repetition of one that has succeeded.
+            let shown = answer.and_then(|answer| output::read::<ReturnPreview>(&answer.body));
+            let warnings = shown.map(|shown| shown.warnings).unwrap_or_default();
+            if !warnings.is_empty() {
+                let disputes = Vec::from_iter(warnings.into_iter().map(|warning| warning.detail)).join("; ");
+                let doubt = format!("{disputes}. A refund may fail, or pay the customer twice");
+                context.doubt(&doubt, "Close the return anyway?").await?;
+            }
+        }
+        send(context, target, body).await
+    }
+
     fn input(&self) -> Option<ReturnRefundInput> {
         let exchange =
             ExchangeInput { lines: self.exchange.clone(), payment: self.payment, ..ExchangeInput::default() };
@@ -288,16 +317,8 @@ impl Refund {
     }
 }
 
-async fn send(
-    context: &Context,
-    target: &Target,
-    body: &impl Serialize,
-    is_preview: bool,
-) -> Result<(), Failure> {
+async fn send(context: &Context, target: &Target, body: &impl Serialize) -> Result<(), Failure> {
     let answer = context.client.change(target, Payload::json(body)?).await?;
-    if is_preview {
-        return context.output.answer(&answer.body, preview);
-    }
     context.changed(&answer, |view: &ReturnView| {
         (format!("return {} is {}", view.number, view.status.as_str()), one(view))
     })
@@ -369,6 +390,7 @@ fn preview(preview: &ReturnPreview) -> Vec<Table> {
         ("customer pays", preview.exchange_due),
     ]));
     rows.push(("refund", Cell::money(preview.refund)));
+    rows.extend(preview.warnings.iter().map(|warning| ("warning", Cell::text(&warning.detail))));
     vec![Table::details(rows)]
 }
 

@@ -101,8 +101,11 @@ pub struct WarningView {
 
 impl WarningView {
     pub fn all(id: OrderId, order: &Order) -> Vec<Self> {
-        let view = |warning: &Warning| Self { code: warning.code().to_owned(), detail: warning.to_string() };
-        Warning::all(id, order).iter().map(view).collect()
+        Warning::all(id, order).iter().map(Self::of).collect()
+    }
+
+    pub fn of(warning: &Warning) -> Self {
+        Self { code: warning.code().to_owned(), detail: warning.to_string() }
     }
 }
 

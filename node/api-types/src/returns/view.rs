@@ -5,14 +5,14 @@ use shop::catalog::Sku;
 use shop::ids::{GiftCardId, OrderId, RefundId, ReturnId};
 use shop::money::Money;
 use shop::order::Order;
-use shop::payment::{Provider, Refund};
+use shop::payment::{Provider, Refund, Warning};
 use shop::private::Private;
 use shop::returns::texts::Texts;
 use shop::returns::{Line, Origin, Plan, Reason, Return, Settlement, Status, number};
 use shop::time::Timestamp;
 use utoipa::ToSchema;
 
-use crate::payment::PlannedRefund;
+use crate::payment::{PlannedRefund, WarningView};
 
 /// A return. Notes and messages are missing after an erasure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -171,7 +171,7 @@ pub struct ReturnPreview {
     pub units_refunded_before: u32,
     pub shipping: Money,
     pub deduction: Money,
-    /// What the order no longer has, because refunds of plain amounts have taken it.
+    /// What the order no longer has, because refunds of plain amounts or a lost dispute have taken it.
     pub refunded_before: Money,
     /// What comes off the amount that the order has left to pay.
     pub credit: Money,
@@ -185,10 +185,13 @@ pub struct ReturnPreview {
     pub refund: Money,
     /// The payments that `refund` comes from. For an exchange they are the first order's, less any lost dispute.
     pub refunds: Vec<PlannedRefund>,
+    /// The open and lost disputes of these payments. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<WarningView>,
 }
 
 impl ReturnPreview {
-    pub fn of(order: &Order, plan: &Plan, refunds: &[(Provider, i64)]) -> Self {
+    pub fn of(order: &Order, plan: &Plan, refunds: &[(Provider, i64)], warnings: &[Warning]) -> Self {
         let money = |amount| Money::new(amount, order.currency);
         Self {
             amount: money(plan.amount()),
@@ -204,6 +207,7 @@ impl ReturnPreview {
             exchange_due: money(plan.exchange_total - plan.exchanged),
             refund: money(plan.refund()),
             refunds: PlannedRefund::all(refunds, order.currency),
+            warnings: warnings.iter().map(WarningView::of).collect(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use shop::ids::{OrderId, ReturnId};
 use shop::order::{Order, PlaceOrder, Settlement, queries as orders};
-use shop::payment::{LimitedCommand, final_refunds};
+use shop::payment::{LimitedCommand, Warning, final_refunds};
 use shop::returns::{CloseReturn, CreateReturn, Exchange, Handling, Plan, ReceiveReturn};
 use shop::user::Scope;
 use shop::{Code, Halt, Money};
@@ -128,7 +128,7 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
         let plan = prepared.plan(call, &order, total)?;
         let refunds = final_refunds(view, (id, &order), &plan.refunds, plan.exchanged, active_version)?;
-        Ok(ReturnPreview::of(&order, &plan, &refunds))
+        Ok(ReturnPreview::of(&order, &plan, &refunds, &Warning::disputes(view, id)?))
     })
     .await
 }

@@ -2,9 +2,11 @@
 
 use std::fmt;
 
+use storage::{Fault, Read, ReadBytes};
+
 use crate::ids::{OrderId, PaymentId};
 use crate::money::Money;
-use crate::order::{Order, Status, payment_id};
+use crate::order::{Order, Orders, Status, payment_id};
 use crate::payment::{Dispute, DisputeStatus, Intent, Provider, State, is_wanted};
 use crate::time::Timestamp;
 
@@ -59,6 +61,18 @@ impl Warning {
         warnings.extend(balance.map(|amount| Self::BalanceDue { order: id, amount }));
         warnings.extend(order.has_refunded_goods_left().then_some(Self::Refunded { order: id }));
         warnings
+    }
+
+    /// Returns the open and lost disputes of an order, and of the orders whose returns have paid for it.
+    pub fn disputes(read: &dyn ReadBytes, id: OrderId) -> Result<Vec<Self>, Fault> {
+        let (mut found, mut next) = (Vec::new(), Some(id));
+        while let Some(id) = next
+            && let Some(order) = read.get::<Orders>(&id)?
+        {
+            found.extend(Self::all(id, &order).into_iter().filter(|it| it.code() == Self::DISPUTED));
+            next = order.exchange_of.map(|from| from.order());
+        }
+        Ok(found)
     }
 
     pub const fn code(&self) -> &'static str {

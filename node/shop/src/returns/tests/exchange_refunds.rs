@@ -104,3 +104,16 @@ fn an_exchange_does_not_send_what_a_lost_dispute_has_returned() {
         assert_eq!((to_card(&desk, first), desk.order(first).refunding()), (sent, 4_500 - lost));
     }
 }
+
+#[test]
+fn a_return_after_a_lost_dispute_warns_and_closes_without_money() {
+    for is_exchanged in [false, true] {
+        let (mut desk, first) = paid_pot();
+        let order = if is_exchanged { swap(&mut desk, first, 1) } else { first };
+        ship(&mut desk, order, &[]);
+        lose_dispute(&mut desk, first, 4_500);
+        assert_eq!(payment::Warning::disputes(&desk.harness.view(), order).unwrap().len(), 1);
+        run(&mut desk, at_once(order, &[(0, 1)], ReturnRefund::default()));
+        assert_eq!((desk.order(order).refunded_units(0), desk.order(first).refunding()), (1, 0));
+    }
+}
