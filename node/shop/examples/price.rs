@@ -36,6 +36,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         checkout: &Checkout::default(),
     };
     let rules = Rules {
+        kept: Default::default(),
         tax: from_value(json!({"home": "DE", "prices_include_tax": true, "one_stop_shop": true}))?,
         shipping: from_value(
             json!({"methods": [{"name": "post", "zone": ["*"], "price": {"amount": 490, "currency": "EUR"}}]}),

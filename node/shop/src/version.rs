@@ -94,6 +94,8 @@ pub const UNVERIFIED_ACCOUNTS_SINCE: u32 = 9;
 
 /// Nodes understand a status request that names the version of its answer.
 pub const NUMBERED_STATUS_SINCE: u32 = 10;
+/// Another variant of the same product keeps its discount in an exchange and in an edit.
+pub const KEPT_PRICES_SINCE: u32 = 10;
 /// A refund of an exchange goes back to the first order's payments.
 pub const EXCHANGE_REFUNDS_SINCE: u32 = 10;
 /// Whichever step takes back the last unit of a withdrawn order also refunds its delivery.

@@ -95,7 +95,7 @@ impl DraftInput {
         };
         let checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
         checks.finish()?;
-        let agreement = Agreement { currency, lines, discount, shipping_price };
+        let agreement = Agreement { currency, lines, discount, shipping_price, kept: Default::default() };
         Ok(DraftContent { agreement, customer: self.customer_id, personal: Private(personal), checkout })
     }
 

@@ -78,6 +78,9 @@ impl Prepared {
         }
         let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(order_not_found)).await?.value;
         let (mut handling, mut new_order) = (step.command(&order)?, None);
+        let (mut after, active_version) = (order.clone(), call.app.health.active_version());
+        // If this fails, the command is rejected, or recognised as a repetition.
+        let received = handling.receive(&mut after, call.app.clock.now(), active_version).ok();
         if let Some(exchange) = exchange_of(&mut handling) {
             let made = call.app.read_now(|view| {
                 for sku in exchange.lines.iter_mut().filter_map(|line| line.sku.as_mut()) {
@@ -85,7 +88,8 @@ impl Prepared {
                         *sku = meant;
                     }
                 }
-                Ok(Box::new(exchange.order(&order, &*call.app.rules.get(view)?)?))
+                let rules = call.app.rules.get(view)?;
+                Ok(Box::new(exchange.order(view, &rules, &after, received, active_version)?))
             });
             new_order = Some(made?.value);
         }

@@ -2,6 +2,8 @@
 //!
 //! An agreement replaces records and rules before the order is priced, so tax and totals follow as for any other order.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use storage::since::is_omitted;
 use storage::{Fault, Read, ReadBytes, Since};
@@ -14,7 +16,7 @@ use crate::money::{Currency, Money};
 use crate::order::{Line, LineRequest, Recipient};
 use crate::pricing::promotion::{Promotion, PromotionKind, Selection};
 use crate::pricing::shipping::{ShippingBasis, ShippingMethod, ShippingTable};
-use crate::pricing::{Percent, Rules};
+use crate::pricing::{KeptPrice, Percent, Rules};
 use crate::private::Private;
 use crate::user::Address;
 
@@ -26,6 +28,9 @@ pub struct Agreement {
     pub lines: Vec<DraftLine>,
     pub discount: Option<DraftDiscount>,
     pub shipping_price: Option<Money>,
+    /// As [`Rules::kept`]. Only an exchange sets it, and its agreement is never stored.
+    #[serde(skip)]
+    pub kept: BTreeMap<usize, KeptPrice>,
 }
 
 /// A product, or a custom line, which has no `sku` and no stock.
@@ -88,7 +93,7 @@ impl Agreement {
 
     /// Returns the shop's rules with the agreed discount and price of shipping.
     pub(super) fn rules(&self, shop: &Rules, method: Option<&Slug>, destination: Option<&Address>) -> Rules {
-        let mut rules = shop.clone();
+        let mut rules = Rules { kept: self.kept.clone(), ..shop.clone() };
         if let Some(discount) = &self.discount {
             rules.automatic = Vec::from_iter(discount.promotion());
         }

@@ -68,7 +68,7 @@ pub(crate) fn add_lines(
         checkout: &checkout,
     };
     let candidates = Vec::from_iter(promotions.iter().map(|promotion| Candidate { promotion, barred: None }));
-    let without_shipping = Rules { tax: rules.tax.clone(), ..Rules::default() };
+    let without_shipping = Rules { tax: rules.tax.clone(), kept: rules.kept.clone(), ..Rules::default() };
     let Priced { totals: added, breakdown, obstacles, tax_question, .. } =
         price(&basket, &without_shipping, &candidates).map_err(|refused| refused.of_lines_in("/add"))?;
     // The provider has one calculation for each order, and its reports would lack these lines.

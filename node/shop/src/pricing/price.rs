@@ -6,7 +6,7 @@ use super::place::{Missing, Place};
 use super::promotion::{self, Candidate};
 use super::shipping::{Delivery, ShippingOption};
 use super::tax::{self, Exemption, ExternalTax, TaxRequest, VatCheck};
-use super::{Area, Breakdown, PricedLine, Rules, unit_price};
+use super::{Area, Breakdown, PricedLine, Rules, kept, unit_price};
 use crate::catalog::{Sku, Slug, VariantDetails};
 use crate::codes::Code;
 use crate::money::Currency;
@@ -132,13 +132,16 @@ pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -
         subtotal,
         &mut priced.obstacles,
     );
-    let shipping_discount = promotion::apply(basket, place, candidates, &delivery, &mut priced);
+    let shipping_discount = kept::discount(&rules.kept, basket, &mut priced, |basket, priced| {
+        promotion::apply(basket, place, candidates, &delivery, priced)
+    });
 
     let goods = priced.breakdown.lines.iter().map(|line| line.total).sum();
     priced.shipping_options = delivery.options(goods);
     priced.breakdown.shipping = delivery.charge(goods, shipping_discount);
     if let Some(table) = &rules.tax {
         tax::apply(table, basket, delivery.chosen(goods), &mut priced);
+        kept::round_as_paid(&rules.kept, &mut priced.breakdown);
     }
     priced.totals = add_up(&priced.breakdown)?;
     Ok(priced)

@@ -55,6 +55,7 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
         "net_shipping": flags[3], "one_stop_shop": true, "registrations": [{"area": "CA-QC"}]});
     let shipping = json!({"methods": [{"name": "post", "zone": ["*"], "price": eur(490)}]});
     let rules = Rules {
+        kept: Default::default(),
         tax: from_value(tax).unwrap(),
         shipping: from_value(shipping).unwrap(),
         automatic: Vec::new(),

@@ -1,10 +1,12 @@
 //! The merchant's rules that every cart needs. They are decoded once for each change, not for each order.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Span};
 
+use super::KeptPrice;
 use super::promotion::{AutomaticPromotions, Promotion, Promotions};
 use super::shipping::{Shipping, ShippingTable};
 use super::tax::{Tax, TaxTable};
@@ -32,6 +34,8 @@ pub struct Rules {
     pub shipping: Option<ShippingTable>,
     /// The promotions that need no code and are not paused.
     pub automatic: Vec<Promotion>,
+    /// The prices that lines of an exchange or an edit take over, by position. The shop's own rules have none.
+    pub kept: BTreeMap<usize, KeptPrice>,
 }
 
 impl Rules {
@@ -64,7 +68,12 @@ impl Rules {
         for entry in read.scan::<AutomaticPromotions>(Span::all()) {
             automatic.extend(read.get::<Promotions>(&entry?.0)?);
         }
-        Ok(Self { tax: read.get::<Tax>(&())?, shipping: read.get::<Shipping>(&())?, automatic })
+        Ok(Self {
+            tax: read.get::<Tax>(&())?,
+            shipping: read.get::<Shipping>(&())?,
+            automatic,
+            kept: BTreeMap::new(),
+        })
     }
 }
 

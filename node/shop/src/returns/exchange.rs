@@ -1,6 +1,7 @@
 //! The new order of an exchange. It is priced like a draft, and goes to the buyer and the address of the first order.
 
 use serde::{Deserialize, Serialize};
+use storage::ReadBytes;
 
 use crate::codes::Code;
 use crate::command::Execute;
@@ -13,10 +14,11 @@ use crate::order::{self, Agreement, DraftLine, Order, Personal, PlaceOrder, Sett
 use crate::outcome::Outcome;
 use crate::payment;
 use crate::pricing::tax::{ExternalTax, VatCheck};
-use crate::pricing::{Checkout, Rules};
+use crate::pricing::{Checkout, KeptPrice, Replaced, Rules};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{BuyerDetails, InternalDetails};
+use crate::version::KEPT_PRICES_SINCE;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exchange {
@@ -36,7 +38,22 @@ impl Exchange {
     pub const POINTER: &str = "/refund/exchange";
 
     /// Returns the new order without a payment. It is quoted or executed, and never proposed.
-    pub fn order(&self, first: &Order, rules: &Rules) -> Result<PlaceOrder, Rejection> {
+    /// `received` is the return that pays for it.
+    pub fn order(
+        &self,
+        read: &dyn ReadBytes,
+        rules: &Rules,
+        first: &Order,
+        received: Option<ReturnId>,
+        active_version: u32,
+    ) -> Result<PlaceOrder, Halt> {
+        let received = received.filter(|_| active_version >= KEPT_PRICES_SINCE);
+        let replaced = received.map(|id| replaced_by(first, id)).unwrap_or_default();
+        let mut lines = self.lines.clone();
+        let kept = KeptPrice::find(read, rules, first, replaced, &mut lines, |line| match line {
+            DraftLine { sku: Some(sku), unit_price: None, quantity, .. } => Some((&*sku, quantity)),
+            _ => None,
+        })?;
         let personal = first.personal.as_ref().ok_or_else(|| erased(first))?.reveal().clone();
         let BuyerDetails { company, vat_id, language, .. } = personal.details;
         let details = BuyerDetails { company, vat_id, language, ..BuyerDetails::default() };
@@ -46,7 +63,8 @@ impl Exchange {
         let content = DraftContent {
             agreement: Agreement {
                 currency: first.currency,
-                lines: self.lines.clone(),
+                lines,
+                kept,
                 discount: None,
                 shipping_price: (charge.is_some() || self.shipping > 0)
                     .then(|| Money::new(self.shipping, first.currency)),
@@ -74,9 +92,15 @@ impl Exchange {
     }
 
     /// Places the new order. Returns it with its total.
-    pub(super) fn place(&self, ctx: &mut Ctx<'_, '_>, first: &Order) -> Result<(OrderId, i64), Halt> {
+    pub(super) fn place(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        first: &Order,
+        from: ReturnId,
+    ) -> Result<(OrderId, i64), Halt> {
         let rules = ctx.rules.get(&*ctx.tx)?;
-        match self.order(first, &rules)?.execute(ctx).map_err(Self::locate)? {
+        let new = self.order(&*ctx.tx, &rules, first, Some(from), ctx.active_version)?;
+        match new.execute(ctx).map_err(Self::locate)? {
             // The card would outlive a dispute of the first order's payment.
             Outcome::Order(order::Outcome::Order(_, order)) if order.has_gift_cards() => {
                 let detail = "an exchange cannot buy a gift card: refund to a gift card instead";
@@ -103,4 +127,13 @@ impl Exchange {
         }
         Ok(())
     }
+}
+
+/// Returns the units that a received return refunds.
+fn replaced_by(order: &Order, id: ReturnId) -> Vec<Replaced> {
+    let lines = order.returns.get(id.position()).into_iter().flat_map(|one| &one.lines);
+    Vec::from_iter(lines.filter_map(|returned| {
+        let (line, units) = (returned.line, order.units_to_refund(id.position(), returned.line));
+        (units > 0).then(|| Replaced { line, units, value: payment::value_of(order, line, units) })
+    }))
 }

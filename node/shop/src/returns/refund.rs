@@ -48,7 +48,8 @@ impl ReturnRefund {
     /// `received → closed`.
     pub(super) fn apply(&self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft, id: ReturnId) -> Result<(), Halt> {
         advance(ctx, draft, id, Status::Closed, false)?;
-        let placed = self.exchange.as_ref().map(|exchange| exchange.place(ctx, &draft.order)).transpose()?;
+        let placed =
+            self.exchange.as_ref().map(|exchange| exchange.place(ctx, &draft.order, id)).transpose()?;
         let plan =
             Plan::of(&draft.order, id, self, placed.map_or(0, |(_, total)| total), ctx.active_version)?;
         self.check(&plan, &draft.order)?;

@@ -1,6 +1,7 @@
 //! The rules of returns and exchanges. `TEA-1` costs 9.99 and `POT-1` 45.00, and there are 10 of each.
 
 mod exchange_refunds;
+mod kept_prices;
 mod restocking;
 mod withdrawn_delivery;
 

@@ -40,6 +40,7 @@ fn content() -> DraftContent {
     personal.0.shipping_address = Some(Address { country: "DE".into(), ..Address::default() });
     DraftContent {
         agreement: Agreement {
+            kept: Default::default(),
             currency: Currency::EUR,
             lines: vec![tea, engraving],
             discount,

@@ -16,8 +16,9 @@ use crate::order::record::Draft;
 use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_LINES, MAX_QUANTITY, Order, Status};
 use crate::outcome::Outcome;
 use crate::payment::{self, Provider, Purpose, Refundable, State};
-use crate::pricing::{self, Occasion, Rules};
+use crate::pricing::{self, KeptPrice, Occasion, Replaced, Rules};
 use crate::rejection::{Halt, Rejection};
+use crate::version::KEPT_PRICES_SINCE;
 
 /// Adds items to a confirmed order, and removes units that have not shipped. It does all of this or nothing.
 ///
@@ -43,6 +44,7 @@ pub struct EditPlan {
     pub refunds: Vec<(Provider, i64)>,
     released: Outstanding,
     removed: Purpose,
+    added: Vec<LineRequest>,
     records: Vec<SkuRecord>,
 }
 
@@ -52,7 +54,7 @@ impl Execute for EditOrder {
         order::check_revision(&draft.order, self.if_revision)?;
         let occasion = Occasion { now: ctx.now, active_version: ctx.active_version, actor: ctx.actor };
         let rules = ctx.rules.get(&*ctx.tx)?;
-        let EditPlan { order, released, removed, records, .. } =
+        let EditPlan { order, released, removed, added, records, .. } =
             self.plan(&*ctx.tx, &rules, occasion, &draft.order)?;
         if let Some(expected) = self.expected_total.filter(|expected| *expected != order.total()) {
             let detail = format!("the total is {}, not {expected}", order.total());
@@ -61,7 +63,7 @@ impl Execute for EditOrder {
         let first = draft.order.lines.len();
         draft.order = order;
         inventory::release(ctx, self.order, released, Claim::Commit, Reason::Released)?;
-        let demands = Vec::from_iter(self.add.iter().zip(&records).map(|(wanted, record)| Demand {
+        let demands = Vec::from_iter(added.iter().zip(&records).map(|(wanted, record)| Demand {
             sku: &wanted.sku,
             quantity: wanted.quantity,
             backorder: record.backorder,
@@ -125,7 +127,11 @@ impl EditOrder {
         if self.add.is_empty() && self.remove.is_empty() {
             return Err(Rejection::at(Code::InvalidValue, "/add", "add or remove at least one item").into());
         }
-        if before.lines.len() + self.add.len() > MAX_LINES {
+        let (mut added, replaced) = (self.add.clone(), self.replaced(before, occasion.active_version));
+        let kept = KeptPrice::find(read, rules, before, replaced, &mut added, |line| {
+            Some((&line.sku, &mut line.quantity))
+        })?;
+        if before.lines.len() + added.len() > MAX_LINES {
             let detail = format!("an order can have at most {MAX_LINES} lines");
             return Err(Rejection::at(Code::LimitReached, "/add", detail).into());
         }
@@ -136,10 +142,11 @@ impl EditOrder {
             let detail = "no item would be left: cancel the order instead";
             return Err(Rejection::at(Code::InvalidValue, "/remove", detail).into());
         }
-        let records = self.records(read, &order, &released)?;
+        let records = Self::records(&added, read, &order, &released)?;
         if !self.add.is_empty() {
-            let wanted = Vec::from_iter(self.add.iter().zip(&records));
-            let priced = pricing::add_lines(read, rules, occasion, &mut order, &wanted)?;
+            let wanted = Vec::from_iter(added.iter().zip(&records));
+            let rules = Rules { kept, ..rules.clone() };
+            let priced = pricing::add_lines(read, &rules, occasion, &mut order, &wanted)?;
             order.lines.extend(wanted.into_iter().zip(&priced).map(line));
         }
         let mut edit =
@@ -155,18 +162,33 @@ impl EditOrder {
         let opened = payments.planned.len() + usize::from(payments.assigned > 0);
         order.edits[before.edits.len()].refunds.end = (order.refunds.len() + opened) as u8;
         ask_for_due(&mut order)?;
-        Ok(EditPlan { order, refunds: payments.planned, released, removed, records })
+        Ok(EditPlan { order, refunds: payments.planned, released, removed, added, records })
+    }
+
+    /// Returns the removed units, whose prices added variants take over.
+    fn replaced(&self, before: &Order, active_version: u32) -> Vec<Replaced> {
+        if active_version < KEPT_PRICES_SINCE {
+            return Vec::new();
+        }
+        let mut order = before.clone();
+        Vec::from_iter(self.remove.iter().filter_map(|&(line, units)| {
+            let mut value = order.totals;
+            take_out(&mut order, &[(line, units)]).ok()?;
+            value.take(order.totals);
+            value.shipping = 0;
+            Some(Replaced { line, units, value })
+        }))
     }
 
     /// Reads the added SKUs, and rejects those that cannot be sold in these quantities.
     fn records(
-        &self,
+        added: &[LineRequest],
         read: &dyn ReadBytes,
         order: &Order,
         released: &Outstanding,
     ) -> Result<Vec<SkuRecord>, Halt> {
-        let mut records = Vec::with_capacity(self.add.len());
-        for (position, LineRequest { sku, quantity, recipient }) in self.add.iter().enumerate() {
+        let mut records = Vec::with_capacity(added.len());
+        for (position, LineRequest { sku, quantity, recipient }) in added.iter().enumerate() {
             let refuse =
                 |code, detail: String| Err(Rejection::at(code, format!("/add/{position}"), detail).into());
             if !(1..=MAX_QUANTITY).contains(quantity) {
@@ -185,7 +207,7 @@ impl EditOrder {
             if record.price_in(order.currency).is_none() {
                 return refuse(Code::SkuNotSellable, format!("\"{sku}\" has no price in this currency"));
             }
-            let of_sku = self.add.iter().filter(|other| other.sku == *sku);
+            let of_sku = added.iter().filter(|other| other.sku == *sku);
             let wanted: i64 = of_sku.map(|other| i64::from(other.quantity)).sum();
             let freed: i64 = released.iter().filter(|((row, _), _)| row == sku).map(|(_, units)| units).sum();
             let rows = inventory::queries::stock_of(read, sku)?;

@@ -144,6 +144,8 @@ impl Execute for PlaceOrder {
                 ..self.personal.reveal().clone()
             })),
         };
+        // The first order of an exchange has counted these uses.
+        order.promotion_uses.retain(|(name, _)| !applied.kept.values().any(|kept| kept.has(name)));
         claim_stock(ctx, id, &mut order, &records, if certain { Claim::Commit } else { Claim::Hold })?;
         let choice = self.payment.as_ref().filter(|_| order.totals.total > 0);
         let by_gift_card = choice.filter(|choice| choice.provider == Provider::GiftCard);

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{CloseReturn, CreateReturn, ReceiveReturn};
-use crate::ids::OrderId;
+use crate::ids::{OrderId, ReturnId};
 use crate::order::Order;
 use crate::returns::lifecycle::{add, set_status};
 use crate::returns::{Origin, Plan, ReturnRefund, Status};
@@ -49,6 +49,26 @@ impl Handling {
         refund.as_mut()
     }
 
+    /// Changes a copy of the order as the command would before its refund. Returns the id of the return.
+    pub fn receive(&self, order: &mut Order, now: Timestamp, active_version: u32) -> Result<ReturnId, Halt> {
+        let id = match self {
+            Self::Create(command) => {
+                let id = add(command.order, order, &command.lines, Origin::Staff, now)?;
+                if let Some(receipt) = command.receipt()? {
+                    receipt
+                        .record(order, id, now, active_version)
+                        .map_err(|refused| refused.within("/receive"))?;
+                }
+                id
+            }
+            Self::Receive(command) => {
+                command.receipt.record(order, command.id, now, active_version).map(|_| command.id)?
+            }
+            Self::Close(command) => command.id,
+        };
+        Ok(id)
+    }
+
     /// Returns what the command would give back for this order. `exchange_total` is 0 without an exchange.
     pub fn plan(
         &self,
@@ -58,21 +78,7 @@ impl Handling {
         active_version: u32,
     ) -> Result<Plan, Halt> {
         let mut order = order.clone();
-        let id = match self {
-            Self::Create(command) => {
-                let id = add(command.order, &mut order, &command.lines, Origin::Staff, now)?;
-                if let Some(receipt) = command.receipt()? {
-                    receipt
-                        .record(&mut order, id, now, active_version)
-                        .map_err(|refused| refused.within("/receive"))?;
-                }
-                id
-            }
-            Self::Receive(command) => {
-                command.receipt.record(&mut order, command.id, now, active_version).map(|_| command.id)?
-            }
-            Self::Close(command) => command.id,
-        };
+        let id = self.receive(&mut order, now, active_version)?;
         let Some(refund) = self.refund() else { return Ok(Plan::default()) };
         set_status(&mut order, id, Status::Closed, now)?;
         Ok(Plan::of(&order, id, refund, exchange_total, active_version)?)
