@@ -112,6 +112,8 @@ pub const SAME_TAX_SINCE: u32 = 10;
 pub const REFUNDED_GOODS_SINCE: u32 = 10;
 /// Stripe's test mode and the returns of test orders are test money, which no order mixes with real money.
 pub const TEST_MONEY_SINCE: u32 = 10;
+/// A refund records which failed refunds it repeats, and staff can repeat one by transfer.
+pub const REPEATED_REFUNDS_SINCE: u32 = 10;
 /// A job can be a test restore.
 pub const TEST_RESTORE_SINCE: u32 = 10;
 

@@ -10,6 +10,7 @@ use crate::ids::{PaymentId, RefundId};
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::payment::purpose::{self, Purpose};
+use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{append, check_room, give_back, refundable, refundable_of_all};
 use crate::payment::{
     self, MAX_REFUNDS, Operation, Refund, RefundCause, RefundOrigin, RefundReport, RefundState, Refundable,
@@ -77,6 +78,9 @@ pub(super) fn adopt(
     if room < amount {
         return Ok(None);
     }
+    let was_repetition = replaced
+        .iter()
+        .any(|at| draft.order.refunds[*at].repeats.as_ref().is_some_and(|repeats| !repeats.is_empty()));
     let mut inherited = Purpose::default();
     for at in &replaced {
         let Purpose { lines, shipping, reason, .. } = replace(ctx, draft, *at).purpose.unwrap_or_default();
@@ -96,6 +100,8 @@ pub(super) fn adopt(
     let cause = if draft.order.cancel_wanted { RefundCause::OrderCanceled } else { RefundCause::Requested };
     give_back(ctx, draft, position, total - amount, cause)?;
     purpose::record(ctx, &mut draft.order, first, purpose);
+    let how = if is_all || replaced.is_empty() || was_repetition { Repeat::Amount } else { Repeat::Return };
+    repetition::record(&mut draft.order, first, how);
     Ok(Some(first))
 }
 
@@ -119,6 +125,7 @@ pub(crate) fn assign(
         updated_at: ctx.now,
         purpose: Some(purpose.take(amount)),
         origin: RefundOrigin::Assigned,
+        repeats: Some(Vec::new()),
         ..adopted
     };
     append(ctx, draft, refund);

@@ -27,6 +27,7 @@ pub(crate) mod pay_later;
 mod purpose;
 pub mod queries;
 mod refundable;
+mod repetition;
 mod report;
 pub(crate) mod settle;
 mod step;
@@ -62,6 +63,7 @@ pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;
 pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};
 pub(crate) use refundable::Refundable;
+pub use repetition::still_owed;
 pub use report::{PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
 pub(crate) use settle::{
     ask_for_less, check_at_rest, check_invariants, drop_unsent, open, owed_for, refund_to,

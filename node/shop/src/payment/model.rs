@@ -348,6 +348,9 @@ pub struct Refund {
     pub destination: Option<Destination>,
     #[serde(with = "Since::<10>")]
     pub origin: RefundOrigin,
+    /// The position of each failed refund that it repeats, and the part that it covers. `None` before active version 10.
+    #[serde(with = "Since::<10>")]
+    pub repeats: Option<Vec<(u8, Purpose)>>,
 }
 
 /// Who made a refund. New releases may add values.

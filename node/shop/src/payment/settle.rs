@@ -18,6 +18,7 @@ use crate::order::{Order, Status, payment_id};
 use crate::payment::card_limits::CardLimits;
 use crate::payment::pass_back::pass_back;
 use crate::payment::purpose::{self, Purpose};
+use crate::payment::repetition::{self, Repeat};
 use crate::payment::step::is_wanted;
 use crate::payment::{
     self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundOrigin,
@@ -25,7 +26,7 @@ use crate::payment::{
 };
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
-use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE, REFUND_PURPOSE_SINCE};
+use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE, REFUND_PURPOSE_SINCE, REPEATED_REFUNDS_SINCE};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -85,6 +86,7 @@ pub(crate) fn undo(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt>
     }
     let rest = Purpose::of_rest(&draft.order);
     purpose::record(ctx, &mut draft.order, first, Some(rest));
+    repetition::record(&mut draft.order, first, Repeat::Cancellation);
     Ok(())
 }
 
@@ -222,6 +224,7 @@ pub(crate) fn refund_to(
         owed -= part;
     }
     purpose::record(ctx, &mut draft.order, first, Some(purpose));
+    repetition::record(&mut draft.order, first, Repeat::Return);
     Ok(())
 }
 
@@ -299,6 +302,7 @@ fn open_refund(
         purpose: None,
         destination,
         origin: RefundOrigin::Shop,
+        repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
     };
     let refund_id = append(ctx, draft, refund);
     if state == RefundState::Pending {

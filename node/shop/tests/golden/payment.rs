@@ -92,6 +92,7 @@ pub fn refund() -> Refund {
         purpose: None,
         destination: None,
         origin: Default::default(),
+        repeats: None,
     }
 }
 
@@ -242,6 +243,10 @@ fn payments() {
         part("outcome nothing_new", &answer(Outcome::NothingNew)),
         part("outcome quarantined", &answer(Outcome::Quarantined(UnmatchedId(sixteen(2))))),
         part("refund", &refund()),
+        part(
+            "refund that repeats",
+            &Refund { repeats: Some(vec![(1, Purpose { goodwill: 5, ..Purpose::default() })]), ..refund() },
+        ),
         value("Unmatched", &unmatched),
         value("Restore", &shop::restore::Restore { at: AT.plus_millis(1), moment: AT, report: "r".into() }),
         part("refund origins", &[RefundOrigin::Shop, RefundOrigin::Provider, RefundOrigin::Assigned]),

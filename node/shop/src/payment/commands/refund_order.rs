@@ -9,6 +9,7 @@ use crate::money::Money;
 use crate::order::Order;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
+use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{give_back_of_all, refundable_of_all};
 use crate::payment::{self, Purpose, RefundCause, RefundItems, assign};
 use crate::rejection::{Halt, Rejection};
@@ -27,6 +28,7 @@ impl Execute for RefundOrder {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         let left = refundable_of_all(&draft);
+        let first = draft.order.refunds.len();
         let has_items = self.items != RefundItems::default();
         let wanted = self.with_delivery(&draft.order, left)?;
         let mut items = has_items.then(|| Purpose::of_items(&draft.order, &wanted)).transpose()?;
@@ -45,6 +47,7 @@ impl Execute for RefundOrder {
         }
         let purpose = items.or_else(|| Purpose::of_amount(&draft.order, amount, amount == left));
         give_back_of_all(ctx, &mut draft, amount - assigned, RefundCause::Requested, purpose)?;
+        repetition::record(&mut draft.order, first, if has_items { Repeat::Items } else { Repeat::Amount });
         let (id, order) = draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Refund(RefundId::of(id, order.refunds.len() as u8), order)))
     }

@@ -8,6 +8,7 @@ use crate::ids::PaymentId;
 use crate::money::Money;
 use crate::outcome::Outcome;
 use crate::payment::purpose::{self, Purpose};
+use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{give_back, refundable, refundable_of_all};
 use crate::payment::{self, RefundCause};
 use crate::rejection::{Halt, Rejection};
@@ -34,6 +35,7 @@ impl Execute for RequestRefund {
         let first = draft.order.refunds.len();
         let refund = give_back(ctx, &mut draft, position, amount, RefundCause::Requested)?;
         purpose::record(ctx, &mut draft.order, first, purpose);
+        repetition::record(&mut draft.order, first, Repeat::Amount);
         let (_, order) = draft.save(ctx)?;
         Ok(match refund {
             Some(refund) => Outcome::Payment(payment::Outcome::Refund(refund, order)),

@@ -4,8 +4,8 @@ use super::ordered;
 use crate::codes::Code;
 use crate::ids::{OrderId, RefundId};
 use crate::order::queries::{Filter, list};
-use crate::order::testing::{Desk, fence, refund_report};
-use crate::order::{CancelOrder, Status};
+use crate::order::testing::{Desk, fence, lines, refund, refund_report};
+use crate::order::{CancelOrder, FulfilOrder, Status};
 use crate::payment::{
     IndexFailedRefunds, RefundState, RefundStatus, RequestRefund, Source, not_given_back, queries,
 };
@@ -93,4 +93,36 @@ fn orders_whose_refund_has_failed_are_listed_also_those_from_before_the_index() 
         (concerned(&desk, None), desk.order(old).refunds[1].state),
         (vec![old, new, later], RefundState::Failed)
     );
+}
+
+/// Sells tea at 9.99, a pot at 45.00 and a mug. The refund of the tea fails.
+fn with_failed_tea() -> (Desk, OrderId) {
+    let mut desk = Desk::new();
+    desk.harness.active_version = crate::VERSIONS.most;
+    desk.sell("MUG-1", 1490, 10, Default::default());
+    let order = desk.place(lines(&[("TEA-1", 1), ("POT-1", 1), ("MUG-1", 1)]));
+    desk.pay(order);
+    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(refund(order, &[(0, 1)], &[]));
+    hear(&mut desk, order, 1, RefundStatus::Failed);
+    (desk, order)
+}
+
+#[test]
+fn a_refund_for_another_item_repeats_nothing() {
+    let (mut desk, order) = with_failed_tea();
+    desk.harness.ok(refund(order, &[(1, 1)], &[]));
+    assert_eq!(not_given_back(&desk.order(order), 0), 999);
+    desk.harness.ok(refund(order, &[(0, 1)], &[]));
+    assert_eq!(not_given_back(&desk.order(order), 0), 0);
+}
+
+#[test]
+fn an_amount_repeats_the_failed_refund_that_it_matches() {
+    let (mut desk, order) = with_failed_tea();
+    desk.harness.ok(refund(order, &[(1, 1)], &[]));
+    hear(&mut desk, order, 2, RefundStatus::Failed);
+    desk.harness.ok(RequestRefund { payment: crate::ids::PaymentId::of(order, 1), amount: Some(999) });
+    let found = desk.order(order);
+    assert_eq!((not_given_back(&found, 0), found.refunded_units(0), found.refunded_units(1)), (4500, 1, 0));
 }
