@@ -109,12 +109,14 @@ impl Nameable for PaymentId {
 }
 
 impl Nameable for RefundId {
-    /// Refunds that staff have to send go before the others.
+    /// Refunds that staff have to send go first, then failed ones that are still owed.
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
-        let any_to_send = order.refunds.iter().any(|refund| is_to_send(&order, refund));
-        let meant =
-            (1..=u8::MAX).zip(&order.refunds).filter(|(_, refund)| is_to_send(&order, refund) == any_to_send);
+        let debts = order.refunds.iter().zip(shop::payment::still_owed(&order));
+        let urgency =
+            Vec::from_iter(debts.map(|(refund, debt)| (is_to_send(&order, refund), debt.total() > 0)));
+        let highest = urgency.iter().max();
+        let meant = (1..=u8::MAX).zip(&urgency).filter(|(_, urgency)| Some(*urgency) == highest);
         Ok(meant.map(|(ordinal, _)| Self::of(id, ordinal)).collect())
     }
 }

@@ -135,6 +135,7 @@ impl Sheets {
             match (refund.and_then(Refund::to_gift_card), refund.and_then(Refund::to_order)) {
                 (Some(card), _) => ("gift_card", card.to_string()),
                 (_, Some(order)) => ("exchange", order.to_string()),
+                _ if refund.is_some_and(Refund::is_by_transfer) => ("manual", String::new()),
                 _ if refund.is_none() && attempt.of_return().is_some() => {
                     ("exchange", attempt.method.clone())
                 }

@@ -54,9 +54,11 @@ operations! { "payments":
     MarkOrderPaid: POST "/admin/v1/orders/{id}/mark-paid", Policy::only(PaymentsWrite).key_required(),
         (Named<OrderId>, MaybeJson<MarkPaidInput>) -> 200 "The updated order": OrderView;
 
-    /// Records that staff have sent the refund of a manual payment.
+    /// Records that staff have sent the refund of a manual payment, or the money of a failed refund.
     ///
     /// Until then the refund is `pending`. This request triggers the refund email to the customer. Requires active version 9.
+    ///
+    /// For a failed refund, the response is a new refund with `by_transfer`. That requires active version 10.
     MarkRefundSent: POST "/admin/v1/refunds/{id}/mark-sent", Policy::only(PaymentsWrite).key_required(),
         (Named<RefundId>, MaybeJson<Empty>) -> 200 "The refund": RefundView;
 

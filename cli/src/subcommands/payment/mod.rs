@@ -73,7 +73,7 @@ pub enum Payment {
         #[command(flatten)]
         confirm: Confirm,
     },
-    /// Record that you have sent the refund of a manual payment
+    /// Record that you have sent the refund of a manual payment, or a failed refund by transfer
     ///
     /// The customer then receives the refund email.
     MarkRefunded {

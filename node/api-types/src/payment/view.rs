@@ -202,6 +202,12 @@ pub struct RefundView {
     /// True while staff still have to send the money, because the payment was manual. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub to_send: bool,
+    /// What the customer is still owed because this refund has failed. Omitted if nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owed: Option<Money>,
+    /// True if staff have sent the money outside the shop, in place of a failed refund. Omitted otherwise.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub by_transfer: bool,
     pub failure: Option<String>,
     pub provider_object: Option<String>,
     pub created_at: Timestamp,
@@ -272,6 +278,12 @@ impl RefundView {
     /// Makes the view of an order's refund; `None` if the order has no such refund.
     pub fn of(id: RefundId, order: &Order) -> Option<Self> {
         let refund = shop::payment::queries::refund(order, id)?;
+        let owed = match refund.state {
+            RefundState::Failed => {
+                shop::payment::still_owed(order).get(usize::from(id.ordinal()) - 1)?.total()
+            }
+            _ => 0,
+        };
         Some(Self {
             id,
             order_id: id.order(),
@@ -281,6 +293,8 @@ impl RefundView {
             origin: refund.origin,
             status: refund.state,
             to_send: shop::payment::is_to_send(order, refund),
+            owed: (owed > 0).then(|| Money::new(owed, order.currency)),
+            by_transfer: refund.is_by_transfer(),
             failure: refund.failure.clone(),
             provider_object: refund.object.clone(),
             created_at: refund.created_at,

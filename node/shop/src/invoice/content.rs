@@ -101,6 +101,7 @@ pub(super) fn refunded(order: &Order, first: usize, mut total: i64) -> Vec<(Prov
             Some(Destination::GiftCard(_)) => Some((Provider::GiftCard, part)),
             // It is set off against the invoice of the exchange.
             Some(Destination::Order(_)) => None,
+            Some(Destination::Transfer) => Some((Provider::Manual, part)),
             None => Some((payment::queries::attempt(order, refund.payment)?.provider, part)),
         }
     }))

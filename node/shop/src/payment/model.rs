@@ -5,8 +5,9 @@ use storage::Since;
 
 use crate::ids::{GiftCardId, OrderId, PaymentId, UnmatchedId};
 use crate::money::Money;
+use crate::order::Order;
 use crate::payment::offline::OfflineTerms;
-use crate::payment::{Dispute, Hosted, Operation, Purpose};
+use crate::payment::{Dispute, Hosted, Operation, Purpose, queries};
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
@@ -343,7 +344,7 @@ pub struct Refund {
     /// `None` for money that never paid for the order (see the cause), and for refunds from before active version 9.
     #[serde(with = "Since::<9>")]
     pub purpose: Option<Purpose>,
-    /// Set if the value stays in the shop. The payment has that much less to refund, but its provider is never called.
+    /// Set if the value goes elsewhere. The payment has that much less to refund, but its provider is never called.
     #[serde(with = "Since::<9>")]
     pub destination: Option<Destination>,
     #[serde(with = "Since::<10>")]
@@ -374,9 +375,25 @@ pub enum Destination {
     GiftCard(GiftCardId),
     /// The new order of an exchange, or the first order if the value goes back to its payments.
     Order(OrderId),
+    /// Staff have sent the money outside the shop, because a refund had failed.
+    Transfer,
 }
 
 impl Refund {
+    /// Returns whether the value stayed in the shop, on a gift card or in an exchange, so that no money moved.
+    pub fn is_store_credit(&self, order: &Order) -> bool {
+        match self.destination {
+            Some(Destination::GiftCard(_) | Destination::Order(_)) => true,
+            Some(Destination::Transfer) => false,
+            None => queries::attempt(order, self.payment)
+                .is_some_and(|attempt| attempt.provider == Provider::GiftCard),
+        }
+    }
+
+    pub fn is_by_transfer(&self) -> bool {
+        self.destination == Some(Destination::Transfer)
+    }
+
     /// Returns the new gift card that got this refund. A refund of a gift card's own payment has none.
     pub fn to_gift_card(&self) -> Option<GiftCardId> {
         let Some(Destination::GiftCard(id)) = self.destination else { return None };

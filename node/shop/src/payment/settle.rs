@@ -247,7 +247,7 @@ pub(crate) fn give_back(
     open_refund(ctx, draft, position, amount, cause, None)
 }
 
-fn open_refund(
+pub(super) fn open_refund(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     position: usize,

@@ -243,6 +243,7 @@ fn payments() {
         part("outcome nothing_new", &answer(Outcome::NothingNew)),
         part("outcome quarantined", &answer(Outcome::Quarantined(UnmatchedId(sixteen(2))))),
         part("refund", &refund()),
+        part("refund destination transfer", &shop::payment::Destination::Transfer),
         part(
             "refund that repeats",
             &Refund { repeats: Some(vec![(1, Purpose { goodwill: 5, ..Purpose::default() })]), ..refund() },

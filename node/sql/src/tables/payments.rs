@@ -82,11 +82,12 @@ table! {
         failure_code TEXT = refund.failure.as_ref(),
         created_at TEXT = refund.created_at,
         updated_at TEXT = refund.updated_at,
-        /// `payment`, or where the value went instead: a new `gift_card` or an `exchange`
+        /// `payment`, or where the value went instead: a new `gift_card`, an `exchange`, or a `transfer` by staff
         destination TEXT = match refund.destination {
             None => "payment",
             Some(Destination::GiftCard(_)) => "gift_card",
             Some(Destination::Order(_)) => "exchange",
+            Some(Destination::Transfer) => "transfer",
         },
         /// The card that got the refund: a new one, or the one that had paid
         gift_card_id TEXT = match refund.destination {

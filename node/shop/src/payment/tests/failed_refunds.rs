@@ -7,7 +7,8 @@ use crate::order::queries::{Filter, list};
 use crate::order::testing::{Desk, fence, lines, refund, refund_report};
 use crate::order::{CancelOrder, FulfilOrder, Status};
 use crate::payment::{
-    IndexFailedRefunds, RefundState, RefundStatus, RequestRefund, Source, not_given_back, queries,
+    IndexFailedRefunds, MarkRefundSent, RefundState, RefundStatus, RequestRefund, Source, not_given_back,
+    queries,
 };
 
 /// Reports the result of the order's refund with this ordinal.
@@ -125,4 +126,18 @@ fn an_amount_repeats_the_failed_refund_that_it_matches() {
     desk.harness.ok(RequestRefund { payment: crate::ids::PaymentId::of(order, 1), amount: Some(999) });
     let found = desk.order(order);
     assert_eq!((not_given_back(&found, 0), found.refunded_units(0), found.refunded_units(1)), (4500, 1, 0));
+}
+
+#[test]
+fn a_failed_refund_is_sent_by_transfer_once() {
+    let (mut desk, order) = with_failed_tea();
+    for _ in 0..2 {
+        desk.harness.ok(MarkRefundSent { refund: RefundId::of(order, 1) });
+    }
+    let found = desk.order(order);
+    let [failed, transfer] = &found.refunds[..] else { panic!("{found:?}") };
+    assert_eq!((transfer.state, &transfer.purpose), (RefundState::Succeeded, &failed.purpose));
+    assert!(transfer.is_by_transfer() && !transfer.is_store_credit(&found));
+    assert_eq!((not_given_back(&found, 0), found.refundable()), (0, 4500 + 1490));
+    assert_eq!(desk.harness.refused(refund(order, &[(0, 1)], &[])).code, Code::InvalidValue);
 }
