@@ -114,6 +114,8 @@ pub const REFUNDED_GOODS_SINCE: u32 = 10;
 pub const TEST_MONEY_SINCE: u32 = 10;
 /// A refund records which failed refunds it repeats, and staff can repeat one by transfer.
 pub const REPEATED_REFUNDS_SINCE: u32 = 10;
+/// A manual payment has the day on which it arrived, a due date and reminders.
+pub const RECEIVABLES_SINCE: u32 = 10;
 /// A job can be a test restore.
 pub const TEST_RESTORE_SINCE: u32 = 10;
 

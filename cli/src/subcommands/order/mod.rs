@@ -87,6 +87,9 @@ pub enum Order {
     MarkPaid {
         /// Order number or id
         id: Reference<OrderId>,
+        /// The amount that arrived, e.g. 12.50EUR (default: all that is due)
+        #[arg(long, value_name = "MONEY", value_parser = payment::amount::parse)]
+        amount: Option<Money>,
         /// The reference on the bank statement or the receipt
         #[arg(long)]
         reference: Option<String>,
@@ -156,13 +159,20 @@ impl Order {
                 to_do.iter().for_each(|sentence| context.output.say(sentence));
                 Ok(())
             }
-            Self::MarkPaid { id, reference, received_on } => {
-                let input = MarkPaidInput { reference: reference.map(Private), received_on };
+            Self::MarkPaid { id, amount, reference, received_on } => {
+                let input = MarkPaidInput { amount, reference: reference.map(Private), received_on };
                 let body =
                     if input == MarkPaidInput::default() { Payload::Nothing } else { Payload::json(&input)? };
                 let answer = context.client.change(&op::MarkOrderPaid.at([&id]), body).await?;
                 context.changed(&answer, |order: &OrderView| {
-                    (format!("order {} is marked as paid", order.number), view::changed(order))
+                    let mut sentences = vec![match amount {
+                        Some(amount) => {
+                            format!("recorded {} for order {}", format_money(amount), order.number)
+                        }
+                        None => format!("order {} is marked as paid", order.number),
+                    }];
+                    sentences.extend(order.refunds.iter().filter_map(payment::to_send));
+                    (sentences.join("; "), view::changed(order))
                 })
             }
             Self::Refund(verb) => verb.run(context).await,

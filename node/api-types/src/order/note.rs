@@ -1,12 +1,12 @@
+use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use shop::ids::{OrderId, PaymentId};
 use shop::order::notes::Note;
 use shop::order::{AddNote, RecordPayment};
-use shop::payment::MarkPaid;
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
-use shop::{Command, input};
+use shop::{Currency, Money, input};
 use utoipa::ToSchema;
 
 use crate::Checks;
@@ -61,25 +61,35 @@ impl NoteView {
     }
 }
 
-/// The body of `POST /admin/v1/orders/{id}/mark-paid`. Its fields are kept as a note, and require active version 9.
+/// The body of `POST /admin/v1/orders/{id}/mark-paid`. The reference and the date are kept as a note, and
+/// require active version 9.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MarkPaidInput {
+    /// The amount that arrived. Defaults to all that is due. What is missing stays due, and an excess becomes a refund to
+    /// send. With an amount, the order can also be paid or canceled already. Requires active version 10.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub amount: Option<Money>,
     /// The reference on the bank statement or the receipt.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 200)]
     pub reference: Option<Private<String>>,
-    /// The date on which the money arrived. Reports count the payment when it is recorded.
+    /// The date on which the money arrived. From active version 10, the payment counts on that day.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-01-31")]
     pub received_on: Option<String>,
 }
 
 impl MarkPaidInput {
-    pub fn command(self, order: OrderId, now: Timestamp) -> Result<Command, Rejection> {
-        if self == Self::default() {
-            return Ok(MarkPaid { order }.into());
-        }
+    /// Makes the command for an order in `currency`. `zone` is the shop's time zone.
+    pub fn command(
+        self,
+        order: OrderId,
+        currency: Currency,
+        zone: &TimeZone,
+        now: Timestamp,
+    ) -> Result<RecordPayment, Rejection> {
+        let amount = crate::payment::minor("/amount", self.amount, currency)?;
         let (mut checks, reference) =
             (Checks::new(), input::line(self.reference.unwrap_or_default().reveal()));
         checks.line("/reference", &reference, 0..=200);
@@ -95,6 +105,40 @@ impl MarkPaidInput {
             _ => {}
         }
         checks.finish()?;
-        Ok(RecordPayment { order, reference: Private(reference), received_on: self.received_on }.into())
+        let received_at =
+            self.received_on.as_deref().and_then(|day| end_of(day, zone)).map(|end| end.min(now));
+        Ok(RecordPayment {
+            order,
+            reference: Private(reference),
+            received_on: self.received_on,
+            received_at,
+            amount,
+        })
+    }
+}
+
+/// Returns the last millisecond of a day, so that a payment comes after an order of the same day.
+fn end_of(day: &str, zone: &TimeZone) -> Option<Timestamp> {
+    let next = day.parse::<jiff::civil::Date>().ok()?.tomorrow().ok()?.to_zoned(zone.clone()).ok()?;
+    u64::try_from(next.timestamp().as_millisecond() - 1).ok().map(Timestamp::from_millis)
+}
+
+#[cfg(test)]
+mod tests {
+    use jiff::tz::{TimeZone, offset};
+    use shop::Currency;
+    use shop::ids::OrderId;
+
+    use super::MarkPaidInput;
+
+    #[test]
+    fn a_transfer_counts_on_the_day_it_was_received() {
+        let (zone, now) = (TimeZone::fixed(offset(13)), "2027-01-02T03:00:00.000Z");
+        for (day, expected) in [("2026-12-30", "2026-12-30T10:59:59.999Z"), ("2027-01-02", now)] {
+            let input = MarkPaidInput { received_on: Some(day.into()), ..MarkPaidInput::default() };
+            let command =
+                input.command(OrderId([1; 16]), Currency::EUR, &zone, now.parse().unwrap()).unwrap();
+            assert_eq!(command.received_at, Some(expected.parse().unwrap()));
+        }
     }
 }

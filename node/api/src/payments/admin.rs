@@ -8,7 +8,7 @@ use shop::order::{self, queries as orders};
 use shop::payment::{self, RequestVoid, ResolveUnmatched, queries};
 use shopnode_api_types::payment::{AttemptView, PaymentsQuery, RefundView, UnmatchedView, WarningView};
 use shopnode_api_types::{Cursor, Page};
-use shopnode_app::payments::{self, capture_payment, payment_not_found, refund_payment};
+use shopnode_app::payments::{self, capture_payment, payment_not_found, receivables, refund_payment};
 use shopnode_gateway::{Call, CommandResult, Problem, unexpected};
 use shopnode_operations as op;
 
@@ -61,8 +61,9 @@ pub fn routes(api: &mut Api) {
         }
     });
     api.add(op::MarkOrderPaid, async |call, (order, body)| {
-        let command = body.value.unwrap_or_default().command(order, call.app.clock.now())?;
-        let done = call.execute(command, body.fingerprint).await?;
+        let done =
+            receivables::record_payment(&call, order, body.value.unwrap_or_default(), body.fingerprint)
+                .await?;
         let (id, order) = match &done.outcome {
             Outcome::Payment(payment::Outcome::Attempt(id, order)) => (id.order(), order),
             Outcome::Order(order::Outcome::Order(id, order)) => (*id, order),

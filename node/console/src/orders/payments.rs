@@ -10,7 +10,7 @@ use shop::order::Order;
 use shop::payment::{MarkRefundSent, RefundState};
 use shopnode_api_types::order::{CancelInput, MarkPaidInput};
 use shopnode_api_types::payment::CaptureInput;
-use shopnode_app::payments::{capture_payment, execute_refund};
+use shopnode_app::payments::{capture_payment, execute_refund, receivables};
 use shopnode_gateway::{Call, PathId, Problem};
 use tokio::time::{sleep, timeout};
 
@@ -73,12 +73,16 @@ pub async fn capture(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Res
 
 pub async fn mark_paid(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let marked = async {
-        if let Some(amount) = payable(&current(&form.call, id).await?) {
+        let input: MarkPaidInput = form.read()?;
+        let is_typed = input.amount.is_some();
+        if !is_typed && !form.text("_needs_amount").is_empty() {
+            return Err(Problem::at(Code::InvalidValue, "/amount", "fill in this field"));
+        }
+        if !is_typed && let Some(amount) = payable(&current(&form.call, id).await?) {
             check_amount(&form, amount)?;
         }
-        let command = form.read::<MarkPaidInput>()?.command(id, form.call.app.clock.now())?;
-        form.call.execute(command, form.fingerprint).await?;
-        Ok("paid")
+        receivables::record_payment(&form.call, id, input, form.fingerprint).await?;
+        Ok(if is_typed { "received" } else { "paid" })
     };
     submit(page, id, &form, marked).await
 }

@@ -244,6 +244,12 @@ pub struct Attempt {
     /// Whether it is in Stripe's test mode, or uses a gift card or a return of a test order.
     #[serde(with = "Since::<9>")]
     pub is_test: bool,
+    /// A time within the day on which a manual payment arrived, if staff have named that day.
+    #[serde(with = "Since::<10>")]
+    pub received_at: Option<Timestamp>,
+    /// Whether it asks for what a part payment has left. Its deadline then cancels nothing.
+    #[serde(with = "Since::<10>")]
+    pub is_rest: bool,
 }
 
 impl Attempt {
@@ -288,6 +294,8 @@ impl Attempt {
             offline: None,
             hosted: None,
             is_test: false,
+            received_at: None,
+            is_rest: false,
         }
     }
 }

@@ -42,8 +42,8 @@ impl Order {
     /// Returns when the order is canceled unless it is paid. An order of which something has shipped has no deadline.
     pub fn pay_by(&self) -> Option<Timestamp> {
         let (_, attempt) = self.open_attempt().filter(|(_, attempt)| attempt.provider == Provider::Manual)?;
-        // A paid order is not canceled for the difference that an edit has caused.
-        let is_further_payment = !self.edits.is_empty() && self.captured() > 0;
+        // An order is not canceled for what a part payment or an edit has left to pay.
+        let is_further_payment = attempt.is_rest || (!self.edits.is_empty() && self.captured() > 0);
         attempt
             .act_until
             .filter(|_| self.status == Status::Open && !self.any_shipped() && !is_further_payment)

@@ -74,6 +74,8 @@ pub fn attempt() -> Attempt {
         disputes: Vec::new(),
         offline: None,
         hosted: None,
+        received_at: None,
+        is_rest: false,
     }
 }
 
@@ -243,6 +245,7 @@ fn payments() {
         part("outcome nothing_new", &answer(Outcome::NothingNew)),
         part("outcome quarantined", &answer(Outcome::Quarantined(UnmatchedId(sixteen(2))))),
         part("refund", &refund()),
+        part("attempt that was received", &Attempt { received_at: Some(AT), is_rest: true, ..attempt() }),
         part("refund destination transfer", &shop::payment::Destination::Transfer),
         part(
             "refund that repeats",

@@ -42,6 +42,8 @@ pub fn play() -> Vec<Entry> {
             order,
             reference: Private("Ada".into()),
             received_on: Some("2027-01-31".into()),
+            received_at: None,
+            amount: None,
         });
     }
     player.ok(DeleteNote { order, note: 1 });

@@ -49,8 +49,8 @@ table! {
         failure_code TEXT = attempt.failure.as_ref(),
         created_at TEXT = attempt.created_at,
         updated_at TEXT = attempt.updated_at,
-        /// When the shop learned of the capture
-        captured_at TEXT = (attempt.captured > 0).then_some(attempt.updated_at),
+        /// When the shop learned of the capture, or a time on the day that staff gave as `received_on`
+        captured_at TEXT = (attempt.captured > 0).then_some(attempt.received_at.unwrap_or(attempt.updated_at)),
         /// The return whose value paid for an exchange. The provider is `manual`, but no money moved
         return_id TEXT = attempt.of_return(),
     }

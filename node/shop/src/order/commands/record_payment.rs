@@ -1,4 +1,5 @@
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::command::Execute;
 use crate::ids::OrderId;
@@ -6,7 +7,7 @@ use crate::order::notes::{self, Receipt};
 use crate::order::record::{Draft, erased};
 use crate::payment::{self, MarkPaid};
 use crate::private::Private;
-use crate::{Ctx, Halt, Outcome};
+use crate::{Ctx, Halt, Outcome, Timestamp};
 
 /// As [`MarkPaid`], and keeps the payment's reference and date as a note. A reference may name the payer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +16,12 @@ pub struct RecordPayment {
     pub reference: Private<String>,
     /// A date such as `2027-01-31`.
     pub received_on: Option<String>,
+    /// A time within that day in the shop's time zone.
+    #[serde(with = "Since::<10>")]
+    pub received_at: Option<Timestamp>,
+    /// Minor units, at least 1; `None`: all that is due.
+    #[serde(with = "Since::<10>")]
+    pub amount: Option<i64>,
 }
 
 impl Execute for RecordPayment {
@@ -23,7 +30,7 @@ impl Execute for RecordPayment {
         if order.personal.is_none() && !self.reference.reveal().is_empty() {
             return Err(erased(&order).into());
         }
-        let outcome = MarkPaid { order: self.order }.execute(ctx)?;
+        let outcome = MarkPaid { order: self.order }.receive(ctx, self.amount, self.received_at)?;
         if let Outcome::Payment(payment::Outcome::Attempt(payment, _)) = &outcome {
             let receipt = Receipt { payment: *payment, received_on: self.received_on.clone() };
             notes::add(ctx, self.order, self.reference.clone(), Some(receipt))?;

@@ -41,7 +41,13 @@ fn notes_leave_the_order_alone_and_are_erased_with_it() {
     desk.harness.ok(note());
     assert_eq!(desk.order(order), before);
 
-    desk.harness.ok(RecordPayment { order, reference: Private("Ada 1001".into()), received_on: None });
+    desk.harness.ok(RecordPayment {
+        order,
+        reference: Private("Ada 1001".into()),
+        received_on: None,
+        received_at: None,
+        amount: None,
+    });
     assert!(desk.order(order).is_paid());
     assert_eq!(desk.harness.refused(DeleteNote { order, note: 3 }).code, Code::Conflict);
     let ids = |desk: &Desk| {

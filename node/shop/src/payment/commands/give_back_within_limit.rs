@@ -31,6 +31,8 @@ pub enum LimitedCommand {
     Edit(EditOrder),
     Return(Box<Handling>),
     CancelWithdrawn(crate::withdrawal::CancelWithdrawn),
+    /// Only with an amount, which requires active version 10.
+    RecordPayment(order::RecordPayment),
 }
 
 impl LimitedCommand {
@@ -50,6 +52,7 @@ impl From<LimitedCommand> for Command {
             LimitedCommand::RefundOrder(command) => command.into(),
             LimitedCommand::IssueRefund(command) => command.into(),
             LimitedCommand::Edit(command) => command.into(),
+            LimitedCommand::RecordPayment(command) => command.into(),
             LimitedCommand::Return(handling) => (*handling).into(),
             LimitedCommand::CancelWithdrawn(command) => command.into(),
         }
@@ -66,11 +69,17 @@ impl Execute for GiveBackWithinLimit {
             LimitedCommand::RefundOrder(command) => command.execute(ctx),
             LimitedCommand::IssueRefund(command) => command.execute(ctx),
             LimitedCommand::Edit(command) => command.execute(ctx),
+            LimitedCommand::RecordPayment(command) => command.execute(ctx),
             LimitedCommand::Return(_) => Command::from(self.change.clone()).execute(ctx),
             LimitedCommand::CancelWithdrawn(command) => command.execute(ctx),
         }?;
         let given_back = match &outcome {
             Outcome::Payment(payment::Outcome::Refund(_, order)) => order.refunding(),
+            Outcome::Payment(payment::Outcome::Attempt(id, order))
+                if order.refunds.iter().any(|refund| refund.payment == *id) =>
+            {
+                order.refunding()
+            }
             Outcome::Order(order::Outcome::Order(_, order))
                 if matches!(self.change, LimitedCommand::Edit(_)) =>
             {

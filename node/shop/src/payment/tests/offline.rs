@@ -8,9 +8,9 @@ use crate::ids::OrderId;
 use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, fence, lines};
-use crate::order::{ExpireOrder, FulfilOrder, PlaceOrder, Status};
+use crate::order::{CancelOrder, ExpireOrder, FulfilOrder, PlaceOrder, RecordPayment, Status};
 use crate::payment::offline::{OfflineKind, OfflineMethod, offered};
-use crate::payment::{Choice, ManualPayers, MarkPaid, OpenAttempt, Provider};
+use crate::payment::{Choice, ManualPayers, MarkPaid, OpenAttempt, Provider, is_to_send};
 use crate::settings::Settings;
 use crate::storefront::{StorefrontSettings, UpdateStorefront};
 
@@ -138,4 +138,49 @@ fn each_address_of_the_merchant_gets_one_notice_of_an_order() {
     for address in ["a@example.com", "b@example.com"] {
         assert!(queued.contains(&(Kind::NewOrder(recipient_key(address)), order)), "{address}");
     }
+}
+
+fn receive(order: OrderId, amount: i64) -> RecordPayment {
+    RecordPayment {
+        order,
+        reference: Default::default(),
+        received_on: None,
+        received_at: None,
+        amount: Some(amount),
+    }
+}
+
+fn to_send(desk: &Desk, order: OrderId) -> Vec<i64> {
+    let order = desk.order(order);
+    order.refunds.iter().filter(|refund| is_to_send(&order, refund)).map(|refund| refund.amount).collect()
+}
+
+#[test]
+fn a_part_payment_leaves_the_rest_open_and_an_excess_goes_back() {
+    let mut desk = desk();
+    let order = desk.place(tea(2, "transfer"));
+    assert_eq!(desk.harness.refused(receive(order, 0)).code, Code::InvalidValue);
+    let received_at = Some(desk.harness.now());
+    desk.harness.ok(RecordPayment { received_at, ..receive(order, 1_000) });
+    let found = desk.order(order);
+    let [part, rest] = &found.attempts[..] else { panic!("{found:?}") };
+    assert_eq!(
+        (part.captured, part.received_at, rest.amount, rest.received_at),
+        (1_000, received_at, 998, None)
+    );
+    assert_eq!((found.pay_by(), found.awaits_prepayment()), (None, true));
+
+    desk.harness.ok(receive(order, 1_000));
+    desk.harness.ok(ship(order));
+    desk.harness.ok(receive(order, 1_998));
+    assert_eq!((desk.order(order).status, to_send(&desk, order)), (Status::Completed, vec![2, 1_998]));
+}
+
+#[test]
+fn a_payment_for_a_canceled_order_goes_back() {
+    let mut desk = desk();
+    let order = desk.place(tea(1, "transfer"));
+    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
+    desk.harness.ok(receive(order, 999));
+    assert_eq!((desk.order(order).status, to_send(&desk, order)), (Status::Canceled, vec![999]));
 }
