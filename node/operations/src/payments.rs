@@ -1,11 +1,11 @@
 //! Payments, refunds and the providers' webhooks.
 
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
-use shop::user::Scope::{PaymentsRead, PaymentsWrite};
+use shop::user::Scope::{OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite};
 use shopnode_api_types::order::{MarkPaidInput, OrderView};
 use shopnode_api_types::payment::{
-    AttemptView, CaptureInput, OrderRefundInput, PaymentsQuery, Received, RefundInput, RefundView,
-    UnmatchedView,
+    AttemptView, CaptureInput, OrderRefundInput, OverdueView, PaymentsQuery, Received, RefundInput,
+    RefundView, UnmatchedView,
 };
 use shopnode_api_types::{Empty, PageQuery};
 
@@ -53,6 +53,18 @@ operations! { "payments":
     /// Marks an order as paid outside the shop, for example by invoice or in cash.
     MarkOrderPaid: POST "/admin/v1/orders/{id}/mark-paid", Policy::only(PaymentsWrite).key_required(),
         (Named<OrderId>, MaybeJson<MarkPaidInput>) -> 200 "The updated order": OrderView;
+
+    /// Lists the orders whose manual payment is overdue, oldest first.
+    ///
+    /// A page can be short or empty and still have a `next_cursor`.
+    ListOverdueOrders: GET "/admin/v1/orders/overdue", Policy::only(OrdersRead),
+        (Query<PageQuery>) -> 200 "Overdue orders": List<OverdueView>;
+
+    /// Reminds the customer of an overdue payment, by email.
+    ///
+    /// Requires active version 10.
+    SendPaymentReminder: POST "/admin/v1/orders/{id}/remind", Policy::only(OrdersWrite).key_required(),
+        (Named<OrderId>, MaybeJson<Empty>) -> 204 "The reminder is queued";
 
     /// Records that staff have sent the refund of a manual payment, or the money of a failed refund.
     ///

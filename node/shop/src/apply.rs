@@ -326,6 +326,11 @@ fn version_of_fields(command: &Command) -> u32 {
     let choice = match command {
         Command::Order(order::Command::PlaceOrder(place)) => place.payment.as_ref(),
         Command::Payment(payment::Command::OpenAttempt(open)) => Some(&open.choice),
+        Command::Broker(crate::broker::Command::UpdateSettings(update))
+            if update.settings.offline_methods.iter().any(|method| method.has_invoice_terms()) =>
+        {
+            return crate::version::RECEIVABLES_SINCE;
+        }
         Command::Broker(crate::broker::Command::CreateJob(job))
             if job.kind == crate::job::JobKind::TestRestore =>
         {

@@ -428,6 +428,7 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
         (format!("/admin/v1/fulfilments/{order}/deliver"), &json!({})),
         (format!("/admin/v1/refunds/{order}/mark-sent"), &json!({})),
         (format!("/admin/v1/orders/ord_{NONE}/notes"), &json!({"text": "Call first"})),
+        (format!("/admin/v1/orders/ord_{NONE}/remind"), &json!({})),
         (format!("/admin/v1/orders/ord_{NONE}/resend"), &json!({})),
     ] {
         let cases = vec![("foreign id", body.to_string().into_bytes(), &[404][..], "")];
@@ -769,6 +770,7 @@ const WANT_A_KEY: &[&str] = &[
     "resend_gift_card",
     "resend_invoice",
     "resend_order_email",
+    "send_payment_reminder",
     "ship_withdrawn_items",
     "refund_payment",
     "request_payment",

@@ -80,10 +80,20 @@ pub enum Payment {
         /// Refund id or order number
         id: Reference<RefundId>,
     },
+    /// List the orders whose manual payment is overdue, oldest first
+    Overdue {
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Remind the customer of an overdue payment, by email
+    Remind {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
     PayLater(pay_later::PayLater),
 }
 
-/// The query of both lists.
+/// The query of the lists.
 #[derive(Serialize)]
 struct ListQuery {
     limit: Option<Limit>,
@@ -122,6 +132,15 @@ impl Payment {
                     .await?;
                 warn_if_unreconciled(context).await;
                 Ok(())
+            }
+            Self::Overdue { paging } => {
+                let query = |limit, cursor| ListQuery { limit, cursor, status: None };
+                paging::list(context, &op::ListOverdueOrders.at([]), paging, query, view::overdue).await
+            }
+            Self::Remind { id } => {
+                let answer =
+                    context.client.change(&op::SendPaymentReminder.at([&id]), Payload::Nothing).await?;
+                context.ended(&answer, "queued the reminder")
             }
             Self::Resolve { id } => {
                 let answer =

@@ -1,6 +1,8 @@
 //! Payments and refunds as tables.
 
-use shopnode_api_types::payment::{AttemptView, NextActionView, PurposeView, RefundView, UnmatchedView};
+use shopnode_api_types::payment::{
+    AttemptView, NextActionView, OverdueView, PurposeView, RefundView, UnmatchedView,
+};
 
 use crate::table::{Cell, Table, format_money, format_time};
 
@@ -82,6 +84,22 @@ pub fn unmatched(objects: &[UnmatchedView]) -> Table {
             Cell::maybe(object.payment_id),
             Cell::number(object.seen),
             Cell::time(object.last_seen_at),
+        ]);
+    }
+    table
+}
+
+/// Makes a table with one line for each overdue order.
+pub fn overdue(orders: &[OverdueView]) -> Table {
+    let mut table = Table::new(&["ORDER", "AMOUNT", "DUE", "DAYS", "REMINDERS", "LAST REMINDER"]);
+    for order in orders {
+        table.row(vec![
+            Cell::number(order.order_number),
+            Cell::money(order.amount),
+            Cell::time(order.due_at),
+            Cell::number(order.days_overdue),
+            Cell::number(order.reminders),
+            Cell::maybe(order.reminded_at.map(format_time)),
         ]);
     }
     table

@@ -4,6 +4,7 @@ pub mod gift_card;
 mod input;
 mod list;
 mod offline;
+mod overdue;
 mod preview;
 mod view;
 
@@ -11,5 +12,6 @@ pub(crate) use input::minor;
 pub use input::*;
 pub use list::*;
 pub(crate) use offline::read_offline_methods;
+pub use overdue::OverdueView;
 pub use preview::*;
 pub use view::*;

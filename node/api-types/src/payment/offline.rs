@@ -52,11 +52,10 @@ pub(crate) fn read_offline_methods(methods: &mut [OfflineMethod], checks: &mut C
 }
 
 fn check_days(method: &OfflineMethod, at: &str, checks: &mut Checks) {
-    if method.kind != OfflineKind::Prepayment {
+    if method.kind == OfflineKind::CashOnDelivery {
         for (name, days) in [("days", method.days), ("remind_after_days", method.remind_after_days)] {
             if days.is_some() {
-                let detail =
-                    "only a prepayment expires and has a reminder: state payment terms in `instructions`";
+                let detail = "cash on delivery has no deadline and no reminder: remove this field";
                 checks.fail(format!("{at}/{name}"), detail);
             }
         }
@@ -64,7 +63,10 @@ fn check_days(method: &OfflineMethod, at: &str, checks: &mut Checks) {
     }
     let days = method.days.unwrap_or(DEFAULT_DAYS);
     checks.length(&format!("{at}/days"), days as usize, 1..=365, "days");
-    if method.remind_after_days.is_some_and(|reminder| reminder >= days) {
+    if method.kind == OfflineKind::Invoice {
+        let reminder = method.remind_after_days.unwrap_or(0);
+        checks.length(&format!("{at}/remind_after_days"), reminder as usize, 0..=365, "days");
+    } else if method.remind_after_days.is_some_and(|reminder| reminder >= days) {
         let detail =
             format!("the order is canceled after {days} days: remind earlier, or use 0 for no reminder");
         checks.fail(format!("{at}/remind_after_days"), detail);
@@ -144,7 +146,8 @@ mod tests {
             (json!({"account": {"bic": "12"}}), "account/bic"),
             (json!({"account": null}), "account"),
             (json!({"kind": "cash_on_delivery"}), "account"),
-            (json!({"kind": "invoice", "days": 14}), "days"),
+            (json!({"kind": "cash_on_delivery", "account": null, "days": 14}), "days"),
+            (json!({"kind": "invoice", "remind_after_days": 366}), "remind_after_days"),
             (json!({"days": 0}), "days"),
             (json!({"remind_after_days": 7}), "remind_after_days"),
             (json!({"countries": ["DE", "Atlantis"]}), "countries/1"),

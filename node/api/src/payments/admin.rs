@@ -71,6 +71,12 @@ pub fn routes(api: &mut Api) {
         };
         done.answer(StatusCode::OK, &shopnode_api_types::order::OrderView::of(id, order))
     });
+    api.add(op::ListOverdueOrders, async |call, query| {
+        receivables::list_overdue(&call, query).await?.answer()
+    });
+    api.add(op::SendPaymentReminder, async |call, (order, body)| {
+        Ok(receivables::send_reminder(&call, order, body.fingerprint).await?.no_content())
+    });
     api.add(op::MarkRefundSent, async |call, (refund, body)| {
         let done = call.execute(payment::MarkRefundSent { refund }, body.fingerprint).await?;
         let view = match &done.outcome {

@@ -1,13 +1,16 @@
 //! Money that buyers pay outside the shop.
 
+use shop::Code;
 use shop::ids::OrderId;
-use shop::order::queries as orders;
-use shop::payment::{LimitedCommand, MarkPaid};
+use shop::order::{SendReminder, queries as orders};
+use shop::payment::{LimitedCommand, MarkPaid, receivable};
 use shop::settings::settings;
 use shop::version::RECEIVABLES_SINCE;
 use shopnode_api_types::order::MarkPaidInput;
+use shopnode_api_types::payment::OverdueView;
 use shopnode_api_types::settings::time_zone;
-use shopnode_gateway::{Call, CommandResult, Problem};
+use shopnode_api_types::{Cursor, Page, PageQuery};
+use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 
 use super::execute_refund;
 use crate::orders::order_not_found;
@@ -38,4 +41,34 @@ pub async fn record_payment(
     } else {
         call.execute(command, fingerprint).await
     }
+}
+
+/// Lists the orders whose payment is overdue.
+///
+/// # Errors
+/// An invalid cursor, and as [`Call::read`].
+pub async fn list_overdue(call: &Call, query: PageQuery) -> Result<ReadResult<Page<OverdueView>>, Problem> {
+    let after: Option<OrderId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let (limit, now) = (query.limit.unwrap_or_default().get(), call.app.clock.now());
+    call.read(move |view| {
+        let found = receivable::list_overdue(view, now, after, limit)?;
+        Ok(Page::of(found, |(id, order, overdue)| OverdueView::of(id, &order, overdue)))
+    })
+    .await
+}
+
+/// Reminds the buyer of an overdue payment.
+///
+/// # Errors
+/// `not_found`, `conflict` if the shop sends no email, and as [`Call::execute`].
+pub async fn send_reminder(
+    call: &Call,
+    order: OrderId,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    if !call.app.sends_email() {
+        call.read_records(|view| orders::get(view, order)?.ok_or_else(order_not_found)).await?;
+        return Err(Problem::new(Code::Conflict, "the shop cannot send email: set that up first"));
+    }
+    call.execute(SendReminder { order }, fingerprint).await
 }

@@ -4,6 +4,7 @@ mod batch;
 mod changes;
 mod detail;
 mod list;
+mod overdue;
 mod past;
 mod payments;
 
@@ -19,6 +20,8 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/orders", list::show, op::ListOrders)
         .post("/console/orders", list::change_view, op::SaveOrdersView)
         .get("/console/orders/print", batch::print, op::GetPackingList)
+        .get("/console/orders/overdue", overdue::list, op::ListOverdueOrders)
+        .post("/console/orders/overdue", overdue::remind, op::SendPaymentReminder)
         .get("/console/orders/past", past::list, op::ListPastOrders)
         .get("/console/orders/ship", batch::review, op::FulfilOrders)
         .post("/console/orders/ship", batch::ship, op::FulfilOrders)

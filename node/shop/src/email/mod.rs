@@ -17,8 +17,8 @@ pub use model::{
     Cursor, IndexProgress, Kind, MailedFindings, MailedFindingsTable, NO_ORDER, Notification, Notifications,
     NotificationsByStatus, NotificationsDue, PaymentReminders, State, Status, StatusesIndexed,
 };
-pub(crate) use queue::queue_for_merchant;
 pub use queue::{merchant_addresses, recipient_key};
+pub(crate) use queue::{queue, queue_for_merchant};
 pub use restored::{SentBeforeRestore, SentEmails, was_sent_before_restore};
 pub use settings::{
     EmailSender, EmailSettings, EmailSettingsRecord, EmailSettingsTable, EmailText, email_settings,

@@ -10,7 +10,7 @@ use crate::invoice;
 use crate::order::model::MAX_HISTORY;
 use crate::order::{Order, Orders, OrdersByStatus, Status, gift_cards, guest_orders};
 use crate::payment::by_state::{States, relist};
-use crate::payment::{self, PaymentWork, failed_refunds, has_failed_refund, pay_later};
+use crate::payment::{self, PaymentWork, failed_refunds, has_failed_refund, pay_later, receivable};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::rejection::{Halt, Rejection};
@@ -76,7 +76,9 @@ impl Draft {
         self.order.updated_at = ctx.now;
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;
         payment::check_invariants(&self.order)?;
+        receivable::before_invoicing(ctx, &mut self.order);
         invoice::reconcile(ctx, self.id, &self.order)?;
+        receivable::after_invoicing(ctx, self.id, &mut self.order)?;
         if ctx.first_seq() < ctx.next_seq() {
             note(&mut self.order, ctx.first_seq());
         }

@@ -7,6 +7,7 @@ use crate::ids::{GiftCardId, OrderId, PaymentId, UnmatchedId};
 use crate::money::Money;
 use crate::order::Order;
 use crate::payment::offline::OfflineTerms;
+use crate::payment::receivable::Receivable;
 use crate::payment::{Dispute, Hosted, Operation, Purpose, queries};
 use crate::private::Private;
 use crate::table;
@@ -250,6 +251,8 @@ pub struct Attempt {
     /// Whether it asks for what a part payment has left. Its deadline then cancels nothing.
     #[serde(with = "Since::<10>")]
     pub is_rest: bool,
+    #[serde(with = "Since::<10>")]
+    pub receivable: Receivable,
 }
 
 impl Attempt {
@@ -296,6 +299,7 @@ impl Attempt {
             is_test: false,
             received_at: None,
             is_rest: false,
+            receivable: Receivable::default(),
         }
     }
 }

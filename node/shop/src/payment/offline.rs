@@ -16,6 +16,7 @@ use crate::payment::{Provider, pay_later};
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::tables::Present;
+use crate::version::RECEIVABLES_SINCE;
 
 /// The days that a prepayment may take, unless its method says otherwise.
 pub const DEFAULT_DAYS: u32 = 7;
@@ -44,11 +45,13 @@ pub struct OfflineMethod {
     #[serde(default)]
     pub max_total: Option<Money>,
     /// For `prepayment`: the days after which an unpaid order is canceled. Defaults to 7.
+    /// For `invoice`: the days to pay, from the invoice or else the first shipment. Defaults to 30.
     #[serde(default)]
     #[schema(minimum = 1, maximum = 365)]
     pub days: Option<u32>,
     /// For `prepayment`: the days after which the customer gets one reminder. Defaults to half of `days`, rounded down.
     /// 0 means no reminder.
+    /// For `invoice`: the days from the due date to the first reminder, and between up to three. Defaults to 0.
     #[serde(default)]
     pub remind_after_days: Option<u32>,
 }
@@ -86,6 +89,11 @@ impl OfflineMethod {
     pub fn terms(&self) -> OfflineTerms {
         let Self { kind, title, instructions, account, .. } = self.clone();
         OfflineTerms { kind, title, instructions, account }
+    }
+
+    /// Returns whether it has settings that releases before active version 10 reject.
+    pub(crate) fn has_invoice_terms(&self) -> bool {
+        self.kind == OfflineKind::Invoice && self.days.or(self.remind_after_days).is_some()
     }
 
     /// Returns why an order cannot use this method.
@@ -147,6 +155,9 @@ pub(crate) fn begin(
     if let Some(attempt) = order.attempts.last_mut() {
         attempt.offline = Some(Box::new(method.terms()));
         attempt.act_until = days.map(after);
+        if method.kind == OfflineKind::Invoice && ctx.active_version >= RECEIVABLES_SINCE {
+            attempt.receivable.days = method.days;
+        }
     }
     let reminder = days.map(|days| method.remind_after_days.unwrap_or(days / 2));
     if let Some(days) = reminder.filter(|days| *days > 0) {

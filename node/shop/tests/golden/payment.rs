@@ -76,6 +76,7 @@ pub fn attempt() -> Attempt {
         hosted: None,
         received_at: None,
         is_rest: false,
+        receivable: Default::default(),
     }
 }
 
@@ -245,6 +246,16 @@ fn payments() {
         part("outcome nothing_new", &answer(Outcome::NothingNew)),
         part("outcome quarantined", &answer(Outcome::Quarantined(UnmatchedId(sixteen(2))))),
         part("refund", &refund()),
+        part(
+            "receivable",
+            &shop::payment::receivable::Receivable {
+                days: Some(14),
+                invoiced_at: Some(AT),
+                reminders: 2,
+                reminded_at: Some(AT),
+            },
+        ),
+        command(shop::order::SendReminder { order: ORDER }),
         part("attempt that was received", &Attempt { received_at: Some(AT), is_rest: true, ..attempt() }),
         part("refund destination transfer", &shop::payment::Destination::Transfer),
         part(

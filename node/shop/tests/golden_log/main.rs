@@ -38,6 +38,7 @@ mod payments;
 mod places;
 mod pricing;
 mod providers;
+mod receivables;
 mod restore;
 mod retry;
 mod returns;
@@ -116,6 +117,7 @@ const LOGS: [(&str, Script); 44] = [
     ("from7_bought_cards", bought_cards::play),
     ("from7_hosted", hosted::play),
     ("from7_manual_refunds", manual_refunds::play),
+    ("from7_receivables", receivables::play),
     ("from7_payments", payments::play),
     ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),

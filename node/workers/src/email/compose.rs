@@ -170,7 +170,9 @@ pub fn draft(
         Kind::Canceled => Some(facts.canceled()?),
         Kind::PartlyCanceled => Some(facts.partly_canceled()?),
         Kind::Edited(ordinal) => facts.edited(ordinal)?,
-        Kind::PaymentReminder if order.awaits_prepayment() => Some(facts.reminder()?),
+        Kind::PaymentReminder if order.awaits_prepayment() || order.payment_due_at().is_some() => {
+            Some(facts.reminder()?)
+        }
         Kind::PaymentUnderWay if !has_ended => Some(facts.payment_pending()?),
         Kind::PaymentReminder | Kind::PaymentUnderWay => None,
         Kind::PaymentLink => facts.payment_link()?,

@@ -6,6 +6,8 @@ use crate::email::queue::queue;
 use crate::email::{Kind, PaymentReminders, queries};
 use crate::lease::Fence;
 use crate::order::Orders;
+use crate::payment::reminders;
+use crate::version::RECEIVABLES_SINCE;
 use crate::{Ctx, Halt, Outcome};
 
 /// Takes some of the payment reminders that are due, and queues an email for each order that is still unpaid.
@@ -25,6 +27,8 @@ impl Execute for QueueReminders {
             let can_be_paid = order.and_then(|order| order.pay_by()).is_some_and(|end| ctx.now < end);
             if self.sends_mail && can_be_paid {
                 queue(ctx, id, Kind::PaymentReminder)?;
+            } else if self.sends_mail && ctx.active_version >= RECEIVABLES_SINCE {
+                reminders::send_planned(ctx, id)?;
             }
         }
         Ok(Outcome::Done)

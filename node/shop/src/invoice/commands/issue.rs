@@ -10,6 +10,7 @@ use crate::invoice::{self, IssueOn, Ledger, Ledgers, invoicing, settings};
 use crate::order::record::Draft;
 use crate::order::{Status, record};
 use crate::outcome::Outcome;
+use crate::payment::receivable;
 use crate::rejection::{Halt, Rejection};
 
 /// The maximum number of documents that an order can have when staff ask for more.
@@ -25,7 +26,8 @@ pub struct IssueInvoice {
 
 impl Execute for IssueInvoice {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let draft = Draft::load(ctx, self.order)?;
+        let mut draft = Draft::load(ctx, self.order)?;
+        receivable::before_invoicing(ctx, &mut draft.order);
         let (order, settings) = (&draft.order, invoicing(&*ctx.tx)?.settings);
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());
         if settings.issue_on == IssueOn::Never {

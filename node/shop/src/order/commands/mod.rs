@@ -24,6 +24,7 @@ mod resend_email;
 mod resend_gift_card;
 mod resend_invoice;
 mod save_draft;
+mod send_reminder;
 mod set_tracking;
 mod update_details;
 
@@ -55,6 +56,7 @@ crate::commands! {
     "issue_gift_cards" => issue_gift_cards::IssueGiftCards { adds_data: false, audited: false, restore: Discard, since: 9 },
     "resend_gift_card" => resend_gift_card::ResendGiftCard { adds_data: true, audited: true, restore: Compare, since: 9 },
     "resend_invoice" => resend_invoice::ResendInvoice { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "send_reminder" => send_reminder::SendReminder { adds_data: false, audited: true, restore: Discard, since: 10 },
 }
 
 #[cfg(test)]

@@ -5,11 +5,13 @@ use crate::actor::{Actor, Caller};
 use crate::codes::Code;
 use crate::email::{self, Enqueue, Item, Kind, QueueReminders, recipient_key};
 use crate::ids::OrderId;
+use crate::invoice::{IssueInvoice, IssueOn};
 use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, fence, lines};
-use crate::order::{CancelOrder, ExpireOrder, FulfilOrder, PlaceOrder, RecordPayment, Status};
+use crate::order::{CancelOrder, ExpireOrder, FulfilOrder, PlaceOrder, RecordPayment, SendReminder, Status};
 use crate::payment::offline::{OfflineKind, OfflineMethod, offered};
+use crate::payment::receivable::list_overdue;
 use crate::payment::{Choice, ManualPayers, MarkPaid, OpenAttempt, Provider, is_to_send};
 use crate::settings::Settings;
 use crate::storefront::{StorefrontSettings, UpdateStorefront};
@@ -183,4 +185,64 @@ fn a_payment_for_a_canceled_order_goes_back() {
     desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
     desk.harness.ok(receive(order, 999));
     assert_eq!((desk.order(order).status, to_send(&desk, order)), (Status::Canceled, vec![999]));
+}
+
+/// Returns the amount, the days and the reminders of each overdue order.
+fn overdue(desk: &Desk) -> Vec<(i64, u64, u32)> {
+    let found = list_overdue(&desk.harness.view(), desk.harness.now(), None, 10).unwrap();
+    found.items.iter().map(|(_, _, it)| (it.amount, it.days, it.receivable.reminders)).collect()
+}
+
+#[test]
+fn each_invoice_has_its_own_days_to_pay() {
+    let mut desk = desk();
+    desk.issue_invoices(IssueOn::Shipment);
+    desk.settings(|changed| {
+        *changed = settings();
+        changed.offline_methods[1].max_total = None;
+    });
+    let order = desk.place(tea(2, "invoice"));
+    assert_eq!(desk.order(order).payment_due_at(), None);
+    desk.harness.ok(FulfilOrder { lines: vec![(0, 1)], ..ship(order) });
+    desk.harness.pass_millis(20 * DAY_MILLIS);
+    desk.harness.ok(IssueInvoice { order, replace: false });
+    desk.harness.pass_millis(12 * DAY_MILLIS);
+    desk.harness.ok(receive(order, 500));
+    let due_at = desk.documents(order)[1].issued_at.plus_millis(30 * DAY_MILLIS);
+    assert_eq!((desk.order(order).payment_due_at(), overdue(&desk)), (Some(due_at), vec![(499, 2, 0)]));
+}
+
+#[test]
+fn an_order_from_before_the_upgrade_is_overdue_and_staff_remind_of_it() {
+    let mut desk = desk();
+    desk.harness.active_version = 9;
+    let order = desk.place(tea(1, "invoice"));
+    desk.harness.ok(ship(order));
+    desk.harness.active_version = 10;
+    assert_eq!(desk.harness.refused(SendReminder { order }).code, Code::Conflict);
+    desk.harness.pass_millis(33 * DAY_MILLIS);
+    desk.harness.ok(SendReminder { order });
+    assert_eq!((overdue(&desk), emails(&desk)), (vec![(999, 3, 1)], vec![(Kind::PaymentReminder, order)]));
+    desk.harness.ok(MarkPaid { order });
+    assert_eq!(desk.harness.refused(SendReminder { order }).code, Code::Conflict);
+}
+
+#[test]
+fn the_shop_reminds_three_times_of_an_unpaid_invoice() {
+    let mut desk = desk();
+    desk.settings(|changed| {
+        *changed = settings();
+        let method = &mut changed.offline_methods[1];
+        (method.days, method.remind_after_days) = (Some(14), Some(7));
+    });
+    let (paid, unpaid) = (desk.place(tea(1, "invoice")), desk.place(tea(1, "invoice")));
+    for (order, amount) in [(paid, 999), (unpaid, 1)] {
+        desk.harness.ok(ship(order));
+        desk.harness.ok(receive(order, amount));
+    }
+    for (days, reminders) in [(20, 0), (2, 1), (6, 1), (2, 2), (8, 3), (8, 3)] {
+        desk.harness.pass_millis(days * DAY_MILLIS);
+        desk.harness.ok(QueueReminders { fence: mail_fence(), sends_mail: true });
+        assert_eq!(emails(&desk), vec![(Kind::PaymentReminder, unpaid); reminders]);
+    }
 }

@@ -1,0 +1,29 @@
+use serde::{Deserialize, Serialize};
+
+use crate::command::Execute;
+use crate::ids::OrderId;
+use crate::order::record::{Draft, erased};
+use crate::payment::receivable::overdue;
+use crate::payment::reminders;
+use crate::{Code, Ctx, Halt, Outcome, Rejection, order};
+
+/// Reminds the buyer of an overdue payment, by email.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SendReminder {
+    pub order: OrderId,
+}
+
+impl Execute for SendReminder {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let mut draft = Draft::load(ctx, self.order)?;
+        if draft.order.personal.is_none() {
+            return Err(erased(&draft.order).into());
+        }
+        let Some(overdue) = overdue(&*ctx.tx, self.order, &draft.order, ctx.now)? else {
+            return Err(Rejection::new(Code::Conflict, "the order has no overdue payment").into());
+        };
+        reminders::send(ctx, &mut draft)?;
+        reminders::plan(ctx, self.order, &draft.order, Some(overdue.due_at))?;
+        Ok(order::Outcome::of(draft.save(ctx)?))
+    }
+}

@@ -1,0 +1,159 @@
+//! When a manual payment is due, and what is overdue.
+//!
+//! With 30 days to pay, two parcels are invoiced at 20.00 each, on 1 and 20 March. The buyer pays 5.00, which counts toward the
+//! older invoice. On 2 April, 15.00 is 2 days overdue.
+
+use serde::{Deserialize, Serialize};
+use storage::{Fault, Read, ReadBytes, Span};
+
+use crate::ctx::Ctx;
+use crate::ids::OrderId;
+use crate::invoice::{self, Kind};
+use crate::order::{Order, Orders, OrdersByStatus, Status};
+use crate::pagination::Found;
+use crate::payment::offline::OfflineKind;
+use crate::payment::queries::MAX_LOOKED_AT;
+use crate::payment::{Attempt, Provider, is_wanted, reminders};
+use crate::time::Timestamp;
+use crate::version::RECEIVABLES_SINCE;
+
+/// The days to pay an invoice, unless its method says otherwise.
+const DEFAULT_DAYS: u32 = 30;
+pub(super) const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+
+/// The payment term of a manual payment, and its reminders.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Receivable {
+    /// The days to pay that the method named when it was chosen.
+    pub days: Option<u32>,
+    /// The time of the order's latest invoice.
+    pub invoiced_at: Option<Timestamp>,
+    /// The number of reminders since the payment was overdue, and the time of the latest.
+    pub reminders: u32,
+    pub reminded_at: Option<Timestamp>,
+}
+
+/// What the buyer of an order should have paid by now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Overdue {
+    /// Minor units.
+    pub amount: i64,
+    /// When the oldest part was due, and the whole days since then: at least 1.
+    pub due_at: Timestamp,
+    pub days: u64,
+    pub receivable: Receivable,
+}
+
+impl Order {
+    /// Returns when the latest invoice is due. Without an invoice, the days count from the first shipment. `None` if they have
+    /// not begun, if no manual payment is due, and for cash on delivery.
+    pub fn payment_due_at(&self) -> Option<Timestamp> {
+        let (_, attempt) = awaited(self)?;
+        let shipped_at = self.fulfilments.first().map(|shipment| shipment.shipped_at);
+        attempt.receivable.invoiced_at.or(shipped_at).map(|from| due_at(attempt, from)).or(attempt.act_until)
+    }
+}
+
+/// Returns what is overdue of an order.
+pub fn overdue(
+    read: &dyn ReadBytes,
+    id: OrderId,
+    order: &Order,
+    now: Timestamp,
+) -> Result<Option<Overdue>, Fault> {
+    let Some((_, attempt)) = awaited(order) else { return Ok(None) };
+    let mut parts = unpaid(read, id, order, attempt)?;
+    // The buyer has all of the last day.
+    parts.retain(|(due_at, amount)| *amount > 0 && due_at.plus_millis(DAY_MILLIS) <= now);
+    Ok(parts.last().map(|&(due_at, _)| Overdue {
+        amount: parts.iter().map(|(_, amount)| amount).sum(),
+        due_at,
+        days: now.since(due_at) / DAY_MILLIS,
+        receivable: attempt.receivable,
+    }))
+}
+
+/// Returns the overdue orders among the next [`MAX_LOOKED_AT`] open ones, oldest first. An unpaid order is never completed.
+pub fn list_overdue(
+    read: &dyn ReadBytes,
+    now: Timestamp,
+    after: Option<OrderId>,
+    limit: usize,
+) -> Result<Found<(OrderId, Order, Overdue), OrderId>, Fault> {
+    let key = |id: OrderId| (Status::Open.key(), id);
+    let span = Span::<OrdersByStatus>::after(&key(after.unwrap_or(OrderId([0; 16]))))
+        .until(&key(OrderId([0xff; 16])));
+    let (mut items, mut last) = (Vec::new(), None);
+    for (looked_at, entry) in read.scan(span).enumerate() {
+        let ((_, id), _) = entry?;
+        if looked_at == MAX_LOOKED_AT || items.len() == limit {
+            return Ok(Found { items, next: last });
+        }
+        last = Some(id);
+        if let Some(order) = read.get::<Orders>(&id)?
+            && let Some(overdue) = overdue(read, id, &order, now)?
+        {
+            items.push((id, order, overdue));
+        }
+    }
+    Ok(Found { items, next: None })
+}
+
+/// Makes [`Order::payment_due_at`] right for an invoice that is issued now. [`after_invoicing`] must follow.
+pub(crate) fn before_invoicing(ctx: &Ctx<'_, '_>, order: &mut Order) {
+    if ctx.active_version >= RECEIVABLES_SINCE
+        && let Some((position, _)) = awaited(order)
+    {
+        order.attempts[position].receivable.invoiced_at = Some(ctx.now);
+    }
+}
+
+/// Counts the days from the latest invoice that was really issued, and plans the next reminder.
+pub(crate) fn after_invoicing(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Fault> {
+    if ctx.active_version >= RECEIVABLES_SINCE
+        && let Some((position, _)) = awaited(order)
+    {
+        let documents = invoice::queries::of_order(&*ctx.tx, id)?;
+        let latest = documents.iter().rfind(|(_, document)| document.kind == Kind::Invoice);
+        order.attempts[position].receivable.invoiced_at = latest.map(|(_, invoice)| invoice.issued_at);
+        reminders::plan(ctx, id, order, order.payment_due_at())?;
+    }
+    Ok(())
+}
+
+/// Returns the manual payment that the buyer has to make, and its position. The carrier collects cash on delivery.
+pub(super) fn awaited(order: &Order) -> Option<(usize, &Attempt)> {
+    order.open_attempt().filter(|(_, attempt)| {
+        attempt.provider == Provider::Manual
+            && attempt.offline.as_ref().is_none_or(|terms| terms.kind != OfflineKind::CashOnDelivery)
+            && is_wanted(order)
+    })
+}
+
+fn due_at(attempt: &Attempt, from: Timestamp) -> Timestamp {
+    let days = u64::from(attempt.receivable.days.unwrap_or(DEFAULT_DAYS));
+    attempt.act_until.unwrap_or(from.max(attempt.created_at).plus_millis(days * DAY_MILLIS))
+}
+
+/// Returns when each invoice is due, and its unpaid minor units, newest first.
+fn unpaid(
+    read: &dyn ReadBytes,
+    id: OrderId,
+    order: &Order,
+    attempt: &Attempt,
+) -> Result<Vec<(Timestamp, i64)>, Fault> {
+    let documents = invoice::queries::of_order(read, id)?;
+    if documents.is_empty() {
+        return Ok(Vec::from_iter(order.payment_due_at().map(|at| (at, order.due()))));
+    }
+    let invoiced: i64 =
+        documents.iter().map(|(_, document)| document.kind.sign() * document.total().amount).sum();
+    let mut open = (invoiced - order.captured() + order.refunding()).min(order.due());
+    let mut parts = Vec::new();
+    for (_, invoice) in documents.iter().rev().filter(|(_, document)| document.kind == Kind::Invoice) {
+        let part = open.min(invoice.total().amount);
+        parts.push((due_at(attempt, invoice.issued_at), part));
+        open -= part;
+    }
+    Ok(parts)
+}
