@@ -187,9 +187,15 @@ impl Cii<'_> {
 
     fn agreement(&self) -> String {
         let order = text("IssuerAssignedID", &self.invoice.order_number.to_string());
+        let purchase_order = optional("IssuerAssignedID", self.buyer.purchase_order.as_deref());
         ram(
             "ApplicableHeaderTradeAgreement",
-            [self.seller(), self.buyer(), ram("SellerOrderReferencedDocument", [order])],
+            [
+                self.seller(),
+                self.buyer(),
+                ram("SellerOrderReferencedDocument", [order]),
+                ram("BuyerOrderReferencedDocument", [purchase_order]),
+            ],
         )
     }
 

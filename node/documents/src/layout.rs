@@ -173,6 +173,10 @@ impl Sheet<'_> {
                 texts.say("Order", "Bestellung"),
                 Some(format!("{} · {}", invoice.order_number, texts.date(invoice.ordered_on))),
             ),
+            (
+                texts.say("Purchase order", "Ihre Bestellnummer"),
+                buyer.and_then(|buyer| buyer.purchase_order.clone()),
+            ),
             (texts.say("Our VAT ID", "Unsere USt-IdNr."), seller.vat_id.clone()),
             (texts.say("Our tax number", "Steuernummer"), seller.tax_number.clone()),
             (texts.say("Your VAT ID", "Ihre USt-IdNr."), buyer.and_then(|buyer| buyer.vat_id.clone())),

@@ -72,6 +72,7 @@ fn invoice() -> Invoice {
             vat_id: None,
             address: Some(home.clone()),
             shipping_address: Some(home),
+            purchase_order: None,
         })),
         keep_until: Date { year: 2036, month: 12, day: 31 },
         destination: Some("DE".into()),
@@ -108,6 +109,7 @@ fn untaxed(reasons: &[Option<TaxReason>]) -> Invoice {
         vat_id: Some("EL094259216".into()),
         address: Some(address("Ελένη Παπαδοπούλου", "Ερμού 15", "105 63", "Αθήνα", "GR")),
         shipping_address: None,
+        purchase_order: None,
     };
     invoice
 }

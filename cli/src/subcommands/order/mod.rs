@@ -14,6 +14,7 @@ mod warnings;
 
 use std::fmt::Display;
 
+use serde_json::json;
 use shop::ids::OrderId;
 use shop::money::Money;
 use shop::order::{CancelReason, Status};
@@ -109,6 +110,14 @@ pub enum Order {
     Pack(batch::Pack),
     Correct(correct::Correct),
     Track(correct::Track),
+    /// Set the buyer's purchase order number, which later invoices show
+    Set {
+        /// Order number or id
+        id: Reference<OrderId>,
+        /// An empty text removes it
+        #[arg(long, value_name = "TEXT")]
+        purchase_order: String,
+    },
     #[command(subcommand)]
     Note(notes::Note),
     /// Send the confirmation, or another email about an order, again
@@ -177,6 +186,11 @@ impl Order {
             }
             Self::Refund(verb) => verb.run(context).await,
             Self::Edit(verb) => verb.run(context).await,
+            Self::Set { id, purchase_order } => {
+                let body = Payload::json(&json!({"details": {"purchase_order": purchase_order}}))?;
+                let answer = context.client.change_if(&op::PatchOrder.at([&id]), body, None).await?;
+                context.ended(&answer, &format!("updated order {id}"))
+            }
             Self::Price { id } => edit::explain_price(context, &id.to_string()).await,
             Self::Cancel { id, rest, lines, reason, no_email, no_restock, confirm } => {
                 confirm.despite_disputes(context, &id.to_string(), "Cancel it anyway?").await?;

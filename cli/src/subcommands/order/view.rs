@@ -46,6 +46,7 @@ pub fn one(order: &OrderView) -> Vec<Table> {
         ("total", Cell::money(order.total)),
         ("email", Cell::maybe(order.email.as_ref().map(|email| email.reveal()))),
         ("ship to", Cell::maybe(address)),
+        ("purchase order", Cell::maybe(order.details.reveal().purchase_order.as_ref())),
         ("note", Cell::maybe(order.details.reveal().note.as_ref())),
         ("customer", Cell::maybe(order.customer_id)),
         ("client", Cell::maybe(order.client_id)),

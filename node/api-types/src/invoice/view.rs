@@ -75,6 +75,9 @@ pub struct InvoiceBuyerView {
     /// The billing address, or else the shipping address.
     pub address: Option<Address>,
     pub shipping_address: Option<Address>,
+    /// The buyer's purchase order number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub purchase_order: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -144,8 +147,9 @@ impl InvoiceView {
             InvoiceTaxGroupView { reason: group.reason, net: money(group.net), taxes: taxes.collect() }
         };
         let buyer = invoice.buyer.as_ref().map(|buyer| {
-            let Buyer { email, company, vat_id, address, shipping_address } = buyer.reveal().clone();
-            Private(InvoiceBuyerView { email, company, vat_id, address, shipping_address })
+            let Buyer { email, company, vat_id, address, shipping_address, purchase_order } =
+                buyer.reveal().clone();
+            Private(InvoiceBuyerView { email, company, vat_id, address, shipping_address, purchase_order })
         });
         let corrects = invoice.corrects.iter();
         Self {

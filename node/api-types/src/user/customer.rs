@@ -81,6 +81,12 @@ impl CustomerInput {
             phone.map(|typed| read_phone(&mut checks, "/phone", &typed, country))
         };
         let details = read_buyer_details(self.details.into_inner(), &mut checks);
+        if details.purchase_order.is_some() {
+            checks.fail(
+                "/details/purchase_order",
+                "a purchase order number belongs to an order, not to a customer",
+            );
+        }
         checks.finish()?;
         let terms = before.map(|before| before.terms.clone()).unwrap_or_default();
         let internal = before.map(|before| before.internal.clone()).unwrap_or_default();

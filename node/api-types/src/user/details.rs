@@ -8,10 +8,13 @@ use crate::{Checks, item};
 /// Returns the details as they are stored.
 pub(crate) fn read_buyer_details(mut details: BuyerDetails, checks: &mut Checks) -> BuyerDetails {
     // Forms send the fields that were left empty.
-    for text in [&mut details.company, &mut details.vat_id, &mut details.language] {
+    for text in
+        [&mut details.company, &mut details.vat_id, &mut details.language, &mut details.purchase_order]
+    {
         *text = text.as_deref().map(line).filter(|text| !text.is_empty());
     }
     checks.optional_line("/details/company", details.company.as_deref(), 1..=200);
+    checks.optional_line("/details/purchase_order", details.purchase_order.as_deref(), 1..=100);
     details.vat_id = read_vat_id(checks, "/details/vat_id", details.vat_id.as_deref());
     if let Some(tag) = &details.language {
         checks.language("/details/language", tag);

@@ -134,6 +134,7 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
             vat_id: None,
             address: Some(address.clone()),
             shipping_address: Some(address),
+            purchase_order: None,
         })),
         seller,
         currency: settings(view)?.currency,

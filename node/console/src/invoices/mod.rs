@@ -10,6 +10,7 @@ use shopnode_api_types::invoice::IssueInvoiceInput;
 use shopnode_app::invoices::files::{ZIP, export_invoices, invoice_pdf, invoice_xml};
 use shopnode_app::invoices::list::list_invoices;
 use shopnode_app::invoices::{invoices_of_order, issue_invoice, resend_invoice};
+use shopnode_app::orders::update_order;
 use shopnode_gateway::{Call, File, PathId, Problem, Routes, download};
 use shopnode_operations::{self as op, Operation};
 
@@ -23,6 +24,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/invoices/{id}/pdf", pdf, op::GetInvoicePdf.rights().download())
         .get("/console/invoices/{id}/xml", xml, op::GetInvoiceXml.rights().download())
         .post("/console/orders/{id}/invoices", change, op::IssueInvoice)
+        .post("/console/orders/{id}/purchase-order", set_purchase_order, op::PatchOrder)
         .get("/console/settings/invoices", settings::show, op::GetInvoiceSettings)
         .post("/console/settings/invoices", settings::save, op::PatchInvoiceSettings)
         .get("/console/settings/invoices/sample", settings::sample, op::GetSampleInvoice.rights().download())
@@ -71,4 +73,13 @@ async fn change(page: Page, PathId(order): PathId<OrderId>, form: Form) -> Respo
         Ok(done(format!("/console/orders/{order}"), what))
     };
     form.submit(changed, order_screen(page, order)).await
+}
+
+async fn set_purchase_order(page: Page, PathId(order): PathId<OrderId>, form: Form) -> Response {
+    let saved = async {
+        let patch = json!({"details": {"purchase_order": form.text("details/purchase_order")}});
+        update_order(&form.step("details")?, order, patch, form.fingerprint).await?;
+        Ok(done(format!("/console/orders/{order}"), "saved"))
+    };
+    form.submit(saved, order_screen(page, order)).await
 }

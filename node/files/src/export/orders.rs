@@ -72,6 +72,7 @@ columns! {
     "billing_region" [CustomersRead] => text(billing.and_then(|address| address.region.as_ref())),
     "billing_country" [CustomersRead] => text(billing.map(|address| &address.country)),
     "note" [CustomersRead] => text(personal.and_then(|personal| personal.details.note.as_ref())),
+    "purchase_order" [CustomersRead] => text(personal.and_then(|personal| personal.details.purchase_order.as_ref())),
 }
 
 fn list(items: impl Iterator<Item = String>) -> Cell {

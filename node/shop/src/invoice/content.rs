@@ -21,7 +21,8 @@ pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<Stri
     let address = postal(&personal.billing_address).or_else(|| shipping_address.clone());
     let destination = shipping_address.as_ref().or(address.as_ref()).map(|address| address.country.clone());
     let (company, vat_id) = (personal.details.company.clone(), personal.details.vat_id.clone());
-    let buyer = Buyer { email: personal.email.clone(), company, vat_id, address, shipping_address };
+    let (email, purchase_order) = (personal.email.clone(), personal.details.purchase_order.clone());
+    let buyer = Buyer { email, company, vat_id, address, shipping_address, purchase_order };
     (Some(Private(buyer)), destination)
 }
 

@@ -1,6 +1,7 @@
 //! Invoices and credit notes. A record has everything that its document shows, and never changes.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::calendar::Date;
 use crate::catalog::Sku;
@@ -125,6 +126,8 @@ pub struct Buyer {
     /// The billing address, or else the shipping address. `None`: the order has neither.
     pub address: Option<Address>,
     pub shipping_address: Option<Address>,
+    #[serde(with = "Since::<10>")]
+    pub purchase_order: Option<String>,
 }
 
 /// What a line is for. Append-only.

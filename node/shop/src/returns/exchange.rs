@@ -55,8 +55,8 @@ impl Exchange {
             _ => None,
         })?;
         let personal = first.personal.as_ref().ok_or_else(|| erased(first))?.reveal().clone();
-        let BuyerDetails { company, vat_id, language, .. } = personal.details;
-        let details = BuyerDetails { company, vat_id, language, ..BuyerDetails::default() };
+        let BuyerDetails { company, vat_id, language, purchase_order, .. } = personal.details;
+        let details = BuyerDetails { company, vat_id, language, purchase_order, ..BuyerDetails::default() };
         let charge = first.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
         let mut methods = rules.shipping.iter().flat_map(|table| &table.methods);
         let method = charge.and_then(|charge| methods.find(|method| method.name == charge.method));

@@ -24,6 +24,10 @@ pub struct BuyerDetails {
     pub tags: Vec<String>,
     /// Metadata set by the customer. Staff metadata is in `internal.metadata`.
     pub metadata: Metadata,
+    /// The buyer's purchase order number, which invoices show. At most 100 characters. Only for orders. Requires
+    /// active version 10.
+    #[serde(with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub purchase_order: Option<String>,
 }
 
 /// Details that staff and integrations record about a customer or an order. No route under `/store` reads or

@@ -56,6 +56,7 @@ fn credit_note() -> Invoice {
             vat_id: some("FR40303265045"),
             address: Some(address("Ada")),
             shipping_address: Some(address("Charles")),
+            purchase_order: None,
         })),
         keep_until: Date { year: 2036, month: 12, day: 31 },
         destination: some("DE"),

@@ -135,6 +135,8 @@ table! {
         credited INTEGER = order.credited(),
         /// The return for which this order is the exchange
         exchange_of TEXT = order.exchange_of,
+        /// The buyer's purchase order number
+        purchase_order TEXT [CustomersRead] = personal.and_then(|personal| personal.details.purchase_order.as_ref()),
     }
 }
 

@@ -158,3 +158,14 @@ async fn only_the_buyer_gets_a_document_until_the_order_is_erased() {
     let trail = shop.get("/admin/v1/audit?limit=100").await.to_string();
     assert!(trail.contains("invoice-settings") && !trail.contains("ada@example.com"), "{trail}");
 }
+
+#[tokio::test]
+async fn a_replacement_has_the_corrected_purchase_order_number() {
+    let shop = open("payment").await;
+    let order = shop.placed(json!({"details": {"purchase_order": " PO-1 "}})).await;
+    shop.act(&order, "mark-paid", json!({})).await;
+    shop.change(&format!("PATCH {order}"), json!({"details": {"purchase_order": "PO-2"}})).await;
+    shop.act(&order, "invoices", json!({"replace": true})).await;
+    let documents = shop.get("/admin/v1/invoices").await;
+    assert_eq!(each(&documents["data"], "/buyer/purchase_order"), json!(["PO-2", "PO-1", "PO-1"]));
+}

@@ -177,6 +177,7 @@ impl Draft {
             phone: None,
             details: Private(BuyerDetails {
                 vat_id: text("vat_id"),
+                purchase_order: text("purchase_order"),
                 note: text("note"),
                 language,
                 ..BuyerDetails::default()

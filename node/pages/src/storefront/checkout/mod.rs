@@ -12,6 +12,7 @@ use http::header::{HeaderValue, IF_MATCH};
 use serde::Serialize;
 use shop::Code;
 use shop::ids::OrderId;
+use shop::version::PURCHASE_ORDER_SINCE;
 use shopnode_api_types::cart::CartStatus;
 use shopnode_api_types::etag;
 use shopnode_app::carts::place_cart;
@@ -44,6 +45,8 @@ struct CheckoutPage<'a> {
     address: AddressFields,
     billing: AddressFields,
     vat_id: Field,
+    /// `None` below active version 10.
+    purchase_order: Option<Field>,
     note: Field,
     shipping_methods: &'a [ShippingChoice],
     shipping_error: Option<&'static str>,
@@ -166,6 +169,8 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         address: AddressFields::of(visit, &draft, fields::MAIN),
         billing: AddressFields::of(visit, &draft, fields::BILLING),
         vat_id: Field::of(&draft, "vat_id", "off"),
+        purchase_order: (visit.app.health.active_version() >= PURCHASE_ORDER_SINCE)
+            .then(|| Field::of(&draft, "purchase_order", "off")),
         note: Field::of(&draft, "note", "off"),
         shipping_methods: &draft.shipping_methods,
         shipping_error: error("shipping_method"),
