@@ -3,7 +3,7 @@
 
 use shop::Money;
 use shop::calendar::Date;
-use shop::invoice::{Buyer, Invoice, Kind, Line, Seller};
+use shop::invoice::{Buyer, Invoice, Kind, Line, PaymentMeans, Seller};
 use shop::pricing::Percent;
 use shop::user::Address;
 use shopnode_theme::format::{self, Escaped};
@@ -299,9 +299,11 @@ impl Cii<'_> {
             let issued = date("FormattedIssueDateTime", "qdt", Some(earlier.date));
             ram("InvoiceReferencedDocument", [text("IssuerAssignedID", &earlier.number), issued])
         });
+        let reference = (invoice.authorized == 0 || open > 0).then(|| invoice.order_number.to_string());
         let parts = [
-            text("PaymentReference", &invoice.order_number.to_string()),
+            optional("PaymentReference", reference.as_deref()),
             text("InvoiceCurrencyCode", currency),
+            invoice.payment_means.as_ref().map(payment_means).unwrap_or_default(),
             taxes.collect(),
             period.unwrap_or_default(),
             ram("SpecifiedTradePaymentTerms", terms),
@@ -310,6 +312,22 @@ impl Cii<'_> {
         ];
         ram("ApplicableHeaderTradeSettlement", parts)
     }
+}
+
+/// BG-16, with the codes of UNTDID 4461.
+fn payment_means(means: &PaymentMeans) -> String {
+    let (code, payee) = match means {
+        PaymentMeans::Other => ("1", String::new()),
+        PaymentMeans::Cash => ("10", String::new()),
+        PaymentMeans::Online => ("68", String::new()),
+        PaymentMeans::Transfer(account) => {
+            let parts = [text("IBANID", &account.iban), text("AccountName", &account.holder)];
+            let bic = optional("BICID", account.bic.as_deref());
+            let bank = ram("PayeeSpecifiedCreditorFinancialInstitution", [bic]);
+            ("30", ram("PayeePartyCreditorFinancialAccount", parts) + &bank)
+        }
+    };
+    ram("SpecifiedTradeSettlementPaymentMeans", [text("TypeCode", code), payee])
 }
 
 fn name(address: &Address) -> &str {

@@ -200,6 +200,13 @@ impl Sheet<'_> {
                 texts.say(format!("{total} credited"), format!("{total} zu Ihren Gunsten"))
             }
             _ if invoice.total().amount == 0 => texts.say("Nothing to pay", "Nichts zu zahlen").into(),
+            _ if invoice.open_amount() <= 0 && invoice.authorized > 0 => {
+                let amount = texts.money(invoice.authorized);
+                texts.say(
+                    format!("{amount} is charged to your card"),
+                    format!("Ihre Karte wird mit {amount} belastet"),
+                )
+            }
             _ if invoice.open_amount() <= 0 => texts.say(format!("{total} paid"), format!("{total} bezahlt")),
             (_, Some(day)) => texts.say(format!("{open} due by {day}"), format!("{open} fällig bis {day}")),
             (_, None) => texts.say(format!("{open} due"), format!("{open} fällig")),

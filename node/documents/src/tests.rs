@@ -1,7 +1,8 @@
 use sha2::{Digest, Sha256};
 use shop::calendar::Date;
-use shop::invoice::{Buyer, Invoice, Kind, Line, LineKind, Reference, Seller, Tax, TaxGroup};
+use shop::invoice::{Buyer, Invoice, Kind, Line, LineKind, PaymentMeans, Reference, Seller, Tax, TaxGroup};
 use shop::payment::Provider;
+use shop::payment::offline::BankAccount;
 use shop::pricing::Area;
 use shop::pricing::tax::TaxReason;
 use shop::user::Address;
@@ -88,6 +89,8 @@ fn invoice() -> Invoice {
         settled: vec![(Provider::Stripe, 3433)],
         due_on: None,
         payment_instructions: None,
+        authorized: 0,
+        payment_means: None,
     }
 }
 
@@ -188,6 +191,15 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         TaxReason::ExemptGoods,
         TaxReason::ZeroRated,
     ];
+    let transfer = with(due.clone(), &|invoice| {
+        let account = BankAccount {
+            holder: "Tea Ltd".into(),
+            iban: "DE02120300000000202051".into(),
+            bic: Some("BYLADEM1001".into()),
+        };
+        invoice.payment_means = Some(PaymentMeans::Transfer(account));
+        buyer(invoice).purchase_order = Some("PO-7".into());
+    });
     let most = 10_000_000_000_000;
     vec![
         ("gross", invoice()),
@@ -206,6 +218,8 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         ("yen", single("JPY", item("Tea", 3, [333, 0, 925, 74], 0), &[("Tax", "8", 74)])),
         ("dinar", single("BHD", item("Dates", 2, [5495, 0, 9991, 999], 0), &[("VAT", "10", 999)])),
         ("rounding", single("JPY", item("Tea", 1, [1081, 0, 999, 82], 0), &[("Tax", "8", 82)])),
+        ("transfer", transfer),
+        ("authorized", Invoice { settled: Vec::new(), authorized: 3433, ..invoice() }),
         ("erased", Invoice { buyer: None, ..invoice() }),
     ]
 }
@@ -357,4 +371,14 @@ fn what_the_standard_cannot_express_has_no_xml_and_says_so() {
         assert_has(&pages(&example(name))[0], &["This file contains no e-invoice"]);
     }
     assert_has(&pages(&example("dinar"))[0], &["Total|BHD 10.990"]);
+}
+
+#[test]
+fn an_invoice_says_how_it_is_paid() {
+    let fields = ["TypeCode>30<", "IBANID>DE02120300000000202051<", "BICID>BYLADEM1001<", "AssignedID>PO-7<"];
+    assert_has(&xml(&example("transfer")).unwrap(), &fields);
+    let authorized = example("authorized");
+    let both = pages(&authorized).concat() + &xml(&authorized).unwrap();
+    assert_has(&both, &["€34.33 is charged to your card", "Amount due|€0.00", "DuePayableAmount>0.00<"]);
+    assert!(!both.contains("Payment reference") && !both.contains("PaymentReference"), "{both}");
 }

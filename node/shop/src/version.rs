@@ -70,6 +70,8 @@ pub const HOSTED_PAGE_SINCE: u32 = 9;
 pub const IMPORTS_SINCE: u32 = 9;
 /// The shop issues invoices and credit notes.
 pub const INVOICES_SINCE: u32 = 9;
+/// Documents state their means of payment, local tax and deductions, and a replacement keeps the date of supply.
+pub const INVOICE_DETAILS_SINCE: u32 = 10;
 /// An order can have the buyer's purchase order number.
 pub const PURCHASE_ORDER_SINCE: u32 = 10;
 /// A location can have an address.

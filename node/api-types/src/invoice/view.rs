@@ -44,7 +44,7 @@ pub struct InvoiceView {
     pub net: Money,
     pub tax: Money,
     pub total: Money,
-    /// The part of the total that was not paid, or not refunded, when the document was issued.
+    /// The part of the total that was not paid, authorized or refunded when the document was issued.
     pub open_amount: Money,
     #[schema(format = Date)]
     pub due_on: Option<String>,

@@ -144,5 +144,7 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         groups: vec![group],
         due_on: None,
         payment_instructions: None,
+        authorized: 0,
+        payment_means: None,
     })
 }

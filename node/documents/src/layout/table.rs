@@ -138,6 +138,10 @@ impl Sheet<'_> {
                 LABEL,
             ));
         }
+        if invoice.authorized > 0 {
+            let label = texts.say("Charged to your card", "Belastung Ihrer Karte");
+            sums.push((label.to_owned(), -invoice.authorized, LABEL));
+        }
         if is_invoice {
             sums.push((texts.say("Amount due", "Offener Betrag").to_owned(), invoice.open_amount(), STRONG));
         }

@@ -3,9 +3,10 @@
 use storage::{Fault, ReadBytes};
 
 use crate::invoice::ledger::{Entry, Subject};
-use crate::invoice::{Buyer, Line, LineKind, Seller, Tax, TaxGroup};
+use crate::invoice::{Buyer, Line, LineKind, PaymentMeans, Seller, Tax, TaxGroup};
 use crate::order::{Order, Personal};
-use crate::payment::{self, Destination, Provider, RefundState};
+use crate::payment::offline::{OfflineKind, OfflineTerms};
+use crate::payment::{self, Attempt, Destination, Provider, RefundState, State};
 use crate::pricing::{Area, Percent, spread};
 use crate::private::Private;
 use crate::settings::settings;
@@ -89,6 +90,30 @@ pub(super) fn paid(order: &Order, others: i64, total: i64) -> Vec<(Provider, i64
     let amounts = Vec::from_iter(ways.iter().map(|(_, amount)| *amount));
     let paid = (amounts.iter().sum::<i64>() - order.refunding() - others).clamp(0, total);
     by_provider(ways.into_iter().map(|(provider, _)| provider).zip(spread(paid, &amounts)))
+}
+
+/// Returns how much of an invoice's open amount is authorized. An authorization covers the other documents first.
+pub(super) fn authorized(order: &Order, others: i64, open: i64) -> i64 {
+    let held = order.attempts.iter().filter(|attempt| {
+        attempt.provider != Provider::Manual && matches!(attempt.state, State::Authorized | State::Capturing)
+    });
+    let held: i64 = held.map(|attempt| attempt.authorized).sum();
+    let paid = order.attempts.iter().map(Attempt::settled).sum::<i64>() - order.refunding();
+    (held - (others - paid).max(0)).min(open).max(0)
+}
+
+/// Returns the means of the open payment, or else of the last one that succeeded.
+pub(super) fn payment_means(order: &Order) -> PaymentMeans {
+    let open = order.open_attempt().map(|(_, attempt)| attempt);
+    let attempt = open.or_else(|| order.attempts.iter().rfind(|attempt| attempt.captured > 0));
+    match attempt.map(|attempt| (attempt.provider, attempt.offline.as_deref())) {
+        Some((Provider::Sandbox | Provider::Stripe, _)) => PaymentMeans::Online,
+        Some((_, Some(OfflineTerms { kind: OfflineKind::CashOnDelivery, .. }))) => PaymentMeans::Cash,
+        Some((_, Some(OfflineTerms { account: Some(account), .. }))) => {
+            PaymentMeans::Transfer(account.clone())
+        }
+        _ => PaymentMeans::Other,
+    }
 }
 
 /// Returns how much of a credit note the refunds from position `first` on give back, by provider.

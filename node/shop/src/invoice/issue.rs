@@ -12,7 +12,7 @@ use crate::invoice::{
     LineKind, Reference, Series, content, retention, settings,
 };
 use crate::order::{Order, Status};
-use crate::version::INVOICES_SINCE;
+use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE};
 
 /// Issues what a change of an order calls for. It never rejects, because the change may be a fact, such as a payment.
 pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
@@ -118,6 +118,7 @@ impl Issuer<'_> {
         let (total, offsets) = (ledger::total(&entries), UtcOffsets::read(&*ctx.tx)?);
         let date = offsets.date(ctx.now);
         let groups = ledger::by_class(&entries, Subject::Goodwill);
+        let has_details = ctx.active_version >= INVOICE_DETAILS_SINCE;
         let mut invoice = Invoice {
             kind,
             number: Series::of(self.settings, kind, date, ledger.is_test).take(ctx)?,
@@ -148,6 +149,8 @@ impl Issuer<'_> {
             },
             due_on: None,
             payment_instructions: None,
+            authorized: 0,
+            payment_means: None,
         };
         if kind == Kind::CreditNote {
             invoice.corrects = corrected(&earlier, &invoice);
@@ -155,6 +158,12 @@ impl Issuer<'_> {
             let (deadline, instructions) = content::terms(&*ctx.tx, order)?;
             (invoice.due_on, invoice.payment_instructions) =
                 (deadline.map(|at| offsets.date(at)), instructions);
+        }
+        if has_details && kind == Kind::Invoice {
+            invoice.authorized = content::authorized(order, others, invoice.open_amount());
+            invoice.payment_means = Some(content::payment_means(order));
+            let due_at = order.payment_due_at().filter(|_| invoice.open_amount() > 0);
+            invoice.due_on = due_at.map(|at| offsets.date(at)).or(invoice.due_on).or(Some(date));
         }
 
         let id = InvoiceId::of(ctx.now, ctx.next_seq());

@@ -8,6 +8,8 @@ mod billable;
 mod classes;
 mod commands;
 mod content;
+#[cfg(test)]
+mod content_tests;
 mod event;
 mod issue;
 mod ledger;
@@ -28,7 +30,8 @@ pub use event::{Event, Issued, Outcome};
 pub(crate) use issue::reconcile;
 pub use ledger::{Class, Entry, Ledger, Ledgers, Subject};
 pub use model::{
-    Buyer, Invoice, Invoices, InvoicesByNumber, Kind, Line, LineKind, Reference, Seller, Tax, TaxGroup,
+    Buyer, Invoice, Invoices, InvoicesByNumber, Kind, Line, LineKind, PaymentMeans, Reference, Seller, Tax,
+    TaxGroup,
 };
 pub use numbers::{Counter, Counters, Series, next_number};
 pub use retention::InvoicesToErase;

@@ -8,6 +8,7 @@ use crate::catalog::Sku;
 use crate::ids::{InvoiceId, OrderId};
 use crate::money::{Currency, Money};
 use crate::payment::Provider;
+use crate::payment::offline::BankAccount;
 use crate::pricing::tax::TaxReason;
 use crate::pricing::{Area, Percent};
 use crate::private::Private;
@@ -90,9 +91,25 @@ pub struct Invoice {
     pub due_on: Option<Date>,
     /// How to pay the rest, such as the shop's bank details.
     pub payment_instructions: Option<String>,
+    /// The part of an invoice that is authorized and not captured yet. The buyer must not pay it again.
+    #[serde(with = "Since::<10>")]
+    pub authorized: i64,
+    /// `None` on a credit note, and below active version 10.
+    #[serde(with = "Since::<10>")]
+    pub payment_means: Option<PaymentMeans>,
 }
 
 storage::versioned!(Invoice, 1);
+
+/// How an invoice is paid. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PaymentMeans {
+    /// A gift card, a manual payment without a bank account, or a payment that the buyer has yet to choose.
+    Other,
+    Online,
+    Cash,
+    Transfer(BankAccount),
+}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reference {
@@ -204,8 +221,8 @@ impl Invoice {
         Money::new(self.net() + self.tax(), self.currency)
     }
 
-    /// Returns the part of the total that was not settled when the document was issued.
+    /// Returns the part of the total that was neither settled nor authorized when the document was issued.
     pub fn open_amount(&self) -> i64 {
-        self.total().amount - self.settled.iter().map(|(_, amount)| amount).sum::<i64>()
+        self.total().amount - self.authorized - self.settled.iter().map(|(_, amount)| amount).sum::<i64>()
     }
 }

@@ -2,9 +2,10 @@ use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
     Buyer, Class, Counter, Entry, Event, Invoice, InvoiceSettings, Invoicing, IssueOn, Issued, Kind, Ledger,
-    Line, LineKind, Outcome, Reference, Seller, Subject, Tax, TaxGroup,
+    Line, LineKind, Outcome, PaymentMeans, Reference, Seller, Subject, Tax, TaxGroup,
 };
 use shop::payment::Provider;
+use shop::payment::offline::BankAccount;
 use shop::pricing::tax::TaxReason;
 use shop::user::Address;
 use shop::{Currency, Money, Private, Timestamp};
@@ -82,6 +83,8 @@ fn credit_note() -> Invoice {
         settled: vec![(Provider::Stripe, 1100)],
         due_on: Some(day(30)),
         payment_instructions: some("By transfer"),
+        authorized: 0,
+        payment_means: None,
     }
 }
 
@@ -109,6 +112,11 @@ fn invoice() {
         refunds: 4,
         entries: vec![Entry { subject: Subject::Item(5), class, units: 2, net: 1000, taxes: vec![190] }],
     };
+    let account = BankAccount {
+        holder: "Tea Ltd".into(),
+        iban: "DE02120300000000202051".into(),
+        bic: Some("BYLADEM1001".into()),
+    };
     let found = vec![
         issued(Kind::Invoice),
         issued(Kind::CreditNote),
@@ -122,6 +130,10 @@ fn invoice() {
         value("UtcOffsets", &UtcOffsets(vec![(AT, -3_600)])),
         part("moments", &[IssueOn::Never, IssueOn::Payment, IssueOn::Shipment]),
         part("line kinds", &[LineKind::Item, LineKind::Shipping, LineKind::Goodwill]),
+        part(
+            "payment means",
+            &[PaymentMeans::Other, PaymentMeans::Online, PaymentMeans::Cash, PaymentMeans::Transfer(account)],
+        ),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
     ];
     check("invoice", found);
