@@ -128,7 +128,8 @@ fn write_file(app: &App, sheets: &Sheets, books: &Books, file: BooksFile, out: i
             let mut csv = sheets.begin_invoices(out)?;
             for id in &books.documents {
                 let invoice = found(app.read_now(|view| Ok(queries::invoice(view, *id)?)))?;
-                sheets.invoice_rows(&invoice).into_iter().try_for_each(|row| csv.row(row))?;
+                let tax_date = books.tax_dates.get(id).map(String::as_str);
+                sheets.invoice_rows(&invoice, tax_date).into_iter().try_for_each(|row| csv.row(row))?;
             }
             csv.finish().map(drop)
         }

@@ -295,7 +295,7 @@ impl Cii<'_> {
             self.amount("TotalPrepaidAmount", total - open),
             self.amount("DuePayableAmount", open),
         ];
-        let corrected = invoice.corrects.iter().map(|earlier| {
+        let corrected = invoice.corrects.iter().chain(&invoice.replaces).map(|earlier| {
             let issued = date("FormattedIssueDateTime", "qdt", Some(earlier.date));
             ram("InvoiceReferencedDocument", [text("IssuerAssignedID", &earlier.number), issued])
         });

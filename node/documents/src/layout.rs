@@ -213,17 +213,22 @@ impl Sheet<'_> {
         };
         let run = self.fonts.fit(&headline, Style { size: 14.0, ..STRONG }, self.right - LEFT);
         let mut strips = columns(22.0, [Left(LEFT, vec![run])]);
-        if !invoice.corrects.is_empty() {
-            let (of, start) = match invoice.corrects.len() {
-                1 => texts.say(("of", "Corrects invoice"), ("vom", "Korrigiert die Rechnung")),
-                _ => texts.say(("of", "Corrects invoices"), ("vom", "Korrigiert die Rechnungen")),
+        let (verb, originals) = match invoice.kind {
+            Kind::Invoice => (texts.say("Replaces", "Ersetzt"), &invoice.replaces),
+            Kind::CreditNote => (texts.say("Corrects", "Korrigiert"), &invoice.corrects),
+        };
+        if !originals.is_empty() {
+            let noun = match originals.len() {
+                1 => texts.say("invoice", "die Rechnung"),
+                _ => texts.say("invoices", "die Rechnungen"),
             };
-            let named = invoice
-                .corrects
+            let of = texts.say("of", "vom");
+            let named = originals
                 .iter()
                 .map(|earlier| format!("{} {of} {}", earlier.number, texts.date(earlier.date)));
-            strips
-                .extend(self.paragraph(&format!("{start} {}.", named.collect::<Vec<_>>().join(", ")), BODY));
+            strips.extend(
+                self.paragraph(&format!("{verb} {noun} {}.", named.collect::<Vec<_>>().join(", ")), BODY),
+            );
         }
         strips.extend(self.paragraph(&texts.terms().unwrap_or_default(), BODY));
         strips.push(gap(20.0));

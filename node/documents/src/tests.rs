@@ -91,6 +91,7 @@ fn invoice() -> Invoice {
         payment_instructions: None,
         authorized: 0,
         payment_means: None,
+        replaces: Vec::new(),
     }
 }
 

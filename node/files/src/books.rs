@@ -66,11 +66,13 @@ impl Sheets {
     pub fn begin_invoices<W: Write>(&self, out: W) -> io::Result<Csv<W>> {
         let header = "date kind number order_number supplied_on corrects country treatment tax_area tax_name percent \
                       currency taxable net tax total";
-        self.begin(out, &[header, if self.has_vat_ids { " buyer_vat_id" } else { "" }].concat())
+        let vat_id = if self.has_vat_ids { " buyer_vat_id" } else { "" };
+        self.begin(out, &format!("{header}{vat_id} tax_date"))
     }
 
     /// Returns a row for each tax rate. An amount that bears several taxes is `taxable` in each row, and `net` in the first.
-    pub fn invoice_rows(&self, invoice: &Invoice) -> Vec<Vec<Cell>> {
+    /// `tax_date` defaults to the document's date.
+    pub fn invoice_rows(&self, invoice: &Invoice, tax_date: Option<&str>) -> Vec<Vec<Cell>> {
         let corrects = Vec::from_iter(invoice.corrects.iter().map(|other| other.number.as_str())).join(" ");
         let vat_id = invoice.buyer.as_ref().and_then(|buyer| buyer.reveal().vat_id.as_ref());
         let mut rows = Vec::new();
@@ -101,6 +103,7 @@ impl Sheets {
                 let amounts = [group.net, net, tax, net + tax];
                 row.extend(amounts.map(|amount| self.amount(invoice.kind.sign() * amount, invoice.currency)));
                 row.extend(self.has_vat_ids.then(|| text(vat_id.filter(|_| needs_vat_id))));
+                row.push(tax_date.map_or_else(|| Cell::plain(invoice.date), Cell::plain));
                 rows.push(row);
             }
         }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use shop::ids::{InvoiceId, OrderId};
-use shop::invoice::{Buyer, Invoice, Kind, Line, LineKind, Seller, TaxGroup};
+use shop::invoice::{Buyer, Invoice, Kind, Line, LineKind, Reference, Seller, TaxGroup};
 use shop::pricing::tax::TaxReason;
 use shop::pricing::{Area, Percent};
 use shop::user::Address;
@@ -24,11 +24,14 @@ pub struct InvoiceView {
     pub date: String,
     pub order_id: OrderId,
     pub order_number: u64,
-    /// The day of the latest shipment. Null if nothing had shipped.
+    /// The day of the latest shipment, or of the payment if there is nothing to ship. Null if nothing had shipped yet.
     #[schema(format = Date)]
     pub supplied_on: Option<String>,
     /// The invoices that a credit note corrects.
     pub corrects: Vec<InvoiceReferenceView>,
+    /// The invoices that an invoice replaces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaces: Vec<InvoiceReferenceView>,
     pub language: String,
     pub seller: InvoiceSellerView,
     /// Null once the order is erased and `keep_until` has passed.
@@ -151,7 +154,8 @@ impl InvoiceView {
                 buyer.reveal().clone();
             Private(InvoiceBuyerView { email, company, vat_id, address, shipping_address, purchase_order })
         });
-        let corrects = invoice.corrects.iter();
+        let reference =
+            |other: &Reference| InvoiceReferenceView { id: other.id, number: other.number.clone() };
         Self {
             id,
             kind: invoice.kind,
@@ -162,9 +166,8 @@ impl InvoiceView {
             order_id: invoice.order,
             order_number: invoice.order_number,
             supplied_on: invoice.supplied_on.map(|day| day.to_string()),
-            corrects: corrects
-                .map(|other| InvoiceReferenceView { id: other.id, number: other.number.clone() })
-                .collect(),
+            corrects: invoice.corrects.iter().map(reference).collect(),
+            replaces: invoice.replaces.iter().map(reference).collect(),
             language: invoice.language.clone(),
             seller: (&invoice.seller).into(),
             buyer,

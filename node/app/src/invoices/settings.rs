@@ -146,5 +146,6 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         payment_instructions: None,
         authorized: 0,
         payment_means: None,
+        replaces: Vec::new(),
     })
 }

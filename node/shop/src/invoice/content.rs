@@ -2,9 +2,10 @@
 
 use storage::{Fault, ReadBytes};
 
+use crate::calendar::{Date, UtcOffsets};
 use crate::invoice::ledger::{Entry, Subject};
 use crate::invoice::{Buyer, Line, LineKind, PaymentMeans, Seller, Tax, TaxGroup};
-use crate::order::{Order, Personal};
+use crate::order::{Deliveries, Delivery, Order, Personal};
 use crate::payment::offline::{OfflineKind, OfflineTerms};
 use crate::payment::{self, Attempt, Destination, Provider, RefundState, State};
 use crate::pricing::{Area, Percent, spread};
@@ -25,6 +26,22 @@ pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<Stri
     let (email, purchase_order) = (personal.email.clone(), personal.details.purchase_order.clone());
     let buyer = Buyer { email, company, vat_id, address, shipping_address, purchase_order };
     (Some(Private(buyer)), destination)
+}
+
+/// Returns the date of supply of an order that has nothing to ship: the day on which it was first paid or invoiced.
+pub(super) fn supplied_without_shipment(
+    read: &dyn ReadBytes,
+    order: &Order,
+    offsets: &UtcOffsets,
+    invoiced_on: Date,
+) -> Result<Option<Date>, Fault> {
+    // Most orders have a shipping method, which saves reading the catalog.
+    let has_method = order.pricing.as_ref().is_some_and(|pricing| pricing.shipping.is_some());
+    if has_method || Deliveries::of(read, order)?.of_order() != Delivery::Nothing {
+        return Ok(None);
+    }
+    let paid = order.attempts.iter().rfind(|attempt| attempt.captured > 0);
+    Ok(Some(paid.map_or(invoiced_on, |attempt| offsets.date(attempt.updated_at).min(invoiced_on))))
 }
 
 pub(super) fn line(order: &Order, entry: &Entry, groups: &[Entry]) -> Line {

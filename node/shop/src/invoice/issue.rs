@@ -151,6 +151,7 @@ impl Issuer<'_> {
             payment_instructions: None,
             authorized: 0,
             payment_means: None,
+            replaces: Vec::new(),
         };
         if kind == Kind::CreditNote {
             invoice.corrects = corrected(&earlier, &invoice);
@@ -164,6 +165,22 @@ impl Issuer<'_> {
             invoice.payment_means = Some(content::payment_means(order));
             let due_at = order.payment_due_at().filter(|_| invoice.open_amount() > 0);
             invoice.due_on = due_at.map(|at| offsets.date(at)).or(invoice.due_on).or(Some(date));
+        }
+        if has_details {
+            if kind == Kind::Invoice {
+                invoice.replaces = replaced(&*ctx.tx, ledger)?;
+            }
+            let original = match invoice.corrects.last().or(invoice.replaces.last()) {
+                Some(reference) => ctx.tx.get::<Invoices>(&reference.id)?,
+                None => None,
+            };
+            let original = original.as_ref();
+            let first_date = original.map_or(date, |original| original.date);
+            invoice.supplied_on =
+                match original.and_then(|original| original.supplied_on).or(invoice.supplied_on) {
+                    None => content::supplied_without_shipment(&*ctx.tx, order, &offsets, first_date)?,
+                    known => known,
+                };
         }
 
         let id = InvoiceId::of(ctx.now, ctx.next_seq());
@@ -194,6 +211,14 @@ fn invoices(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<(InvoiceId, Inv
         invoices.extend(invoice.map(|invoice| (*id, invoice)));
     }
     Ok(invoices)
+}
+
+/// Returns the invoices that the next one replaces: those that the last document has canceled.
+fn replaced(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<Reference>, Fault> {
+    match ledger.documents.last().filter(|_| ledger.documents.len() == usize::from(ledger.replaced)) {
+        Some(id) => Ok(read.get::<Invoices>(id)?.map(|note| note.corrects).unwrap_or_default()),
+        None => Ok(Vec::new()),
+    }
 }
 
 /// Returns the invoices that have something of a credit note. Goodwill concerns all.

@@ -66,7 +66,7 @@ pub struct Invoice {
     pub order: OrderId,
     pub order_number: u64,
     pub ordered_on: Date,
-    /// The day of the latest shipment. `None`: nothing had shipped.
+    /// The day of the latest shipment, or of the payment if there is nothing to ship. `None`: nothing had shipped yet.
     pub supplied_on: Option<Date>,
     /// The invoices that a credit note corrects, oldest first.
     pub corrects: Vec<Reference>,
@@ -97,6 +97,9 @@ pub struct Invoice {
     /// `None` on a credit note, and below active version 10.
     #[serde(with = "Since::<10>")]
     pub payment_means: Option<PaymentMeans>,
+    /// The invoices that this one replaces, oldest first.
+    #[serde(with = "Since::<10>")]
+    pub replaces: Vec<Reference>,
 }
 
 storage::versioned!(Invoice, 1);

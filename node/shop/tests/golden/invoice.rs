@@ -85,6 +85,7 @@ fn credit_note() -> Invoice {
         payment_instructions: some("By transfer"),
         authorized: 0,
         payment_means: None,
+        replaces: Vec::new(),
     }
 }
 

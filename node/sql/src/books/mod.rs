@@ -3,6 +3,7 @@
 mod gift_cards;
 mod money;
 mod one_stop_shop;
+mod replacements;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -25,6 +26,8 @@ pub struct Books {
     pub report: BooksReport,
     /// In the order in which they were issued.
     pub documents: Vec<InvoiceId>,
+    /// For the documents of a replacement, the date of the original invoice.
+    pub tax_dates: BTreeMap<InvoiceId, String>,
     /// Oldest first.
     pub movements: Vec<Movement>,
     pub gift_cards: Vec<GiftCardBalance>,
@@ -36,9 +39,11 @@ pub struct Books {
 /// `query_limit_exceeded` if a sum overflows, and when the database cannot be read.
 pub fn books(db: &Connection, period: Period, invoicing: &Invoicing, now: Timestamp) -> Result<Books, Error> {
     let is_over = period.ends_at <= now;
+    let tax_dates = replacements::tax_dates(db, &period)?;
     let report =
         BooksReport { period, is_over, orders_without_invoice: 0, test_records: 0, data: Vec::new() };
-    let mut books = Books { report, documents: Vec::new(), movements: Vec::new(), gift_cards: Vec::new() };
+    let mut books =
+        Books { report, documents: Vec::new(), tax_dates, movements: Vec::new(), gift_cards: Vec::new() };
     let (orders, mut totals) = (OrderFacts { db, invoicing }, Totals::default());
     money::reconcile(&orders, &mut books, &mut totals)?;
     gift_cards::liabilities(&orders, now, &mut books, &mut totals)?;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
 use rusqlite::{Connection, params};
-use shop::ids::OrderId;
+use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::Invoicing;
 use shop::pricing::tax::{TaxRate, TaxTable};
 use shop::pricing::{Area, Percent};
@@ -15,7 +15,7 @@ use shop::{Currency, Timestamp};
 use shopnode_api_types::books::{OneStopShopReport, OneStopShopRow, OneStopShopTotal, Quarter, RateType};
 use shopnode_api_types::report::TaxFigures;
 
-use super::{OrderFacts, add, get, parse};
+use super::{OrderFacts, add, get, parse, replacements};
 use crate::reports::sums::{Sold, damaged, sum};
 use crate::tables::tax_group;
 use crate::{Error, packed};
@@ -24,11 +24,12 @@ const NORTHERN_IRELAND: &str = "XI";
 
 /// A credit note corrects the quarter of the latest of its invoices that has the rate.
 const TAXES: &str = "
-    SELECT i.order_id, t.area, t.country, t.percent, t.currency, t.net, t.tax, coalesce((
-        SELECT max(c.date) FROM json_each(i.corrects) j CROSS JOIN invoices c ON c.id = j.value
-        CROSS JOIN invoice_taxes u ON u.invoice_id = c.id AND u.area = t.area AND u.percent = t.percent
-    ), i.date)
+    SELECT i.order_id, t.area, t.country, t.percent, t.currency, t.net, t.tax, i.id, sale.id, sale.date
     FROM invoices i CROSS JOIN invoice_taxes t ON t.invoice_id = i.id
+    CROSS JOIN invoices sale ON sale.id = coalesce((
+        SELECT max(u.invoice_id) FROM json_each(i.corrects) j
+        CROSS JOIN invoice_taxes u ON u.invoice_id = j.value AND u.area = t.area AND u.percent = t.percent
+    ), i.id)
     WHERE i.date BETWEEN ?1 AND ?2 AND NOT i.is_test AND t.percent > 0 AND t.country != ?3 AND t.reason IS NOT 'origin'";
 
 /// The taxable amount and the tax under each key.
@@ -67,6 +68,7 @@ pub fn one_stop_shop(
         add(&mut sum.1, taxable).and_then(|()| add(&mut sum.2, tax))
     };
 
+    let tax_dates = replacements::tax_dates(db, &report.period)?;
     let mut select = db.prepare(TAXES)?;
     let mut rows = select.query(params![report.period.from, report.period.to, home])?;
     while let Some(row) = rows.next()? {
@@ -74,7 +76,9 @@ pub fn one_stop_shop(
         if let Some(state) = places.member_state(&area, &country, order)?
             && counts_by_documents(&orders, order)?
         {
-            let key = (get(row, 4)?, Quarter::of(get(row, 7)?).min(quarter), state);
+            let (own, sale, date): (InvoiceId, InvoiceId, String) = (get(row, 7)?, get(row, 8)?, row.get(9)?);
+            let date = tax_dates.get(&own).or(tax_dates.get(&sale)).unwrap_or(&date);
+            let key = (get(row, 4)?, Quarter::of(parse(date)?).min(quarter), state);
             count(key, parse(&row.get::<_, f64>(3)?.to_string())?, row.get(5)?, row.get(6)?)?;
         }
     }

@@ -52,7 +52,7 @@ table! {
         issued_at TEXT = invoice.issued_at,
         order_id TEXT = invoice.order,
         order_number INTEGER = invoice.order_number,
-        /// The day of the latest shipment, if anything had shipped
+        /// The day of the latest shipment, or of the payment if there is nothing to ship
         supplied_on TEXT = invoice.supplied_on.map(|day| day.to_string()),
         /// The deadline for what was not paid yet
         due_on TEXT = invoice.due_on.map(|day| day.to_string()),

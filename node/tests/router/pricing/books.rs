@@ -147,11 +147,12 @@ async fn the_files_have_signed_rows_and_come_in_one_archive() {
     assert_eq!(invoices.len(), 3);
     assert_eq!(
         invoices[0],
-        "2025-04-10;invoice;R000004;1003;2025-04-10;;DE;destination;DE;VAT;19;EUR;201,68;201,68;38,32;240,00;"
+        "2025-04-10;invoice;R000004;1003;2025-04-10;;DE;destination;DE;VAT;19;EUR;201,68;201,68;38,32;240,00;;2025-04-10"
     );
     assert!(invoices[1].starts_with("2025-04-10;credit_note;K000001;1002;"), "{invoices:?}");
     assert!(
-        invoices[1].ends_with(";R000001;FR;destination;FR;VAT;20;EUR;-100,00;-100,00;-20,00;-120,00;"),
+        invoices[1]
+            .ends_with(";R000001;FR;destination;FR;VAT;20;EUR;-100,00;-100,00;-20,00;-120,00;;2025-04-10"),
         "{invoices:?}"
     );
     let payments = shop.file(&format!("{april}&file=payments")).await;
@@ -182,6 +183,25 @@ async fn the_one_stop_shop_counts_each_order_once_and_corrects_its_quarter() {
     let report = shop.get("/admin/v1/reports/one-stop-shop?quarter=2025-Q2").await;
     let totals = json!([{"currency": "EUR", "supplies": 0, "corrections": -6_000, "due": 0}]);
     assert_eq!((&report["totals"], &report["orders_without_invoice"]), (&totals, &json!(1)));
+}
+
+#[tokio::test]
+async fn a_replaced_invoice_stays_in_the_period_of_its_supply() {
+    let shop = open().await;
+    shop.go_to("2025-03-30");
+    shop.change("PATCH /admin/v1/invoice-settings", json!({"issue_on": "payment"})).await;
+    let order = shop.sell(to("FR"), &["mark-paid", "fulfilments"]).await;
+    for day in ["2025-04-02", "2025-04-03"] {
+        shop.go_to(day);
+        shop.step(&order, "invoices", json!({"replace": true})).await;
+    }
+    let april = shop.file("exports/books?month=2025-04&file=invoices").await;
+    let dates = april.iter().map(|row| [4, 17].map(|at| row.split(',').nth(at).unwrap()));
+    assert_eq!(Vec::from_iter(dates), [["2025-03-30"; 2]; 4]);
+    let quarter = "reports/one-stop-shop?quarter=2025-Q2&format=csv";
+    assert_eq!(shop.file(quarter).await, [""; 0]);
+    shop.step(&order, "refunds", one_unit()).await;
+    assert_eq!(shop.file(quarter).await, ["correction,2025-Q1,FR,standard,20,EUR,-100.00,-20.00"]);
 }
 
 #[tokio::test]
