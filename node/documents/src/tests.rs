@@ -201,6 +201,8 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         invoice.payment_means = Some(PaymentMeans::Transfer(account));
         buyer(invoice).purchase_order = Some("PO-7".into());
     });
+    let fee =
+        with(credit.clone(), &|invoice| invoice.lines[1] = other(LineKind::Deduction, "Mug", -252, -48, 0));
     let most = 10_000_000_000_000;
     vec![
         ("gross", invoice()),
@@ -221,6 +223,7 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         ("rounding", single("JPY", item("Tea", 1, [1081, 0, 999, 82], 0), &[("Tax", "8", 82)])),
         ("transfer", transfer),
         ("authorized", Invoice { settled: Vec::new(), authorized: 3433, ..invoice() }),
+        ("fee", fee),
         ("erased", Invoice { buyer: None, ..invoice() }),
     ]
 }
@@ -326,6 +329,7 @@ fn pages_say_what_the_directive_demands_in_the_language_of_the_record() {
         &pages(&Invoice { lines: vec![other(LineKind::Item, "Mug", 100, 7, 0)], ..invoice() })[0],
         &["Price adjustment: Mug|7%"],
     );
+    check("fee", &["Return fee or loss of value: Mug|19%|−€3.00"]);
     check("yen", &["¥308.33 net"]);
     check("small-business", &["37/123/45678", "§ 19 UStG"]);
     assert_has(&pages(&Invoice { language: "fr".into(), ..invoice() })[0], &["Invoice|"]);

@@ -56,6 +56,12 @@ impl<'a> Texts<'a> {
             LineKind::Item if line.quantity == 0 => {
                 format!("{}: {title}", self.say("Price adjustment", "Preisanpassung"))
             }
+            LineKind::Deduction => {
+                format!(
+                    "{}: {title}",
+                    self.say("Return fee or loss of value", "Rücksendegebühr oder Wertersatz")
+                )
+            }
             _ if !title.is_empty() => title.into(),
             LineKind::Item => self.say("Item", "Artikel").into(),
             LineKind::Goodwill => self.say("Price reduction", "Preisnachlass").into(),

@@ -4,7 +4,7 @@ use storage::{Fault, ReadBytes};
 
 use crate::calendar::{Date, UtcOffsets};
 use crate::invoice::ledger::{Entry, Subject};
-use crate::invoice::{Buyer, Line, LineKind, PaymentMeans, Seller, Tax, TaxGroup};
+use crate::invoice::{Buyer, Kind, Line, LineKind, PaymentMeans, Seller, Tax, TaxGroup};
 use crate::order::{Deliveries, Delivery, Order, Personal};
 use crate::payment::offline::{OfflineKind, OfflineTerms};
 use crate::payment::{self, Attempt, Destination, Provider, RefundState, State};
@@ -42,6 +42,63 @@ pub(super) fn supplied_without_shipment(
     }
     let paid = order.attempts.iter().rfind(|attempt| attempt.captured > 0);
     Ok(Some(paid.map_or(invoiced_on, |attempt| offsets.date(attempt.updated_at).min(invoiced_on))))
+}
+
+/// Returns the lines of an entry: its units at the price that the buyer paid, and any difference as a line of its own.
+/// A mug of 14.90 that is returned for 9.90 gives a line of 14.90 and a deduction of 5.00.
+///
+/// `invoiced` is what the order's earlier documents add up to.
+pub(super) fn lines(
+    order: &Order,
+    (kind, now): (Kind, Timestamp),
+    entry: &Entry,
+    invoiced: &[Entry],
+    groups: &[Entry],
+) -> Vec<Line> {
+    let whole = line(order, entry, groups);
+    let Subject::Item(position) = entry.subject else { return vec![whole] };
+    let before = invoiced.iter().find(|known| known.subject == entry.subject && known.class == entry.class);
+    let other_units =
+        before.map_or(0, |known| known.units) - if kind == Kind::CreditNote { entry.units } else { 0 };
+    let Some(units) = at_full_price(order, position, entry, other_units) else { return vec![whole] };
+    let rest = entry.total() - units.total();
+    // The units of a line differ by one minor unit if its total is not divisible.
+    if rest.abs() <= 1 {
+        return vec![whole];
+    }
+    // A return deducts from its own credit note. What the shop kept shows again when the invoice is replaced.
+    let is_deducted = |at: Timestamp| match kind {
+        Kind::Invoice => rest > 0,
+        Kind::CreditNote if rest < 0 => at == now,
+        Kind::CreditNote => before == Some(entry),
+    };
+    let returns = order.returns.iter().filter(|one| one.lines.iter().any(|line| line.line == position));
+    let settlements = returns.filter_map(|one| one.settlement.as_ref());
+    let deducted: i64 = settlements.filter(|it| is_deducted(it.at)).map(|it| it.deduction).sum();
+    let difference = Line {
+        kind: if rest.abs() <= deducted + 1 { LineKind::Deduction } else { LineKind::Item },
+        quantity: 0,
+        unit_price: None,
+        discount: 0,
+        net: entry.net - units.net,
+        tax: entry.tax() - units.tax(),
+        ..whole
+    };
+    if entry.units == 0 { vec![difference] } else { vec![line(order, &units, groups), difference] }
+}
+
+/// Returns what the units of an entry cost when they were ordered, after discounts. `other_units` of the line come
+/// before them. `None`: the order no longer says it, because its tax has changed.
+fn at_full_price(order: &Order, position: u8, entry: &Entry, other_units: i64) -> Option<Entry> {
+    let (item, units) = (order.lines.get(usize::from(position))?, u32::try_from(entry.units).ok()?);
+    let Some(pricing) = &order.pricing else {
+        return Some(Entry { net: item.unit_price * entry.units, ..entry.clone() });
+    };
+    let priced =
+        pricing.lines.get(usize::from(position)).filter(|priced| priced.tax_reason == entry.class.reason)?;
+    let taken = item.quantity.saturating_sub(order.priced_units(item)) + u32::try_from(other_units).ok()?;
+    let value = priced.value(units, taken.min(item.quantity.checked_sub(units)?), item.quantity);
+    Some(Entry { net: value.total - value.tax, taxes: vec![value.tax], ..entry.clone() })
 }
 
 pub(super) fn line(order: &Order, entry: &Entry, groups: &[Entry]) -> Line {

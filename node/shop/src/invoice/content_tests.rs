@@ -3,13 +3,14 @@
 use serde_json::Value;
 
 use super::tests::{german_tax, shop, to_berlin};
-use super::{IssueInvoice, IssueOn, PaymentMeans};
+use super::{IssueInvoice, IssueOn, LineKind, PaymentMeans};
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
 use crate::ids::{OrderId, PaymentId};
 use crate::order::testing::{Desk, card};
 use crate::order::{FulfilOrder, PlaceOrder};
 use crate::payment::{CaptureMode, Operation, PaymentStatus};
+use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
 use crate::version::INVOICE_DETAILS_SINCE;
 
 const DAY: u64 = 86_400_000;
@@ -51,4 +52,31 @@ fn a_download_has_a_date_of_supply_which_a_replacement_keeps() {
     let documents = desk.documents(order);
     assert_eq!(Vec::from_iter(documents.iter().map(|it| it.supplied_on)), [Some(documents[0].date); 3]);
     assert_eq!(documents[2].replaces[0].number, documents[0].number);
+}
+
+#[test]
+fn a_return_fee_is_a_line_of_its_own_also_after_a_replacement() {
+    let mut desk = open(german_tax(true));
+    let mut command = to_berlin(&[("MUG", 2)]);
+    command.checkout.codes = vec!["TEN".into()];
+    let order = desk.place(command);
+    desk.pay(order);
+    ship(&mut desk, order);
+    desk.harness.ok(CreateReturn {
+        order,
+        lines: vec![WantedLine { line: 0, quantity: 1, reason: None, note: None }],
+        receipt: Some(Receipt { lines: Vec::new(), restock: false, location: None }),
+        refund: Some(ReturnRefund { deduction: 500, ..ReturnRefund::default() }),
+        message: None,
+    });
+    desk.harness.ok(IssueInvoice { order, replace: true });
+    let documents = desk.documents(order);
+    for (at, fee) in [(1, -500), (2, 500), (3, 500)] {
+        let lines = documents[at].lines.iter().map(|line| (line.kind, line.discount, line.net + line.tax));
+        assert_eq!(
+            Vec::from_iter(lines.take(2)),
+            [(LineKind::Item, 149, 1341), (LineKind::Deduction, 0, fee)]
+        );
+        assert_eq!(documents[at].lines.iter().map(|line| line.tax).sum::<i64>(), documents[at].tax());
+    }
 }

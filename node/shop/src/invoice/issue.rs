@@ -119,6 +119,10 @@ impl Issuer<'_> {
         let date = offsets.date(ctx.now);
         let groups = ledger::by_class(&entries, Subject::Goodwill);
         let has_details = ctx.active_version >= INVOICE_DETAILS_SINCE;
+        let lines = Vec::from_iter(entries.iter().flat_map(|entry| match has_details {
+            true => content::lines(order, (kind, ctx.now), entry, &ledger.entries, &groups),
+            false => vec![content::line(order, entry, &groups)],
+        }));
         let mut invoice = Invoice {
             kind,
             number: Series::of(self.settings, kind, date, ledger.is_test).take(ctx)?,
@@ -140,7 +144,7 @@ impl Issuer<'_> {
             destination,
             currency: order.currency,
             prices_include_tax: order.pricing.as_ref().is_some_and(|pricing| pricing.prices_include_tax),
-            lines: entries.iter().map(|entry| content::line(order, entry, &groups)).collect(),
+            lines,
             groups: groups.iter().map(|sum| content::group(order, &seller, sum)).collect(),
             seller,
             settled: match kind {
@@ -223,9 +227,11 @@ fn replaced(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<Reference>, Fau
 
 /// Returns the invoices that have something of a credit note. Goodwill concerns all.
 fn corrected(invoices: &[(InvoiceId, Invoice)], note: &Invoice) -> Vec<Reference> {
+    let subject = |kind: LineKind| if kind == LineKind::Deduction { LineKind::Item } else { kind };
     let concerns = |invoice: &Invoice| {
         note.lines.iter().any(|line| {
-            let is_same = |other: &super::Line| (other.kind, &other.sku) == (line.kind, &line.sku);
+            let is_same =
+                |other: &super::Line| (subject(other.kind), &other.sku) == (subject(line.kind), &line.sku);
             line.kind == LineKind::Goodwill || invoice.lines.iter().any(is_same)
         })
     };

@@ -160,9 +160,11 @@ pub enum LineKind {
     Shipping,
     /// A refund that is for nothing in particular. It has one line for each tax group.
     Goodwill,
+    /// What the shop keeps of a returned item's price, as a fee or for a loss of value.
+    Deduction,
 }
 
-/// A line. Its amounts are negative where it takes back a part of an earlier goodwill line.
+/// A line. Its amounts are negative where it lowers the document's total, as a deduction does on a credit note.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Line {
     pub kind: LineKind,

@@ -135,6 +135,7 @@ fn invoice() {
             "payment means",
             &[PaymentMeans::Other, PaymentMeans::Online, PaymentMeans::Cash, PaymentMeans::Transfer(account)],
         ),
+        part("line kind of a deduction", &LineKind::Deduction),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
     ];
     check("invoice", found);

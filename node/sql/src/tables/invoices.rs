@@ -82,7 +82,7 @@ table! {
         invoice_id TEXT = id,
         /// The position in the document, from 0
         line INTEGER = position,
-        /// `item`, `shipping` or `goodwill`
+        /// `item`, `shipping`, `goodwill` or `deduction`
         kind TEXT = json(&line.kind),
         sku TEXT = line.sku.as_ref(),
         /// The title of the product or the shipping method
