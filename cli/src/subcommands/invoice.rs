@@ -4,8 +4,10 @@ use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use serde::Serialize;
+use serde_json::json;
+use shop::Currency;
 use shop::ids::{InvoiceId, OrderId};
-use shop::invoice::Kind;
+use shop::invoice::{ExchangeRate, Kind};
 use shopnode_api_types::invoice::{InvoiceSettingsView, InvoiceView, InvoicesQuery, IssueInvoiceInput};
 use shopnode_api_types::{Page, Reference};
 use shopnode_operations::{self as op, Operation, Target};
@@ -67,6 +69,20 @@ pub enum Invoice {
     },
     /// Show the settings, or change them. An empty text resets a setting
     Settings(InvoiceOptions),
+    /// Set the exchange rate at which invoices state their VAT in the local currency
+    ///
+    /// Of the other rates for these currencies, the latest three stay.
+    Rate {
+        /// Currency of the order, e.g. EUR
+        currency: Currency,
+        /// Currency of the country that levies the tax, e.g. GBP
+        tax_currency: Currency,
+        /// What one unit of the order's currency is worth, e.g. 0.8534
+        rate: String,
+        /// First day on which it applies, e.g. 2026-12-01
+        #[arg(long, value_name = "DAY")]
+        from: String,
+    },
     /// Download an invoice for an invented order, to check the settings
     Sample {
         /// File to write or replace (`-` for stdout)
@@ -176,6 +192,9 @@ impl Invoice {
                 context.ended(&answer, &format!("queued the email with {id}"))
             }
             Self::Settings(options) => options.run(context).await,
+            Self::Rate { currency, tax_currency, rate, from } => {
+                set_rate(context, ExchangeRate { currency, tax_currency, rate, valid_from: from }).await
+            }
             Self::Sample { file } => save(context, file, &op::GetSampleInvoice.at([]), &()).await,
         }
     }
@@ -202,6 +221,22 @@ impl InvoiceOptions {
         let answer = context.client.change_if(&op::PatchInvoiceSettings.at([]), body, None).await?;
         context.changed(&answer, |view| ("updated the invoice settings".to_owned(), settings(view)))
     }
+}
+
+/// Drops old rates, so that a daily job never fills the list.
+async fn set_rate(context: &Context, new: ExchangeRate) -> Result<(), Failure> {
+    let InvoiceSettingsView { exchange_rates, revision, .. } =
+        output::read(&context.client.get(&op::GetInvoiceSettings.at([]), &()).await?.body)?;
+    let (mut same, mut rates): (Vec<_>, Vec<_>) = exchange_rates
+        .into_iter()
+        .partition(|rate| (rate.currency, rate.tax_currency) == (new.currency, new.tax_currency));
+    same.retain(|rate| rate.valid_from != new.valid_from);
+    same.sort_by(|a, b| b.valid_from.cmp(&a.valid_from));
+    rates.push(new);
+    rates.extend(same.into_iter().take(3));
+    let body = Payload::json(&json!({"exchange_rates": rates}))?;
+    let answer = context.client.change_if(&op::PatchInvoiceSettings.at([]), body, Some(revision)).await?;
+    context.changed(&answer, |view| ("set the exchange rate".to_owned(), settings(view)))
 }
 
 /// A path cannot have a number with a slash, so this looks up its id.
@@ -271,6 +306,9 @@ fn one(view: &InvoiceView) -> Vec<Table> {
         ("keep until", Cell::of(&view.keep_until)),
     ];
     let corrects = view.corrects.iter().map(|other| ("corrects", Cell::of(&other.number)));
+    let replaces = view.replaces.iter().map(|other| ("replaces", Cell::of(&other.number)));
+    let local_tax = view.local_tax.map(|tax| ("local tax", Cell::text(format_money(tax))));
+    let warnings = view.warnings.iter().map(|warning| ("warning", Cell::word(warning)));
     let missing = missing(view).map(|missing| ("shown as codes in the PDF", Cell::text(missing)));
     let mut lines = Table::new(&["KIND", "SKU", "TITLE", "QUANTITY", "NET", "TAX"]);
     for line in &view.lines {
@@ -283,13 +321,18 @@ fn one(view: &InvoiceView) -> Vec<Table> {
             Cell::money(line.tax),
         ]);
     }
-    vec![Table::details(details.into_iter().chain(corrects).chain(missing)), lines]
+    let optional = corrects.chain(replaces).chain(local_tax).chain(warnings).chain(missing);
+    vec![Table::details(details.into_iter().chain(optional)), lines]
 }
 
 fn settings(view: &InvoiceSettingsView) -> Vec<Table> {
     let seller = view.seller.as_ref();
     let incomplete = "incomplete: set an address and a VAT id with `shopctl storefront set`";
-    vec![Table::details([
+    let rates =
+        view.exchange_rates.iter().map(|ExchangeRate { currency, tax_currency, rate, valid_from }| {
+            ("exchange rate", Cell::text(format!("1 {currency} = {rate} {tax_currency} from {valid_from}")))
+        });
+    let details = [
         ("issue on", Cell::word(&view.issue_on)),
         ("seller", Cell::text(seller.map_or(incomplete, |seller| seller.address.name.as_str()))),
         ("VAT id", Cell::maybe(seller.and_then(|seller| seller.vat_id.as_ref()))),
@@ -302,5 +345,6 @@ fn settings(view: &InvoiceSettingsView) -> Vec<Table> {
         ("footer", Cell::maybe(view.footer.as_ref())),
         ("exemption note", Cell::maybe(view.exemption_note.as_ref())),
         ("retention years", Cell::of(view.retention_years)),
-    ])]
+    ];
+    vec![Table::details(details.into_iter().chain(rates))]
 }

@@ -206,7 +206,12 @@ impl Cii<'_> {
 
     fn seller(&self) -> String {
         let Seller { trading_name, address, email, phone, vat_id, tax_number, .. } = &self.invoice.seller;
-        let (any_id, tax_number) = (vat_id.as_deref(), tax_number.as_deref());
+        // There is room for one number of each kind (BT-31, BT-32), and those under which the tax is charged come first.
+        let local = || self.invoice.seller.registrations.iter();
+        let national =
+            local().find(|known| known.area.region().is_empty()).map(|known| known.number.as_str());
+        let other = local().map(|known| known.number.as_str()).rfind(|number| !is_vat_id(number));
+        let (any_id, tax_number) = (national.or(vat_id.as_deref()), other.or(tax_number.as_deref()));
         let vat_id = self.vat_id(any_id);
         let contact = [
             ram("TelephoneUniversalCommunication", [optional("CompleteNumber", phone.as_deref())]),
@@ -283,14 +288,12 @@ impl Cii<'_> {
             optional("Description", texts.terms().as_deref()),
             date("DueDateDateTime", "udt", invoice.due_on),
         ];
+        let local_tax = invoice.local_tax();
         let sums = [
             self.amount("LineTotalAmount", invoice.net()),
             self.amount("TaxBasisTotalAmount", invoice.net()),
-            element(
-                "ram:TaxTotalAmount",
-                &format!(r#" currencyID="{currency}""#),
-                &self.decimal(invoice.tax()),
-            ),
+            tax_total(Money::new(invoice.tax(), invoice.currency)),
+            local_tax.map(tax_total).unwrap_or_default(),
             self.amount("GrandTotalAmount", total),
             self.amount("TotalPrepaidAmount", total - open),
             self.amount("DuePayableAmount", open),
@@ -302,6 +305,7 @@ impl Cii<'_> {
         let reference = (invoice.authorized == 0 || open > 0).then(|| invoice.order_number.to_string());
         let parts = [
             optional("PaymentReference", reference.as_deref()),
+            optional("TaxCurrencyCode", local_tax.as_ref().map(|tax| tax.currency.as_str())),
             text("InvoiceCurrencyCode", currency),
             invoice.payment_means.as_ref().map(payment_means).unwrap_or_default(),
             taxes.collect(),
@@ -312,6 +316,11 @@ impl Cii<'_> {
         ];
         ram("ApplicableHeaderTradeSettlement", parts)
     }
+}
+
+/// BT-110, or BT-111 in the local currency.
+fn tax_total(tax: Money) -> String {
+    element("ram:TaxTotalAmount", &format!(r#" currencyID="{}""#, tax.currency), &format::decimal(tax))
 }
 
 /// BG-16, with the codes of UNTDID 4461.

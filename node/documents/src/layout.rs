@@ -162,6 +162,7 @@ impl Sheet<'_> {
         let billed_to = buyer.and_then(|buyer| buyer.address.as_ref()).map(|address| self.address(address));
         let is_to_ship = invoice.kind == Kind::Invoice && shipped_to.is_some();
         let not_shipped = is_to_ship.then(|| texts.say("Not yet shipped", "Noch nicht versandt").to_owned());
+        let local = seller.registrations.iter().map(|known| format!("{} ({})", known.number, known.area));
         let details = [
             (texts.say("Number", "Nummer"), Some(invoice.number.clone())),
             (texts.say("Date of issue", "Ausstellungsdatum"), Some(texts.date(invoice.date))),
@@ -178,6 +179,7 @@ impl Sheet<'_> {
                 buyer.and_then(|buyer| buyer.purchase_order.clone()),
             ),
             (texts.say("Our VAT ID", "Unsere USt-IdNr."), seller.vat_id.clone()),
+            (texts.say("Our local tax ID", "Lokale Steuer-ID"), Some(Vec::from_iter(local).join("\n"))),
             (texts.say("Our tax number", "Steuernummer"), seller.tax_number.clone()),
             (texts.say("Your VAT ID", "Ihre USt-IdNr."), buyer.and_then(|buyer| buyer.vat_id.clone())),
             (

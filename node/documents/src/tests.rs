@@ -1,6 +1,9 @@
 use sha2::{Digest, Sha256};
 use shop::calendar::Date;
-use shop::invoice::{Buyer, Invoice, Kind, Line, LineKind, PaymentMeans, Reference, Seller, Tax, TaxGroup};
+use shop::invoice::{
+    Buyer, ExchangeRate, Invoice, Kind, Line, LineKind, LocalNumber, PaymentMeans, Reference, Seller, Tax,
+    TaxGroup,
+};
 use shop::payment::Provider;
 use shop::payment::offline::BankAccount;
 use shop::pricing::Area;
@@ -66,6 +69,7 @@ fn invoice() -> Invoice {
                 "Tern & Field GmbH · Amtsgericht Charlottenburg HRB 123456 · Director: Mia Kern".into(),
             ),
             exemption_note: None,
+            registrations: Vec::new(),
         },
         buyer: Some(Private(Buyer {
             email: "ada@example.com".into(),
@@ -92,6 +96,8 @@ fn invoice() -> Invoice {
         authorized: 0,
         payment_means: None,
         replaces: Vec::new(),
+        exchange_rate: None,
+        warnings: Vec::new(),
     }
 }
 
@@ -203,6 +209,16 @@ fn examples() -> Vec<(&'static str, Invoice)> {
     });
     let fee =
         with(credit.clone(), &|invoice| invoice.lines[1] = other(LineKind::Deduction, "Mug", -252, -48, 0));
+    let london = with(invoice(), &|invoice| {
+        invoice.seller.registrations =
+            vec![LocalNumber { area: "GB".parse().expect("an area"), number: "GB123456789".into() }];
+        invoice.exchange_rate = Some(ExchangeRate {
+            currency: Currency::EUR,
+            tax_currency: "GBP".parse().expect("a currency"),
+            rate: "0.85".into(),
+            valid_from: "2026-03-01".into(),
+        });
+    });
     let most = 10_000_000_000_000;
     vec![
         ("gross", invoice()),
@@ -224,6 +240,7 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         ("transfer", transfer),
         ("authorized", Invoice { settled: Vec::new(), authorized: 3433, ..invoice() }),
         ("fee", fee),
+        ("london", london),
         ("erased", Invoice { buyer: None, ..invoice() }),
     ]
 }
@@ -386,4 +403,11 @@ fn an_invoice_says_how_it_is_paid() {
     let both = pages(&authorized).concat() + &xml(&authorized).unwrap();
     assert_has(&both, &["€34.33 is charged to your card", "Amount due|€0.00", "DuePayableAmount>0.00<"]);
     assert!(!both.contains("Payment reference") && !both.contains("PaymentReference"), "{both}");
+}
+
+#[test]
+fn foreign_vat_is_stated_under_the_local_number_and_in_the_local_currency() {
+    let invoice = example("london");
+    assert_has(&pages(&invoice)[0], &["GB123456789 (GB)", "3.17 (1 EUR = 0.85 GBP)"]);
+    assert_has(&xml(&invoice).unwrap(), &[r#""VA">GB123456789<"#, "TaxCurrencyCode>GBP<", r#""GBP">3.17<"#]);
 }

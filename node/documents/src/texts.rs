@@ -2,7 +2,7 @@
 
 use shop::Money;
 use shop::calendar::Date;
-use shop::invoice::{Invoice, Kind, Line, LineKind, Tax};
+use shop::invoice::{ExchangeRate, Invoice, Kind, Line, LineKind, Tax};
 use shop::payment::Provider;
 use shop::pricing::Percent;
 use shopnode_base::language::Language;
@@ -101,6 +101,14 @@ impl<'a> Texts<'a> {
                 Some(format!("{}\n{reference}: {order_number}", instructions.trim()).trim_start().into())
             }
         }
+    }
+
+    /// States the tax in the local currency, with the exchange rate.
+    pub fn local_tax(self) -> Option<String> {
+        let ExchangeRate { currency, tax_currency, rate, .. } = self.invoice.exchange_rate.as_ref()?;
+        let amount = format::money(self.invoice.local_tax()?, self.language);
+        let (name, rate) = (self.say("VAT", "MwSt."), rate.replace('.', self.say(".", ",")));
+        Some(format!("{name} in {tax_currency}: {amount} (1 {currency} = {rate} {tax_currency})"))
     }
 
     /// Returns a tax with its rate: `VAT 19%`.

@@ -67,7 +67,7 @@ impl Sheets {
         let header = "date kind number order_number supplied_on corrects country treatment tax_area tax_name percent \
                       currency taxable net tax total";
         let vat_id = if self.has_vat_ids { " buyer_vat_id" } else { "" };
-        self.begin(out, &format!("{header}{vat_id} tax_date"))
+        self.begin(out, &format!("{header}{vat_id} tax_date tax_currency exchange_rate local_tax"))
     }
 
     /// Returns a row for each tax rate. An amount that bears several taxes is `taxable` in each row, and `net` in the first.
@@ -104,6 +104,14 @@ impl Sheets {
                 row.extend(amounts.map(|amount| self.amount(invoice.kind.sign() * amount, invoice.currency)));
                 row.extend(self.has_vat_ids.then(|| text(vat_id.filter(|_| needs_vat_id))));
                 row.push(tax_date.map_or_else(|| Cell::plain(invoice.date), Cell::plain));
+                let rate = invoice.exchange_rate.as_ref();
+                let local = rate.and_then(|rate| rate.convert(invoice.kind.sign() * tax));
+                let converted = [
+                    rate.map(|rate| Cell::plain(rate.tax_currency)),
+                    rate.map(|rate| self.decimal(&rate.rate)),
+                    local.map(|local| self.amount(local.amount, local.currency)),
+                ];
+                row.extend(converted.map(Option::unwrap_or_default));
                 rows.push(row);
             }
         }

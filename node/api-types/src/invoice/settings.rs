@@ -1,11 +1,15 @@
 //! Checks the settings of invoices, and looks up the offsets from which invoices get their dates.
 
+use std::collections::BTreeSet;
+
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shop::calendar::UtcOffsets;
 use shop::input::refused;
-use shop::invoice::{InvoiceSettings, Invoicing, IssueOn, Kind, Series, UpdateInvoiceSettings, next_number};
+use shop::invoice::{
+    ExchangeRate, InvoiceSettings, Invoicing, IssueOn, Kind, Series, UpdateInvoiceSettings, next_number,
+};
 use shop::{Rejection, Timestamp};
 use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
@@ -14,6 +18,7 @@ use super::InvoiceSellerView;
 use crate::{Checks, from_value, merge_patch};
 
 const MAX_NEXT_NUMBER: u64 = 999_999_999;
+const MAX_EXCHANGE_RATES: usize = 60;
 /// Two changes in each of 30 years.
 const MAX_OFFSETS: usize = 60;
 
@@ -49,6 +54,10 @@ pub struct InvoiceSettingsView {
     /// For how many years after the end of its year an invoice keeps the name and address of an erased customer.
     #[schema(required = false, minimum = 1, maximum = 30)]
     pub retention_years: u8,
+    /// The rates at which invoices state their tax in the currency of the country that levies it. At most 60. Requires
+    /// active version 10.
+    #[serde(default)]
+    pub exchange_rates: Vec<ExchangeRate>,
     #[schema(read_only)]
     pub next: NextInvoiceNumbers,
     /// Null while the seller has no address, or neither a VAT id nor a tax number.
@@ -88,6 +97,7 @@ impl InvoiceSettingsView {
             footer: settings.footer,
             exemption_note: settings.exemption_note,
             retention_years: settings.retention_years,
+            exchange_rates: settings.exchange_rates,
             revision,
         })
     }
@@ -117,6 +127,7 @@ pub fn patch_invoice_settings(
     checks.length("/footer", footer.lines().count(), 0..=4, "lines");
     checks.line("/footer", &footer.replace('\n', " "), 0..=500);
     checks.length("/retention_years", settings.retention_years.into(), 1..=30, "years");
+    check_exchange_rates(&mut checks, &settings.exchange_rates);
     let is_shared = settings.invoice_prefix == settings.credit_note_prefix;
     if is_shared && next_invoice_number.zip(next_credit_note_number).is_some_and(|(one, other)| one != other)
     {
@@ -125,6 +136,28 @@ pub fn patch_invoice_settings(
     checks.finish()?;
     let if_revision = Some(current.revision);
     Ok(UpdateInvoiceSettings { if_revision, settings, next_invoice_number, next_credit_note_number })
+}
+
+fn check_exchange_rates(checks: &mut Checks, rates: &[ExchangeRate]) {
+    checks.length("/exchange_rates", rates.len(), 0..=MAX_EXCHANGE_RATES, "rates");
+    let mut seen = BTreeSet::new();
+    for (at, rate) in rates.iter().enumerate().take(MAX_EXCHANGE_RATES) {
+        let mut fail =
+            |field: &str, detail: &str| checks.fail(format!("/exchange_rates/{at}/{field}"), detail);
+        if rate.currency == rate.tax_currency {
+            fail("tax_currency", "the two currencies must differ");
+        }
+        if rate.convert(0).is_none() {
+            fail("rate", "expected a rate above 0 and below a million with up to 8 decimals, like 0.8534");
+        }
+        // The shop compares days as texts, so only one spelling will do.
+        let day = rate.valid_from.parse::<jiff::civil::Date>().ok().map(|day| day.to_string());
+        if day.as_ref() != Some(&rate.valid_from) {
+            fail("valid_from", "expected the first day of the rate, like 2026-12-01");
+        } else if !seen.insert((rate.currency, rate.tax_currency, day)) {
+            fail("valid_from", "these currencies already have a rate from this day");
+        }
+    }
 }
 
 fn read_prefix(checks: &mut Checks, pointer: &str, prefix: &mut String) {
@@ -170,7 +203,17 @@ mod tests {
         let good = good.unwrap();
         assert_eq!((&*good.settings.invoice_prefix, good.next_invoice_number), ("RE/{year}/", Some(7)));
         assert_eq!(good.settings.footer, None);
+        let rates = |to: &str, rate: &str, day: &str, count: usize| {
+            let rate = json!({"currency": "EUR", "tax_currency": to, "rate": rate, "valid_from": day});
+            json!({"exchange_rates": vec![rate; count]})
+        };
+        assert!(patch(rates("GBP", "0.85", "2026-12-01", 1)).is_ok());
         for wrong in [
+            rates("EUR", "1", "2026-12-01", 1),
+            rates("GBP", "0", "2026-12-01", 1),
+            rates("GBP", "-1", "2026-12-01", 1),
+            rates("GBP", "0.85", "20261201", 1),
+            rates("GBP", "0.85", "2026-12-01", 2),
             json!({"invoice_prefix": "RE-{month}-"}),
             json!({"invoice_prefix": "RE 1"}),
             json!({"credit_note_prefix": "../"}),

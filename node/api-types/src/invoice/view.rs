@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use shop::ids::{InvoiceId, OrderId};
-use shop::invoice::{Buyer, Invoice, Kind, Line, LineKind, Reference, Seller, TaxGroup};
+use shop::invoice::{
+    Buyer, ExchangeRate, Invoice, Kind, Line, LineKind, LocalNumber, Reference, Seller, TaxGroup, Warning,
+};
 use shop::pricing::tax::TaxReason;
 use shop::pricing::{Area, Percent};
 use shop::user::Address;
@@ -51,6 +53,13 @@ pub struct InvoiceView {
     pub open_amount: Money,
     #[schema(format = Date)]
     pub due_on: Option<String>,
+    /// The tax in the currency of the country that levies it, if that country asks for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub local_tax: Option<Money>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exchange_rate: Option<ExchangeRate>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
     /// The characters that the PDF's font lacks, and that it shows as codes such as `[U+4E2D]`. Lists leave this out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_characters: Option<Vec<String>>,
@@ -68,6 +77,9 @@ pub struct InvoiceSellerView {
     pub address: Address,
     pub vat_id: Option<String>,
     pub tax_number: Option<String>,
+    /// The seller's numbers in the other places whose tax the document charges.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub registrations: Vec<LocalNumber>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -120,8 +132,8 @@ pub struct InvoiceTaxView {
 
 impl From<&Seller> for InvoiceSellerView {
     fn from(seller: &Seller) -> Self {
-        let Seller { address, vat_id, tax_number, .. } = seller.clone();
-        Self { address, vat_id, tax_number }
+        let Seller { address, vat_id, tax_number, registrations, .. } = seller.clone();
+        Self { address, vat_id, tax_number, registrations }
     }
 }
 
@@ -180,6 +192,9 @@ impl InvoiceView {
             total: invoice.total(),
             open_amount: money(invoice.open_amount()),
             due_on: invoice.due_on.map(|day| day.to_string()),
+            local_tax: invoice.local_tax(),
+            exchange_rate: invoice.exchange_rate.clone(),
+            warnings: invoice.warnings.clone(),
             missing_characters: None,
         }
     }

@@ -147,5 +147,7 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         authorized: 0,
         payment_means: None,
         replaces: Vec::new(),
+        exchange_rate: None,
+        warnings: Vec::new(),
     })
 }

@@ -191,7 +191,7 @@ impl Sheet<'_> {
             Some(sign) => format!("{sign} {reason}"),
             None => reason,
         });
-        let notes = self.paragraph(&notes.collect::<Vec<_>>().join("\n"), BODY);
+        let notes = self.paragraph(&notes.chain(self.texts.local_tax()).collect::<Vec<_>>().join("\n"), BODY);
         if notes.is_empty() { notes } else { together([vec![gap(20.0)], notes].concat()) }
     }
 }

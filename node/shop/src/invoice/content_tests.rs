@@ -1,15 +1,17 @@
 //! What documents say from active version 10.
 
-use serde_json::Value;
+use serde_json::{Value, from_value, json};
 
+use super::testing::{address, settings};
 use super::tests::{german_tax, shop, to_berlin};
-use super::{IssueInvoice, IssueOn, LineKind, PaymentMeans};
+use super::{IssueInvoice, IssueOn, LineKind, PaymentMeans, Warning};
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
 use crate::ids::{OrderId, PaymentId};
 use crate::order::testing::{Desk, card};
 use crate::order::{FulfilOrder, PlaceOrder};
 use crate::payment::{CaptureMode, Operation, PaymentStatus};
+use crate::pricing::SetShipping;
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
 use crate::version::INVOICE_DETAILS_SINCE;
 
@@ -79,4 +81,52 @@ fn a_return_fee_is_a_line_of_its_own_also_after_a_replacement() {
         );
         assert_eq!(documents[at].lines.iter().map(|line| line.tax).sum::<i64>(), documents[at].tax());
     }
+}
+
+fn sell_to(desk: &mut Desk, country: &str, postal_code: &str) -> OrderId {
+    desk.harness.ok(SetShipping { table: Default::default() });
+    let mut command = to_berlin(&[("MUG", 1)]);
+    command.personal.0.shipping_address = Some(address("Ada", country, postal_code));
+    let order = desk.place(command);
+    desk.pay(order);
+    order
+}
+
+fn set_rate(desk: &mut Desk, rate: &str, day: &str) {
+    let rates = json!([{"currency": "EUR", "tax_currency": "GBP", "rate": rate, "valid_from": day}]);
+    desk.harness.ok(settings(|settings| settings.exchange_rates = from_value(rates).unwrap()));
+}
+
+#[test]
+fn uk_vat_has_the_uk_number_and_keeps_the_rate_of_its_sale() {
+    let registrations = json!([{"area": "GB", "number": "GB123456789"}]);
+    let mut desk = open(json!({"home": "DE", "prices_include_tax": false, "registrations": registrations}));
+    set_rate(&mut desk, "0.85", "2026-01-01");
+    let order = sell_to(&mut desk, "GB", "SW1A 1AA");
+    desk.harness.pass_millis(40 * DAY);
+    let later = sell_to(&mut desk, "GB", "SW1A 1AA");
+    assert_eq!(desk.documents(later)[0].warnings, [Warning::StaleExchangeRate]);
+    set_rate(&mut desk, "0.9", "2026-02-01");
+    for (order, expected) in [(order, [253, 253, 253]), (later, [253, 253, 268])] {
+        desk.harness.ok(IssueInvoice { order, replace: true });
+        let documents = desk.documents(order);
+        assert_eq!(Vec::from_iter(documents.iter().map(|it| it.local_tax().unwrap().amount)), expected);
+        assert!(documents.iter().all(|it| it.seller.registrations[0].number == "GB123456789"));
+        assert!(documents[2].warnings.is_empty());
+    }
+}
+
+#[test]
+fn an_invoice_warns_of_a_missing_number_or_rate_only_where_it_needs_one() {
+    let mut desk = open(json!({
+        "home": "SE", "prices_include_tax": false, "one_stop_shop": true, "registrations": [{"area": "GB"}],
+    }));
+    let mut check = |country, postal_code, expected: &[Warning]| {
+        let order = sell_to(&mut desk, country, postal_code);
+        assert_eq!(desk.documents(order)[0].warnings, expected, "{country}");
+    };
+    check("SE", "111 22", &[Warning::MissingExchangeRate]);
+    check("GB", "SW1A 1AA", &[Warning::MissingRegistrationNumber, Warning::MissingExchangeRate]);
+    check("PL", "00-001", &[]);
+    check("CH", "8001", &[]);
 }

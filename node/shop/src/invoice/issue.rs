@@ -9,7 +9,7 @@ use crate::invoice::billable::billable;
 use crate::invoice::ledger::{self, Entry, Ledger, Ledgers, Subject};
 use crate::invoice::{
     Event, Invoice, InvoiceSettings, Invoices, InvoicesByNumber, InvoicingTable, IssueOn, Issued, Kind,
-    LineKind, Reference, Series, content, retention, settings,
+    LineKind, Reference, Series, content, local_tax, retention, settings,
 };
 use crate::order::{Order, Status};
 use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE};
@@ -156,6 +156,8 @@ impl Issuer<'_> {
             authorized: 0,
             payment_means: None,
             replaces: Vec::new(),
+            exchange_rate: None,
+            warnings: Vec::new(),
         };
         if kind == Kind::CreditNote {
             invoice.corrects = corrected(&earlier, &invoice);
@@ -185,6 +187,8 @@ impl Issuer<'_> {
                     None => content::supplied_without_shipment(&*ctx.tx, order, &offsets, first_date)?,
                     known => known,
                 };
+            let rules = ctx.rules.get(&*ctx.tx)?;
+            local_tax::add(&mut invoice, original, rules.tax.as_ref(), &self.settings.exchange_rates);
         }
 
         let id = InvoiceId::of(ctx.now, ctx.next_seq());

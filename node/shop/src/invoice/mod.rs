@@ -13,6 +13,7 @@ mod content_tests;
 mod event;
 mod issue;
 mod ledger;
+mod local_tax;
 mod model;
 mod numbers;
 #[cfg(test)]
@@ -29,6 +30,7 @@ pub use commands::*;
 pub use event::{Event, Issued, Outcome};
 pub(crate) use issue::reconcile;
 pub use ledger::{Class, Entry, Ledger, Ledgers, Subject};
+pub use local_tax::{ExchangeRate, LocalNumber, Warning};
 pub use model::{
     Buyer, Invoice, Invoices, InvoicesByNumber, Kind, Line, LineKind, PaymentMeans, Reference, Seller, Tax,
     TaxGroup,

@@ -6,6 +6,7 @@ use storage::Since;
 use crate::calendar::Date;
 use crate::catalog::Sku;
 use crate::ids::{InvoiceId, OrderId};
+use crate::invoice::{ExchangeRate, LocalNumber, Warning};
 use crate::money::{Currency, Money};
 use crate::payment::Provider;
 use crate::payment::offline::BankAccount;
@@ -100,6 +101,12 @@ pub struct Invoice {
     /// The invoices that this one replaces, oldest first.
     #[serde(with = "Since::<10>")]
     pub replaces: Vec<Reference>,
+    /// Converts the tax into the currency of the country that levies it.
+    #[serde(with = "Since::<10>")]
+    pub exchange_rate: Option<ExchangeRate>,
+    /// What the settings lacked when an invoice was issued. The document does not show it.
+    #[serde(with = "Since::<10>")]
+    pub warnings: Vec<Warning>,
 }
 
 storage::versioned!(Invoice, 1);
@@ -136,6 +143,9 @@ pub struct Seller {
     pub footer: Option<String>,
     /// Why no tax is charged on exempt goods, or by a shop that charges none.
     pub exemption_note: Option<String>,
+    /// The seller's numbers in the other places whose tax the document charges.
+    #[serde(with = "Since::<10>")]
+    pub registrations: Vec<LocalNumber>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -219,6 +229,14 @@ impl Invoice {
 
     pub fn tax(&self) -> i64 {
         self.groups.iter().map(TaxGroup::tax).sum()
+    }
+
+    /// Returns the tax in the local currency. Each rate is converted by itself, as the books list it.
+    pub fn local_tax(&self) -> Option<Money> {
+        let rate = self.exchange_rate.as_ref()?;
+        let mut taxes = self.groups.iter().flat_map(|group| &group.taxes);
+        let sum = taxes.try_fold(0_i64, |sum, tax| sum.checked_add(rate.convert(tax.amount)?.amount))?;
+        Some(Money::new(sum, rate.tax_currency))
     }
 
     /// Returns the amount with tax. It is never negative.

@@ -1,11 +1,11 @@
 //! When invoices are issued, and what they say about the seller.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes};
+use storage::{Fault, Read, ReadBytes, Since};
 use utoipa::ToSchema;
 
 use crate::codes::Code;
-use crate::invoice::Seller;
+use crate::invoice::{ExchangeRate, Seller};
 use crate::pricing::tax::Tax;
 use crate::rejection::{Halt, Rejection};
 use crate::storefront::{Identity, StorefrontTable};
@@ -64,6 +64,9 @@ pub struct InvoiceSettings {
     /// For how many years after the end of its year an invoice keeps the name and address of an erased customer.
     #[schema(minimum = 1, maximum = 30)]
     pub retention_years: u8,
+    /// The rates at which invoices state their tax in the currency of the country that levies it.
+    #[serde(with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub exchange_rates: Vec<ExchangeRate>,
 }
 
 impl Default for InvoiceSettings {
@@ -77,6 +80,7 @@ impl Default for InvoiceSettings {
             footer: None,
             exemption_note: None,
             retention_years: 10,
+            exchange_rates: Vec::new(),
         }
     }
 }
@@ -106,7 +110,17 @@ pub fn seller(
     }
     let InvoiceSettings { tax_number, footer, exemption_note, .. } = settings.clone();
     let trading_name = crate::settings::settings(read)?.store_name;
-    let seller = Seller { trading_name, address, email, phone, vat_id, tax_number, footer, exemption_note };
+    let seller = Seller {
+        trading_name,
+        address,
+        email,
+        phone,
+        vat_id,
+        tax_number,
+        footer,
+        exemption_note,
+        registrations: Vec::new(),
+    };
     Ok(Ok((seller, storefront.languages.into_iter().next().unwrap_or_else(|| "en".to_owned()))))
 }
 

@@ -1,8 +1,9 @@
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
-    Buyer, Class, Counter, Entry, Event, Invoice, InvoiceSettings, Invoicing, IssueOn, Issued, Kind, Ledger,
-    Line, LineKind, Outcome, PaymentMeans, Reference, Seller, Subject, Tax, TaxGroup,
+    Buyer, Class, Counter, Entry, Event, ExchangeRate, Invoice, InvoiceSettings, Invoicing, IssueOn, Issued,
+    Kind, Ledger, Line, LineKind, LocalNumber, Outcome, PaymentMeans, Reference, Seller, Subject, Tax,
+    TaxGroup, Warning,
 };
 use shop::payment::Provider;
 use shop::payment::offline::BankAccount;
@@ -50,6 +51,7 @@ fn credit_note() -> Invoice {
             tax_number: some("12/345/67890"),
             footer: some("Footer"),
             exemption_note: some("Exempt"),
+            registrations: Vec::new(),
         },
         buyer: Some(Private(Buyer {
             email: "ada@example.com".into(),
@@ -86,6 +88,8 @@ fn credit_note() -> Invoice {
         authorized: 0,
         payment_means: None,
         replaces: Vec::new(),
+        exchange_rate: None,
+        warnings: Vec::new(),
     }
 }
 
@@ -118,6 +122,28 @@ fn invoice() {
         iban: "DE02120300000000202051".into(),
         bic: Some("BYLADEM1001".into()),
     };
+    let rate = ExchangeRate {
+        currency: Currency::EUR,
+        tax_currency: "GBP".parse().expect("a currency"),
+        rate: "0.85".into(),
+        valid_from: "2026-03-01".into(),
+    };
+    let with_rates = InvoiceSettings { exchange_rates: vec![rate.clone()], ..InvoiceSettings::default() };
+    let mut detailed = Invoice {
+        authorized: 90,
+        payment_means: Some(PaymentMeans::Online),
+        replaces: credit_note().corrects,
+        exchange_rate: Some(rate),
+        warnings: vec![
+            Warning::MissingRegistrationNumber,
+            Warning::MissingExchangeRate,
+            Warning::StaleExchangeRate,
+        ],
+        ..credit_note()
+    };
+    detailed.seller.registrations =
+        vec![LocalNumber { area: "GB".parse().expect("an area"), number: "GB123456789".into() }];
+    detailed.buyer.as_mut().expect("a buyer").0.purchase_order = some("PO-7");
     let found = vec![
         issued(Kind::Invoice),
         issued(Kind::CreditNote),
@@ -136,6 +162,8 @@ fn invoice() {
             &[PaymentMeans::Other, PaymentMeans::Online, PaymentMeans::Cash, PaymentMeans::Transfer(account)],
         ),
         part("line kind of a deduction", &LineKind::Deduction),
+        value("Invoice of version 10", &detailed),
+        value("Invoicing with exchange rates", &Invoicing { settings: with_rates, ..Invoicing::default() }),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
     ];
     check("invoice", found);

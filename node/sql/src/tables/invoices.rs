@@ -67,6 +67,10 @@ table! {
         tax INTEGER = sign * invoice.tax(),
         /// `net + tax`
         total INTEGER = sign * invoice.total().amount,
+        /// The currency of the country that levies the tax, if the document also states its tax in it
+        tax_currency TEXT = invoice.local_tax().map(|tax| tax.currency),
+        /// `tax` in minor units of `tax_currency`
+        local_tax INTEGER = invoice.local_tax().map(|tax| sign * tax.amount),
     }
 }
 

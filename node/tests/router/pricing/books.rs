@@ -147,12 +147,12 @@ async fn the_files_have_signed_rows_and_come_in_one_archive() {
     assert_eq!(invoices.len(), 3);
     assert_eq!(
         invoices[0],
-        "2025-04-10;invoice;R000004;1003;2025-04-10;;DE;destination;DE;VAT;19;EUR;201,68;201,68;38,32;240,00;;2025-04-10"
+        "2025-04-10;invoice;R000004;1003;2025-04-10;;DE;destination;DE;VAT;19;EUR;201,68;201,68;38,32;240,00;;2025-04-10;;;"
     );
     assert!(invoices[1].starts_with("2025-04-10;credit_note;K000001;1002;"), "{invoices:?}");
     assert!(
         invoices[1]
-            .ends_with(";R000001;FR;destination;FR;VAT;20;EUR;-100,00;-100,00;-20,00;-120,00;;2025-04-10"),
+            .ends_with(";R000001;FR;destination;FR;VAT;20;EUR;-100,00;-100,00;-20,00;-120,00;;2025-04-10;;;"),
         "{invoices:?}"
     );
     let payments = shop.file(&format!("{april}&file=payments")).await;
