@@ -24,6 +24,7 @@ SHOP, KEY, VIES_PORT, *VERAPDF = sys.argv[1:]
 BERLIN = {"name": "Ada Lovelace", "line1": "Kastanienallee 12", "postal_code": "10435", "city": "Berlin", "country": "DE"}
 ATHENS = {"name": "Ελένη Παπαδοπούλου", "line1": "Ερμού 15", "postal_code": "105 63", "city": "Αθήνα", "country": "GR"}
 BELGRADE = {"name": "Ђорђе Петровић", "line1": "Кнез Михаилова 5", "postal_code": "11000", "city": "Београд", "country": "RS"}
+LONDON = {"name": "Ada Lovelace", "line1": "12 St James Square", "postal_code": "SW1Y 4JH", "city": "London", "country": "GB"}
 BUSINESS = {"shipping_address": ATHENS, "details": {"vat_id": "EL094259216"}}
 RATES = [{"area": "DE", "name": "VAT", "percent": "19"}, {"area": "DE", "category": "food", "name": "VAT", "percent": "7"}]
 pdfs: list[bytes] = []
@@ -129,6 +130,20 @@ check(place({"MUG": 3}, codes=["TEN"]), "380", "53.70", "S", "VAT 19% on €45.1
 check(place({"MUG": 1}, **BUSINESS), "380", "19.80", "K", "Article 138", "DE123456789", "EL094259216")
 exported = check(place({"KETTLE": 1}, shipping_address=BELGRADE), "380", "123.90", "G", "Article 146", BELGRADE["name"], "«Ёлка» [U+4E2D]")
 assert "Чайник «Ёлка» 中" in exported
+
+# UK VAT on an invoice that is paid by transfer; then a return with a fee, and a replacement.
+admin("PUT", "tax", {"home": "DE", "prices_include_tax": False, "registrations": [{"area": "GB", "number": "GB123456789"}]})
+admin("PATCH", "invoice-settings", {"exchange_rates": [{"currency": "EUR", "tax_currency": "GBP", "rate": "0.85", "valid_from": "2020-01-01"}]})
+account = {"holder": "Tern & Field GmbH", "iban": "DE02120300000000202051", "bic": "BYLADEM1001"}
+admin("PATCH", "settings", {"offline_methods": [{"id": "invoice", "kind": "invoice", "title": "Invoice", "account": account}]})
+british = place({"MUG": 2}, shipping_address=LONDON, details={"purchase_order": "PO-7"}, payment={"provider": "manual", "method": "invoice"})
+admin("POST", f"orders/{british}/fulfilments", {})
+assert "<ram:IBANID>" in check(british, "380", "41.64", "S", "GB123456789", "5.90 (1 EUR = 0.85 GBP)", "PO-7", "due by")
+admin("POST", f"orders/{british}/mark-paid", {})
+admin("POST", f"orders/{british}/returns", {"lines": [{"line": 0, "quantity": 1}], "receive": {"restock": False}, "refund": {"deduction": eur(600)}})
+check(british, "381", "11.88", "S", "Return fee", "1.68 (1 EUR = 0.85 GBP)")
+admin("POST", f"orders/{british}/invoices", {"replace": True})
+check(british, "380", "29.76", "S", "Return fee", "Replaces invoice INV-")
 
 for verapdf in VERAPDF:
     with tempfile.TemporaryDirectory() as directory:
