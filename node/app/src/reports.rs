@@ -1,5 +1,6 @@
 //! The reports of sales, tax and stock.
 
+use shop::invoice::invoicing;
 use shop::settings::{Settings, settings};
 use shop::user::Scope;
 use shopnode_api_types::report::{
@@ -17,7 +18,9 @@ pub async fn sales(call: &Call, query: SalesReportQuery) -> Result<ReadResult<Sa
     let SalesReportQuery { by, from, to, month, limit, format } = query;
     let limit = format.unwrap_or_default().rows(limit)?;
     let days = days(call, from, to, month).await?;
-    call.query(Lane::Long, move |db| reports::sales(db, days, by.unwrap_or_default(), limit)).await
+    let invoicing = call.read_records(|view| Ok(invoicing(view)?)).await?.value;
+    call.query(Lane::Long, move |db| reports::sales(db, &invoicing, days, by.unwrap_or_default(), limit))
+        .await
 }
 
 /// Returns the tax of a period.
@@ -28,7 +31,8 @@ pub async fn tax(call: &Call, query: TaxReportQuery) -> Result<ReadResult<TaxRep
     let TaxReportQuery { from, to, month, limit, format } = query;
     let limit = format.unwrap_or_default().rows(limit)?;
     let days = days(call, from, to, month).await?;
-    call.query(Lane::Long, move |db| reports::tax(db, days.period, limit)).await
+    let invoicing = call.read_records(|view| Ok(invoicing(view)?)).await?.value;
+    call.query(Lane::Long, move |db| reports::tax(db, &invoicing, days.period, limit)).await
 }
 
 /// Returns the value of the stock.

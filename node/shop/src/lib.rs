@@ -31,6 +31,7 @@ pub mod inventory;
 pub mod invoice;
 pub mod job;
 pub mod lease;
+pub mod ledger;
 pub mod metadata;
 pub mod money;
 pub mod oauth;

@@ -96,6 +96,8 @@ pub const TAX_TRANSACTIONS_SINCE: u32 = 9;
 /// An unverified email address reveals no account, and reserves none.
 pub const UNVERIFIED_ACCOUNTS_SINCE: u32 = 9;
 
+/// Orders keep a [ledger](crate::ledger), and a lost dispute lowers the sale.
+pub const LEDGER_SINCE: u32 = 10;
 /// Nodes understand a status request that names the version of its answer.
 pub const NUMBERED_STATUS_SINCE: u32 = 10;
 /// Another variant of the same product keeps its discount in an exchange and in an edit.

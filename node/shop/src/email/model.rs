@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{InvoiceId, OrderId, WithdrawalId};
-use crate::invoice::{self, Ledger};
+use crate::invoice::{self, Invoiced};
 use crate::outbox::{Position, Record};
 use crate::returns;
 use crate::table;
@@ -90,7 +90,7 @@ pub enum Kind {
     PaymentLink,
     /// The edit with this ordinal has changed the order's items.
     Edited(u8),
-    /// The invoice at this position in the order's ledger, which no other email carries.
+    /// The invoice at this position among the order's documents, which no other email carries.
     Invoice(u16),
     /// The same for a credit note.
     CreditNote(u16),
@@ -105,9 +105,9 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Returns the kind of a document's own email, if the ledger has the document.
-    pub fn of_document(ledger: &Ledger, id: InvoiceId, kind: invoice::Kind) -> Option<Self> {
-        let position = u16::try_from(ledger.documents.iter().position(|other| *other == id)?).ok()?;
+    /// Returns the kind of a document's own email, if the order has the document.
+    pub fn of_document(invoiced: &Invoiced, id: InvoiceId, kind: invoice::Kind) -> Option<Self> {
+        let position = u16::try_from(invoiced.documents.iter().position(|other| *other == id)?).ok()?;
         Some(match kind {
             invoice::Kind::Invoice => Self::Invoice(position),
             invoice::Kind::CreditNote => Self::CreditNote(position),

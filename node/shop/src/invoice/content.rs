@@ -3,8 +3,8 @@
 use storage::{Fault, ReadBytes};
 
 use crate::calendar::{Date, UtcOffsets};
-use crate::invoice::ledger::{Entry, Subject};
 use crate::invoice::{Buyer, Kind, Line, LineKind, PaymentMeans, Seller, Tax, TaxGroup};
+use crate::ledger::{Posting, Subject};
 use crate::order::{Deliveries, Delivery, Order, Personal};
 use crate::payment::offline::{OfflineKind, OfflineTerms};
 use crate::payment::{self, Attempt, Destination, Provider, RefundState, State};
@@ -44,24 +44,25 @@ pub(super) fn supplied_without_shipment(
     Ok(Some(paid.map_or(invoiced_on, |attempt| offsets.date(attempt.updated_at).min(invoiced_on))))
 }
 
-/// Returns the lines of an entry: its units at the price that the buyer paid, and any difference as a line of its own.
+/// Returns the lines of a posting: its units at the price that the buyer paid, and any difference as a line of its own.
 /// A mug of 14.90 that is returned for 9.90 gives a line of 14.90 and a deduction of 5.00.
 ///
 /// `invoiced` is what the order's earlier documents add up to.
 pub(super) fn lines(
     order: &Order,
     (kind, now): (Kind, Timestamp),
-    entry: &Entry,
-    invoiced: &[Entry],
-    groups: &[Entry],
+    posting: &Posting,
+    invoiced: &[Posting],
+    groups: &[Posting],
 ) -> Vec<Line> {
-    let whole = line(order, entry, groups);
-    let Subject::Item(position) = entry.subject else { return vec![whole] };
-    let before = invoiced.iter().find(|known| known.subject == entry.subject && known.class == entry.class);
+    let whole = line(order, posting, groups);
+    let Subject::Item(position) = posting.subject else { return vec![whole] };
+    let before =
+        invoiced.iter().find(|known| known.subject == posting.subject && known.class == posting.class);
     let other_units =
-        before.map_or(0, |known| known.units) - if kind == Kind::CreditNote { entry.units } else { 0 };
-    let Some(units) = at_full_price(order, position, entry, other_units) else { return vec![whole] };
-    let rest = entry.total() - units.total();
+        before.map_or(0, |known| known.units) - if kind == Kind::CreditNote { posting.units } else { 0 };
+    let Some(units) = at_full_price(order, position, posting, other_units) else { return vec![whole] };
+    let rest = posting.total() - units.total();
     // The units of a line differ by one minor unit if its total is not divisible.
     if rest.abs() <= 1 {
         return vec![whole];
@@ -70,7 +71,7 @@ pub(super) fn lines(
     let is_deducted = |at: Timestamp| match kind {
         Kind::Invoice => rest > 0,
         Kind::CreditNote if rest < 0 => at == now,
-        Kind::CreditNote => before == Some(entry),
+        Kind::CreditNote => before == Some(posting),
     };
     let returns = order.returns.iter().filter(|one| one.lines.iter().any(|line| line.line == position));
     let settlements = returns.filter_map(|one| one.settlement.as_ref());
@@ -80,42 +81,44 @@ pub(super) fn lines(
         quantity: 0,
         unit_price: None,
         discount: 0,
-        net: entry.net - units.net,
-        tax: entry.tax() - units.tax(),
+        net: posting.net - units.net,
+        tax: posting.tax() - units.tax(),
         ..whole
     };
-    if entry.units == 0 { vec![difference] } else { vec![line(order, &units, groups), difference] }
+    if posting.units == 0 { vec![difference] } else { vec![line(order, &units, groups), difference] }
 }
 
-/// Returns what the units of an entry cost when they were ordered, after discounts. `other_units` of the line come
+/// Returns what the units of a posting cost when they were ordered, after discounts. `other_units` of the line come
 /// before them. `None`: the order no longer says it, because its tax has changed.
-fn at_full_price(order: &Order, position: u8, entry: &Entry, other_units: i64) -> Option<Entry> {
-    let (item, units) = (order.lines.get(usize::from(position))?, u32::try_from(entry.units).ok()?);
+fn at_full_price(order: &Order, position: u8, posting: &Posting, other_units: i64) -> Option<Posting> {
+    let (item, units) = (order.lines.get(usize::from(position))?, u32::try_from(posting.units).ok()?);
     let Some(pricing) = &order.pricing else {
-        return Some(Entry { net: item.unit_price * entry.units, ..entry.clone() });
+        return Some(Posting { net: item.unit_price * posting.units, ..posting.clone() });
     };
-    let priced =
-        pricing.lines.get(usize::from(position)).filter(|priced| priced.tax_reason == entry.class.reason)?;
+    let priced = pricing
+        .lines
+        .get(usize::from(position))
+        .filter(|priced| priced.tax_reason == posting.class.reason)?;
     let taken = item.quantity.saturating_sub(order.priced_units(item)) + u32::try_from(other_units).ok()?;
     let value = priced.value(units, taken.min(item.quantity.checked_sub(units)?), item.quantity);
-    Some(Entry { net: value.total - value.tax, taxes: vec![value.tax], ..entry.clone() })
+    Some(Posting { net: value.total - value.tax, taxes: vec![value.tax], ..posting.clone() })
 }
 
-pub(super) fn line(order: &Order, entry: &Entry, groups: &[Entry]) -> Line {
+pub(super) fn line(order: &Order, posting: &Posting, groups: &[Posting]) -> Line {
     let pricing = order.pricing.as_deref();
     let mut line = Line {
         kind: LineKind::Goodwill,
         sku: None,
         title: String::new(),
         options: String::new(),
-        quantity: u32::try_from(entry.units).unwrap_or(0),
+        quantity: u32::try_from(posting.units).unwrap_or(0),
         unit_price: None,
         discount: 0,
-        net: entry.net,
-        tax: entry.tax(),
-        group: groups.iter().position(|group| group.class == entry.class).unwrap_or(0) as u16,
+        net: posting.net,
+        tax: posting.tax(),
+        group: groups.iter().position(|group| group.class == posting.class).unwrap_or(0) as u16,
     };
-    match entry.subject {
+    match posting.subject {
         Subject::Goodwill => {}
         Subject::Shipping => {
             line.kind = LineKind::Shipping;
@@ -130,7 +133,8 @@ pub(super) fn line(order: &Order, entry: &Entry, groups: &[Entry]) -> Line {
             let priced = pricing.and_then(|pricing| pricing.lines.get(usize::from(position)));
             let is_gross = pricing.is_some_and(|pricing| pricing.prices_include_tax);
             let has_other_tax = is_gross && priced.is_some_and(|priced| priced.tax_in_prices != priced.tax);
-            let discount = item.unit_price * entry.units - if is_gross { entry.total() } else { entry.net };
+            let discount =
+                item.unit_price * posting.units - if is_gross { posting.total() } else { posting.net };
             if line.quantity > 0 && !has_other_tax && discount >= 0 {
                 (line.unit_price, line.discount) = (Some(item.unit_price), discount);
             }
@@ -139,7 +143,7 @@ pub(super) fn line(order: &Order, entry: &Entry, groups: &[Entry]) -> Line {
     line
 }
 
-pub(super) fn group(order: &Order, seller: &Seller, sum: &Entry) -> TaxGroup {
+pub(super) fn group(order: &Order, seller: &Seller, sum: &Posting) -> TaxGroup {
     let tax = |(at, &amount): (&u16, &i64)| {
         match order.pricing.as_ref().and_then(|pricing| pricing.taxes.get(usize::from(*at))) {
             Some(rate) => {

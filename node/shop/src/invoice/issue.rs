@@ -1,4 +1,4 @@
-//! Issues the documents that bring an order's ledger to what is billable.
+//! Issues the documents that bring what is invoiced of an order to what is billable.
 
 use storage::{Fault, Read, ReadBytes};
 
@@ -6,13 +6,14 @@ use crate::calendar::{Date, UtcOffsets};
 use crate::ctx::Ctx;
 use crate::ids::{InvoiceId, OrderId};
 use crate::invoice::billable::billable;
-use crate::invoice::ledger::{self, Entry, Ledger, Ledgers, Subject};
 use crate::invoice::{
-    Event, Invoice, InvoiceSettings, Invoices, InvoicesByNumber, InvoicingTable, IssueOn, Issued, Kind,
-    LineKind, Reference, Series, content, local_tax, retention, settings,
+    Event, Invoice, InvoiceSettings, Invoiced, Invoices, InvoicesByNumber, InvoicingTable, IssueOn, Issued,
+    Kind, Ledgers, LineKind, Reference, Series, content, local_tax, retention, settings,
 };
+use crate::ledger::{self, Posting, Reason, Subject};
 use crate::order::{Order, Status};
-use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE};
+use crate::time::Timestamp;
+use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE};
 
 /// Issues what a change of an order calls for. It never rejects, because the change may be a fact, such as a payment.
 pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
@@ -21,17 +22,17 @@ pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Re
     }
     let Some(invoicing) = ctx.tx.get::<InvoicingTable>(&())? else { return Ok(()) };
     let settings = &invoicing.settings;
-    let mut ledger = match ctx.tx.get::<Ledgers>(&id)? {
-        Some(ledger) => ledger,
+    let mut invoiced = match ctx.tx.get::<Ledgers>(&id)? {
+        Some(invoiced) => invoiced,
         None if settings.issue_on == IssueOn::Never || order.created_at < invoicing.since => return Ok(()),
-        None => Ledger::new(settings, order),
+        None => Invoiced::new(settings, order),
     };
     let is_confirmed = matches!(order.status, Status::Open | Status::Completed);
-    let has_shipped = order.lines.iter().skip(ledger.whole_lines.into()).any(|line| line.shipped() > 0);
-    if is_confirmed && !ledger.by_shipment && (order.is_paid() || has_shipped) {
-        ledger.whole_lines = order.lines.len() as u8;
+    let has_shipped = order.lines.iter().skip(invoiced.whole_lines.into()).any(|line| line.shipped() > 0);
+    if is_confirmed && !invoiced.by_shipment && (order.is_paid() || has_shipped) {
+        invoiced.whole_lines = order.lines.len() as u8;
     }
-    Issuer { id, order, settings }.catch_up(ctx, &mut ledger)
+    Issuer { id, order, settings }.catch_up(ctx, &mut invoiced)
 }
 
 pub(super) struct Issuer<'a> {
@@ -41,47 +42,68 @@ pub(super) struct Issuer<'a> {
 }
 
 impl Issuer<'_> {
-    pub fn catch_up(&self, ctx: &mut Ctx<'_, '_>, ledger: &mut Ledger) -> Result<(), Fault> {
-        let billable = billable(self.order, ledger);
-        self.bring_to(ctx, ledger, billable)
+    pub fn catch_up(&self, ctx: &mut Ctx<'_, '_>, invoiced: &mut Invoiced) -> Result<(), Fault> {
+        // Tax is owed as long as an invoice shows it (Directive 2006/112/EC, Article 203), so a tax correction replaces that.
+        if invoiced
+            .postings
+            .iter()
+            .any(|posting| posting.tax() != 0 && self.order.exemption(posting.subject).is_some())
+        {
+            self.cancel_all(ctx, invoiced)?;
+        }
+        let billable = billable(self.order, invoiced, ctx.active_version);
+        self.bring_to(ctx, invoiced, billable)
     }
 
-    /// Issues an invoice for what `target` has more than the ledger, and a credit note for what it has less.
-    pub fn bring_to(
+    /// Issues a credit note for all that is invoiced. The next invoice replaces the earlier ones.
+    pub fn cancel_all(&self, ctx: &mut Ctx<'_, '_>, invoiced: &mut Invoiced) -> Result<(), Fault> {
+        let count = invoiced.documents.len();
+        self.bring_to(ctx, invoiced, Vec::new())?;
+        if invoiced.documents.len() > count || ctx.active_version < LEDGER_SINCE {
+            invoiced.replaced = invoiced.documents.len() as u16;
+        }
+        Ok(())
+    }
+
+    /// Issues an invoice for what `target` has more than is invoiced, and a credit note for what it has less.
+    fn bring_to(
         &self,
         ctx: &mut Ctx<'_, '_>,
-        ledger: &mut Ledger,
-        target: Vec<Entry>,
+        invoiced: &mut Invoiced,
+        target: Vec<Posting>,
     ) -> Result<(), Fault> {
-        let mut changes = target;
-        ledger.entries.iter().for_each(|entry| ledger::post(&mut changes, entry, -1));
-        changes.retain(|entry| *entry != entry.times(0));
-        changes.sort_by_key(|entry| entry.subject);
+        let (changes, has_ledger) =
+            (ledger::difference(&invoiced.postings, target), ctx.active_version >= LEDGER_SINCE);
+        if has_ledger && !invoiced.documents.is_empty() && only_names_items(&changes) {
+            changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
+            invoiced.refunds = self.order.refunds.len() as u8;
+            return ctx.tx.put::<Ledgers>(&self.id, invoiced);
+        }
         let (goodwill, sales): (Vec<_>, Vec<_>) =
-            changes.into_iter().partition(|entry| entry.subject == Subject::Goodwill);
+            changes.into_iter().partition(|posting| posting.subject == Subject::Goodwill);
         // The parts of shipping stay together, even if rounding moves one of them the other way.
         let shipping: i64 =
-            sales.iter().filter(|entry| entry.subject == Subject::Shipping).map(Entry::total).sum();
+            sales.iter().filter(|posting| posting.subject == Subject::Shipping).map(Posting::total).sum();
         let (mut added, mut credited): (Vec<_>, Vec<_>) =
-            sales.into_iter().partition(|entry| match entry.subject {
+            sales.into_iter().partition(|posting| match posting.subject {
                 Subject::Shipping => shipping > 0,
-                Subject::Item(_) | Subject::Goodwill => (entry.total(), entry.units) > (0, 0),
+                Subject::Item(_) | Subject::Goodwill => (posting.total(), posting.units) > (0, 0),
             });
         // No document has a negative total.
         let is_credit = ledger::total(&credited) + ledger::total(&goodwill) <= 0;
         if is_credit { &mut credited } else { &mut added }.extend(goodwill);
 
         let (count, others) =
-            (ledger.documents.len(), ledger::total(&ledger.entries) + ledger::total(&credited));
-        for (kind, entries) in [(Kind::Invoice, added), (Kind::CreditNote, credited)] {
+            (invoiced.documents.len(), ledger::total(&invoiced.postings) + ledger::total(&credited));
+        for (kind, postings) in [(Kind::Invoice, added), (Kind::CreditNote, credited)] {
             // Free items wait for a document that has an amount.
-            if entries.iter().any(|entry| entry.total() != 0) {
-                self.issue(ctx, ledger, kind, &entries, others)?;
+            if postings.iter().any(|posting| posting.total() != 0 || (has_ledger && posting.has_amount())) {
+                self.issue(ctx, invoiced, kind, &postings, others)?;
             }
         }
-        if ledger.documents.len() > count {
-            ledger.refunds = self.order.refunds.len() as u8;
-            ctx.tx.put::<Ledgers>(&self.id, ledger)?;
+        if invoiced.documents.len() > count {
+            invoiced.refunds = self.order.refunds.len() as u8;
+            ctx.tx.put::<Ledgers>(&self.id, invoiced)?;
         }
         Ok(())
     }
@@ -90,13 +112,13 @@ impl Issuer<'_> {
     fn issue(
         &self,
         ctx: &mut Ctx<'_, '_>,
-        ledger: &mut Ledger,
+        invoiced: &mut Invoiced,
         kind: Kind,
-        changes: &[Entry],
+        changes: &[Posting],
         others: i64,
     ) -> Result<(), Fault> {
         let order = self.order;
-        let earlier = invoices(&*ctx.tx, ledger)?;
+        let earlier = invoices(&*ctx.tx, invoiced)?;
         let last = earlier.last().map(|(_, invoice)| invoice);
         // The seller can be incomplete only while invoices are off.
         let Some((seller, shop_language)) = settings::seller(&*ctx.tx, self.settings)?
@@ -114,19 +136,19 @@ impl Issuer<'_> {
         };
         let language = personal.and_then(|personal| personal.details.language.clone());
         let language = language.or(last.map(|last| last.language.clone())).unwrap_or(shop_language);
-        let entries = Vec::from_iter(changes.iter().map(|entry| entry.times(kind.sign())));
-        let (total, offsets) = (ledger::total(&entries), UtcOffsets::read(&*ctx.tx)?);
+        let postings = Vec::from_iter(changes.iter().map(|posting| posting.times(kind.sign())));
+        let (total, offsets) = (ledger::total(&postings), UtcOffsets::read(&*ctx.tx)?);
         let date = offsets.date(ctx.now);
-        let groups = ledger::by_class(&entries, Subject::Goodwill);
+        let groups = ledger::by_class(&postings, Subject::Goodwill);
         let has_details = ctx.active_version >= INVOICE_DETAILS_SINCE;
-        let lines = Vec::from_iter(entries.iter().flat_map(|entry| match has_details {
-            true => content::lines(order, (kind, ctx.now), entry, &ledger.entries, &groups),
-            false => vec![content::line(order, entry, &groups)],
+        let lines = Vec::from_iter(postings.iter().flat_map(|posting| match has_details {
+            true => content::lines(order, (kind, ctx.now), posting, &invoiced.postings, &groups),
+            false => vec![content::line(order, posting, &groups)],
         }));
         let mut invoice = Invoice {
             kind,
-            number: Series::of(self.settings, kind, date, ledger.is_test).take(ctx)?,
-            is_test: ledger.is_test,
+            number: Series::of(self.settings, kind, date, invoiced.is_test).take(ctx)?,
+            is_test: invoiced.is_test,
             issued_at: ctx.now,
             date,
             order: self.id,
@@ -149,7 +171,7 @@ impl Issuer<'_> {
             seller,
             settled: match kind {
                 Kind::Invoice => content::paid(order, others, total),
-                Kind::CreditNote => content::refunded(order, ledger.refunds.into(), total),
+                Kind::CreditNote => content::refunded(order, invoiced.refunds.into(), total),
             },
             due_on: None,
             payment_instructions: None,
@@ -158,6 +180,7 @@ impl Issuer<'_> {
             replaces: Vec::new(),
             exchange_rate: None,
             warnings: Vec::new(),
+            reason: reason(order, ctx.now),
         };
         if kind == Kind::CreditNote {
             invoice.corrects = corrected(&earlier, &invoice);
@@ -174,7 +197,7 @@ impl Issuer<'_> {
         }
         if has_details {
             if kind == Kind::Invoice {
-                invoice.replaces = replaced(&*ctx.tx, ledger)?;
+                invoice.replaces = replaced(&*ctx.tx, invoiced)?;
             }
             let original = match invoice.corrects.last().or(invoice.replaces.last()) {
                 Some(reference) => ctx.tx.get::<Invoices>(&reference.id)?,
@@ -197,8 +220,8 @@ impl Issuer<'_> {
         if personal.is_none() {
             retention::list(ctx, id, &invoice)?;
         }
-        ledger.documents.push(id);
-        changes.iter().for_each(|entry| ledger::post(&mut ledger.entries, entry, 1));
+        invoiced.documents.push(id);
+        changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
         let issued = Issued {
             invoice_id: id,
             order_id: self.id,
@@ -211,10 +234,23 @@ impl Issuer<'_> {
     }
 }
 
+/// Returns whether the changes only say which items earlier goodwill was for, as when goods come back after a lost dispute.
+/// No amount at any rate changes, so the earlier credit note is enough.
+fn only_names_items(changes: &[Posting]) -> bool {
+    changes.iter().any(|posting| posting.subject == Subject::Goodwill && posting.total() > 0)
+        && !ledger::by_class(changes, Subject::Goodwill).iter().any(Posting::has_amount)
+}
+
+/// Returns why the sale has changed, if it has just done so.
+fn reason(order: &Order, now: Timestamp) -> Option<Reason> {
+    let latest = order.ledger.iter().rfind(|entry| !entry.postings.is_empty())?;
+    (latest.at == now && latest.reason != Reason::Sale).then_some(latest.reason)
+}
+
 /// Returns the order's invoices that were not replaced, oldest first.
-fn invoices(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
+fn invoices(read: &dyn ReadBytes, invoiced: &Invoiced) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
     let mut invoices = Vec::new();
-    for id in ledger.documents.iter().skip(ledger.replaced.into()) {
+    for id in invoiced.documents.iter().skip(invoiced.replaced.into()) {
         let invoice = read.get::<Invoices>(id)?.filter(|invoice| invoice.kind == Kind::Invoice);
         invoices.extend(invoice.map(|invoice| (*id, invoice)));
     }
@@ -222,8 +258,8 @@ fn invoices(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<(InvoiceId, Inv
 }
 
 /// Returns the invoices that the next one replaces: those that the last document has canceled.
-fn replaced(read: &dyn ReadBytes, ledger: &Ledger) -> Result<Vec<Reference>, Fault> {
-    match ledger.documents.last().filter(|_| ledger.documents.len() == usize::from(ledger.replaced)) {
+fn replaced(read: &dyn ReadBytes, invoiced: &Invoiced) -> Result<Vec<Reference>, Fault> {
+    match invoiced.documents.last().filter(|_| invoiced.documents.len() == usize::from(invoiced.replaced)) {
         Some(id) => Ok(read.get::<Invoices>(id)?.map(|note| note.corrects).unwrap_or_default()),
         None => Ok(Vec::new()),
     }

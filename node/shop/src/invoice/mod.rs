@@ -1,18 +1,18 @@
 //! Invoices and credit notes.
 //!
-//! No command decides what to invoice. Whenever an order is stored, `billable.rs` computes what its documents should add
-//! up to, and `issue.rs` issues the difference to what they do add up to (`ledger.rs`). So they agree with the order
+//! No command decides what to invoice. Whenever an order is stored, `billable.rs` finds how much of its ledger the documents
+//! should show, and `issue.rs` issues the difference to what they do show (`invoiced.rs`). So they agree with the ledger
 //! after any sequence of changes, and a number is used only by a command that succeeds.
 
 mod billable;
-mod classes;
+
 mod commands;
 mod content;
 #[cfg(test)]
 mod content_tests;
 mod event;
+mod invoiced;
 mod issue;
-mod ledger;
 mod local_tax;
 mod model;
 mod numbers;
@@ -28,8 +28,8 @@ mod tests;
 
 pub use commands::*;
 pub use event::{Event, Issued, Outcome};
+pub use invoiced::{Invoiced, Ledgers};
 pub(crate) use issue::reconcile;
-pub use ledger::{Class, Entry, Ledger, Ledgers, Subject};
 pub use local_tax::{ExchangeRate, LocalNumber, Warning};
 pub use model::{
     Buyer, Invoice, Invoices, InvoicesByNumber, Kind, Line, LineKind, PaymentMeans, Reference, Seller, Tax,

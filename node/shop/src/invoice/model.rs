@@ -7,6 +7,7 @@ use crate::calendar::Date;
 use crate::catalog::Sku;
 use crate::ids::{InvoiceId, OrderId};
 use crate::invoice::{ExchangeRate, LocalNumber, Warning};
+use crate::ledger::Reason;
 use crate::money::{Currency, Money};
 use crate::payment::Provider;
 use crate::payment::offline::BankAccount;
@@ -107,6 +108,9 @@ pub struct Invoice {
     /// What the settings lacked when an invoice was issued. The document does not show it.
     #[serde(with = "Since::<10>")]
     pub warnings: Vec<Warning>,
+    /// The change of the sale that has caused the document.
+    #[serde(with = "Since::<10>")]
+    pub reason: Option<Reason>,
 }
 
 storage::versioned!(Invoice, 1);

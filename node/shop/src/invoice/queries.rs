@@ -15,7 +15,7 @@ pub fn by_number(read: &dyn ReadBytes, number: &str) -> Result<Option<InvoiceId>
 
 /// Returns the invoices and credit notes of an order, oldest first.
 pub fn of_order(read: &dyn ReadBytes, order: OrderId) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
-    let ids = read.get::<Ledgers>(&order)?.map(|ledger| ledger.documents).unwrap_or_default();
+    let ids = read.get::<Ledgers>(&order)?.map(|invoiced| invoiced.documents).unwrap_or_default();
     let found = ids.into_iter().map(|id| Ok(invoice(read, id)?.map(|invoice| (id, invoice))));
     found.filter_map(Result::transpose).collect()
 }

@@ -46,6 +46,11 @@ impl Edit {
 }
 
 impl Order {
+    /// Returns the number of lines with which the order was placed.
+    pub(crate) fn placed_lines(&self) -> usize {
+        self.edits.first().map_or(self.lines.len(), |edit| edit.added.start.into())
+    }
+
     /// Adds a cancellation of units to the edits, if there are any.
     pub(crate) fn record_cancellation(&mut self, mut edit: Edit) -> Result<(), Rejection> {
         if self.edits.len() >= usize::from(u8::MAX) {

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::Describe;
 use crate::ids::{CustomerId, FulfilmentId, GiftCardId, OrderId};
+use crate::ledger::Reason;
 use crate::money::Money;
 use crate::order::CancelReason;
 
@@ -41,6 +42,8 @@ pub enum Event {
     GiftCardsRevoked(GiftCardsChanged),
     /// Staff have emailed one of the order's gift cards again, with a new code.
     GiftCardResent(GiftCardsChanged),
+    /// Staff have reduced a price, corrected the tax, or written off what is unpaid.
+    Adjusted(Adjusted),
 }
 
 /// An order was placed.
@@ -89,6 +92,14 @@ pub struct Edited {
     pub total: Money,
     /// What the customer has yet to pay.
     pub due: Money,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Adjusted {
+    pub order_id: OrderId,
+    pub number: u64,
+    pub reason: Reason,
+    pub amount: Money,
 }
 
 /// A shipment arrived.
@@ -156,6 +167,7 @@ impl Event {
             Self::TrackingChanged(changed) => changed.order_id,
             Self::EmailResent(resent) => resent.order_id,
             Self::Edited(edited) => edited.order_id,
+            Self::Adjusted(adjusted) => adjusted.order_id,
             Self::GiftCardsIssued(cards) | Self::GiftCardsRevoked(cards) | Self::GiftCardResent(cards) => {
                 cards.order_id
             }
@@ -191,6 +203,7 @@ impl Describe for Event {
             Self::UnitsCanceled(_) => "shopnode.order.units_canceled.v1",
             Self::PaymentRequested(_) => "shopnode.order.payment_requested.v1",
             Self::Edited(_) => "shopnode.order.edited.v1",
+            Self::Adjusted(_) => "shopnode.order.adjusted.v1",
             Self::GiftCardsIssued(_) => "shopnode.order.gift_cards_issued.v1",
             Self::GiftCardsRevoked(_) => "shopnode.order.gift_cards_revoked.v1",
             Self::GiftCardResent(_) => "shopnode.order.gift_card_resent.v1",

@@ -3,6 +3,7 @@
 //! The slice owns an order's status and its totals. It never talks to a payment provider, and changes stock
 //! only through the inventory.
 
+mod adjustments;
 mod agreement;
 mod by_number;
 #[cfg(test)]
@@ -35,6 +36,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{DraftId, OrderId};
 use crate::time::Timestamp;
 
+pub use adjustments::{Adjustment, MAX_ADJUSTMENTS};
 pub use agreement::{Agreement, DraftDiscount, DraftLine};
 pub use by_number::by_number;
 pub use commands::*;
@@ -42,8 +44,8 @@ pub use delivery::{Deliveries, Delivery};
 pub(crate) use edits::check_revision;
 pub use edits::{Edit, MAX_EDITS};
 pub use event::{
-    CancelOptions, Corrected, Delivered, Edited, EmailResent, Event, GiftCardsChanged, OrderChanged, Placed,
-    Shipped, TrackingChanged, UnitsCanceled,
+    Adjusted, CancelOptions, Corrected, Delivered, Edited, EmailResent, Event, GiftCardsChanged,
+    OrderChanged, Placed, Shipped, TrackingChanged, UnitsCanceled,
 };
 pub use gift_cards::{MAX_GIFT_CARDS, Recipient};
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};

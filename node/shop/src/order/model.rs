@@ -11,7 +11,9 @@ use crate::ids::{
     CartId, ClientId, CustomerId, GiftCardId, OrderId, PaymentId, ProductId, ReturnId, VariantId,
 };
 use crate::inventory::Allocation;
+use crate::ledger;
 use crate::money::{Currency, Money};
+use crate::order::Adjustment;
 use crate::order::{Edit, Recipient, Totals};
 use crate::payment::{Attempt, Refund, RefundState, State};
 use crate::pricing::Breakdown;
@@ -193,11 +195,15 @@ pub struct Order {
     pub exchange_of: Option<ReturnId>,
     /// Whether it has an accepted withdrawal that staff have neither declined nor dismissed.
     pub has_withdrawal: bool,
+    /// What staff have taken off the price or written off, oldest first.
+    pub adjustments: Vec<Adjustment>,
+    /// Empty in stored responses, and for an older order until it changes: read it with [`ledger::entries`].
+    pub ledger: Vec<ledger::Entry>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
-    returns since 9, exchange_of since 9, has_withdrawal since 10);
+    returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10);
 
 storage::versioned!(Order, 1);
 
@@ -288,6 +294,11 @@ impl Order {
 
     /// Returns the minor units that are still to be paid; below 0 if more was paid than the total.
     pub fn due(&self) -> i64 {
+        self.unpaid() - self.bad_debt()
+    }
+
+    /// As [`Order::due`], with what is written off.
+    pub fn unpaid(&self) -> i64 {
         let written_off: i64 = self.edits.iter().map(|edit| edit.written_off).sum();
         self.totals.total + written_off
             - self.credited()

@@ -7,6 +7,7 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice;
+use crate::ledger;
 use crate::order::model::MAX_HISTORY;
 use crate::order::{Order, Orders, OrdersByStatus, Status, gift_cards, guest_orders};
 use crate::payment::by_state::{States, relist};
@@ -22,6 +23,8 @@ use crate::time::Timestamp;
 pub(crate) struct Draft {
     pub id: OrderId,
     pub order: Order,
+    /// The number of events that the command had emitted when it loaded the order.
+    events_before: usize,
     status_before: Status,
     in_work_before: bool,
     states_before: States,
@@ -45,9 +48,10 @@ impl Draft {
     }
 
     pub(crate) fn find(ctx: &Ctx<'_, '_>, id: OrderId) -> Result<Option<Self>, Halt> {
-        let Some(order) = ctx.tx.get::<Orders>(&id)? else {
+        let Some(mut order) = ctx.tx.get::<Orders>(&id)? else {
             return Ok(None);
         };
+        ledger::open(ctx, id, &mut order)?;
         let (status_before, in_work_before) = (order.status, in_work(&order));
         let states_before = States::of(&order);
         let failed_refund_before = has_failed_refund(&order);
@@ -57,6 +61,7 @@ impl Draft {
         Ok(Some(Self {
             id,
             order,
+            events_before: ctx.events.len(),
             status_before,
             in_work_before,
             states_before,
@@ -77,6 +82,7 @@ impl Draft {
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;
         payment::check_invariants(&self.order)?;
         receivable::before_invoicing(ctx, &mut self.order);
+        ledger::record(ctx, &mut self.order, self.events_before);
         invoice::reconcile(ctx, self.id, &self.order)?;
         receivable::after_invoicing(ctx, self.id, &mut self.order)?;
         if ctx.first_seq() < ctx.next_seq() {
@@ -105,15 +111,13 @@ impl Draft {
             guest_orders::listed_under(&self.order),
         )?;
         ctx.tx.put::<Orders>(&self.id, &self.order)?;
-        self.order.personal = None;
-        Ok((self.id, self.order))
+        Ok((self.id, self.order.into_response()))
     }
 
     /// Returns the unchanged order without personal data, for the response to a command that had nothing to
     /// change.
-    pub(crate) fn unchanged(mut self) -> (OrderId, Order) {
-        self.order.personal = None;
-        (self.id, self.order)
+    pub(crate) fn unchanged(self) -> (OrderId, Order) {
+        (self.id, self.order.into_response())
     }
 
     /// Stores that a call was made or answered. Use it only where there is no event, no new revision, and no
@@ -123,6 +127,13 @@ impl Draft {
         relist(ctx, self.id, self.states_before, States::of(&self.order))?;
         ctx.tx.put::<Orders>(&self.id, &self.order)?;
         Ok(())
+    }
+}
+
+impl Order {
+    /// Responses are stored for a week, so they leave out what is personal or that they do not show.
+    pub(super) fn into_response(self) -> Self {
+        Self { personal: None, ledger: Vec::new(), ..self }
     }
 }
 

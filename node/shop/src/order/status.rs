@@ -26,7 +26,7 @@ impl Order {
                 PaymentStatus::Refunded
             } else if refunded > 0 {
                 PaymentStatus::PartiallyRefunded
-            } else if self.is_paid() {
+            } else if self.unpaid() <= 0 {
                 PaymentStatus::Paid
             } else {
                 PaymentStatus::PartiallyPaid

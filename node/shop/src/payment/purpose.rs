@@ -35,6 +35,9 @@ pub enum RefundReason {
     CustomerRequest,
     Goodwill,
     Other,
+    /// Only an adjustment of the order gives this reason and the next.
+    PriceReduction,
+    TaxCorrection,
 }
 
 /// Refunded units of a line.
@@ -69,7 +72,10 @@ impl Purpose {
         let failed = order.refunds.iter().rfind(|refund| refund.has_failed());
         match failed.filter(|failed| amount <= failed.amount && has_failed_refund(order)) {
             Some(repeated) => repeated.purpose.clone(),
-            None if is_all => Some(Self::of_rest(order)),
+            // Giving back a part payment leaves the items sold.
+            None if is_all && !order.open_attempt().is_some_and(|(_, attempt)| attempt.is_rest) => {
+                Some(Self::of_rest(order))
+            }
             None => Some(Self::default()),
         }
     }
@@ -166,13 +172,10 @@ impl Order {
 /// Returns what was paid for the next shipped units of a line. The caller has checked that it has so many.
 pub(crate) fn value_of(order: &Order, position: u8, quantity: u32) -> Totals {
     let Some(line) = order.lines.get(usize::from(position)) else { return Totals::default() };
-    let subtotal = line.unit_price * i64::from(quantity);
+
     // Cancellations count units from the first and refunds from the last, so their rounded values add up to the line.
     let taken = line.quantity - order.refunded_units(position) - quantity;
-    match order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(position))) {
-        Some(priced) => priced.value(quantity, taken, line.quantity),
-        None => Totals { subtotal, total: subtotal, ..Totals::default() },
-    }
+    order.adjusted_value(position, quantity, taken)
 }
 
 fn purposes(order: &Order) -> impl Iterator<Item = &Purpose> {

@@ -150,7 +150,7 @@ fn beyond_total(order: &Order, returned: i64) -> i64 {
     if order.edits.is_empty() {
         order.captured() + order.credited() - returned - order.totals.total
     } else {
-        -order.due()
+        -order.unpaid()
     }
 }
 

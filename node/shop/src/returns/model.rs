@@ -211,13 +211,14 @@ impl Order {
         found.map_or(ReturnStatus::None, |(_, status)| status)
     }
 
-    /// Returns what returns have taken off the amount that was due, and when.
+    /// Returns what returns and adjustments have taken off the amount that was due, and when.
     pub fn credits(&self) -> impl Iterator<Item = (Timestamp, &Purpose)> {
         let settlements = self.returns.iter().filter_map(|one| one.settlement.as_ref());
-        settlements.map(|settlement| (settlement.at, &settlement.credit))
+        let adjustments = self.adjustments.iter().map(|adjustment| (adjustment.at, &adjustment.credit));
+        settlements.map(|settlement| (settlement.at, &settlement.credit)).chain(adjustments)
     }
 
-    /// Returns the minor units by which returns have lowered what was due.
+    /// Returns the minor units by which returns and adjustments have lowered what was due.
     pub fn credited(&self) -> i64 {
         self.credits().map(|(_, credit)| credit.total()).sum()
     }

@@ -77,7 +77,7 @@ impl Plan {
             let detail = format!("at most {} can be deducted", money(plan.items.total));
             return Err(Rejection::at(Code::AmountExceeded, "/refund/deduction", detail));
         }
-        let due = order.due().max(0);
+        let due = order.unpaid().max(0);
         if due > 0 {
             payment::check_at_rest(id.order(), order)?;
         }

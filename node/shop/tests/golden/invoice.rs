@@ -1,10 +1,10 @@
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
-    Buyer, Class, Counter, Entry, Event, ExchangeRate, Invoice, InvoiceSettings, Invoicing, IssueOn, Issued,
-    Kind, Ledger, Line, LineKind, LocalNumber, Outcome, PaymentMeans, Reference, Seller, Subject, Tax,
-    TaxGroup, Warning,
+    Buyer, Counter, Event, ExchangeRate, Invoice, InvoiceSettings, Invoiced, Invoicing, IssueOn, Issued,
+    Kind, Line, LineKind, LocalNumber, Outcome, PaymentMeans, Reference, Seller, Tax, TaxGroup, Warning,
 };
+use shop::ledger::{Class, Posting, Subject};
 use shop::payment::Provider;
 use shop::payment::offline::BankAccount;
 use shop::pricing::tax::TaxReason;
@@ -89,6 +89,7 @@ fn credit_note() -> Invoice {
         payment_means: None,
         replaces: Vec::new(),
         exchange_rate: None,
+        reason: None,
         warnings: Vec::new(),
     }
 }
@@ -108,14 +109,14 @@ fn invoice() {
         ..InvoiceSettings::default()
     };
     let class = Class { reason: Some(TaxReason::GiftCard), taxes: vec![1] };
-    let ledger = Ledger {
+    let ledger = Invoiced {
         documents: vec![id],
         replaced: 2,
         by_shipment: true,
         is_test: false,
         whole_lines: 3,
         refunds: 4,
-        entries: vec![Entry { subject: Subject::Item(5), class, units: 2, net: 1000, taxes: vec![190] }],
+        postings: vec![Posting { subject: Subject::Item(5), class, units: 2, net: 1000, taxes: vec![190] }],
     };
     let account = BankAccount {
         holder: "Tea Ltd".into(),

@@ -10,16 +10,11 @@ use shopnode_api_types::books::{DifferenceFigures, Movement, MovementKind};
 use super::{Books, OrderFacts, Totals, add, get};
 use crate::Error;
 
-/// Payments and refunds. A provider takes a refund from the shop's balance at once, and puts it back if it fails, so a later
-/// failure changes no past period. A manual refund leaves when staff have sent it.
+/// The money in the ledgers. The disputes of an older order are missing there until its ledger is opened.
 const MOVEMENTS: &str = "
-    SELECT order_id, 0 AS kind, id, captured_at AS at, currency, captured AS amount,
-        provider = 'gift_card' OR return_id IS NOT NULL AS is_credit
-    FROM payments WHERE captured_at IS NOT NULL
-    UNION ALL SELECT order_id, 1, id, paid_at, currency, -amount, gift_card_id IS NOT NULL OR destination != 'payment'
-    FROM refunds WHERE paid_at IS NOT NULL
-    UNION ALL SELECT order_id, 2, id, updated_at, currency, amount, 0
-    FROM refunds WHERE paid_at IS NOT NULL AND status = 'failed'";
+    SELECT order_id, reason, id, at, currency, amount, is_store_credit FROM movements
+    UNION ALL SELECT order_id, 'dispute', payment_id, decided_at, currency, -amount, 0 FROM dispute_losses d
+    WHERE NOT EXISTS (SELECT 1 FROM movements m WHERE m.order_id = d.order_id AND m.reason = 'dispute')";
 
 /// What happened to an order in the period.
 struct Change {
@@ -62,10 +57,7 @@ pub(super) fn reconcile(
         books.documents.push(get(row, 0)?);
     }
 
-    let mut select = db.prepare(&format!(
-        "SELECT * FROM ({MOVEMENTS} UNION ALL SELECT order_id, 3, payment_id, decided_at, currency, -amount, 0 FROM dispute_losses)
-         WHERE at >= ? AND at < ?"
-    ))?;
+    let mut select = db.prepare(&format!("SELECT * FROM ({MOVEMENTS}) WHERE at >= ? AND at < ?"))?;
     let mut rows = select.query(params![times[0], times[1]])?;
     while let Some(row) = rows.next()? {
         let (order, currency, amount): (OrderId, Currency, i64) = (get(row, 0)?, get(row, 4)?, row.get(5)?);
@@ -74,18 +66,19 @@ pub(super) fn reconcile(
             continue;
         }
         let sums = &mut totals.of(currency).money;
-        let (kind, sum) = match row.get::<_, u8>(1)? {
-            0 => (MovementKind::Payment(get(row, 2)?), &mut sums.payments),
-            1 => (MovementKind::Refund(get(row, 2)?), &mut sums.refunds),
-            2 => (MovementKind::FailedRefund(get(row, 2)?), &mut sums.refunds),
+        let is_store_credit: bool = row.get(6)?;
+        let (kind, sum) = match row.get_ref(1)?.as_str().unwrap_or_default() {
+            "payment" => (MovementKind::Payment(get(row, 2)?), &mut sums.payments),
+            "refund" if amount < 0 || is_store_credit => {
+                (MovementKind::Refund(get(row, 2)?), &mut sums.refunds)
+            }
+            "refund" => (MovementKind::FailedRefund(get(row, 2)?), &mut sums.refunds),
             _ => (MovementKind::Dispute(get(row, 2)?), &mut sums.lost_disputes),
         };
         add(sum, amount)?;
-        add(if row.get(6)? { &mut sums.store_credit } else { &mut sums.received }, amount)?;
-        if !matches!(kind, MovementKind::Dispute(_)) {
-            add(&mut sums.total, amount)?;
-            note(order, currency, -amount, false)?;
-        }
+        add(if is_store_credit { &mut sums.store_credit } else { &mut sums.received }, amount)?;
+        add(&mut sums.total, amount)?;
+        note(order, currency, -amount, false)?;
         books.movements.push(Movement { at: get(row, 3)?, kind, amount });
     }
     books.documents.sort_unstable();

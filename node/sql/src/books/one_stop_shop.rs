@@ -84,7 +84,7 @@ pub fn one_stop_shop(
     }
 
     let mut derived = BTreeSet::new();
-    sum::<0>(db, &report.period, Sold::Here, Some("taxes"), |entry, _| {
+    sum::<0>(db, &report.period, Sold::Here, invoicing, Some("taxes"), |entry, _| {
         let mut items = entry.items;
         while !items.is_empty() {
             let (key, values) = packed::take(&mut items).ok_or_else(damaged)?;
@@ -96,7 +96,6 @@ pub fn one_stop_shop(
             let order: OrderId = parse(&entry.order_id()?)?;
             if !counts_by_documents(&orders, order)?
                 && let Some(state) = places.member_state(&area, &country, order)?
-                && !orders.is_test(order)?
             {
                 let of_sale = if entry.is_sale { quarter } else { Quarter::at(order.created_at(), zone) };
                 count((entry.currency()?, of_sale, state), group.percent, figures.net, figures.tax)?;

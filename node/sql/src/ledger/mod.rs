@@ -1,23 +1,24 @@
-//! The ledger of an order: an entry for its sale, and one for each addition, refund or cancellation. `docs/reports.md` has
-//! the rules.
+//! Turns the entries of an order's [ledger](shop::ledger) into the figures of the reports. It only adds postings up.
 //!
-//! An entry is the difference between two rounded states of the order, so all entries add up to the cent.
+//! A sale has the postings "2 mugs, 25.04 + 4.76" and "shipping, 4.12 + 0.78". They become one order with two units, `sales` of
+//! 25.04 for the mug, `shipping` of 4.12 for no product, and 29.16 + 5.54 under VAT at 19 %.
 
-mod history;
-mod parts;
+mod groups;
 mod past;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
+
 use shop::Timestamp;
 use shop::ids::ProductId;
+use shop::ledger::{self, Posting, Reason, Subject};
 use shop::order::{Line, Order};
 use shop::pricing::promotion::PromotionStatus;
-use shop::pricing::{Breakdown, spread};
+use shop::pricing::spread;
 use shopnode_api_types::report::{SalesFigures, TaxFigures, TaxGroup};
 
-use self::history::Taken;
-use self::parts::Part;
+use self::groups::Groups;
 
 pub(crate) struct Ledger<'a> {
     pub groups: Vec<TaxGroup>,
@@ -47,64 +48,67 @@ enum Kind {
 
 impl<'a> Ledger<'a> {
     /// Returns `None` if the order is not a sale.
-    pub fn of(order: &'a Order, placed_at: Timestamp, country: Option<&str>) -> Option<Self> {
-        if !history::is_sale(order) || order.lines.iter().all(Line::is_gift_card) {
+    pub fn of(order: &'a Order, recorded: &[ledger::Entry]) -> Option<Self> {
+        if recorded.iter().all(|entry| entry.postings.is_empty())
+            || order.lines.iter().all(Line::is_gift_card)
+        {
             return None;
         }
-        let (parts, groups) = parts::of(order, country);
-        let history = history::of(order, &parts);
-        let book = Book { order, parts: &parts, groups: groups.len() };
-        let mut entries = vec![book.entry(Kind::Sale, placed_at, &history.unsold, &history::all(&parts))];
-        let mut before = &history.unsold;
-        for (kind, at, after) in &history.steps {
-            let (from, to) = if *kind == Kind::Addition { (after, before) } else { (before, after) };
-            entries.push(book.entry(*kind, placed_at.max(*at), from, to));
-            before = after;
+        let (mut groups, mut entries) = (Groups::of(order), Vec::new());
+        for (position, entry) in recorded.iter().enumerate().filter(|(_, entry)| !entry.postings.is_empty()) {
+            let goods = |end: usize| ledger::without_gift_cards(order, ledger::balance(&recorded[..end]));
+            let postings = match order.has_gift_cards() {
+                true => Cow::Owned(ledger::difference(&goods(position), goods(position + 1))),
+                false => Cow::Borrowed(&entry.postings[..]),
+            };
+            let kind = match entry.reason {
+                Reason::Sale => Kind::Sale,
+                Reason::ItemsAdded => Kind::Addition,
+                _ if postings.is_empty() => continue,
+                _ => Kind::Refund,
+            };
+            entries.push(Entry::of(order, kind, entry.at, &postings, &mut groups));
         }
-        Some(Ledger { groups, entries })
+        entries.iter_mut().for_each(|entry| entry.taxes.resize(groups.all.len(), TaxFigures::default()));
+        Some(Ledger { groups: groups.all, entries })
     }
 }
 
-struct Book<'a, 'b> {
-    order: &'a Order,
-    parts: &'b [Part],
-    groups: usize,
-}
-
-impl<'a> Book<'a, '_> {
-    /// Returns the entry for what lies between two states.
-    fn entry(&self, kind: Kind, at: Timestamp, from: &[Taken], to: &[Taken]) -> Entry<'a> {
-        let (discounts, promotions) = self.discounts(kind, from, to);
-        let (mut whole, mut products) = (Amounts::default(), Vec::<(ProductId, Amounts)>::new());
-        let mut taxes = vec![(0, 0); self.groups];
-        for (position, part) in self.parts.iter().enumerate().filter(|(_, part)| !part.is_gift_card) {
-            let (from, to) = (from[position], to[position]);
-            let between = |first, last| {
-                let tax = part.tax_in(last) - part.tax_in(first);
-                Amounts {
-                    units: to.units - from.units,
-                    discounts: discounts[position],
-                    net: last - first - tax,
-                    tax,
-                }
-            };
-            whole.add(between(from.amount, to.amount), 1);
-            if let Some(line) = self.order.lines.get(position) {
-                match products.iter_mut().find(|(product, _)| *product == line.product) {
-                    Some((_, amounts)) => amounts.add(between(from.named, to.named), 1),
-                    None => products.push((line.product, between(from.named, to.named))),
-                }
+impl<'a> Entry<'a> {
+    fn of(
+        order: &'a Order,
+        kind: Kind,
+        at: Timestamp,
+        postings: &[Posting],
+        groups: &mut Groups<'_>,
+    ) -> Self {
+        let sign = if kind == Kind::Refund { -1 } else { 1 };
+        let mut discounts = Discounts::of(order);
+        let on_shipping = if kind == Kind::Sale { discounts.add_shipping() } else { 0 };
+        let mut other = Amounts { discounts: on_shipping, ..Amounts::default() };
+        let (mut products, mut taxes) = (Vec::<(ProductId, Amounts)>::new(), Vec::<(i64, i64)>::new());
+        for posting in postings {
+            let mut amounts =
+                Amounts { units: posting.units, discounts: 0, net: posting.net, tax: posting.tax() };
+            if let Subject::Item(position) = posting.subject
+                && let Some(line) = order.lines.get(usize::from(position))
+            {
+                amounts.discounts =
+                    if kind == Kind::Refund { 0 } else { discounts.add_units(position, line, posting.units) };
+                let known = products.iter().position(|(product, _)| *product == line.product);
+                let at = known.unwrap_or(products.len());
+                products.extend(known.is_none().then_some((line.product, Amounts::default())));
+                products[at].1.add(amounts, sign);
+            } else {
+                other.add(amounts, sign);
             }
-            for (amount, sign) in [(to.amount, 1), (from.amount, -1)] {
-                for levy in part.levies_in(amount) {
-                    if let Some((net, tax)) = taxes.get_mut(levy.group) {
-                        (*net, *tax) = (*net + sign * levy.net, *tax + sign * levy.tax);
-                    }
-                }
+            for (group, tax) in groups.taxes_of(posting) {
+                taxes.resize(taxes.len().max(group + 1), (0, 0));
+                taxes[group] = (taxes[group].0 + sign * posting.net, taxes[group].1 + sign * tax);
             }
         }
-        let mut other = whole;
-        products.iter().for_each(|(_, amounts)| other.add(*amounts, -1));
+        let mut whole = other;
+        products.iter().for_each(|(_, amounts)| whole.add(*amounts, 1));
         let products = products.into_iter().map(|(product, amounts)| (Some(product), amounts, 0));
         let products = products
             .chain([(None, other, other.net)])
@@ -115,46 +119,57 @@ impl<'a> Book<'a, '_> {
             figures: whole.figures(kind, other.net),
             products: products.collect(),
             taxes: taxes.into_iter().map(|(net, tax)| tax_figures(kind, net, tax)).collect(),
-            promotions,
+            promotions: discounts.by_promotion(),
+        }
+    }
+}
+
+/// What each promotion of an order has taken off the things that one entry sells.
+struct Discounts<'a> {
+    order: &'a Order,
+    amounts: Vec<i64>,
+}
+
+impl<'a> Discounts<'a> {
+    fn of(order: &'a Order) -> Self {
+        Self { order, amounts: vec![0; order.pricing.as_ref().map_or(0, |pricing| pricing.promotions.len())] }
+    }
+
+    fn add(&mut self, promotion: u16, amount: i64) {
+        if let Some(sum) = self.amounts.get_mut(usize::from(promotion)) {
+            *sum += amount;
         }
     }
 
-    /// Returns the discount on each part, and that of each promotion. A refund has none.
-    fn discounts(&self, kind: Kind, unsold: &[Taken], to: &[Taken]) -> (Vec<i64>, Vec<(&'a str, i64)>) {
-        let mut of_parts = vec![0; self.parts.len()];
-        let Some(Breakdown { lines, promotions, shipping, .. }) = self.order.pricing.as_deref() else {
-            return (of_parts, Vec::new());
-        };
-        let mut of_promotions = vec![0; promotions.len()];
-        if kind == Kind::Sale {
-            of_promotions = promotions.iter().map(|promotion| promotion.amount).collect();
-            of_parts[self.parts.len() - 1] = shipping.as_ref().map_or(0, |charge| charge.discount);
-            for (position, (priced, line)) in lines.iter().zip(&self.order.lines).enumerate() {
-                let lost = priced.value(unsold[position].units as u32, 0, line.quantity).discount.max(0);
-                of_parts[position] = priced.discount - lost;
-                let weights: Vec<i64> = priced.discounts.iter().map(|share| share.amount).collect();
-                for (share, lost) in priced.discounts.iter().zip(spread(lost, &weights)) {
-                    if let Some(amount) = of_promotions.get_mut(usize::from(share.promotion)) {
-                        *amount -= lost;
-                    }
-                }
-            }
-        }
-        if kind == Kind::Addition {
-            for (position, priced) in lines.iter().enumerate().filter(|(at, _)| unsold[*at] != to[*at]) {
-                of_parts[position] = priced.discount;
-                for share in &priced.discounts {
-                    if let Some(amount) = of_promotions.get_mut(usize::from(share.promotion)) {
-                        *amount += share.amount;
-                    }
-                }
-            }
-        }
-        let applied = promotions
+    /// Adds what the promotions have beyond their lines, and returns the discount on shipping.
+    fn add_shipping(&mut self) -> i64 {
+        let Some(pricing) = &self.order.pricing else { return 0 };
+        (0..).zip(&pricing.promotions).for_each(|(at, promotion)| self.add(at, promotion.amount));
+        pricing
+            .lines
             .iter()
-            .zip(of_promotions)
-            .filter(|(result, _)| result.status == PromotionStatus::Applied);
-        (of_parts, applied.map(|(result, amount)| (result.name.as_str(), amount)).collect())
+            .flat_map(|line| &line.discounts)
+            .for_each(|share| self.add(share.promotion, -share.amount));
+        pricing.shipping.as_ref().map_or(0, |charge| charge.discount)
+    }
+
+    /// Adds the discount on the last units of a line, and returns it.
+    fn add_units(&mut self, position: u8, line: &Line, units: i64) -> i64 {
+        let priced = self.order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(position)));
+        let Some(priced) = priced else { return 0 };
+        let unsold =
+            priced.value(line.quantity.saturating_sub(units as u32), 0, line.quantity).discount.max(0);
+        let weights = Vec::from_iter(priced.discounts.iter().map(|share| share.amount));
+        for (share, unsold) in priced.discounts.iter().zip(spread(unsold, &weights)) {
+            self.add(share.promotion, share.amount - unsold);
+        }
+        priced.discount - unsold
+    }
+
+    fn by_promotion(self) -> Vec<(&'a str, i64)> {
+        let all = self.order.pricing.iter().flat_map(|pricing| &pricing.promotions).zip(self.amounts);
+        let applied = all.filter(|(result, _)| result.status == PromotionStatus::Applied);
+        applied.map(|(result, amount)| (result.name.as_str(), amount)).collect()
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 
 use rusqlite::Connection;
 use shop::ids::ProductId;
+use shop::invoice::Invoicing;
 use shopnode_api_types::report::{Days, SalesFigures, SalesGrouping, SalesReport, SalesRow, SalesTotal};
 
 use super::sums::{Sold, add, damaged, sum};
@@ -19,7 +20,13 @@ const TITLE: &str = "SELECT coalesce((SELECT title FROM products WHERE id = ?1),
 ///
 /// # Errors
 /// `query_limit_exceeded` if a sum overflows, and when the database cannot be read.
-pub fn sales(db: &Connection, days: Days, by: SalesGrouping, limit: usize) -> Result<SalesReport, Error> {
+pub fn sales(
+    db: &Connection,
+    invoicing: &Invoicing,
+    days: Days,
+    by: SalesGrouping,
+    limit: usize,
+) -> Result<SalesReport, Error> {
     let column = match by {
         SalesGrouping::Day | SalesGrouping::Country => None,
         SalesGrouping::Product => Some("products"),
@@ -27,7 +34,7 @@ pub fn sales(db: &Connection, days: Days, by: SalesGrouping, limit: usize) -> Re
     };
     let dates: Vec<String> = days.starts.iter().map(|(date, _)| date.to_string()).collect();
     let mut sold_in: HashMap<Vec<u8>, String> = HashMap::new();
-    let currencies = sum(db, &days.period, Sold::Anywhere, column, |entry, sums| {
+    let currencies = sum(db, &days.period, Sold::Anywhere, invoicing, column, |entry, sums| {
         add(&mut sums.total, entry.figures.values())?;
         let key: &[u8] = match by {
             SalesGrouping::Day => {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use foldhash::fast::RandomState;
 use rusqlite::{Connection, Row, ffi, params};
 use shop::ids::OrderId;
+use shop::invoice::Invoicing;
 use shop::{Currency, Timestamp};
 use shopnode_api_types::report::{Period, SalesFigures};
 use smallvec::SmallVec;
@@ -87,6 +88,7 @@ pub(crate) fn sum<const N: usize>(
     db: &Connection,
     period: &Period,
     sold: Sold,
+    invoicing: &Invoicing,
     column: Option<&'static str>,
     mut count: impl FnMut(&Entry<'_>, &mut Sums<N>) -> Result<(), Error>,
 ) -> Result<BTreeMap<Currency, Sums<N>>, Error> {
@@ -94,7 +96,10 @@ pub(crate) fn sum<const N: usize>(
     let [first, end] = [period.starts_at, period.ends_at].map(|at| OrderId::least_at(at).to_string());
     let column = column.unwrap_or("x''");
     let past = format!("SELECT at, figures, {column}, order_id FROM past_ledger WHERE at >= ?3 AND at < ?4");
-    for query in queries(column).into_iter().chain((sold == Sold::Anywhere).then_some(past)) {
+    for query in queries(column, invoicing.settings.separate_test_orders)
+        .into_iter()
+        .chain((sold == Sold::Anywhere).then_some(past))
+    {
         let mut select = db.prepare(&query)?;
         let mut rows =
             select.query(params![first, end, period.starts_at.millis(), period.ends_at.millis()])?;
@@ -125,11 +130,15 @@ fn currency(code: [u8; 3]) -> Result<Currency, Error> {
 }
 
 /// Returns the queries for the entries of the period's own orders, and for the later entries of earlier ones.
-pub(super) fn queries(column: &str) -> [String; 2] {
-    let select = format!("SELECT at, figures, {column}, order_id FROM ledger");
+/// As in the books, a test order is left out if its documents are tests. Without any, `separate_test_orders` decides.
+pub(super) fn queries(column: &str, separate_test_orders: bool) -> [String; 2] {
+    let select = format!(
+        "SELECT at, figures, {column}, order_id FROM ledger WHERE (NOT is_test OR NOT coalesce(
+            (SELECT min(is_test) FROM invoices WHERE order_id = ledger.order_id), {separate_test_orders}))"
+    );
     [
-        format!("{select} WHERE order_id >= ?1 AND order_id < ?2 AND +at < ?4"),
-        format!("{select} WHERE entry > 0 AND at >= ?3 AND at < ?4 AND +order_id < ?1"),
+        format!("{select} AND order_id >= ?1 AND order_id < ?2 AND +at < ?4"),
+        format!("{select} AND entry > 0 AND at >= ?3 AND at < ?4 AND +order_id < ?1"),
     ]
 }
 

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use rusqlite::Connection;
+use shop::invoice::Invoicing;
 use shopnode_api_types::report::{Period, SalesFigures, TaxFigures, TaxGroup, TaxReport, TaxRow, TaxTotal};
 
 use super::sums::{Sold, add, damaged, sum};
@@ -13,8 +14,8 @@ use crate::tables::tax_group;
 ///
 /// # Errors
 /// `query_limit_exceeded` if a sum overflows, and when the database cannot be read.
-pub fn tax(db: &Connection, period: Period, limit: usize) -> Result<TaxReport, Error> {
-    let currencies = sum(db, &period, Sold::Anywhere, Some("taxes"), |entry, sums| {
+pub fn tax(db: &Connection, invoicing: &Invoicing, period: Period, limit: usize) -> Result<TaxReport, Error> {
+    let currencies = sum(db, &period, Sold::Anywhere, invoicing, Some("taxes"), |entry, sums| {
         let SalesFigures { sales, shipping, refunds, net, tax, .. } = entry.figures;
         let (sales_tax, refunds_tax) = if entry.is_sale { (tax, 0) } else { (0, -tax) };
         let total = TaxFigures { sales: sales + shipping, sales_tax, refunds, refunds_tax, net, tax };

@@ -27,6 +27,7 @@ use shop::payment::gift_card_history::GiftCardHistory;
 use shop::user::Customers;
 use shop::withdrawal::Withdrawals;
 
+pub(crate) use self::orders::{address, country};
 pub(crate) use self::sales::tax_group;
 use crate::record::Source;
 

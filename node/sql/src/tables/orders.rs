@@ -9,7 +9,7 @@ use shop::user::{Address, Scope};
 use super::lists::{self, ORDER_MARKS, ORDER_WORDS};
 use super::payments::{self, PAYMENTS, REFUNDS};
 use super::returns::{self, RETURN_LINES, RETURNS};
-use super::sales::{self, LEDGER, ORDER_TAXES};
+use super::sales::{self, LEDGER, MOVEMENTS, ORDER_TAXES};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
@@ -25,6 +25,7 @@ impl Projected for Orders {
         &PROMOTION_USES,
         &ORDER_TAXES,
         &LEDGER,
+        &MOVEMENTS,
         &ORDER_WORDS,
         &ORDER_MARKS,
     ];
@@ -54,13 +55,13 @@ impl Projected for Orders {
 }
 
 /// Returns the shipping address, or else the billing address.
-fn address(order: &Order) -> Option<&Address> {
+pub(crate) fn address(order: &Order) -> Option<&Address> {
     let personal = order.personal.as_ref()?.reveal();
     personal.shipping_address.as_ref().or(personal.billing_address.as_ref())
 }
 
 /// Returns the country of an order. After an erasure, only its tax tells it.
-pub(super) fn country(order: &Order) -> Option<&str> {
+pub(crate) fn country(order: &Order) -> Option<&str> {
     let taxed_in = || Some(order.pricing.as_ref()?.taxes.first()?.area.country());
     address(order).map(|address| address.country.as_str()).or_else(taxed_in)
 }

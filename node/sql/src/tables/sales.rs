@@ -1,22 +1,29 @@
-//! The ledger of each order, from which reports are summed, and its tax by rate.
+//! The ledger of each order, from which reports and the books are summed, and its tax by rate.
 
 use rusqlite::types::Value;
-use shop::ids::OrderId;
+use shop::ids::{OrderId, PaymentId, RefundId};
+use shop::ledger::{self, Movement, Reason};
 use shop::order::Order;
+use shop::payment::{Attempt, queries};
 use shop::user::Scope;
 use shopnode_api_types::report::{SalesFigures, TaxFigures, TaxGroup};
 
 use super::orders::country;
 use crate::ledger::{Entry, Ledger};
 use crate::packed::pack;
-use crate::schema::{Kind, Rows, table};
+use crate::schema::{Kind, Rows, json, table};
 
 pub(super) fn add_all(rows: &mut Rows, id: OrderId, order: &Order) {
-    let country = country(order);
-    let Some(Ledger { groups, entries }) = Ledger::of(order, id.created_at(), country) else { return };
-    let market = [order.currency.as_str(), country.unwrap_or_default()].concat();
+    let recorded = ledger::entries(order);
+    for (position, entry) in recorded.iter().enumerate() {
+        if let Some(money) = entry.money {
+            add_movement(rows, id, order, position, entry, money);
+        }
+    }
+    let Some(Ledger { groups, entries }) = Ledger::of(order, &recorded) else { return };
+    let market = [order.currency.as_str(), country(order).unwrap_or_default()].concat();
     for (position, entry) in entries.iter().enumerate() {
-        add_entry(rows, id, position, entry, &market, &groups);
+        add_entry(rows, id, order, position, entry, &market, &groups);
     }
     for (position, group) in groups.iter().enumerate() {
         let sum = |at: usize| entries.iter().map(|entry| entry.taxes[position].values()[at]).sum();
@@ -30,7 +37,7 @@ pub(super) fn add_all(rows: &mut Rows, id: OrderId, order: &Order) {
 table! {
     /// The entries of each order's ledger. Ids sort by time, so the primary key finds the sales of a period.
     LEDGER { name: "ledger", owner: &["order_id"], key: &["order_id", "entry"], indexes: &["(at) WHERE entry > 0"] }
-    fn add_entry(id: OrderId, position: usize, entry: &Entry<'_>, market: &str, groups: &[TaxGroup]) {
+    fn add_entry(id: OrderId, order: &Order, position: usize, entry: &Entry<'_>, market: &str, groups: &[TaxGroup]) {
         order_id TEXT = id,
         /// 0 for the sale
         entry INTEGER = position,
@@ -41,6 +48,30 @@ table! {
         products BLOB = pack_products(entry),
         taxes BLOB = pack_taxes(entry, groups),
         promotions BLOB = pack_promotions(entry),
+        is_test INTEGER = order.is_test(),
+    }
+}
+
+table! {
+    /// The entries that move money.
+    MOVEMENTS { name: "movements", owner: &["order_id"], key: &["order_id", "entry"], indexes: &["(at)"] }
+    fn add_movement(id: OrderId, order: &Order, position: usize, entry: &ledger::Entry, money: Movement) {
+        order_id TEXT = id,
+        entry INTEGER = position,
+        at TEXT = entry.at,
+        /// `payment`, `refund` or `dispute`
+        reason TEXT = json(&entry.reason),
+        /// The refund, or else the payment
+        id TEXT = match entry.reason {
+            Reason::Refund => RefundId::of(id, money.ordinal).to_string(),
+            _ => PaymentId::of(id, money.ordinal).to_string(),
+        },
+        currency TEXT = order.currency,
+        amount INTEGER = money.amount,
+        is_store_credit INTEGER = match entry.reason {
+            Reason::Refund => queries::refund(order, RefundId::of(id, money.ordinal)).is_some_and(|it| it.is_store_credit(order)),
+            _ => queries::attempt(order, PaymentId::of(id, money.ordinal)).is_some_and(Attempt::is_store_credit),
+        },
     }
 }
 
@@ -99,7 +130,7 @@ table! {
         position INTEGER = position,
         /// The country that levies the tax. For untaxed amounts, the buyer's country
         country TEXT = group.country.as_ref(),
-        /// The jurisdiction that levies the tax, such as `DE` or `US-CA`
+        /// The jurisdiction that levies the tax, such as `DE` or `US-CA`. For untaxed amounts, the buyer's US state
         area TEXT = group.area.as_ref(),
         /// The name of the tax
         name TEXT = group.name.as_ref(),

@@ -6,7 +6,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice::issue::Issuer;
-use crate::invoice::{self, IssueOn, Ledger, Ledgers, invoicing, settings};
+use crate::invoice::{self, Invoiced, IssueOn, Ledgers, invoicing, settings};
 use crate::order::record::Draft;
 use crate::order::{Status, record};
 use crate::outcome::Outcome;
@@ -27,6 +27,8 @@ pub struct IssueInvoice {
 impl Execute for IssueInvoice {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
+        // A dispute that was lost before active version 10 gets its entry now.
+        crate::ledger::record(ctx, &mut draft.order, 0);
         receivable::before_invoicing(ctx, &mut draft.order);
         let (order, settings) = (&draft.order, invoicing(&*ctx.tx)?.settings);
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());
@@ -40,12 +42,12 @@ impl Execute for IssueInvoice {
             return Err(record::erased(order).into());
         }
         settings::seller(&*ctx.tx, &settings)??;
-        let mut ledger = match ctx.tx.get::<Ledgers>(&self.order)? {
-            Some(ledger) => ledger,
+        let mut invoiced = match ctx.tx.get::<Ledgers>(&self.order)? {
+            Some(invoiced) => invoiced,
             None if self.replace => return conflict("the order has no invoice to replace"),
-            None => Ledger::new(&settings, order),
+            None => Invoiced::new(&settings, order),
         };
-        let first = ledger.documents.len();
+        let first = invoiced.documents.len();
         if first >= MAX_DOCUMENTS {
             let detail = format!("an order can have at most {MAX_DOCUMENTS} invoices and credit notes");
             return Err(Rejection::new(Code::LimitReached, detail).into());
@@ -53,14 +55,13 @@ impl Execute for IssueInvoice {
         let issuer = Issuer { id: self.order, order, settings: &settings };
         if self.replace {
             // No refund belongs to this credit note.
-            ledger.refunds = order.refunds.len() as u8;
-            issuer.bring_to(ctx, &mut ledger, Vec::new())?;
-            ledger.replaced = ledger.documents.len() as u16;
+            invoiced.refunds = order.refunds.len() as u8;
+            issuer.cancel_all(ctx, &mut invoiced)?;
         } else {
-            ledger.whole_lines = order.lines.len() as u8;
+            invoiced.whole_lines = order.lines.len() as u8;
         }
-        issuer.catch_up(ctx, &mut ledger)?;
-        let issued = ledger.documents.split_off(first);
+        issuer.catch_up(ctx, &mut invoiced)?;
+        let issued = invoiced.documents.split_off(first);
         if issued.is_empty() {
             return conflict("nothing is left to invoice: all of the order is invoiced, refunded or free");
         }

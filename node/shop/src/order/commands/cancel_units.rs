@@ -16,6 +16,9 @@ use crate::payment::{self, Purpose, Refundable, RefundedLine};
 use crate::rejection::{Halt, Rejection};
 use crate::version::OUTSIDE_REFUNDS_SINCE;
 
+/// All other causes of entries in the ledger have limits of their own.
+const MAX_ENTRIES: usize = 1_000;
+
 /// Cancels units of an open order that have not shipped: some lines, some units, or all that is left.
 ///
 /// Their stock is released, the order's total is reduced, and what was paid for them is refunded. If the
@@ -60,6 +63,10 @@ impl CancelUnits {
             let detail = format!("order {} is {}{wish}", self.order, order.status.as_str());
             return Err(Rejection::new(Code::Conflict, detail));
         }
+        if order.ledger.len() >= MAX_ENTRIES && !self.lines.is_empty() {
+            let detail = "the order has reached its limit of changes: ship what the buyer wants, and cancel the rest at once";
+            return Err(Rejection::new(Code::LimitReached, detail));
+        }
         if order.all_shipped() {
             let detail = format!("all of order {} has shipped: nothing is left to cancel", self.order);
             return Err(Rejection::new(Code::Conflict, detail));
@@ -97,6 +104,9 @@ pub(crate) fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outsta
             order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(*index))).cloned();
         let line = line_with(order, position, *index, *units)?;
         let priced: u32 = line.allocations.iter().map(|allocation| allocation.quantity).sum();
+        let skipped = line.quantity - priced;
+        let adjusted = order.release_adjustments(*index, *units, skipped);
+        let line = &mut order.lines[usize::from(*index)];
         let mut missing = *units;
         for allocation in line.allocations.iter_mut().rev() {
             let taken = allocation.outstanding().min(missing);
@@ -112,7 +122,7 @@ pub(crate) fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outsta
         value.lines.push(RefundedLine {
             line: *index,
             quantity: *units,
-            amount: change.total,
+            amount: change.total - adjusted,
             is_removed: true,
         });
     }

@@ -172,10 +172,9 @@ impl EditOrder {
         }
         let mut order = before.clone();
         Vec::from_iter(self.remove.iter().filter_map(|&(line, units)| {
-            let mut value = order.totals;
+            let sold = order.lines.get(usize::from(line)).filter(|sold| units <= sold.outstanding())?;
+            let value = order.adjusted_value(line, units, order.canceled_units(sold));
             take_out(&mut order, &[(line, units)]).ok()?;
-            value.take(order.totals);
-            value.shipping = 0;
             Some(Replaced { line, units, value })
         }))
     }

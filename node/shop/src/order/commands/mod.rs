@@ -1,6 +1,7 @@
 //! The commands of orders.
 
 mod add_note;
+mod adjust;
 mod cancel;
 mod cancel_units;
 mod cancel_with_options;
@@ -57,6 +58,7 @@ crate::commands! {
     "resend_gift_card" => resend_gift_card::ResendGiftCard { adds_data: true, audited: true, restore: Compare, since: 9 },
     "resend_invoice" => resend_invoice::ResendInvoice { adds_data: true, audited: true, restore: Discard, since: 9 },
     "send_reminder" => send_reminder::SendReminder { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "adjust" => adjust::AdjustOrder { adds_data: false, audited: true, restore: Discard, since: 10 },
 }
 
 #[cfg(test)]
@@ -66,6 +68,7 @@ mod place_tests;
 #[cfg(test)]
 mod staff_tests;
 
+pub use adjust::{AdjustmentKind, AdjustmentPlan, ExemptionProof};
 pub(crate) use cancel_units::take_out;
 pub use claim_by_postal_code::MAX_CLAIMED;
 pub use correct_contact::Contact;

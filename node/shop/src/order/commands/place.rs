@@ -131,6 +131,8 @@ impl Execute for PlaceOrder {
             returns: Vec::new(),
             exchange_of: None,
             has_withdrawal: false,
+            adjustments: Vec::new(),
+            ledger: Vec::new(),
             cancel_wanted: false,
             cancel_reason: None,
             attempts: Vec::new(),
@@ -160,6 +162,7 @@ impl Execute for PlaceOrder {
             cart::Recipients::default().store(ctx, cart_id)?;
             ctx.tx.put::<Carts>(&cart_id, &cart.placed_as(id, ctx.now))?;
         }
+        crate::ledger::record(ctx, &mut order, 0);
         store(ctx, id, &order)?;
         transactions::placed(ctx, id, &order, tax_question.is_some())?;
         if let Some(choice) = by_gift_card {
@@ -167,8 +170,7 @@ impl Execute for PlaceOrder {
             gift_card::pay(ctx, &mut draft, &choice.method, "/payment/method")?;
             return Ok(order::Outcome::of(draft.save(ctx)?));
         }
-        order.personal = None;
-        Ok(order::Outcome::of((id, order)))
+        Ok(order::Outcome::of((id, order.into_response())))
     }
 }
 

@@ -33,6 +33,7 @@ pub enum LimitedCommand {
     CancelWithdrawn(crate::withdrawal::CancelWithdrawn),
     /// Only with an amount, which requires active version 10.
     RecordPayment(order::RecordPayment),
+    Adjust(order::AdjustOrder),
 }
 
 impl LimitedCommand {
@@ -55,6 +56,7 @@ impl From<LimitedCommand> for Command {
             LimitedCommand::RecordPayment(command) => command.into(),
             LimitedCommand::Return(handling) => (*handling).into(),
             LimitedCommand::CancelWithdrawn(command) => command.into(),
+            LimitedCommand::Adjust(command) => command.into(),
         }
     }
 }
@@ -72,6 +74,7 @@ impl Execute for GiveBackWithinLimit {
             LimitedCommand::RecordPayment(command) => command.execute(ctx),
             LimitedCommand::Return(_) => Command::from(self.change.clone()).execute(ctx),
             LimitedCommand::CancelWithdrawn(command) => command.execute(ctx),
+            LimitedCommand::Adjust(command) => command.execute(ctx),
         }?;
         let given_back = match &outcome {
             Outcome::Payment(payment::Outcome::Refund(_, order)) => order.refunding(),
@@ -84,6 +87,12 @@ impl Execute for GiveBackWithinLimit {
                 if matches!(self.change, LimitedCommand::Edit(_)) =>
             {
                 order.edits.last().filter(|edit| !edit.refunds.is_empty()).map_or(0, |_| order.refunding())
+            }
+            // Money that the shop no longer asks for is as gone as money that it sends.
+            Outcome::Order(order::Outcome::Order(_, order))
+                if matches!(self.change, LimitedCommand::Adjust(_)) =>
+            {
+                order.refunding() + order.credited() + order.bad_debt()
             }
             Outcome::Return(returns::Outcome::Return(id, order)) => {
                 let settlement = order.find_return(*id)?.settlement.as_ref();

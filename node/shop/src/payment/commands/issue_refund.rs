@@ -97,7 +97,7 @@ impl IssueRefund {
         let RefundOrder { amount, items, .. } = &self.refund;
         let money = |minor| Money::new(minor, order.currency);
         let wrong = |detail: String| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
-        let for_shipped = Purpose::of_items(order, items)?.total() - items.shipping;
+        Purpose::of_items(order, items)?;
         let mut payments = Refundable::of(order, active_version);
         let most = payments.left();
         let (mut plan, mut after) = (RefundPlan::default(), order.clone());
@@ -112,9 +112,10 @@ impl IssueRefund {
             items.shipping = (items.shipping - plan.shipping).clamp(0, after.refundable_shipping());
             plan.shipping += items.shipping;
         }
-        let priced = for_shipped + items.shipping;
+        let mut priced = items.shipping;
         for (position, units) in &items.lines {
-            plan.items = plan.items.plus(value_of(order, *position, *units)).unwrap_or(plan.items);
+            let value = value_of(&after, *position, *units);
+            (plan.items, priced) = (plan.items.plus(value).unwrap_or(plan.items), priced + value.total);
         }
         let (for_unshipped, has_items) = (payments.total(), items != RefundItems::default());
         plan.requested = match amount {
@@ -160,9 +161,14 @@ impl IssueRefund {
         let (released, mut canceled) =
             order::take_out(after, &self.unshipped).map_err(|refused| refused.of_lines_in("/unshipped"))?;
         plan.released = released;
-        plan.items = order.totals;
-        plan.items.take(after.totals);
-        plan.items.shipping = 0;
+        for ((position, line), left) in (0..).zip(&order.lines).zip(&after.lines) {
+            let value = order.adjusted_value(
+                position,
+                line.outstanding() - left.outstanding(),
+                order.canceled_units(line),
+            );
+            plan.items = plan.items.plus(value).unwrap_or(plan.items);
+        }
         plan.cancels_order = after.all_shipped() && !after.any_shipped();
         if plan.cancels_order {
             plan.shipping = order.refundable_shipping();

@@ -11,6 +11,7 @@ use super::TaxReason;
 use super::problems::{self, TaxProblemKind};
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
+use crate::ledger::Reason;
 use crate::money::Currency;
 use crate::order::{Order, Status};
 use crate::payment::{RefundState, is_to_send};
@@ -154,7 +155,9 @@ fn sold(pricing: &Breakdown) -> Vec<Share> {
 fn undone(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
     let mut parts: Vec<i64> = sold.iter().map(|share| share.total).collect();
     let whole: i64 = parts.iter().sum();
-    if matches!(order.status, Status::Canceled | Status::Expired) {
+    // The provider cannot make a sale exempt afterwards, so a tax correction takes all of it out of its reports.
+    let is_exempt = order.adjustments.iter().any(|adjustment| !adjustment.exemptions.is_empty());
+    if is_exempt || matches!(order.status, Status::Canceled | Status::Expired) {
         return (parts, whole);
     }
     let shipping = parts.last().copied().unwrap_or(0);
@@ -175,9 +178,11 @@ fn undone(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
     }
     // Money beyond the order's total went back for canceled units, or was paid twice. A paid order may also have captured
     // less than its total, if the rest was too small to charge.
-    // What a return took off the amount due counts as paid and refunded.
-    let (total, credited) = (order.totals.total, order.credited());
-    let (captured, refunding) = (order.captured() + credited, order.refunding() + credited);
+    // What a return or an adjustment took off the amount due counts as paid and refunded.
+    let (total, credited) = (order.totals.total, order.credited() + order.bad_debt());
+    let disputes = order.ledger.iter().filter(|entry| entry.reason == Reason::Dispute);
+    let lost: i64 = disputes.filter_map(|entry| entry.money).map(|money| -money.amount).sum();
+    let (captured, refunding) = (order.captured() + credited, order.refunding() + credited + lost);
     let is_all = order.is_paid() && refunding >= captured;
     let refunded = refunding - (captured - total).max(0);
     // Gift cards are no part of the sale.

@@ -1,27 +1,38 @@
 //! Divides an order's amounts, as it was placed, by the way in which they are taxed.
+//!
+//! An order stores its tax by rate, and each line's share of that. Say it has 17.47 + 1.22 at 7 %, and its only line at 7 % is
+//! 14.97 + 1.05. Then the other 2.50 + 0.17 are the part of shipping that is taxed at 7 %.
 
 use std::cmp::Reverse;
 
-use crate::invoice::ledger::{Class, Entry, Subject};
+use crate::ledger::{Class, Posting, Subject, by_class};
 use crate::order::Order;
 use crate::pricing::tax::{TaxLine, TaxReason};
 use crate::pricing::{Breakdown, PricedLine, half_up, spread};
 
 /// The position of a tax that the external provider has charged and not named.
-pub(super) const UNNAMED_TAX: u16 = u16::MAX;
+const UNNAMED_TAX: u16 = u16::MAX;
 
 /// Returns all units of a line.
-pub(super) fn of_line(pricing: &Breakdown, position: u8, line: &PricedLine) -> Entry {
+pub(super) fn of_line(pricing: &Breakdown, position: u8, line: &PricedLine) -> Posting {
     let (subject, net) = (Subject::Item(position), line.total - line.tax);
     if line.tax_reason == Some(TaxReason::OutsideProvider) {
         return of_provider(&pricing.taxes, subject, net, line.tax);
     }
     let class = Class { reason: line.tax_reason, taxes: line.taxes.iter().map(|share| share.tax).collect() };
-    Entry { subject, class, units: 0, net, taxes: line.taxes.iter().map(|share| share.amount).collect() }
+    Posting { subject, class, units: 0, net, taxes: line.taxes.iter().map(|share| share.amount).collect() }
 }
 
-/// Returns the parts of the shipping charge. An order does not store them: they are what its taxes have beyond its lines.
-pub(super) fn of_shipping(order: &Order) -> Vec<Entry> {
+/// How to divide the shipping of goods that are untaxed for different reasons.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UntaxedShipping {
+    InProportion,
+    /// As on the documents of orders from before active version 10.
+    AsOnePart,
+}
+
+/// Returns the parts of the shipping charge.
+pub(crate) fn of_shipping(order: &Order, rule: UntaxedShipping) -> Vec<Posting> {
     let Some(pricing) = &order.pricing else { return Vec::new() };
     let Some(charge) = &pricing.shipping else { return Vec::new() };
     let mut net = charge.total - charge.tax;
@@ -38,9 +49,9 @@ pub(super) fn of_shipping(order: &Order) -> Vec<Entry> {
         }
     }
     // Lines that were added later had no say in it.
-    lines.truncate(order.edits.first().map_or(usize::MAX, |edit| edit.added.start.into()));
-    let (mut taxed, untaxed): (Vec<_>, Vec<_>) =
-        lines.into_iter().map(|line| line.class).partition(|class| !class.taxes.is_empty());
+    lines.truncate(order.placed_lines());
+    let (untaxed, taxed): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.taxes.is_empty());
+    let mut taxed = Vec::from_iter(taxed.into_iter().map(|line| line.class));
     taxed.sort_by_key(|class| Reverse(class.taxes.len()));
     let is_origin = taxed.iter().any(|class| class.reason == Some(TaxReason::Origin));
     let reason = Some(if is_origin { TaxReason::Origin } else { TaxReason::Destination });
@@ -67,28 +78,36 @@ pub(super) fn of_shipping(order: &Order) -> Vec<Entry> {
             taxes.push(share);
         }
         net -= base;
-        parts.push(Entry { subject: Subject::Shipping, class, units: 0, net: base, taxes });
+        parts.push(Posting { subject: Subject::Shipping, class, units: 0, net: base, taxes });
     }
-    let reason = untaxed.iter().map(|class| class.reason).min_by_key(|reason| rank(*reason));
-    let reason = reason.filter(|reason| *reason != Some(TaxReason::GiftCard));
-    let class = Class { reason: reason.unwrap_or(Some(TaxReason::ExemptGoods)), taxes: Vec::new() };
-    parts.push(Entry { subject: Subject::Shipping, class, units: 0, net, taxes: Vec::new() });
+    if net != 0 {
+        parts.extend(untaxed_shipping(net, &untaxed, rule));
+    }
     parts.retain(|part| part.total() != 0);
     parts
 }
 
-/// Untaxed shipping shares the reason of the goods. One that concerns the whole delivery comes first.
-fn rank(reason: Option<TaxReason>) -> u8 {
-    match reason {
-        Some(TaxReason::GiftCard) => 3,
+/// Untaxed shipping shares the reasons of the untaxed goods. A reason that concerns the whole delivery comes first.
+fn untaxed_shipping(net: i64, lines: &[Posting], rule: UntaxedShipping) -> Vec<Posting> {
+    let rank = |goods: &Posting| match goods.class.reason {
         Some(TaxReason::ReverseCharge) => 2,
         Some(TaxReason::ExemptGoods | TaxReason::ZeroRated) => 1,
         _ => 0,
+    };
+    let mut classes = by_class(lines, Subject::Shipping);
+    classes.retain(|goods| goods.class.reason != Some(TaxReason::GiftCard));
+    let first = classes.iter().map(rank).min();
+    classes.retain(|goods| Some(rank(goods)) == first);
+    if rule == UntaxedShipping::AsOnePart || classes.is_empty() || net < 0 {
+        let reason = classes.first().map_or(Some(TaxReason::ExemptGoods), |goods| goods.class.reason);
+        return vec![Posting::untaxed(Subject::Shipping, reason, 0, net)];
     }
+    let weights = Vec::from_iter(classes.iter().map(|goods| goods.net.max(1)));
+    classes.into_iter().zip(spread(net, &weights)).map(|(goods, net)| Posting { net, ..goods }).collect()
 }
 
 /// The provider names its rates for the whole order only. An amount gets the one that explains its tax best, or all.
-fn of_provider(rates: &[TaxLine], subject: Subject, net: i64, tax: i64) -> Entry {
+fn of_provider(rates: &[TaxLine], subject: Subject, net: i64, tax: i64) -> Posting {
     let charged = Vec::from_iter((0..).zip(rates).filter(|(_, rate)| rate.percent.millionths() > 0));
     let error = |set: &&[(u16, &TaxLine)]| {
         (tax - set.iter().map(|(_, rate)| rate.percent.of(net)).sum::<i64>()).abs()
@@ -102,5 +121,5 @@ fn of_provider(rates: &[TaxLine], subject: Subject, net: i64, tax: i64) -> Entry
         }
     };
     let class = Class { reason: Some(TaxReason::OutsideProvider), taxes: positions };
-    Entry { subject, class, units: 0, net, taxes }
+    Posting { subject, class, units: 0, net, taxes }
 }
