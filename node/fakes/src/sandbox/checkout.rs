@@ -99,6 +99,7 @@ pub(super) fn create(
     let amount =
         number("line_items[0][price_data][unit_amount]")?.saturating_mul(number("line_items[0][quantity]")?);
     form.take_bool("adaptive_pricing[enabled]")?;
+    store.settings.account.check_session(&mut form)?;
     let session = Session {
         id: store.fresh_id("cs_test"),
         status: Status::Open,

@@ -6,12 +6,15 @@
 //!  "webhooks": {"mode": "deliver|hold|off", "order": "in_order|reversed", "copies": 2, "delay_ms": 500, "concurrency": 1},
 //!  "latency_ms": 400,
 //!  "calls_per_second": 100,
+//!  "endpoint_calls_per_second": 25,
+//!  "account": {"managed_payments": "off|on|unknown", "expired_key": true, "denied": ["POST /v1/refunds"], "session_refusal": "…"},
 //!  "slow_delay_ms": 25000,
-//!  "refunds": {"outcome": "succeeded|failed", "settle_after_ms": 1000},
+//!  "refunds": {"outcome": "succeeded|failed", "settle_after_ms": 1000, "pending_reason": "processing|insufficient_funds|charge_pending"},
 //!  "clearing": {"settle_after_s": 5},
 //!  "search": false,
 //!  "settle_clearing": true,
 //!  "settle_refunds": "succeeded|failed",
+//!  "dashboard_refund": {"payment_intent": "pi_…", "amount": 2000},
 //!  "dispute": {"payment_intent": "pi_…", "status": "needs_response|under_review|won|lost|warning_needs_response|…"},
 //!  "clear_faults": true,
 //!  "forget_keys": true,
@@ -23,7 +26,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{disputes, faults};
+use super::account::Account;
+use super::{disputes, faults, refunds};
 
 /// The delay of `card_slow`. It is longer than the shop's deadline for a provider.
 const SLOW_DELAY_MS: u64 = 25_000;
@@ -35,6 +39,8 @@ pub(super) struct Settings {
     pub webhooks: Webhooks,
     pub latency_ms: u64,
     pub calls_per_second: u32,
+    pub endpoint_calls_per_second: u32,
+    pub account: Account,
     pub slow_delay_ms: u64,
     pub refunds: Refunds,
     pub clearing: Clearing,
@@ -55,8 +61,14 @@ impl Settings {
             },
             latency_ms: 0,
             calls_per_second: 0,
+            endpoint_calls_per_second: 0,
+            account: Account::default(),
             slow_delay_ms: SLOW_DELAY_MS,
-            refunds: Refunds { outcome: Outcome::Succeeded, settle_after_ms: None },
+            refunds: Refunds {
+                outcome: Outcome::Succeeded,
+                settle_after_ms: None,
+                pending_reason: PendingReason::Processing,
+            },
             clearing: Clearing { settle_after_s: Some(5) },
             search: true,
         }
@@ -99,6 +111,17 @@ pub(super) struct Refunds {
     pub outcome: Outcome,
     /// How long a refund stays pending; it is settled at once when absent.
     pub settle_after_ms: Option<u64>,
+    #[serde(default)]
+    pub pending_reason: PendingReason,
+}
+
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum PendingReason {
+    #[default]
+    Processing,
+    InsufficientFunds,
+    ChargePending,
 }
 
 /// The payments of the buttons "Pay later" and "Fail later".
@@ -130,6 +153,10 @@ pub(super) struct Control {
     pub latency_ms: Option<u64>,
     /// The rate limit for all calls together; 0 for none.
     pub calls_per_second: Option<u32>,
+    /// The rate limit of each endpoint; 0 for none.
+    pub endpoint_calls_per_second: Option<u32>,
+    /// Replaces all that the account and its key refuse.
+    pub account: Option<Account>,
     pub slow_delay_ms: Option<u64>,
     pub refunds: Option<Refunds>,
     pub clearing: Option<Clearing>,
@@ -139,6 +166,7 @@ pub(super) struct Control {
     pub settle_clearing: bool,
     /// Settles all pending refunds now.
     pub settle_refunds: Option<Outcome>,
+    pub dashboard_refund: Option<refunds::DashboardRefund>,
     /// Opens the dispute of a payment, or gives it another status.
     pub dispute: Option<disputes::Change>,
     /// Deletes the waiting faults.
@@ -188,6 +216,11 @@ impl Settings {
         }
         self.latency_ms = control.latency_ms.unwrap_or(self.latency_ms).min(MAX_DELAY_MS);
         self.calls_per_second = control.calls_per_second.unwrap_or(self.calls_per_second);
+        self.endpoint_calls_per_second =
+            control.endpoint_calls_per_second.unwrap_or(self.endpoint_calls_per_second);
+        if let Some(account) = &control.account {
+            self.account = account.clone();
+        }
         self.refunds = control.refunds.unwrap_or(self.refunds);
         self.clearing = control.clearing.unwrap_or(self.clearing);
         self.search = control.search.unwrap_or(self.search);

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::control::Control;
 use super::idempotency::Answers;
+use super::pipeline::refused;
 use super::store::App;
 use super::{checkout, disputes, refunds};
 
@@ -35,6 +36,11 @@ pub(super) async fn control(State(app): State<App>, body: Result<Json<Control>, 
     }
     if let Some(outcome) = control.settle_refunds {
         refunds::settle_all(&app, outcome);
+    }
+    if let Some(Err(refusal)) =
+        control.dashboard_refund.as_ref().map(|refund| refunds::in_dashboard(&app, refund))
+    {
+        return refused(refusal);
     }
     if let Some(Err(message)) = control.dispute.as_ref().map(|change| disputes::change(&app, change)) {
         return refuse(message);

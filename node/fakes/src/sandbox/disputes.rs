@@ -21,6 +21,10 @@ pub(super) enum Status {
     UnderReview,
     Won,
     Lost,
+    AppealNeedsResponse,
+    AppealUnderReview,
+    /// Stands for a value that Stripe adds later, which it also sends under older API versions.
+    AddedLater,
 }
 
 impl Status {
@@ -30,7 +34,10 @@ impl Status {
 
     /// Returns whether the charge can be refunded: the bank has not taken its money.
     pub(super) fn allows_refunds(self) -> bool {
-        !matches!(self, Status::NeedsResponse | Status::UnderReview | Status::Lost)
+        matches!(
+            self,
+            Status::WarningNeedsResponse | Status::WarningUnderReview | Status::WarningClosed | Status::Won
+        )
     }
 }
 
@@ -56,8 +63,10 @@ pub(super) fn change(app: &App, change: &Change) -> Result<(), &'static str> {
         store.intents.get_mut(&change.payment_intent).ok_or("dispute.payment_intent does not exist")?;
     let charge = intent.charge.as_mut().filter(|charge| charge.captured > 0);
     let charge = charge.ok_or("only a captured payment can be disputed")?;
+    let is_appeal = matches!(status, Status::AppealNeedsResponse | Status::AppealUnderReview);
     let kind = match (charge.dispute, status.is_closed()) {
         (None, true) => return Err("the payment has no dispute to close"),
+        (Some(dispute), _) if is_appeal && dispute.status == Status::Lost => "charge.dispute.updated",
         (Some(dispute), _) if dispute.status.is_closed() => return Err("the dispute is closed"),
         (None, false) => "charge.dispute.created",
         (Some(_), false) => "charge.dispute.updated",

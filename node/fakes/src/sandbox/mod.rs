@@ -16,6 +16,7 @@
 //!
 //! The sandbox knows nothing about the shop, and shares no code with the adapter that it tests.
 
+mod account;
 mod authentication;
 mod charge;
 mod checkout;
@@ -23,6 +24,7 @@ mod checkout_page;
 mod control;
 mod control_api;
 mod disputes;
+mod endpoints;
 mod faults;
 mod form;
 mod idempotency;

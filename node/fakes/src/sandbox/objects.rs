@@ -93,6 +93,7 @@ pub(super) fn charge(store: &Store, intent: &Intent, charge: &Charge, expand: bo
 /// Returns a refund.
 pub(super) fn refund(refund: &Refund) -> Value {
     let failed = refund.status == super::store::RefundStatus::Failed;
+    let pending = refund.status == super::store::RefundStatus::Pending;
     json!({
         "id": refund.id,
         "object": "refund",
@@ -103,6 +104,7 @@ pub(super) fn refund(refund: &Refund) -> Value {
         "failure_reason": failed.then_some("expired_or_canceled_card"),
         "metadata": refund.metadata,
         "payment_intent": refund.intent,
+        "pending_reason": pending.then_some(refund.pending_reason),
         "status": refund.status.as_str(),
     })
 }

@@ -131,10 +131,7 @@ pub(super) async fn admit(app: &App, headers: &HeaderMap) -> Option<Response> {
         (store.traffic.admit(limit, Instant::now()), store.settings.latency_ms)
     };
     if !is_admitted {
-        // Stripe names the limit, but sends no `Retry-After`.
-        let mut response = rate_limited();
-        response.headers_mut().insert("stripe-rate-limited-reason", HeaderValue::from_static("global-rate"));
-        return Some(response);
+        return Some(over_limit("global-rate"));
     }
     wait(Duration::from_millis(latency_ms)).await;
     None
@@ -145,6 +142,13 @@ async fn wait(delay: Duration) {
     if !delay.is_zero() {
         tokio::time::sleep(delay).await;
     }
+}
+
+/// Stripe names the limit, but sends no `Retry-After`.
+pub(super) fn over_limit(reason: &'static str) -> Response {
+    let mut response = rate_limited();
+    response.headers_mut().insert("stripe-rate-limited-reason", HeaderValue::from_static(reason));
+    response
 }
 
 fn rate_limited() -> Response {

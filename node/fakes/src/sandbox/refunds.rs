@@ -60,6 +60,7 @@ pub(super) fn create(
         amount,
         currency,
         status: RefundStatus::Pending,
+        pending_reason: store.settings.refunds.pending_reason,
         metadata,
         created_s: context.now_s,
     };
@@ -79,6 +80,26 @@ pub(super) fn create(
     notices.extend(charge_notice(store, &intent_id));
     let body = store.refunds.get(&id).map(objects::refund).unwrap_or_default();
     Ok(Executed { status: StatusCode::OK, body, notices, timing: AnswerTiming::AtOnce })
+}
+
+/// The member `dashboard_refund` of a control request.
+#[derive(Debug, serde::Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct DashboardRefund {
+    payment_intent: String,
+    amount: i64,
+}
+
+/// Refunds as staff do in the dashboard: without metadata.
+pub(super) fn in_dashboard(app: &App, refund: &DashboardRefund) -> Result<(), Refusal> {
+    let form = format!("payment_intent={}&amount={}", refund.payment_intent, refund.amount);
+    let executed =
+        create(&mut app.store(), Form::parse(form.as_bytes())?, RequestContext::without_request(app))?;
+    app.announce(executed.notices);
+    if let Some(id) = executed.body["id"].as_str() {
+        tokio::spawn(settle_later(app.clone(), id.to_owned()));
+    }
+    Ok(())
 }
 
 /// Settles a refund after the configured time, if it is still pending.

@@ -18,6 +18,11 @@ impl Refusal {
         Refusal { status, body: json!({"error": {"type": kind, "code": code, "message": message}}) }
     }
 
+    /// Returns an error whose cause is only in its message.
+    pub(super) fn without_code(status: StatusCode, message: &str) -> Refusal {
+        Refusal { status, body: json!({"error": {"type": "invalid_request_error", "message": message}}) }
+    }
+
     /// Returns 400 with `invalid_request_error`.
     pub(super) fn invalid(code: &str, message: &str) -> Refusal {
         Refusal::new(StatusCode::BAD_REQUEST, "invalid_request_error", code, message)

@@ -3,15 +3,16 @@
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Extension, Path, State};
 use axum::http::HeaderMap;
+use axum::middleware::from_fn_with_state;
 use axum::response::Response;
-use axum::routing::{get, post};
+use axum::routing::{delete, get, post};
 use bytes::Bytes;
 
 use super::pipeline::{Action, run};
 use super::server::Disconnect;
 use super::store::App;
 use super::tax::Operation;
-use super::{checkout_page, control_api, reads, three_ds};
+use super::{account, checkout_page, control_api, endpoints, reads, three_ds};
 
 const MAX_BODY_BYTES: usize = 64 * 1024;
 
@@ -44,6 +45,9 @@ pub(super) fn router(app: App) -> Router {
         .route(Operation::Reverse.path(), tax(Operation::Reverse))
         .route("/v1/tax/calculations/{id}/line_items", get(reads::tax_lines))
         .route("/v1/tax/transactions/{id}/line_items", get(reads::tax_lines))
+        .route("/v1/webhook_endpoints", post(endpoints::create).get(endpoints::list))
+        .route("/v1/webhook_endpoints/{id}", delete(endpoints::delete))
+        .route_layer(from_fn_with_state(app.clone(), account::guard))
         .route("/sandbox/tax", get(control_api::tax))
         .route("/sandbox/3ds/{id}", get(three_ds::page).post(three_ds::decide))
         .route("/sandbox/checkout/{id}", get(checkout_page::show).post(checkout_page::submit))

@@ -8,8 +8,9 @@ use secrecy::SecretString;
 
 use super::Options;
 use super::checkout::Sessions;
-use super::control::Settings;
+use super::control::{PendingReason, Settings};
 use super::disputes::Dispute;
+use super::endpoints::{Endpoint, is_subscribed};
 use super::faults::Faults;
 use super::idempotency::Answers;
 use super::ledger::Ledger;
@@ -72,6 +73,9 @@ impl App {
     pub(super) fn announce(&self, notices: Vec<Notice>) {
         let (settings, now_s) = (self.store().settings.webhooks.clone(), self.now_s());
         for notice in notices {
+            if !is_subscribed(&self.store(), notice.kind) {
+                continue;
+            }
             let id = self.store().fresh_id("evt");
             self.outbox.put(notice.event(id, now_s), &settings);
         }
@@ -105,6 +109,8 @@ pub(super) struct Store {
     pub settings: Settings,
     pub faults: Faults,
     pub traffic: Traffic,
+    pub endpoint_traffic: HashMap<String, Traffic>,
+    pub endpoints: Vec<Endpoint>,
 }
 
 impl Store {
@@ -122,6 +128,8 @@ impl Store {
             settings,
             faults: Faults::default(),
             traffic: Traffic::default(),
+            endpoint_traffic: HashMap::new(),
+            endpoints: Vec::new(),
         }
     }
 
@@ -242,6 +250,7 @@ pub(super) struct Refund {
     pub amount: i64,
     pub currency: String,
     pub status: RefundStatus,
+    pub pending_reason: PendingReason,
     pub metadata: Metadata,
     pub created_s: i64,
 }
