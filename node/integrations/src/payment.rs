@@ -121,6 +121,11 @@ impl IdempotencyKey {
         IdempotencyKey(format!("{reference}:tax:{spent_keys}"))
     }
 
+    /// Returns the key under which a refused call is repeated with fewer parameters.
+    pub(crate) fn of_fallback(&self) -> Self {
+        IdempotencyKey(format!("{self}:fallback"))
+    }
+
     /// Returns the text that the provider gets.
     pub fn as_str(&self) -> &str {
         &self.0

@@ -13,7 +13,8 @@ use super::objects::{
 };
 use super::payments::{call_span, capture_method, stripe_amount};
 use crate::payment::{
-    CallError, Cancel, CreateSession, NextAction, Observed, ObservedSession, PaymentStatus, Source,
+    CallError, Cancel, CreateSession, IdempotencyKey, NextAction, Observed, ObservedSession, PaymentStatus,
+    Source,
 };
 
 pub(super) const SESSIONS: &str = "/v1/checkout/sessions";
@@ -45,8 +46,28 @@ pub(super) async fn create(client: &Client, request: &CreateSession) -> Result<O
     ];
     form.extend(request.email.as_ref().map(|email| ("customer_email", email.0.clone())));
     form.extend(request.language.as_deref().and_then(locale).map(|locale| ("locale", locale.to_owned())));
-    let call = client.post(SESSIONS, &form, &request.key, request.traceparent.as_deref());
-    read(call.instrument(call_span("create_session", &request.key)).await?, Source::Answer)
+    // Some accounts have Managed Payments by default. Stripe would then be the seller, and add its own tax.
+    form.push(("managed_payments[enabled]", "false".to_owned()));
+    let trace = request.traceparent.as_deref();
+    match post(client, &form, &request.key, trace).await {
+        Err(CallError::NotDone { code, detail, .. })
+            if code == "parameter_unknown" && detail.contains("managed_payments") =>
+        {
+            form.pop();
+            post(client, &form, &request.key.of_fallback(), trace).await
+        }
+        other => other,
+    }
+}
+
+async fn post(
+    client: &Client,
+    form: &Fields,
+    key: &IdempotencyKey,
+    traceparent: Option<&str>,
+) -> Result<ObservedSession, CallError> {
+    let call = client.post(SESSIONS, form, key, traceparent);
+    read(call.instrument(call_span("create_session", key)).await?, Source::Answer)
 }
 
 pub(super) async fn expire(client: &Client, request: &Cancel) -> Result<ObservedSession, CallError> {

@@ -167,3 +167,23 @@ async fn the_sandbox_refuses_an_expiry_that_stripe_refuses() {
         assert_eq!(harness.stripe.create_session(&request).await.unwrap_err().code(), "parameter_invalid");
     }
 }
+
+#[tokio::test]
+async fn a_session_opens_whether_or_not_the_account_knows_managed_payments() {
+    let harness = Harness::start().await;
+    for mode in ["off", "on", "unknown"] {
+        harness.control(json!({"account": {"managed_payments": mode}})).await;
+        assert_eq!(open(&harness, &request(mode)).await, open(&harness, &request(mode)).await);
+    }
+}
+
+#[tokio::test]
+async fn each_endpoint_has_its_own_rate_limit() {
+    let harness = Harness::start().await;
+    harness.control(json!({"endpoint_calls_per_second": 1})).await;
+    let (first, second) = (request("pay_1"), request("pay_2"));
+    let (first, second) =
+        tokio::join!(harness.stripe.create_session(&first), harness.stripe.create_session(&second));
+    assert_ne!(first.is_ok(), second.is_ok());
+    seen(&harness, &first.or(second).unwrap().session_id).await;
+}
