@@ -110,6 +110,8 @@ pub const WITHDRAWN_DELIVERY_SINCE: u32 = 10;
 pub const RESTOCK_AT_SOURCE_SINCE: u32 = 10;
 /// A provider's object leaves the list of unmatched ones when an order takes it, and a resolved one stays off it.
 pub const LATE_MATCH_SINCE: u32 = 10;
+/// A lost dispute can be under appeal.
+pub const APPEALS_SINCE: u32 = 10;
 /// An order records the refunds that were made at the provider, or by a shop that was lost.
 pub const OUTSIDE_REFUNDS_SINCE: u32 = 10;
 /// A correction of an address cannot change how or where the order is taxed.

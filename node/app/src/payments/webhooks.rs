@@ -70,7 +70,18 @@ async fn payment_of(
 
 /// Records a dispute. After an error, the provider sends the event again.
 async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispute) -> Result<(), Problem> {
-    let ObservedDispute { provider_id, dispute } = observed;
+    let ObservedDispute { provider_id, mut dispute } = observed;
+    // A dispute is `lost` before and after an appeal, so only its current state shows whether an event is late. If the key
+    // may not read disputes, the event still has the right amount.
+    if dispute.status.is_lost()
+        && let Ok(Some(current)) = look_up(call, provider, dispute.object.clone(), |adapter, request| {
+            adapter.retrieve_dispute(request)
+        })
+        .await
+    {
+        dispute = current.dispute;
+    }
+    dispute.status = dispute.status.at_version(call.app.health.active_version());
     let payment_object = provider_id.clone().unwrap_or_default();
     let mut command = ObserveDispute { provider, payment: None, payment_object, dispute };
     if let Some(too_low) = apply::level_too_low(&command.clone().into(), call.app.health.active_version()) {

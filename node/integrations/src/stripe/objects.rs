@@ -110,7 +110,7 @@ pub(super) struct DisputeObject {
     id: String,
     amount: i64,
     currency: String,
-    status: DisputeStatus,
+    status: String,
     reason: Option<String>,
     payment_intent: Option<Expandable<Identified>>,
     evidence_details: Option<EvidenceDetails>,
@@ -327,9 +327,15 @@ impl RefundObject {
 impl DisputeObject {
     pub(super) fn observed(self) -> Result<ObservedDispute, Malformed> {
         let currency = currency(&self.currency)?;
+        // Stripe adds values also to older API versions. Staff should look at such a dispute, so it counts as open.
+        let unknown = match self.status.split('_').next() {
+            Some("warning") => DisputeStatus::WarningNeedsResponse,
+            Some("appeal") => DisputeStatus::AppealNeedsResponse,
+            _ => DisputeStatus::NeedsResponse,
+        };
         let dispute = Dispute {
             object: checked_id(&self.id)?,
-            status: self.status,
+            status: serde_json::from_value(Value::String(self.status)).unwrap_or(unknown),
             amount: Money::new(minor_units(self.amount, currency)?, currency),
             reason: clean_code(self.reason.as_deref().unwrap_or_default()),
             respond_by: self.evidence_details.and_then(|details| time(details.due_by?)),

@@ -11,6 +11,7 @@ use crate::payment::Attempt;
 use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
+use crate::version::APPEALS_SINCE;
 
 table!(
     /// Orders with a dispute that is not decided.
@@ -52,8 +53,7 @@ pub struct Dispute {
 }
 
 /// The status of a dispute, with Stripe's names. A `warning_` is an inquiry, which takes no money. Append-only.
-//
-// A dispute only moves down this list (a lost one can still be won), so reports may arrive in any order.
+/// During an appeal, the cardholder keeps the money of the lost dispute.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DisputeStatus {
@@ -65,14 +65,41 @@ pub enum DisputeStatus {
     Prevented,
     Lost,
     Won,
+    AppealNeedsResponse,
+    AppealUnderReview,
 }
 
 impl DisputeStatus {
+    pub const fn is_appeal(self) -> bool {
+        matches!(self, Self::AppealNeedsResponse | Self::AppealUnderReview)
+    }
+
+    /// Returns whether the cardholder has got the money back.
+    pub const fn is_lost(self) -> bool {
+        self.is_appeal() || matches!(self, Self::Lost)
+    }
+
+    /// Returns the nearest status that all nodes can read.
+    pub const fn at_version(self, active_version: u32) -> Self {
+        if self.is_appeal() && active_version < APPEALS_SINCE { Self::Lost } else { self }
+    }
+
+    /// Returns whether a report of this status replaces the known one. A dispute moves down the list as far as `Won`, so
+    /// reports may arrive in any order. Only an appeal can lead back to where it began, so there the last report counts.
+    pub(super) fn follows(self, known: Self) -> bool {
+        let rank = |status: Self| if status.is_appeal() { Self::Lost } else { status };
+        self != known && rank(self) >= rank(known)
+    }
+
     pub const fn is_open(self) -> bool {
-        matches!(
-            self,
-            Self::WarningNeedsResponse | Self::WarningUnderReview | Self::NeedsResponse | Self::UnderReview
-        )
+        self.is_appeal()
+            || matches!(
+                self,
+                Self::WarningNeedsResponse
+                    | Self::WarningUnderReview
+                    | Self::NeedsResponse
+                    | Self::UnderReview
+            )
     }
 
     /// Returns whether the shop cannot count on the money: the dispute is open or lost.
@@ -84,16 +111,19 @@ impl DisputeStatus {
 impl Attempt {
     /// Returns the minor units that lost disputes have returned to the cardholder.
     pub(crate) fn lost(&self) -> i64 {
-        self.disputed(&[DisputeStatus::Lost])
+        self.disputed(DisputeStatus::is_lost)
     }
 
     /// Returns the minor units that the bank has taken back, also for disputes that are not decided.
     pub(super) fn withdrawn(&self) -> i64 {
-        self.disputed(&[DisputeStatus::NeedsResponse, DisputeStatus::UnderReview, DisputeStatus::Lost])
+        self.lost()
+            + self.disputed(|status| {
+                matches!(status, DisputeStatus::NeedsResponse | DisputeStatus::UnderReview)
+            })
     }
 
-    fn disputed(&self, statuses: &[DisputeStatus]) -> i64 {
-        let counted = self.disputes.iter().filter(|dispute| statuses.contains(&dispute.status));
+    fn disputed(&self, counts: fn(DisputeStatus) -> bool) -> i64 {
+        let counted = self.disputes.iter().filter(|dispute| counts(dispute.status));
         counted.map(|dispute| dispute.amount.amount).sum()
     }
 }

@@ -93,7 +93,12 @@ impl fmt::Display for Warning {
                 write!(f, "the cardholder has disputed {amount} of payment {payment} ({reason})")?;
                 match (status, respond_by) {
                     (DisputeStatus::Lost, _) => f.write_str(", and got the money back"),
-                    (DisputeStatus::NeedsResponse | DisputeStatus::WarningNeedsResponse, Some(at)) => {
+                    (
+                        DisputeStatus::NeedsResponse
+                        | DisputeStatus::AppealNeedsResponse
+                        | DisputeStatus::WarningNeedsResponse,
+                        Some(at),
+                    ) => {
                         write!(f, "; a response is due by {at}")
                     }
                     _ => f.write_str("; the bank has not decided yet"),

@@ -293,6 +293,27 @@ async fn money_that_a_dispute_has_taken_is_not_refunded_too() {
 }
 
 #[tokio::test]
+async fn an_unknown_status_is_open_and_an_appeal_returns_no_money_until_it_is_won() {
+    let (_sandbox, shop, order, intent) = paid_at_the_sandbox().await;
+    let preview = format!("POST /admin/v1/orders/{}/refunds/preview", id(&order));
+    for (sent, shown, is_open, refund) in [
+        ("added_later", "needs_response", true, 200),
+        ("lost", "lost", false, 422),
+        ("appeal_needs_response", "appeal_needs_response", true, 422),
+        ("under_review", "appeal_needs_response", true, 422),
+        ("lost", "lost", false, 422),
+        ("appeal_under_review", "appeal_under_review", true, 422),
+        ("won", "won", false, 200),
+        ("appeal_under_review", "won", false, 200),
+    ] {
+        shop.webhook("charge.dispute.updated", dispute(&intent, sent)).await.expect(200);
+        assert_eq!(shop.reread(&order).await["payment_attempt"]["disputes"][0]["status"], shown);
+        assert_eq!(shop.finding_codes().await == json!(["payment_disputed"]), is_open, "{sent}");
+        shop.send(&preview, json!({"amount": eur(100)})).await.expect(refund);
+    }
+}
+
+#[tokio::test]
 async fn a_dispute_is_never_acknowledged_and_dropped() {
     let (sandbox, shop, _, intent) = paid_at_the_sandbox().await;
     let status =

@@ -205,7 +205,8 @@ impl Comparison<'_> {
     }
 
     async fn report_dispute(&self, observed: ObservedDispute) -> Result<(), Failure> {
-        let ObservedDispute { provider_id, dispute } = observed;
+        let ObservedDispute { provider_id, mut dispute } = observed;
+        dispute.status = dispute.status.at_version(self.context.active_version());
         let payment_object = provider_id.clone().unwrap_or_default();
         let mut command = ObserveDispute { provider: self.processor, payment: None, payment_object, dispute };
         if let Some(provider_id) = provider_id {

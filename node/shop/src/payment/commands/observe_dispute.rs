@@ -60,7 +60,7 @@ impl Execute for ObserveDispute {
         let changed = DisputeChanged { order_id, payment_id, amount: dispute.amount, status: dispute.status };
         let lost_before = attempt.lost();
         match known.map(|at| &mut attempt.disputes[at]) {
-            Some(known) if dispute.status <= known.status => {
+            Some(known) if !dispute.status.follows(known.status) => {
                 return Ok(Outcome::Payment(payment::Outcome::NothingNew));
             }
             Some(known) => *known = dispute.clone(),
