@@ -73,7 +73,7 @@ pub(crate) use settle::{
 };
 pub use step::{
     ABSENT_CERTAIN_MILLIS, BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, MAX_KEYS, RESEND_MILLIS, Step, has_work,
-    is_wanted, next_step,
+    is_wanted, next_step, next_step_at,
 };
 pub use warning::Warning;
 

@@ -9,6 +9,7 @@ use crate::payment::{
     Answer, Attempt, Call, CaptureMode, Intent, Operation, Provider, Refund, RefundState, Sent, State,
 };
 use crate::time::Timestamp;
+use crate::version::{CLEARING_REFUNDS_SINCE, VERSIONS};
 
 /// How long a call is repeated under its key. Providers forget keys after 24 hours. So the worker stops
 /// earlier, and only looks the object up.
@@ -24,9 +25,9 @@ pub const MAX_KEYS: u16 = 3;
 pub const BACKOFF_MILLIS: u64 = 1_000;
 /// The longest pause between two tries.
 pub const MAX_BACKOFF_MILLIS: u64 = 10 * 60 * 1_000;
-/// The longest pause between two look-ups of a payment that is clearing. A webhook usually brings its result.
+/// The longest pause between two look-ups of a payment or refund that is clearing. A webhook usually brings its result.
 const CLEARING_BACKOFF_MILLIS: u64 = 3 * 60 * 60 * 1_000;
-/// How long a payment may be clearing before it needs a person.
+/// How long a payment or refund may be clearing before it needs a person.
 const CLEARING_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
 
 /// A step of a payment worker.
@@ -100,15 +101,27 @@ impl Step {
 /// A call without a response is due again at once, because after a crash it must be repeated under the same
 /// key. A worker that is making the call skips the order.
 pub fn next_step(id: OrderId, order: &Order, now: Timestamp) -> Option<Step> {
-    first_step(id, order, now, expiry(order))
+    next_step_at(VERSIONS.most, id, order, now)
 }
 
-fn first_step(id: OrderId, order: &Order, now: Timestamp, expiry: Option<Timestamp>) -> Option<Step> {
+/// As [`next_step`], by the rules of an active version. Under an older one, a look-up may be due earlier and come first.
+pub fn next_step_at(version: u32, id: OrderId, order: &Order, now: Timestamp) -> Option<Step> {
+    first_step(version, id, order, now, expiry(order))
+}
+
+fn first_step(
+    version: u32,
+    id: OrderId,
+    order: &Order,
+    now: Timestamp,
+    expiry: Option<Timestamp>,
+) -> Option<Step> {
     let attempt = order
         .open_attempt()
         .map(|(position, attempt)| of_attempt(order, payment_id(id, position), attempt, now));
     let refunds = order.refunds.iter().enumerate();
-    let refunds = refunds.filter_map(|(position, refund)| of_refund(id, order, position, refund, now));
+    let refunds =
+        refunds.filter_map(|(position, refund)| of_refund(version, id, order, position, refund, now));
     let mut first: Option<(Timestamp, Step)> = None;
     for (due, step) in attempt.flatten().into_iter().chain(refunds).chain(expiry.map(|at| (at, Step::Expire)))
     {
@@ -121,7 +134,7 @@ fn first_step(id: OrderId, order: &Order, now: Timestamp, expiry: Option<Timesta
 
 /// Returns whether there is any call to a provider left, now or later.
 pub fn has_work(order: &Order) -> bool {
-    first_step(OrderId([0; 16]), order, Timestamp::default(), None).is_some()
+    first_step(VERSIONS.most, OrderId([0; 16]), order, Timestamp::default(), None).is_some()
 }
 
 /// Returns whether the order still needs money.
@@ -263,6 +276,7 @@ fn look_up(payment: PaymentId, attempt: &Attempt, sent: &Sent, now: Timestamp) -
 }
 
 fn of_refund(
+    version: u32,
     id: OrderId,
     order: &Order,
     position: usize,
@@ -283,6 +297,16 @@ fn of_refund(
     let send = || Step::Refund { call, refund: refund_id, provider, object: attempt.object.clone(), amount };
     match (refund.state, &refund.sent) {
         (RefundState::Created, _) => Some((refund.created_at, send())),
+        // A refund of a debit takes days, and any refund waits while the merchant's balance is too low.
+        (RefundState::Pending, Some(sent)) if sent.answer == Answer::Pending => {
+            let longest =
+                if version >= CLEARING_REFUNDS_SINCE { CLEARING_BACKOFF_MILLIS } else { MAX_BACKOFF_MILLIS };
+            let (object, alarm) = (refund.object.clone(), now.since(sent.first_at) >= CLEARING_MILLIS);
+            Some((
+                after_pause(sent, longest),
+                Step::LookUp { call, refund: Some(refund_id), provider, object, alarm },
+            ))
+        }
         (RefundState::Sending | RefundState::Unknown | RefundState::Pending, Some(sent)) => {
             let too_old = is_too_old(sent, now);
             let step = if matches!(sent.answer, Answer::Awaited | Answer::Missing) && !too_old {

@@ -9,7 +9,7 @@ use shop::lease::Fence;
 use shop::order::{ExpireOrder, Orders};
 use shop::payment::{
     Call, MarkSending, Observe, Outcome, Provider, RecordedStep, ReportKeptError, ReportNoAnswer,
-    ReportRefused, Step, next_step,
+    ReportRefused, Step, next_step_at,
 };
 use shop::version::SEPARATE_CONFIRMATION_SINCE;
 use shop::{Code, Timestamp};
@@ -71,10 +71,10 @@ impl Performer {
     ) -> Result<(), WorkerError> {
         let Self { context, recorder, providers, return_urls } = self;
         for _ in 0..MAX_STEPS {
-            let now = context.now().max(due_at);
+            let (now, version) = (context.now().max(due_at), context.active_version());
             let query = context.read(move |view| {
                 let Some(record) = view.get::<Orders>(&order)? else { return Ok(None) };
-                let Some(step) = next_step(order, &record, now) else { return Ok(None) };
+                let Some(step) = next_step_at(version, order, &record, now) else { return Ok(None) };
                 let trace = trace_of(view, &record)?;
                 let restored = restored::restore_time(view, &record)?;
                 let call_context = CallContext::of(&record, &step, restored, now);

@@ -9,13 +9,13 @@ use crate::money::MAX_AMOUNT_MINOR;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::{
-    self, Answer, Attempt, Call, Operation, Refund, RefundState, Sent, State, Step, next_step,
+    self, Answer, Attempt, Call, Operation, Refund, RefundState, Sent, State, Step, next_step_at,
 };
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
 
 /// Records that a call to a provider is about to be made. It is committed before the call, and pins the
-/// order's hold. Rejected with `conflict` unless [`next_step`] names exactly this call now. The worker sends
+/// order's hold. Rejected with `conflict` unless [`next_step_at`] names exactly this call now. The worker sends
 /// it again before it repeats the call under the same key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MarkSending {
@@ -28,7 +28,8 @@ impl Execute for MarkSending {
         self.fence.check(&*ctx.tx)?;
         let id = self.call.payment.order();
         let mut draft = Draft::load(ctx, id)?;
-        let step = next_step(id, &draft.order, ctx.now).filter(|step| step.sends() == Some(self.call));
+        let step = next_step_at(ctx.active_version, id, &draft.order, ctx.now)
+            .filter(|step| step.sends() == Some(self.call));
         let Some(step) = step else {
             let detail = format!("{} is not the payment's next step", self.call);
             return Err(Rejection::new(Code::Conflict, detail).into());
