@@ -388,6 +388,8 @@ pub struct ObservedRefund {
     /// Our attempt, from the refund's metadata.
     pub attempt_id: Option<String>,
     pub status: RefundStatus,
+    /// Whether the refund is pending because the merchant's balance is too low.
+    pub lacks_funds: bool,
     pub amount: Money,
     /// When the provider created the refund, in seconds since 1970.
     pub created_s: i64,
@@ -458,6 +460,18 @@ impl CallError {
             CallError::NotDone { code, .. }
             | CallError::Unknown { code, .. }
             | CallError::RetryLater { code, .. } => code,
+        }
+    }
+
+    /// Returns the provider's message, without keys and addresses, if it has refused the call.
+    pub fn refusal(&self) -> Option<&str> {
+        match self {
+            CallError::NotDone { code, detail, .. }
+                if code != codes::CONNECT && code != codes::INVALID_REQUEST =>
+            {
+                Some(detail.as_str())
+            }
+            _ => None,
         }
     }
 

@@ -52,6 +52,7 @@ pub fn forget_secrets(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
     clear::<user::AccountMails>(tx)?;
     clear::<oauth::IdTokenKeys>(tx)?;
     clear::<providers::StripeTable>(tx)?;
+    clear::<providers::health::StripeHealthTable>(tx)?;
     clear::<providers::MailServerTable>(tx)?;
     clear::<webhook::Endpoints>(tx)?;
     clear::<webhook::Progresses>(tx)?;

@@ -90,6 +90,7 @@ prefixes! {
     PAYMENT_STATES_INDEXED = 0x73;
     FAILED_REFUNDS = 0x74;
     FAILED_REFUNDS_INDEXED = 0x75;
+    STRIPE_HEALTH = 0x76;
     // notification
     NOTIFICATIONS = 0x78;
     NOTIFICATIONS_DUE = 0x79;

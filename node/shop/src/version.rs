@@ -114,6 +114,8 @@ pub const LATE_MATCH_SINCE: u32 = 10;
 pub const APPEALS_SINCE: u32 = 10;
 /// A refund that the provider has accepted is looked up as rarely as a payment that is clearing.
 pub const CLEARING_REFUNDS_SINCE: u32 = 10;
+/// The shop records Stripe's refusals, and whether its webhooks arrive.
+pub const STRIPE_HEALTH_SINCE: u32 = 10;
 /// An order records the refunds that were made at the provider, or by a shop that was lost.
 pub const OUTSIDE_REFUNDS_SINCE: u32 = 10;
 /// A correction of an address cannot change how or where the order is taxed.

@@ -225,6 +225,21 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Connect Stripe with a live key, or protect the storefront with a password while you test. Do not ship orders that are marked as tests.",
     ),
     page(
+        "stripe_refused",
+        "Stripe refuses the shop's key or account",
+        "The finding quotes Stripe's message. Fix the cause in the Stripe Dashboard, or enter a new key with `shopctl stripe connect`. Then run `shopctl stripe check`. The finding ends when Stripe accepts the same kind of request.",
+    ),
+    page(
+        "stripe_webhook_silent",
+        "Payments succeed at Stripe, but its webhook events do not arrive",
+        "Orders are confirmed late, and disputes and refunds from the Stripe Dashboard are not recorded. Open the webhook endpoint in the Dashboard. It needs the address from `shopctl stripe show` and snapshot payloads, and the shop needs its signing secret. The next valid event ends the finding.",
+    ),
+    page(
+        "stripe_balance_low",
+        "A refund is waiting because the Stripe balance is too low",
+        "Add funds in the Stripe Dashboard, or wait for new payments. Stripe then sends the refund by itself, so do not send it again.",
+    ),
+    page(
         "pay_later_open",
         "Any guest can reserve stock without paying, for an unlimited time",
         "Choose who may pay later with `shopctl payment pay-later --for`, or set a deadline with `--days`. `--for everyone` keeps the current behavior and clears this finding.",

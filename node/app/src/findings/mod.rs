@@ -2,6 +2,7 @@
 
 mod pricing;
 mod rules;
+mod stripe;
 mod tax;
 mod test_key;
 mod unmatched;
@@ -32,6 +33,9 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
+    if app.providers().stripe {
+        findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);
+    }
     let mut processors = shop::restore::PROCESSORS.to_vec();
     processors.retain(|processor| app.payment_provider(processor.as_str()).is_some());
     findings.extend(app.read_local(move |view| Ok(unmatched::find(view, &processors, now)?)).await?.value);

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use shop::payment::{Observe, ObserveDispute, Provider};
+use shop::providers::health::StripeSignal;
 use shop::{Actor, Code, apply};
 use shopnode_gateway::{Call, Problem};
 use shopnode_integrations::payment::{
@@ -11,6 +12,8 @@ use shopnode_integrations::payment::{
 use shopnode_integrations::stripe::webhook::{Notice, SigningSecrets, WebhookError, receive};
 use shopnode_telemetry::{current_trace, format_traceparent};
 use shopnode_workers::payments::translate::{refund, reports, session};
+
+use crate::providers::stripe;
 
 /// How long a webhook waits for a look-up at the provider.
 const LOOK_UP_WITHIN: Duration = Duration::from_secs(3);
@@ -28,6 +31,9 @@ pub async fn process_event(
 ) -> Result<(), Problem> {
     let now_s = i64::try_from(call.app.clock.now_ms() / 1_000).unwrap_or(i64::MAX);
     let event = receive(signature, body, now_s, secrets).map_err(refused)?;
+    if provider == Provider::Stripe {
+        stripe::report(call, StripeSignal::Event).await;
+    }
     let version = call.app.health.active_version();
     let reported = match event.notice {
         Notice::Payment(observed) => reports(&observed, version),

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-use shop::Code;
 use shop::pricing::tax::TaxProvider;
+use shop::providers::health::{ReportStripe, StripeSignal, stripe_health};
 use shop::providers::{SetStripe, StripeConnection, StripeRecord, stripe};
+use shop::version::STRIPE_HEALTH_SINCE;
+use shop::{Actor, Code};
 use shopnode_api_types::providers::{StripeCheck, StripeInput, StripeView};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult, expected_revision};
 use shopnode_integrations::configured;
@@ -152,6 +154,18 @@ async fn ask(call: &Call, client: &Stripe) -> Result<StripeCheck, Problem> {
     };
     tracing::warn!(cause, "Stripe did not say which account a key belongs to");
     Err(Problem::new(Code::ProviderUnavailable, "the shop cannot reach Stripe: try again later"))
+}
+
+/// Records what a request has seen of Stripe, if it is new. The request continues if that fails.
+pub(crate) async fn report(call: &Call, signal: StripeSignal) {
+    let app = &call.app;
+    let is_new = app.health.active_version() >= STRIPE_HEALTH_SINCE
+        && app
+            .read_now(|view| Ok(stripe_health(view)?))
+            .is_ok_and(|health| health.value.is_changed_by(&signal, app.clock.now()));
+    if is_new && call.execute_further_as(Actor::Provider, ReportStripe { signal }).await.is_err() {
+        tracing::warn!("failed to record the state of the Stripe account");
+    }
 }
 
 fn at_key(detail: &str) -> Problem {

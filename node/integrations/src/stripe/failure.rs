@@ -9,6 +9,9 @@ use super::client::Answer;
 use super::objects::{Intent, Malformed, brief, clean_code};
 use crate::payment::{CallError, Observed, Source, codes};
 
+/// A refusal names the missing permission only in its second sentence.
+const MAX_MESSAGE_CHARS: usize = 500;
+
 /// The result of a call that the provider answered.
 #[derive(Debug)]
 pub(super) enum CallOutcome<T> {
@@ -58,7 +61,7 @@ pub(super) fn read_answer<T: DeserializeOwned>(
     let error = serde_json::from_slice::<ErrorAnswer>(&answer.body).map(|it| it.error).unwrap_or_default();
     let provider_code = error.decline_code.as_deref().or(error.code.as_deref()).or(error.kind.as_deref());
     let code = provider_code.map_or_else(|| format!("http_{}", answer.status), clean_code);
-    let detail = brief(error.message.as_deref().unwrap_or("no message"));
+    let detail = redacted(error.message.as_deref().unwrap_or("no message"));
     let mismatch = error.kind.as_deref() == Some("idempotency_error");
     let observed =
         || error.payment_intent.and_then(|intent| intent.observed(source.clone()).ok()).map(Box::new);
@@ -82,6 +85,22 @@ pub(super) fn read_answer<T: DeserializeOwned>(
             detail: format!("HTTP {status}: {detail}"),
         },
     })
+}
+
+/// Returns Stripe's message without keys, email addresses, and URLs other than its own: ours may have an order's token.
+fn redacted(message: &str) -> String {
+    let is_private = |word: &str| {
+        let is_stripes = ["https://stripe.com/", "https://dashboard.stripe.com/", "https://docs.stripe.com/"]
+            .iter()
+            .any(|start| word.starts_with(start));
+        let mut names = word.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
+        let is_key = names.any(|name| ["sk_", "rk_", "whsec_"].iter().any(|start| name.starts_with(start)));
+        is_key || word.contains('@') || word.contains("**") || (word.contains("://") && !is_stripes)
+    };
+    let words = message.split_whitespace().map(|word| if is_private(word) { "[removed]" } else { word });
+    // The shop's own messages put it in double quotes.
+    let text = Vec::from_iter(words).join(" ").replace('"', "'");
+    text.chars().filter(|letter| !letter.is_control()).take(MAX_MESSAGE_CHARS).collect()
 }
 
 /// Returns the error for a response that confirms the call but cannot be read: the outcome is unknown.
@@ -110,6 +129,15 @@ mod tests {
             Err(CallError::Unknown { code, .. }) => format!("unknown {code}"),
             Err(CallError::RetryLater { after, .. }) => format!("later {after:?}"),
         }
+    }
+
+    #[test]
+    fn a_message_loses_keys_and_addresses() {
+        let message = "Key 'rk_live_1', ada@example.com or https://shop.example/token: see https://docs.stripe.com/keys";
+        assert_eq!(
+            super::redacted(message),
+            "Key [removed] [removed] or [removed] see https://docs.stripe.com/keys"
+        );
     }
 
     #[test]

@@ -134,6 +134,7 @@ pub(super) struct RefundObject {
     currency: String,
     status: Option<String>,
     failure_reason: Option<String>,
+    pending_reason: Option<String>,
     #[serde(default)]
     created: i64,
     payment_intent: Option<Expandable<Identified>>,
@@ -314,6 +315,8 @@ impl RefundObject {
         Ok(ObservedRefund {
             provider_refund_id: checked_id(&self.id)?,
             provider_id: id_of(self.payment_intent),
+            lacks_funds: status == RefundStatus::Pending
+                && self.pending_reason.as_deref() == Some("insufficient_funds"),
             refund_id: word_in(self.metadata.as_ref(), "refund"),
             attempt_id: word_in(self.metadata.as_ref(), "attempt"),
             status,

@@ -290,6 +290,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::TAX_RECORDS,
         tables::TAX_CALLS,
         tables::TAX_PROBLEMS,
+        tables::STRIPE_HEALTH,
         tables::SMS_DUE,
         tables::SMS_CURSOR,
         tables::SMS_BY_STATUS,

@@ -1,6 +1,7 @@
 //! The Stripe account and the mail server that staff have entered. The node seals their secrets, and prefers the values of
 //! its configuration file.
 
+pub mod health;
 mod set_mail_server;
 mod set_stripe;
 #[cfg(test)]
@@ -13,6 +14,7 @@ use utoipa::ToSchema;
 use crate::table;
 use crate::time::Timestamp;
 
+pub use health::ReportStripe;
 pub use set_mail_server::SetMailServer;
 pub use set_stripe::SetStripe;
 

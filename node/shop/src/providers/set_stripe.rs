@@ -1,12 +1,14 @@
 use serde::{Deserialize, Serialize};
 use storage::{Read, ReadBytes, Span};
 
+use super::health::StripeHealthTable;
 use super::{StripeConnection, StripeRecord, StripeTable, stripe};
 use crate::command::Execute;
 use crate::order::queries::load;
 use crate::order::{Order, OrdersByStatus, Status};
 use crate::payment::{PaymentWork, PaymentsByState, Provider, State};
 use crate::rejection::check_revision;
+use crate::version::STRIPE_HEALTH_SINCE;
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
 /// The most orders that the command reads.
@@ -32,6 +34,10 @@ impl Execute for SetStripe {
         let both = before.connection.as_ref().zip(self.connection.as_ref());
         if !self.is_overridden && !both.is_some_and(|(old, new)| old.account.is_same(&new.account)) {
             require_no_payment(&*ctx.tx, before.connection.is_some())?;
+        }
+        if ctx.active_version >= STRIPE_HEALTH_SINCE {
+            // It was about the old keys.
+            ctx.tx.delete::<StripeHealthTable>(&())?;
         }
         let (connection, revision) = (self.connection.clone(), before.revision + 1);
         ctx.tx.put::<StripeTable>(&(), &StripeRecord { connection, updated_at: ctx.now, revision })?;

@@ -193,6 +193,7 @@ fn every_table_s_value_has_golden_bytes() {
         certificate::RequestedCertificate,
         shop::guard::GuardTable,
         shop::providers::StripeTable,
+        shop::providers::health::StripeHealthTable,
         shop::providers::MailServerTable,
         email::EmailSettingsTable,
         email::MailedFindingsTable,

@@ -1,5 +1,6 @@
 use shop::Timestamp;
 use shop::email::{EmailSender, EmailSettings, EmailSettingsRecord, EmailText};
+use shop::providers::health::{Refusal, StripeHealth};
 use shop::providers::{
     MailSecurity, MailServer, MailServerRecord, StripeAccount, StripeConnection, StripeRecord,
 };
@@ -33,10 +34,21 @@ fn providers() {
         },
         texts: [("confirmed".into(), [("en".into(), text)].into())].into(),
     };
+    let health = StripeHealth {
+        refusals: [(
+            "refund.create".into(),
+            Refusal { message: "No".into(), since: AT, last_at: AT.plus_millis(1) },
+        )]
+        .into(),
+        last_event_at: Some(AT),
+        silent_since: Some(AT.plus_millis(2)),
+        unfunded: vec![(shop::ids::OrderId([1; 16]), "re_1".into())],
+    };
     let golden = vec![
         value("StripeRecord", &StripeRecord { connection, updated_at: AT, revision: 300 }),
         value("MailServerRecord", &MailServerRecord { server, updated_at: AT, revision: 300 }),
         value("EmailSettingsRecord", &EmailSettingsRecord { settings, updated_at: AT, revision: 300 }),
+        value("StripeHealth", &health),
     ];
     check("providers", golden);
 }

@@ -2,7 +2,7 @@
 
 use shop::Timestamp;
 use shop::order::Order;
-use shop::payment::{Call, Hosted, Operation, Sent, Step, is_wanted, queries};
+use shop::payment::{Call, Hosted, Operation, Provider, Sent, Step, is_wanted, queries};
 
 /// A search window starts this much before the first send and ends this much after the last one, because clocks
 /// differ.
@@ -13,6 +13,7 @@ const SEARCH_SLACK_S: i64 = 60;
 pub(super) struct CallContext {
     /// The time window in which the provider made the payment, in seconds since 1970.
     pub window: (i64, i64),
+    pub provider: Option<Provider>,
     /// The provider's id of the payment.
     pub payment: Option<String>,
     /// The provider's ids of the order's refunds.
@@ -41,6 +42,7 @@ impl CallContext {
         let sent = call.and_then(|call| sent_by(order, call));
         CallContext {
             window: window(order, call, restored),
+            provider: attempt.map(|attempt| attempt.provider),
             payment: attempt.and_then(|attempt| attempt.object.clone()),
             refunds: order.refunds.iter().filter_map(|refund| refund.object.clone()).collect(),
             hosted: attempt.and_then(|attempt| attempt.in_session().cloned()),

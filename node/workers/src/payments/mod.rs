@@ -11,6 +11,7 @@ mod answers;
 mod call_context;
 mod due_orders;
 pub mod failure;
+mod health;
 mod hosted;
 mod lookup;
 mod partition;

@@ -11,7 +11,8 @@ use shop::payment::{
     Call, MarkSending, Observe, Outcome, Provider, RecordedStep, ReportKeptError, ReportNoAnswer,
     ReportRefused, Step, next_step_at,
 };
-use shop::version::SEPARATE_CONFIRMATION_SINCE;
+use shop::providers::health::{ReportStripe, stripe_health};
+use shop::version::{SEPARATE_CONFIRMATION_SINCE, STRIPE_HEALTH_SINCE};
 use shop::{Code, Timestamp};
 use shopnode_integrations::payment::{
     Authorize, CallError, Cancel, Capture, IdempotencyKey, Observed, ObservedRefund, ObservedSession,
@@ -25,6 +26,7 @@ use super::super::context::{WorkerContext, WorkerError, trace_of};
 use super::super::pace::Load;
 use super::call_context::CallContext;
 use super::failure::Failure;
+use super::health::Signals;
 use super::lookup::{EarlierCall, unknown};
 use super::recorder::Recorder;
 use super::{FindProvider, ReturnUrls, restored, return_path, translate};
@@ -78,9 +80,11 @@ impl Performer {
                 let trace = trace_of(view, &record)?;
                 let restored = restored::restore_time(view, &record)?;
                 let call_context = CallContext::of(&record, &step, restored, now);
-                Ok(Some((step, trace, call_context, restored.is_some())))
+                let is_stripe = call_context.provider == Some(Provider::Stripe);
+                let health = is_stripe.then(|| stripe_health(view)).transpose()?;
+                Ok(Some((step, trace, call_context, restored.is_some(), health)))
             });
-            let Some((step, trace, call_context, is_restored)) = query.await? else { return Ok(()) };
+            let Some((step, trace, call_context, is_restored, health)) = query.await? else { return Ok(()) };
             let work = Work {
                 context,
                 recorder,
@@ -92,10 +96,19 @@ impl Performer {
                 call_context,
                 is_restored,
                 calls,
+                signals: health.map(Signals::new),
             };
             let span = info_span!("payment", %order, trace_id = tracing::field::Empty);
             adopt(&span, trace.as_ref());
-            match work.execute(step).instrument(span).await {
+            let progress = work.execute(step).instrument(span).await;
+            if version >= STRIPE_HEALTH_SINCE
+                && let Some(signals) = work.signals
+            {
+                for signal in signals.into_news(now) {
+                    context.submit_and_see(ReportStripe { signal }, None).await?;
+                }
+            }
+            match progress {
                 Ok(Progress::Continue) => {}
                 Ok(Progress::Wait) => return Ok(()),
                 // The order changed between the read and the command: the next pass reads it again.
@@ -124,6 +137,8 @@ pub(super) struct Work<'a> {
     /// Whether the order came with a backup.
     pub(super) is_restored: bool,
     calls: &'a Calls,
+    /// Set if the step goes to Stripe.
+    signals: Option<Signals>,
 }
 
 /// The result of a call.
@@ -336,6 +351,9 @@ impl Work<'_> {
     /// order.
     async fn observe(&self, provider: Provider, answer: &Answer) -> Result<bool, WorkerError> {
         let (fence, version) = (Some(self.fence.clone()), self.context.active_version());
+        if let Some(signals) = &self.signals {
+            signals.note_answer(self.order, answer);
+        }
         let reports = match answer {
             Answer::Payment(observed) => translate::reports(observed, version),
             Answer::Refund(observed) => translate::refund(observed, version).into_iter().collect(),
@@ -359,6 +377,9 @@ impl Work<'_> {
     }
 
     pub(super) fn count<T>(&self, kind: &'static str, result: &Result<T, CallError>) {
+        if let Some(signals) = &self.signals {
+            signals.note_call(kind, self.call_context.hosted.is_some(), result.as_ref().err());
+        }
         let word = match result {
             Ok(_) => "ok",
             Err(CallError::NotDone { .. }) => "refused",

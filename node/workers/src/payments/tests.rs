@@ -109,7 +109,8 @@ impl Harness {
             WorkerContext::new(replica.clone(), self.cluster.clock(1), Metrics::new().unwrap(), settings);
         let supervisor = Supervisor::for_test(1, replica, context, &stop);
         let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
-        let providers = by_name(vec![Arc::new(Stripe::new(config).unwrap())]);
+        let stripe = Stripe::new(StripeConfig { name: "stripe".into(), ..config.clone() }).unwrap();
+        let providers = by_name(vec![Arc::new(Stripe::new(config).unwrap()), Arc::new(stripe)]);
         let payments =
             Payments::new(Arc::new(move |name| providers.get(name).cloned()), self.return_urls.clone());
         (stop, tokio::spawn(supervisor.run(Box::new(payments))))

@@ -6,6 +6,7 @@ use shop::actor::Caller;
 use shop::ids::OrderId;
 use shop::order::{self, Status};
 use shop::payment::{CancelAttempt, Choice, HOSTED_METHOD, NextAction, OpenAttempt, Provider, State};
+use shop::providers::health::{START_PAYMENT, stripe_health};
 use shopnode_cluster::testing::until;
 
 use super::Harness;
@@ -18,7 +19,11 @@ fn choice() -> Choice {
 }
 
 async fn place(harness: &Harness) -> OrderId {
-    let mut place = order::PlaceOrder { payment: Some(choice()), ..order_by_card() };
+    place_at(harness, Provider::Sandbox).await
+}
+
+async fn place_at(harness: &Harness, provider: Provider) -> OrderId {
+    let mut place = order::PlaceOrder { payment: Some(Choice { provider, ..choice() }), ..order_by_card() };
     place.personal.0.details.language = Some("de".into());
     match harness.run(place).await {
         Outcome::Order(order::Outcome::Order(id, _)) => id,
@@ -90,5 +95,29 @@ async fn a_session_that_is_given_up_expires_and_the_next_one_can_clear() {
     stop.cancel();
     worker.await.unwrap();
     assert_eq!(harness.ledger().await, [("charge".to_owned(), order.to_string())]);
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn the_first_refusal_is_recorded_until_stripe_accepts_a_session() {
+    let harness = newest().await;
+    let (stop, worker) = harness.work();
+    let refusal = || {
+        let mut health = stripe_health(&harness.replica().store.view().in_scope(super::STORE)).unwrap();
+        health.refusals.remove(START_PAYMENT).map(|refusal| refusal.message)
+    };
+    for (account, message) in [
+        (json!({"session_refusal": "Set a business name."}), "Set a business name."),
+        (json!({"expired_key": true}), "Expired API Key provided: [removed]"),
+    ] {
+        harness.control(json!({"account": account})).await;
+        place_at(&harness, Provider::Stripe).await;
+        until("the refusal is not recorded", || refusal().as_deref() == Some(message)).await;
+        harness.control(json!({"account": {}})).await;
+        place_at(&harness, Provider::Stripe).await;
+        until("the refusal stays", || refusal().is_none()).await;
+    }
+    stop.cancel();
+    worker.await.unwrap();
     harness.cluster.close().await;
 }

@@ -1,0 +1,40 @@
+//! Findings about the Stripe account.
+
+use shop::Timestamp;
+use shop::order::Orders;
+use shop::payment::RefundState;
+use shop::providers::health::stripe_health;
+use shopnode_api_types::cluster::FindingView;
+use storage::{Fault, Read, ReadBytes};
+
+use super::rules::finding;
+
+pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
+    let (health, mut findings) = (stripe_health(read)?, Vec::new());
+    let mut add = |code: &str, cause: String, since: Timestamp| {
+        findings.push(FindingView {
+            since: Some(since),
+            ..finding(code, None, cause, format!("shopctl explain {code}"))
+        });
+    };
+    if let Some(refusal) = health.refusal(now) {
+        add("stripe_refused", format!("Stripe refused a request: \"{}\"", refusal.message), refusal.since);
+    }
+    if let Some(since) = health.misses_events_since(now) {
+        let cause = "a payment succeeded at Stripe, but no valid webhook event has arrived since";
+        add("stripe_webhook_silent", cause.to_owned(), since);
+    }
+    for (id, object) in health.unfunded.iter().rev() {
+        let Some(order) = read.get::<Orders>(id)? else { continue };
+        let refund = order.refunds.iter().find(|refund| refund.object.as_ref() == Some(object));
+        if let Some(refund) = refund.filter(|refund| refund.state == RefundState::Pending) {
+            let cause = format!(
+                "a refund of order {} is waiting because the Stripe balance is too low",
+                order.number
+            );
+            add("stripe_balance_low", cause, refund.created_at);
+            break;
+        }
+    }
+    Ok(findings)
+}
