@@ -62,7 +62,8 @@ impl Stripe {
                 let answer = context.client.query(&op::CheckStripe.at([]), &json!({})).await?;
                 context.output.answer(&answer.body, |check: &StripeCheck| {
                     let charges = ("charges enabled", Cell::of(check.charges_enabled));
-                    vec![Table::details([("account", account(Some(&check.account))), charges])]
+                    let event = ("last webhook event", Cell::maybe(check.last_event_at));
+                    vec![Table::details([("account", account(Some(&check.account))), charges, event])]
                 })
             }
             Self::Disconnect => {

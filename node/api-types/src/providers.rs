@@ -89,6 +89,8 @@ pub struct StripeCheck {
     pub account: StripeAccount,
     /// Whether Stripe lets the account charge real cards.
     pub charges_enabled: bool,
+    /// When the last valid webhook event arrived, to within five minutes. It is recorded from active version 10.
+    pub last_event_at: Option<Timestamp>,
 }
 
 /// An SMTP server.

@@ -31,10 +31,12 @@ operations! { "settings":
         () -> 204 "The keys are deleted";
 
     /// Asks Stripe whether it accepts the key that payments use.
+    ///
+    /// The check creates a Checkout Session and expires it, and tries the permissions for refunds. It moves no money.
     CheckStripe: POST "/admin/v1/providers/stripe/check", Policy::only(SettingsWrite).changes_nothing(),
         (MaybeJson<Empty>)
         -> 200 "Stripe accepts the key": StripeCheck,
-           409 "`conflict`: no account is connected, or Stripe rejects the key";
+           409 "`conflict`: no account is connected, or Stripe refuses the key or the account. The detail quotes its message";
 
     /// Returns the mail server, without its password.
     GetMailServer: GET "/admin/v1/providers/smtp", Policy::only(SettingsWrite),

@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
+use shop::providers::health::{ReportStripe, START_PAYMENT, StripeSignal};
 use shopnode_base::config::Config;
 use shopnode_gateway::testing::TestResponse;
 use shopnode_integrations::email::smtp::testing::{Protection, Scripted};
@@ -79,6 +80,32 @@ async fn stripe_is_asked_about_a_key_which_is_used_at_once_and_never_shown() {
 
     harness.admin("DELETE /admin/v1/providers/stripe", &[ANY], "").await.expect(204);
     assert!(!harness.app.providers().stripe && harness.app.stripe().is_none());
+}
+
+#[tokio::test]
+async fn the_check_finds_a_key_or_an_account_that_cannot_take_payments() {
+    const CHECK: &str = "POST /admin/v1/providers/stripe/check";
+    let sandbox = TaxSandbox::start().await;
+    let harness = harness_with(|config| sandbox.configure(config));
+    for (account, message) in [
+        (json!({"expired_key": true}), "Expired API Key"),
+        (json!({"denied": ["POST /v1/checkout"]}), "'POST /v1/checkout/sessions' permission"),
+        (json!({"denied": ["POST /v1/refunds"]}), "'POST /v1/refunds' permission"),
+        (json!({"session_refusal": "Set a business name."}), "Set a business name."),
+    ] {
+        sandbox.control(json!({"account": account})).await;
+        let detail = send(&harness, CHECK, json!({})).await.expect(409)["detail"].to_string();
+        assert!(detail.contains(message) && !detail.contains("k_test_"), "{detail}");
+    }
+
+    harness.core.active_version.store(10, Ordering::Relaxed);
+    let signal = StripeSignal::Refused { call: START_PAYMENT.into(), message: "Set a business name.".into() };
+    harness.run(ReportStripe { signal });
+    let findings = async || harness.admin("GET /admin/v1/cluster/findings", &[], "").await.text;
+    assert!(findings().await.contains("Set a business name."));
+    sandbox.control(json!({"account": {}})).await;
+    send(&harness, CHECK, json!({})).await.expect(200);
+    assert!(!findings().await.contains("stripe_refused"));
 }
 
 #[tokio::test]

@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use shop::pricing::tax::TaxProvider;
-use shop::providers::health::{ReportStripe, StripeSignal, stripe_health};
+use shop::providers::health::{ReportStripe, START_PAYMENT, StripeSignal, stripe_health};
 use shop::providers::{SetStripe, StripeConnection, StripeRecord, stripe};
+use shop::settings::{Settings, settings};
 use shop::version::STRIPE_HEALTH_SINCE;
-use shop::{Actor, Code};
+use shop::{Actor, Code, Currency, Money, Private};
 use shopnode_api_types::providers::{StripeCheck, StripeInput, StripeView};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult, expected_revision};
 use shopnode_integrations::configured;
 use shopnode_integrations::connections::{STRIPE_KEY, STRIPE_WEBHOOK_SECRET};
-use shopnode_integrations::payment::CallError;
-use shopnode_integrations::stripe::Stripe;
+use shopnode_integrations::payment::{CallError, CaptureMode, CreateSession, IdempotencyKey, Operation};
 
 use super::{keyed, permit, require_every_scope, seal};
 
@@ -72,10 +72,10 @@ async fn with_key(
     let app = &call.app;
     let client = configured::stripe(&app.connections.config, key.into(), None)
         .map_err(|error| Problem::new(Code::Conflict, format!("{error:#}")))?;
-    let account = ask(call, &client).await?.account;
+    let (account, _) = ask(call, client.account(), at_key).await?;
     // All keys in the cluster must be of one account, because another node may repeat a call.
     if let Some(configured) = &app.connections.configured_stripe {
-        if !ask(call, configured).await?.account.is_same(&account) {
+        if !ask(call, configured.account(), at_key).await?.0.is_same(&account) {
             return Err(at_key("the key in the configuration file belongs to another account"));
         }
     } else if let Some(node) = app.cluster.others_with_cards().await.first()
@@ -127,33 +127,85 @@ async fn set(
     Ok((done, shown(&call.app, record)))
 }
 
-/// Asks Stripe about the key that payments use.
+/// Tries whether the key that payments use can take one.
 ///
 /// # Errors
-/// `conflict` without a key or if Stripe rejects it, and `provider_unavailable`.
+/// `conflict` without a key or with Stripe's refusal, and `provider_unavailable`.
 pub async fn check_stripe(call: &Call) -> Result<StripeCheck, Problem> {
-    let client = call.read_records(|_| Ok(call.app.stripe())).await?.value;
-    let client = client.ok_or_else(|| Problem::new(Code::Conflict, "no Stripe account is connected"))?;
-    ask(call, &client).await.map_err(|problem| match problem.code() {
-        Code::InvalidValue => Problem::new(Code::Conflict, REJECTED),
-        _ => problem,
+    let seen = call.read_records(|view| Ok((call.app.stripe(), settings(view)?, stripe_health(view)?)));
+    let (client, settings, health) = seen.await?.value;
+    let client = client.ok_or_else(|| conflict("no Stripe account is connected"))?;
+    let (account, charges_enabled) = ask(call, client.account(), conflict).await?;
+    // For a live account that is not activated, the response already says what is wrong.
+    if charges_enabled || !account.is_live {
+        let session = trial_session(call, &settings)?;
+        ask(call, client.try_payment(&session), conflict).await?;
+        report(call, StripeSignal::Accepted { call: START_PAYMENT.to_owned() }).await;
+    }
+    Ok(StripeCheck { account, charges_enabled, last_event_at: health.last_event_at })
+}
+
+fn trial_session(call: &Call, settings: &Settings) -> Result<CreateSession, Problem> {
+    // The space keeps it from being read as an id, so the session's events are ignored.
+    let name = "Connection check";
+    Ok(CreateSession {
+        key: IdempotencyKey::new(&call.app.fresh_request()?.to_string(), Operation::Authorize, 1),
+        attempt_id: name.to_owned(),
+        order_id: name.to_owned(),
+        amount: trial_amount(settings.currency),
+        capture: if settings.automatic_capture { CaptureMode::Automatic } else { CaptureMode::Manual },
+        title: name.to_owned(),
+        email: None,
+        language: None,
+        return_url: Private(call.app.public_base.clone()),
+        expires_at_s: i64::try_from(call.app.clock.now_ms() / 1_000 + 3_600).unwrap_or(i64::MAX),
+        traceparent: None,
     })
 }
 
-const REJECTED: &str =
-    "Stripe rejects the key: it may have expired, or may not be allowed to read the account";
+/// Returns an amount above Stripe's minimum, which is worth about half a dollar, and far below its maximum.
+fn trial_amount(currency: Currency) -> Money {
+    let has_small_unit = matches!(
+        currency.as_str(),
+        "ARS"
+            | "CDF"
+            | "COP"
+            | "IDR"
+            | "KHR"
+            | "LAK"
+            | "LBP"
+            | "MGA"
+            | "MMK"
+            | "MNT"
+            | "MWK"
+            | "NGN"
+            | "TZS"
+            | "UZS"
+    );
+    Money::new(if has_small_unit { 10_000_000 } else { 100_000 }, currency)
+}
 
-async fn ask(call: &Call, client: &Stripe) -> Result<StripeCheck, Problem> {
+/// Waits for calls to Stripe. `refused` makes the problem that quotes its refusal.
+pub(super) async fn ask<T>(
+    call: &Call,
+    request: impl Future<Output = Result<T, CallError>>,
+    refused: fn(&str) -> Problem,
+) -> Result<T, Problem> {
     let _asked = permit(call)?;
-    let cause = match tokio::time::timeout(ASK_WITHIN, client.account()).await {
-        Ok(Ok((account, charges_enabled))) => return Ok(StripeCheck { account, charges_enabled }),
-        // Stripe's own text quotes a part of the key.
-        Ok(Err(CallError::NotDone { code, .. })) if code == "unauthorized" => return Err(at_key(REJECTED)),
-        Ok(Err(error)) => error.code().to_owned(),
+    let cause = match tokio::time::timeout(ASK_WITHIN, request).await {
+        Ok(Ok(answer)) => return Ok(answer),
+        Ok(Err(error)) => match error.refusal() {
+            Some(message) => return Err(refused(&format!("Stripe refused a request: \"{message}\""))),
+            None => error.code().to_owned(),
+        },
         Err(_) => "timeout".to_owned(),
     };
-    tracing::warn!(cause, "Stripe did not say which account a key belongs to");
+    tracing::warn!(cause, "Stripe did not answer a request about the account");
     Err(Problem::new(Code::ProviderUnavailable, "the shop cannot reach Stripe: try again later"))
+}
+
+pub(super) fn conflict(detail: &str) -> Problem {
+    Problem::new(Code::Conflict, detail.to_owned())
 }
 
 /// Records what a request has seen of Stripe, if it is new. The request continues if that fails.

@@ -36,6 +36,14 @@ impl TaxSandbox {
         assert_eq!(request.send().await.unwrap().status(), 200, "{control}");
     }
 
+    /// Returns the account's webhook endpoints.
+    pub async fn endpoints(&self) -> Vec<Value> {
+        let request =
+            self.http.get(format!("{}/v1/webhook_endpoints", self.sandbox.base_url())).bearer_auth(KEY);
+        let list: Value = request.send().await.unwrap().json().await.unwrap();
+        list["data"].as_array().unwrap().clone()
+    }
+
     /// Makes the next requests about tax fail.
     pub async fn fail(&self, fault: &str, times: u32) {
         self.control(json!({"faults": [{"fault": fault, "on": "tax", "times": times}]})).await;
