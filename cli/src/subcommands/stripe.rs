@@ -86,10 +86,13 @@ fn account(account: Option<&StripeAccount>) -> Cell {
 }
 
 fn tables(view: &StripeView) -> Vec<Table> {
+    let failure = view.webhook_failure.as_ref().map(|failure| {
+        format!("not set ({failure}); use --webhook-secret-file for a webhook that you add at Stripe")
+    });
     vec![Table::details([
         ("account", account(view.account.as_ref())),
         ("webhook", Cell::text(&view.webhook_url)),
-        ("webhook secret", Cell::maybe(view.has_webhook_secret.then_some("set"))),
+        ("webhook secret", Cell::maybe(view.has_webhook_secret.then_some("set").or(failure.as_deref()))),
         ("publishable key", Cell::maybe(view.publishable_key.as_ref())),
         ("base URL", Cell::text(&view.base_url)),
         (

@@ -17,7 +17,7 @@ pub struct StripeInput {
     /// A secret or restricted key. The shop asks Stripe which account it belongs to.
     #[schema(value_type = Option<String>, example = "sk_test_4eC39")]
     pub secret_key: Option<Private<String>>,
-    /// The signing secret of the webhook endpoint.
+    /// The signing secret of the webhook endpoint. If the shop has none, it creates the endpoint at Stripe.
     #[schema(value_type = Option<String>, example = "whsec_4eC39")]
     pub webhook_secret: Option<Private<String>>,
     /// Only for your own storefront with Stripe.js. An empty string removes it.
@@ -65,6 +65,9 @@ pub struct StripeView {
     pub base_url: String,
     /// The address of the webhook endpoint to add at Stripe.
     pub webhook_url: String,
+    /// Why this request could not create the webhook endpoint. Repeat it, or add the endpoint and send `webhook_secret`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub webhook_failure: Option<String>,
     pub updated_at: Timestamp,
     pub revision: u64,
 }

@@ -109,6 +109,31 @@ async fn the_check_finds_a_key_or_an_account_that_cannot_take_payments() {
 }
 
 #[tokio::test]
+async fn connecting_creates_one_webhook_endpoint_or_says_why_not() {
+    let sandbox = TaxSandbox::start().await;
+    let shop_at = |url: &str| {
+        harness_with(|config| {
+            sandbox.configure(config);
+            config.payments.stripe.key_file = None;
+            config.http.public_url = Some(url.parse().unwrap());
+        })
+    };
+    let key = json!({"secret_key": "sk_test_1"});
+    let local = send(&shop_at("http://localhost:8080"), STRIPE, key.clone()).await.expect(200);
+    assert!(local["webhook_failure"].to_string().contains("publicly accessible"), "{local}");
+
+    let harness = shop_at("https://shop.example");
+    for disconnects in [false, true, false] {
+        assert_eq!(send(&harness, STRIPE, key.clone()).await.expect(200)["has_webhook_secret"], true);
+        let endpoints = sandbox.endpoints().await;
+        assert_eq!((endpoints.len(), &endpoints[0]["url"]), (1, &json!("https://shop.example/hooks/stripe")));
+        if disconnects {
+            harness.admin("DELETE /admin/v1/providers/stripe", &[ANY], "").await.expect(204);
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_password_stays_only_with_its_server_and_user() {
     let harness = harness_with(|_| {});
     let server = json!({"host": "localhost", "user": "shop"});

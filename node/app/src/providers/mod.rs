@@ -4,6 +4,7 @@
 pub mod email;
 pub mod mail_server;
 pub mod stripe;
+pub mod stripe_webhook;
 
 use serde::Serialize;
 use shop::Code;

@@ -14,7 +14,7 @@ use shopnode_integrations::configured;
 use shopnode_integrations::connections::{STRIPE_KEY, STRIPE_WEBHOOK_SECRET};
 use shopnode_integrations::payment::{CallError, CaptureMode, CreateSession, IdempotencyKey, Operation};
 
-use super::{keyed, permit, require_every_scope, seal};
+use super::{keyed, permit, require_every_scope, seal, stripe_webhook};
 
 const ASK_WITHIN: Duration = Duration::from_secs(8);
 
@@ -40,6 +40,7 @@ fn shown(app: &App, record: StripeRecord) -> StripeView {
 }
 
 /// Stores the keys that `input` has. A key of another account clears the others. The request must have `If-Match`.
+/// Without a signing secret, it then creates the webhook endpoint. The keys stay if that fails.
 ///
 /// # Errors
 /// `forbidden`, `invalid_value`, `provider_unavailable`, `conflict`, `payment_in_progress`, and as [`Call::execute`].
@@ -61,7 +62,15 @@ pub async fn connect_stripe(
     if let Some(key) = input.publishable_key {
         connection.publishable_key = Some(key).filter(|key| !key.is_empty());
     }
-    set(call, current.revision, Some(connection), keyed(call, fingerprint)).await
+    let (done, mut view) = set(call, current.revision, Some(connection), keyed(call, fingerprint)).await?;
+    if call.app.connections.config.payments.stripe.webhook_secret_file.is_none() {
+        let created = stripe_webhook::create(call, &view.webhook_url).await;
+        match created {
+            Ok(record) => view = shown(&call.app, record),
+            Err(problem) => view.webhook_failure = Some(problem.detail().to_owned()),
+        }
+    }
+    Ok((done, view))
 }
 
 async fn with_key(

@@ -1,11 +1,13 @@
 //! Stripe, and the rules for paying.
 
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
+use serde_json::{Value, json};
+use shop::providers::health::stripe_health;
 use shop::settings::settings;
 use shopnode_api_types::providers::StripeInput;
 use shopnode_api_types::settings::SettingsView;
 use shopnode_app::providers::stripe::{check_stripe, connect_stripe, disconnect_stripe, find_stripe};
+use shopnode_app::providers::stripe_webhook::EVENTS;
 use shopnode_app::settings::update_settings;
 use shopnode_gateway::{Call, Problem};
 
@@ -18,7 +20,11 @@ pub async fn find_settings(call: &Call) -> Result<SettingsView, Problem> {
 }
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
+    let health = page.call.read_records(|view| Ok(stripe_health(view)?)).await?.value;
     let content = json!({
+        "refusal": health.refusal(page.call.app.clock.now()).map(|refusal| &refusal.message),
+        "last_event_at": health.last_event_at,
+        "events": EVENTS,
         "stripe": find_stripe(&page.call).await?.value,
         "settings": find_settings(&page.call).await?,
         "has_sandbox": page.call.app.providers().sandbox,
@@ -35,7 +41,8 @@ pub async fn save(page: Page, form: Form) -> Response {
     form.submit(saved, show(page)).await
 }
 
-pub async fn set_stripe(page: Page, form: Form) -> Response {
+pub async fn set_stripe(page: Page, form: Form) -> Result<Response, Problem> {
+    let mut unfinished = None;
     let saved = async {
         if form.text("_form") == "disconnect" {
             disconnect_stripe(&form.call).await?;
@@ -46,19 +53,36 @@ pub async fn set_stripe(page: Page, form: Form) -> Response {
         let publishable_key = is_changed.then(|| form.text("publishable_key").to_owned());
         let is_first = find_stripe(&form.call).await?.value.account.is_none();
         let input = StripeInput { publishable_key, ..form.read()? };
-        let is_complete = connect_stripe(&form.call, input, form.fingerprint).await?.1.has_webhook_secret;
+        let (_, view) = connect_stripe(&form.call, input, form.fingerprint).await?;
+        let mut checked = checked(&form.call).await;
+        let can_charge =
+            checked["check"]["charges_enabled"] == true || checked["check"]["account"]["is_live"] == false;
+        if view.webhook_failure.is_some() || !can_charge {
+            checked["webhook_failure"] = json!(view.webhook_failure);
+            unfinished = Some(checked);
+        }
         // Whoever pays expects a confirmation, so a new shop goes on to its email.
-        let goes_on =
-            is_first && is_complete && !(form.call.app.sends_email() && has_sender(&form.call).await?);
+        let goes_on = is_first
+            && view.has_webhook_secret
+            && !(form.call.app.sends_email() && has_sender(&form.call).await?);
         Ok(done(if goes_on { EMAIL } else { PAYMENTS }, "connected"))
     };
-    form.submit(saved, show(page)).await
+    let response = form.submit(saved, show(page.clone())).await;
+    // A redirect would lose Stripe's message.
+    Ok(match unfinished {
+        Some(notices) => show(page).await?.and(notices).into_response(),
+        None => response,
+    })
 }
 
 pub async fn check(page: Page, form: Form) -> Result<Response, Problem> {
-    let checked = match check_stripe(&form.call).await {
+    let checked = checked(&form.call).await;
+    Ok(show(page).await?.and(checked).into_response())
+}
+
+async fn checked(call: &Call) -> Value {
+    match check_stripe(call).await {
         Ok(check) => json!({"check": check}),
         Err(problem) => json!({"check_failure": problem.detail()}),
-    };
-    Ok(show(page).await?.and(checked).into_response())
+    }
 }

@@ -97,6 +97,10 @@ impl Client {
             .ok_or_else(too_large)
     }
 
+    pub(super) async fn delete(&self, path: &str) -> Result<Answer, CallError> {
+        self.exchange(self.http.delete(format!("{}{path}", self.base)), None).await?.ok_or_else(too_large)
+    }
+
     /// Sends a GET request.
     pub(super) async fn get(
         &self,

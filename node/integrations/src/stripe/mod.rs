@@ -8,6 +8,7 @@ mod checkout;
 mod client;
 mod config;
 mod disputes;
+pub mod endpoints;
 mod failure;
 mod find;
 mod objects;
