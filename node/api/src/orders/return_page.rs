@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 use shop::ids::OrderId;
 use shop::order::{Order, Status, queries};
 use shop::payment::{Provider, State};
+use shopnode_app::payments::returning::look_up_session;
 use shopnode_gateway::{Call, OwnErrorBody, Problem};
 use shopnode_operations as op;
 
@@ -44,10 +45,12 @@ async fn show(call: Call, id: String) -> Result<Response, Problem> {
         Ok((order, shop::settings::settings(view)?.store_name))
     });
     let (order, shop) = seen.await?.value;
-    let Some(order) = order else {
+    let Some((id, order)) = id.zip(order) else {
         let page = render(&shop, "Unknown order", "No order was found for this link.", None);
         return Ok(respond(StatusCode::NOT_FOUND, page));
     };
+    let newer = look_up_session(&call, id, &order).await;
+    let order = newer.unwrap_or(order);
     let status = PageStatus::of(&order);
     let (title, text) = status.words();
     let title = format!("Order {}: {title}", order.number);

@@ -123,14 +123,14 @@ async fn record_session(
 }
 
 /// Retrieves an object that an event names; `None` if the provider does not have it.
-async fn look_up<T>(
+pub(super) async fn look_up<T>(
     call: &Call,
     provider: Provider,
     provider_id: String,
     retrieve: for<'a> fn(&'a dyn PaymentProvider, &'a Retrieve) -> payment::Call<'a, T>,
 ) -> Result<Option<T>, Problem> {
     let unavailable = |why: &str| {
-        tracing::warn!(why, "failed to look up the payment of a webhook event at the provider");
+        tracing::warn!(why, "failed to look up a payment at the provider");
         Problem::new(Code::ProviderUnavailable, "the event's payment could not be looked up")
     };
     let adapter = call.app.payment_provider(provider.as_str()).ok_or_else(|| unavailable("no API key"))?;

@@ -18,6 +18,7 @@ use shopnode_api_types::settings::time_zone;
 use shopnode_app::invoices::documents_for;
 use shopnode_app::invoices::files::pdf_of;
 use shopnode_app::orders::{cancel_order, cancel_payment, pay_order};
+use shopnode_app::payments::returning::look_up_session;
 use shopnode_auth::ORDER_TOKEN;
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_theme::{PaymentDue, address};
@@ -187,6 +188,9 @@ pub async fn show(visit: Visit, call: Call, link: Link) -> Result<Response, Prob
     // A shopper who returns from the provider often arrives before its webhook.
     if call.headers.get("sec-fetch-site").is_some_and(|site| site != "same-origin") {
         opened.wait(WEBHOOK_WAIT, &[Payment::Started, Payment::Checking]).await?;
+    }
+    if let Some(order) = look_up_session(&call, opened.id, &opened.order).await {
+        opened.order = order;
     }
     opened.page(None).await
 }

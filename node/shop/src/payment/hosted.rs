@@ -12,9 +12,15 @@
 //! | complete, and the payment has a result | `authorized`, `captured` or `declined` |
 
 use serde::{Deserialize, Serialize};
+use storage::Fault;
 
-use crate::payment::{Attempt, Choice, PaymentReport, PaymentStatus, Provider, RESEND_MILLIS, Sent, State};
+use crate::ctx::Ctx;
+use crate::payment::{
+    Attempt, Choice, Operation, PaymentReport, PaymentStatus, Provider, RESEND_MILLIS, Sent, State,
+};
+use crate::providers::health::stripe_health;
 use crate::time::Timestamp;
+use crate::version::STRIPE_HEALTH_SINCE;
 
 /// The payment method that stands for the provider's hosted page.
 pub const HOSTED_METHOD: &str = "checkout";
@@ -22,6 +28,9 @@ pub const HOSTED_METHOD: &str = "checkout";
 /// How long after its first call a session expires by itself. Stripe accepts 30 minutes to 24 hours from the moment of
 /// a call. This is within both bounds for as long as the call is repeated, even if the clocks differ by 15 minutes.
 const SESSION_MILLIS: u64 = RESEND_MILLIS + 45 * 60 * 1_000;
+
+/// After this many tries, the pause before a look-up is 64 seconds.
+const SKIPPED_TRIES: u16 = 7;
 
 /// The part of an attempt that concerns its session.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,4 +104,19 @@ pub(super) fn note_session(attempt: &mut Attempt, session: &str, status: Payment
     let begins = is_open && !hosted.is_delayed && status == PaymentStatus::Processing;
     hosted.is_delayed |= begins;
     begins
+}
+
+/// Skips the early look-ups of a session that has just opened, if Stripe's webhooks arrive. They would take most of
+/// the rate limit.
+pub(super) fn rely_on_webhooks(ctx: &Ctx<'_, '_>, attempt: &mut Attempt) -> Result<(), Fault> {
+    let is_on_page = attempt.hosted.is_some() && attempt.state == State::RequiresAction;
+    if is_on_page
+        && attempt.provider == Provider::Stripe
+        && ctx.active_version >= STRIPE_HEALTH_SINCE
+        && let Some(sent) = attempt.sent.as_mut().filter(|sent| sent.operation == Operation::Authorize)
+        && stripe_health(&*ctx.tx)?.receives_events()
+    {
+        sent.tries = SKIPPED_TRIES;
+    }
+    Ok(())
 }

@@ -94,6 +94,10 @@ impl StripeHealth {
         self.refusals.get(START_PAYMENT).or(recent)
     }
 
+    pub(crate) fn receives_events(&self) -> bool {
+        self.last_event_at.is_some() && self.silent_since.is_none()
+    }
+
     /// Returns the time of a payment whose event is overdue.
     pub fn misses_events_since(&self, now: Timestamp) -> Option<Timestamp> {
         self.silent_since.filter(|since| now.since(*since) >= EVENT_WITHIN_MILLIS)

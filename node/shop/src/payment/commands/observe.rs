@@ -133,6 +133,7 @@ impl Observer {
         let attempt = &mut draft.order.attempts[position];
         attempt.is_test |= is_test;
         change(attempt, next, gained, report, ctx.now, act_until);
+        hosted::rely_on_webhooks(ctx, attempt)?;
         emit_change(ctx, payment, currency, attempt, gained);
         settle(ctx, &mut draft, position, gained)?;
         release(ctx, self.provider, &report.object)?;

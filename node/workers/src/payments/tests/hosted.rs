@@ -6,7 +6,7 @@ use shop::actor::Caller;
 use shop::ids::OrderId;
 use shop::order::{self, Status};
 use shop::payment::{CancelAttempt, Choice, HOSTED_METHOD, NextAction, OpenAttempt, Provider, State};
-use shop::providers::health::{START_PAYMENT, stripe_health};
+use shop::providers::health::{ReportStripe, START_PAYMENT, StripeSignal, stripe_health};
 use shopnode_cluster::testing::until;
 
 use super::Harness;
@@ -117,6 +117,21 @@ async fn the_first_refusal_is_recorded_until_stripe_accepts_a_session() {
         place_at(&harness, Provider::Stripe).await;
         until("the refusal stays", || refusal().is_none()).await;
     }
+    stop.cancel();
+    worker.await.unwrap();
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn an_open_session_is_left_alone_for_a_minute_while_events_arrive() {
+    let harness = newest().await;
+    harness.run(ReportStripe { signal: StripeSignal::Event }).await;
+    let (stop, worker) = harness.work();
+    let id = place_at(&harness, Provider::Stripe).await;
+    page(&harness, id).await;
+    let order = harness.order(id);
+    let is_due = |millis| due_orders::is_due(id, &order, order.attempts[0].updated_at.plus_millis(millis));
+    assert_eq!([60_000, 70_000].map(is_due), [false, true]);
     stop.cancel();
     worker.await.unwrap();
     harness.cluster.close().await;
