@@ -48,6 +48,7 @@ mod staff;
 mod staff_ways;
 mod stock_forms;
 mod storefront;
+mod stripe;
 mod tax_transactions;
 mod upgrade;
 mod void;
@@ -76,12 +77,13 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 44] = [
+const LOGS: [(&str, Script); 45] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
     ("from7_restore", restore::play),
     ("from7_sms", sms::play),
+    ("from7_stripe", stripe::play),
     ("from7_indexes", indexes::play),
     ("from7_void", void::play),
     ("from7_answers", answers::play),

@@ -5,6 +5,8 @@ use std::sync::atomic::Ordering;
 
 use secrecy::SecretString;
 use serde_json::{Value, json};
+use shop::payment::{Step, next_step_at};
+use shop::providers::health::{ReportStripe, StripeSignal};
 use shop::{Currency, Money};
 use shopnode_fakes::sandbox::{self, Handle, Options};
 use shopnode_gateway::testing::{TestResponse, WEBHOOK_SECRET};
@@ -235,6 +237,45 @@ async fn paid_at_the_sandbox() -> (Handle, Shop, Value, String) {
     let intent = providers["stripe"].authorize(&request).await.unwrap().provider_id;
     shop.report(&order, "succeeded", json!({"id": intent})).await;
     (sandbox, shop, order, intent)
+}
+
+#[tokio::test]
+async fn a_dashboard_refund_reaches_the_order_and_may_be_pending_for_weeks() {
+    let (sandbox, shop, order, intent) = paid_at_the_sandbox().await;
+    let http = reqwest::Client::builder().no_proxy().build().unwrap();
+    let control = async |body: Value| {
+        let request = http.post(format!("{}/sandbox/control", sandbox.base_url())).json(&body);
+        assert_eq!(request.send().await.unwrap().status(), 200);
+    };
+    control(json!({"refunds": {"outcome": "succeeded", "settle_after_ms": 600_000}})).await;
+    control(json!({"dashboard_refund": {"payment_intent": intent, "amount": 500}})).await;
+    let event = json!({"id": "re_1", "amount": 500, "currency": "eur", "payment_intent": intent});
+    shop.webhook("refund.created", event.clone()).await.expect(200);
+
+    let order_id: shop::ids::OrderId = id(&order).parse().unwrap();
+    let stored = shop.harness.app.read_now(|view| Ok(shop::order::queries::get(view, order_id)?));
+    let mut stored = stored.unwrap().value.unwrap();
+    stored.refunds[0].sent.as_mut().unwrap().tries = 20;
+    let alarm = |version: u32, hours: u64| {
+        let now = stored.refunds[0].created_at.plus_millis(hours * 3_600_000);
+        match next_step_at(version, order_id, &stored, now) {
+            Some(Step::LookUp { alarm, .. }) => Some(alarm),
+            _ => None,
+        }
+    };
+    assert_eq!(
+        [alarm(9, 2), alarm(10, 2), alarm(10, 48), alarm(10, 31 * 24)],
+        [Some(false), None, Some(false), Some(true)]
+    );
+
+    let object = stored.refunds[0].object.clone().unwrap();
+    shop.harness
+        .run(ReportStripe { signal: StripeSignal::Refund { order: order_id, object, lacks_funds: true } });
+    assert_eq!(shop.finding_codes().await, json!(["stripe_balance_low"]));
+    control(json!({"settle_refunds": "succeeded"})).await;
+    shop.webhook("refund.updated", event).await.expect(200);
+    assert_eq!(each(&shop.reread(&order).await["refunds"], "/amount"), json!([eur(500)]));
+    assert_eq!(shop.finding_codes().await, json!([]));
 }
 
 /// Returns a dispute as Stripe sends it: without the payment's metadata.

@@ -244,3 +244,20 @@ async fn a_disputed_charge_is_refunded_only_after_the_dispute_is_won() {
     assert!(list(0, Some(request.provider_id)).await.unwrap().is_empty());
     assert_eq!(list(0, Some("du_0".to_owned())).await.unwrap_err().code(), "resource_missing");
 }
+
+#[tokio::test]
+async fn the_shops_endpoint_hears_of_a_dashboard_refund_and_why_it_is_pending() {
+    let harness = Harness::start().await;
+    harness.control(json!({"webhooks": {"mode": "off"}})).await;
+    let intent = harness.stripe.authorize(&authorize("card_ok")).await.unwrap().provider_id;
+    harness.stripe.create_endpoint("https://shop.example/hooks/stripe").await.unwrap();
+    let endpoint = Endpoint::start(&harness).await;
+    let refunds =
+        json!({"outcome": "succeeded", "settle_after_ms": 600_000, "pending_reason": "insufficient_funds"});
+    let refund = json!({"payment_intent": intent, "amount": 500});
+    harness
+        .control(json!({"webhooks": {"mode": "deliver"}, "refunds": refunds, "dashboard_refund": refund}))
+        .await;
+    let Notice::Refund(refund) = endpoint.events(2).await.remove(0).notice else { panic!("not a refund") };
+    assert_eq!((refund.provider_id, refund.refund_id, refund.lacks_funds), (Some(intent), None, true));
+}
