@@ -127,7 +127,8 @@ fn close(desk: &Desk, id: OrderId, mut refund: ReturnRefund, back: &Back) -> Clo
     match *back {
         Back::Payment => {}
         Back::GiftCard => {
-            let amount = crate::returns::Plan::of(&order, id, &refund, 0, 9).map_or(0, |plan| plan.refund());
+            let amount = crate::returns::Plan::of(&order, id, &refund, 0, desk.harness.active_version)
+                .map_or(0, |plan| plan.refund());
             let code = GiftCode { hash: id.to_string(), ending: "ABCD".into() };
             refund.gift_card = Some(NewGiftCard { code, amount, mail: None });
         }
@@ -154,9 +155,10 @@ fn rate(group: &TaxGroup) -> i64 {
 
 /// Returns invoices minus credit notes by rate, as amount with tax and tax, of the lines that `counts` selects.
 fn by_rate(documents: &[Invoice], counts: impl Fn(LineKind) -> bool) -> BTreeMap<i64, (i64, i64)> {
+    let subject = |kind| if kind == LineKind::Deduction { LineKind::Item } else { kind };
     let mut sums: BTreeMap<i64, (i64, i64)> = BTreeMap::new();
     for document in documents {
-        for line in document.lines.iter().filter(|line| counts(line.kind)) {
+        for line in document.lines.iter().filter(|line| counts(subject(line.kind))) {
             let sum = sums.entry(rate(&document.groups[usize::from(line.group)])).or_default();
             sum.0 += (line.net + line.tax) * document.kind.sign();
             sum.1 += line.tax * document.kind.sign();
@@ -245,14 +247,16 @@ fn check_numbers(desk: &Desk, known: &mut Vec<Invoice>) {
 #[test]
 fn invoices_minus_credit_notes_equal_the_money_kept() {
     let cart = vec((0..SKUS.len(), 1..5u32), 1..4);
-    let histories = (any::<[bool; 4]>(), cart, vec((0..3usize, step()), 1..25));
-    let config = Config { cases: 200, failure_persistence: None, ..Config::default() };
+    let histories = (any::<[bool; 5]>(), cart, vec((0..3usize, step()), 1..25));
+    let config = Config { cases: 400, failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
     let seen = std::cell::RefCell::new(BTreeMap::<&str, u32>::new());
-    let result =
-        runner.run(&histories, |([is_gross, by_shipment, has_code, pays_later], mut cart, steps)| {
+    let result = runner.run(
+        &histories,
+        |([is_gross, by_shipment, has_code, pays_later, has_ledger], mut cart, steps)| {
             let issue_on = if by_shipment { IssueOn::Shipment } else { IssueOn::Payment };
             let mut desk = shop(issue_on, german_tax(is_gross));
+            desk.harness.active_version = if has_ledger { crate::VERSIONS.most } else { 9 };
             sell(&mut desk, "SPOON", 333, None);
             sell(&mut desk, "COURSE", 2501, Some("exempt"));
             cart.sort_unstable();
@@ -279,7 +283,8 @@ fn invoices_minus_credit_notes_equal_the_money_kept() {
                 latest = orders.iter().max_by_key(|(_, order)| order.number).map_or(first, |(id, _)| *id);
             }
             Ok(())
-        });
+        },
+    );
     result.unwrap_or_else(|failure| panic!("{failure}"));
     let seen = seen.into_inner();
     assert!(

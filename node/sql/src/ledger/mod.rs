@@ -6,6 +6,8 @@
 mod groups;
 mod past;
 #[cfg(test)]
+mod steps;
+#[cfg(test)]
 mod tests;
 
 use std::borrow::Cow;

@@ -1,120 +1,70 @@
-//! Seeded histories of orders, with the ledger's invariants checked after every command.
+//! Seeded histories of orders. Their money, ledgers, documents, reports and books must agree to the cent.
+
+use std::collections::BTreeMap;
 
 use rand::rngs::StdRng;
-use rand::seq::IndexedRandom;
+use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{Rng, SeedableRng};
-use shop::actor::Caller;
-use shop::ids::{OrderId, PaymentId, RefundId};
-use shop::order::testing::{self, Desk, card, edit, fence, refund_report, report};
-use shop::order::{CancelOrder, CancelUnits, EraseOrders, ExpireOrder, FulfilOrder, Order, Status};
+use shop::VERSIONS;
+use shop::ids::{OrderId, PaymentId};
+use shop::invoice::testing::settings;
+use shop::invoice::{Invoice, IssueInvoice, IssueOn, invoicing};
+use shop::ledger::entries;
+use shop::order::testing::{Desk, dashboard_refund, edit};
+use shop::order::{AdjustmentKind, CancelUnits, EraseOrders, ExemptionProof, FulfilOrder, Order, Status};
 use shop::payment::{
-    Call, CaptureMode, MarkPaid, MarkSending, Observe, OpenAttempt, Operation, PaymentStatus, Provider,
-    RefundCause, RefundItems, RefundOrder, RefundOrigin, RefundState, RefundStatus, Report, RequestCapture,
-    Source,
+    DisputeStatus, Purpose, RefundItems, RefundOrder, RefundState, Report, is_to_send, still_owed,
 };
-use shop::pricing::tax::TaxLine;
-use shop::{Command, Timestamp};
+use shop::pricing::tax::{TaxLine, TaxReason};
 use shopnode_api_types::report::{SalesFigures, TaxFigures};
 
+use super::steps::{self, adjust, take_back};
 use super::{Entry, Ledger};
-use crate::reports::tests::{by_invoice, open_shop, order_to};
-
-const PLACES: [&str; 5] = ["DE/10115", "FR/75001", "CH/8001", "CA-BC/V6B 1A1", "CA-ON/M5V 2T6"];
-const SKUS: [&str; 5] = ["TEA", "POT", "BOOK", "BREAD", "SAMPLE"];
+use crate::reports::tests::{by_invoice, days, open_shop, order_to};
+use crate::testing::Bench;
 
 fn ledger(order: &Order) -> Option<Ledger<'_>> {
-    Ledger::of(order, order.created_at, Some("DE"))
+    Ledger::of(order, &entries(order))
 }
 
 fn sum<const N: usize>(rows: impl Iterator<Item = [i64; N]>) -> [i64; N] {
     rows.fold([0; N], |sums, row| std::array::from_fn(|at| sums[at] + row[at]))
 }
 
-fn observe(report: Report) -> Command {
-    Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report }.into()
+fn lost(order: &Order) -> i64 {
+    order.disputes().filter(|dispute| dispute.status.is_lost()).map(|dispute| dispute.amount.amount).sum()
 }
 
-fn place(desk: &mut Desk, random: &mut StdRng) -> OrderId {
-    let count = random.random_range(1..=4);
-    let skus: Vec<_> = SKUS.choose_multiple(random, count).copied().collect();
-    let lines: Vec<_> = skus.into_iter().map(|sku| (sku, random.random_range(1..=4))).collect();
-    let mut order = order_to(PLACES.choose(random).unwrap(), &lines);
-    order.payment =
-        [card(CaptureMode::Automatic), card(CaptureMode::Manual), by_invoice()].choose(random).cloned();
-    order.checkout.codes =
-        ["TEN", "POST"].into_iter().filter(|_| random.random()).map(String::from).collect();
-    desk.place(order)
+/// Returns the money that the shop has of an order.
+fn held(order: &Order) -> i64 {
+    let unsent: i64 =
+        order.refunds.iter().filter(|refund| is_to_send(order, refund)).map(|refund| refund.amount).sum();
+    order.captured() - order.refunding() + unsent - lost(order)
 }
 
-/// Returns a command for an order. The shop rejects many of them.
-fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
-    let units = vec![(random.random_range(0..order.lines.len()) as u8, random.random_range(1..=2))];
-    let position = random.random_range(0..order.attempts.len().max(1));
-    let (payment, amount) = (
-        PaymentId::of(id, position as u8 + 1),
-        order.attempts.get(position).map_or(0, |attempt| attempt.amount),
-    );
-    let refund = |amount, items| RefundOrder { order: id, amount, items }.into();
-    match random.random_range(0..39) {
-        0..=1 => MarkSending {
-            fence: fence(),
-            call: Call { payment, operation: Operation::Authorize, sequence: 1 },
-        }
-        .into(),
-        2..=5 => observe(report(payment, PaymentStatus::Captured, amount)),
-        6 => observe(report(payment, PaymentStatus::Authorized, amount)),
-        7 => observe(report(
-            payment,
-            *[PaymentStatus::Declined, PaymentStatus::Canceled].choose(random).unwrap(),
-            amount,
-        )),
-        8 => RequestCapture { payment, amount: None }.into(),
-        9 => OpenAttempt { order: id, caller: Caller::Staff, choice: card(CaptureMode::Automatic) }.into(),
-        10..=11 => MarkPaid { order: id }.into(),
-        12..=14 => FulfilOrder { order: id, lines: units, tracking: None }.into(),
-        15..=17 => CancelUnits { order: id, lines: units }.into(),
-        18 => CancelOrder { order: id, caller: Caller::Staff }.into(),
-        19 => ExpireOrder { fence: fence(), order: id }.into(),
-        20 => EraseOrders { orders: vec![id] }.into(),
-        21..=23 => refund(None, RefundItems { lines: units, shipping: 0 }),
-        24 => refund(None, RefundItems { lines: Vec::new(), shipping: random.random_range(1..300) }),
-        25..=26 => refund(Some(random.random_range(1..2_000)), RefundItems::default()),
-        27 => refund(None, RefundItems::default()),
-        28..=30 => {
-            let add = [(*SKUS.choose(random).unwrap(), random.random_range(1..=3))];
-            edit(id, &add, if random.random() { &units } else { &[] }).into()
-        }
-        31..=32 => {
-            let shipped = [(random.random_range(0..order.lines.len()) as u8, 1)];
-            testing::refund(id, if random.random() { &shipped } else { &[] }, &units).into()
-        }
-        // Most have the value of some units, so that a later command can be assigned to them.
-        33..=34 => {
-            let value = order.refund_for_canceling(&[(units[0].0, 1)]).max(100);
-            observe(Report::Refund(testing::dashboard_refund(
-                payment,
-                &format!("re_{}", random.random::<u32>()),
-                value,
-            )))
-        }
-        _ => {
-            let position = random.random_range(0..order.refunds.len().max(1));
-            let amount = order.refunds.get(position).map_or(1, |refund| refund.amount);
-            let status =
-                if random.random_ratio(3, 4) { RefundStatus::Failed } else { RefundStatus::Succeeded };
-            observe(refund_report(RefundId::of(id, position as u8 + 1), status, amount))
-        }
-    }
+/// Returns what the buyer has paid in the end, once all that is due or owed has been sent.
+fn price(order: &Order) -> i64 {
+    let owed: i64 = still_owed(order).iter().map(Purpose::total).sum();
+    (order.captured() - order.refunding() - owed - lost(order)).max(0) + order.due().max(0)
 }
 
 /// Checks that the parts of each entry add up, and that all entries add up to the order's money.
 fn check(order: &Order) {
+    if !order.ledger.is_empty() {
+        assert_eq!(
+            order.ledger.iter().filter_map(|entry| entry.money).map(|money| money.amount).sum::<i64>(),
+            held(order)
+        );
+    }
     let Some(Ledger { groups, entries }) = ledger(order) else {
         return assert!(!matches!(order.status, Status::Open | Status::Completed));
     };
     for Entry { figures, products, taxes, promotions, .. } in &entries {
         assert_eq!(sum(products.iter().map(|(_, figures)| figures.values()))[1..], figures.values()[1..]);
-        assert_eq!(promotions.iter().map(|(_, discount)| discount).sum::<i64>(), figures.discounts);
+        // A swapped unit keeps its price reduction, as a discount without a promotion.
+        if order.exchange_of.is_none() && (order.adjustments.is_empty() || order.edits.is_empty()) {
+            assert_eq!(promotions.iter().map(|(_, discount)| discount).sum::<i64>(), figures.discounts);
+        }
         assert_eq!(taxes.iter().map(|figures| figures.tax).sum::<i64>(), figures.tax);
         // British Columbia's tax comes on top of the federal one.
         let once = taxes.iter().zip(&groups).filter(|(_, group)| group.name.as_deref() != Some("PST"));
@@ -124,23 +74,27 @@ fn check(order: &Order) {
     let all = SalesFigures::of(sum(entries.iter().map(|entry| entry.figures.values())));
     let of_group = |at: usize| TaxFigures::of(sum(entries.iter().map(|entry| entry.taxes[at].values())));
     assert_eq!(all.orders, 1);
-    let has = |cause| order.refunds.iter().any(|refund| refund.cause == cause);
-    let is_owed = order
-        .refunds
-        .iter()
-        .any(|refund| refund.state == RefundState::Failed && refund.cause != RefundCause::Requested);
-    let kept = order.captured() - order.refunding();
-    if order.status == Status::Canceled || (order.is_paid() && kept == 0 && !order.refunds.is_empty()) {
-        assert_eq!((all.total, all.tax, all.units - all.refunded_units), (0, 0, 0));
-        assert!((0..groups.len()).map(of_group).all(|figures| (figures.net, figures.tax) == (0, 0)));
-    } else if !has(RefundCause::Requested) {
-        let units: u32 = order.lines.iter().map(|line| order.priced_units(line)).sum();
-        assert_eq!((all.total, all.tax), (order.totals.total, order.totals.tax));
-        assert!(all.total == 0 || all.units - all.refunded_units == i64::from(units));
-    } else if order.is_paid() && !is_owed {
-        assert_eq!(all.total, kept);
-    } else if !order.edits.is_empty() && !is_owed {
-        assert_eq!(all.total, kept + order.due());
+
+    let sold = (0..)
+        .zip(&order.lines)
+        .map(|(at, line)| order.priced_units(line).saturating_sub(order.refunded_units(at)));
+    let has_failure = order.refunds.iter().any(|refund| refund.state == RefundState::Failed);
+    if order.status == Status::Canceled {
+        assert_eq!((all.total, all.units - all.refunded_units), (0, 0));
+    } else if !has_failure {
+        assert_eq!(all.units - all.refunded_units, i64::from(sold.sum::<u32>()));
+    }
+    let is_contested = order.disputes().any(|dispute| dispute.status.is_open());
+    // What a failed refund still owes is unknown while the bank holds the money, and below active version 10. There, the
+    // sale also ignores disputes.
+    let has_older_refund = order.refunds.iter().any(|refund| refund.repeats.is_none());
+    let is_unknown = (has_failure && (is_contested || has_older_refund))
+        || (order.ledger.is_empty() && order.disputes().next().is_some());
+    if order.status != Status::Canceled && !order.cancel_wanted && !is_unknown {
+        assert_eq!(all.total, price(order));
+    }
+    if all.total == order.totals.total && order.status != Status::Canceled {
+        assert_eq!(all.tax, order.totals.tax);
     }
     assert!((0..groups.len()).map(of_group).all(|figures| figures.net >= 0 && figures.tax >= 0));
     if order.lines.iter().all(|line| order.priced_units(line) == line.quantity) {
@@ -152,32 +106,29 @@ fn check(order: &Order) {
     }
 }
 
-/// Checks that a command has left the entries before `now` as they were, but for the exceptions in the manual.
-fn check_past(before: &Order, after: &Order, now: Timestamp) {
-    let Some(mut old) = ledger(before) else { return };
-    let Ledger { groups, entries: new } = ledger(after).expect("a sale stays a sale");
-    // An edit can add tax groups.
-    for entry in &mut old.entries {
-        let of_group = |group| old.groups.iter().position(|known| known == group).map(|at| entry.taxes[at]);
-        entry.taxes = groups.iter().map(|group| of_group(group).unwrap_or_default()).collect();
-    }
-    let units = |order: &Order| order.lines.iter().map(|line| order.priced_units(line)).sum::<u32>();
-    let is_reduced = after.lines.iter().any(|line| after.priced_units(line) < line.quantity);
-    let has_free_line = after.lines.iter().any(|line| line.unit_price == 0);
-    let is_undated = |order: &Order| {
-        order.status == Status::Canceled
-            && order.refunds.iter().all(|refund| refund.cause != RefundCause::OrderCanceled)
+/// Checks that the documents have the reports' net amount and tax at each rate.
+fn check_documents(order: &Order, documents: &[Invoice]) {
+    let mut differences = BTreeMap::<i64, [i64; 2]>::new();
+    let mut add = |rate: i64, net: i64, tax: i64| {
+        let sums = differences.entry(rate).or_default();
+        *sums = [sums[0] + net, sums[1] + tax];
     };
-    let is_unpaid = before.captured() - before.refunding() < before.totals.total;
-    let is_exception = (units(before) != units(after) && (is_unpaid || has_free_line))
-        || (is_reduced && after.captured() > before.captured());
-    if is_exception && (after.edits.is_empty() || has_free_line) {
-        return;
+    for (document, sign) in documents.iter().map(|document| (document, document.kind.sign())) {
+        assert!((0..=document.total().amount).contains(&document.open_amount()), "{document:?}");
+        for group in &document.groups {
+            add(0, sign * group.net * i64::from(group.taxes.is_empty()), 0);
+            group
+                .taxes
+                .iter()
+                .for_each(|tax| add(tax.percent.millionths(), sign * group.net, sign * tax.amount));
+        }
     }
-    if is_undated(before) || is_undated(after) {
-        return assert_eq!(new[0], old.entries[0]);
+    if let Some(Ledger { groups, entries }) = ledger(order) {
+        for (group, figures) in entries.iter().flat_map(|entry| groups.iter().zip(&entry.taxes)) {
+            add(group.percent.millionths(), -figures.net, -figures.tax);
+        }
     }
-    assert_eq!(new.into_iter().filter(|entry| entry.at < now).collect::<Vec<_>>(), old.entries);
+    assert!(differences.values().all(|sums| *sums == [0, 0]), "{differences:?}");
 }
 
 /// Shows the order of a failed assertion.
@@ -191,49 +142,168 @@ impl Drop for Witness<'_> {
     }
 }
 
-#[test]
-fn entries_add_up_and_leave_the_past_alone_in_any_history() {
-    let (mut causes, mut edited_twice, mut assigned) = (Vec::new(), 0, 0);
-    for seed in 0..12 {
-        let (mut desk, mut random) = (Desk::new(), StdRng::seed_from_u64(seed));
-        open_shop(&mut desk, seed % 2 == 0);
-        for _ in 0..40 {
-            let id = place(&mut desk, &mut random);
-            let mut before = desk.order(id);
-            for _ in 0..40 {
-                desk.harness.pass_millis(random.random_range(1..600_000));
-                let now = desk.harness.now();
-                if desk.harness.run(command(&mut random, id, &before)).is_ok() {
-                    let after = desk.order(id);
-                    let witness = Witness(seed, &after);
-                    check(&after);
-                    check_past(&before, &after, now);
-                    drop(witness);
-                    before = after;
+/// Plays the history of a new order and of its exchanges, and checks each step. Active version 10 begins at step `upgrade`.
+fn play(desk: &mut Desk, random: &mut StdRng, seed: u64, upgrade: usize) -> BTreeMap<OrderId, Order> {
+    desk.harness.active_version = if upgrade > 0 { 9 } else { VERSIONS.most };
+    let first = steps::place(desk, random);
+    let mut orders = BTreeMap::from([(first, desk.order(first))]);
+    for step in 0..50 {
+        desk.harness.pass_millis(random.random_range(1..600_000));
+        if step == upgrade {
+            desk.harness.active_version = VERSIONS.most;
+        }
+        let id = **Vec::from_iter(orders.keys()).choose(random).unwrap();
+        let command = steps::command(random, id, &orders[&id]);
+        if shop::apply::not_to_be_proposed(&command, desk.harness.active_version).is_some()
+            || desk.harness.run(command).is_err()
+        {
+            continue;
+        }
+        for new in desk.order(id).returns.iter().filter_map(|one| one.settlement.as_ref()?.exchange) {
+            orders.entry(new).or_insert_with(|| desk.order(new));
+        }
+        for (id, before) in &mut orders {
+            let after = desk.order(*id);
+            let witness = Witness(seed, &after);
+            assert!(after.ledger.starts_with(&before.ledger));
+            if after.revision > before.revision {
+                check(&after);
+                check_without_purposes(&after);
+                // Only the documents of an older order know at which rates they have credited goodwill.
+                let has_goodwill = shop::ledger::balance(&entries(&after)).iter().any(|sum| sum.net < 0);
+                if after.all_shipped() && !(after.ledger.is_empty() && has_goodwill) {
+                    check_documents(&after, &desk.documents(*id));
                 }
             }
-            causes.extend(
-                before.refunds.iter().map(|refund| (refund.cause, refund.state == RefundState::Failed)),
-            );
-            edited_twice += usize::from(before.edits.len() > 1 && !before.refunds.is_empty());
-            assigned +=
-                before.refunds.iter().filter(|refund| refund.origin == RefundOrigin::Assigned).count();
-            let _witness = Witness(seed, &before);
-            check_without_purposes(&before);
+            drop(witness);
+            *before = after;
         }
     }
-    assert!(assigned >= 10, "only {assigned} refunds were assigned");
-    assert!(edited_twice >= 20, "only {edited_twice} orders had several edits and a refund");
-    for cause in [
-        RefundCause::Requested,
-        RefundCause::UnitsCanceled,
-        RefundCause::OrderCanceled,
-        RefundCause::PaidTwice,
-    ] {
-        assert!(
-            causes.contains(&(cause, false)) && causes.contains(&(cause, true)),
-            "no refund was {cause:?}"
+    orders
+}
+
+/// The rates at which SQL has other sums for an order than for its documents.
+const DISAGREEMENTS: &str = "SELECT count(*) FROM (SELECT 1 FROM (
+    SELECT order_id, percent, net, tax FROM order_taxes
+    UNION ALL SELECT order_id, percent, -t.net, -t.tax FROM invoice_taxes t JOIN invoices ON id = invoice_id
+) GROUP BY order_id, percent HAVING sum(net) != 0 OR sum(tax) != 0)";
+
+#[tokio::test]
+async fn money_documents_reports_and_books_agree_in_any_history() {
+    let mut seen = BTreeMap::<String, u32>::new();
+    let first: u64 = std::env::var("SHOP_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
+    for seed in first..first + 8 {
+        let (mut bench, mut random) = (Bench::new(), StdRng::seed_from_u64(seed));
+        let (desk, separates_tests) = (&mut bench.desk, seed & 4 != 0);
+        open_shop(desk, seed & 1 != 0);
+        let issue_on = if seed & 2 == 0 { IssueOn::Payment } else { IssueOn::Shipment };
+        desk.issue_invoices(issue_on);
+        desk.harness.ok(settings(|it| (it.issue_on, it.separate_test_orders) = (issue_on, separates_tests)));
+        let mut money = 0;
+        for upgrade in [0, 0, 30].repeat(15) {
+            for (id, order) in play(desk, &mut random, seed, upgrade) {
+                // Whatever has not shipped is invoiced now, if anything is left of it.
+                _ = (order.status == Status::Open)
+                    .then(|| desk.harness.run(IssueInvoice { order: id, replace: false }));
+                desk.harness.ok(EraseOrders { orders: vec![id] });
+                let (order, documents) = (desk.order(id), desk.documents(id));
+                let _witness = Witness(seed, &order);
+                check_documents(&order, &documents);
+                let is_test =
+                    documents.first().map_or(separates_tests && order.is_test(), |first| first.is_test);
+                money += if is_test { 0 } else { held(&order) };
+                let reasons = order
+                    .ledger
+                    .iter()
+                    .filter(|entry| entry.money.is_none())
+                    .map(|entry| format!("{:?}", entry.reason));
+                let origins = order.refunds.iter().map(|refund| format!("{:?}", refund.origin));
+                let causes =
+                    order.refunds.iter().map(|refund| format!("{:?} {:?}", refund.cause, refund.state));
+                let marks = [
+                    ("test", is_test),
+                    ("withdrawal", order.has_withdrawal),
+                    ("part payment", order.attempts.iter().any(|it| it.is_rest)),
+                ];
+                let marks = marks.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| name.to_owned());
+                reasons
+                    .chain(origins)
+                    .chain(causes)
+                    .chain(marks)
+                    .for_each(|name| *seen.entry(name).or_default() += 1);
+            }
+        }
+        let (invoicing, now) = (invoicing(&desk.harness.view()).unwrap(), desk.harness.now());
+        let period = days(Some("2026-01-01"), Some("2026-12-31"), None).unwrap().period;
+        let figures = bench.read(move |db| {
+            let report = crate::reports::tax(db, &invoicing, period.clone(), 100)?.totals[0].figures;
+            let books = crate::books::books(db, period, &invoicing, now)?.report.data.remove(0);
+            Ok((db.query_one(DISAGREEMENTS, [], |row| row.get::<_, i64>(0))?, report, books))
+        });
+        let (disagreements, report, books) = figures.await.unwrap();
+        assert_eq!(
+            (disagreements, books.documents.total, books.documents.tax, books.money.total),
+            (0, report.net + report.tax, report.tax, money),
+            "seed {seed}"
         );
+    }
+    let kinds = "ItemsAdded, Cancellation, Return, PriceReduction, TaxCorrection, WriteOff, Refund, Dispute, Provider, Assigned, Exchange, \
+    Requested Failed, UnitsCanceled Failed, OrderCanceled Failed, PaidTwice Pending, test, withdrawal, part payment";
+    assert!(kinds.split(", ").all(|kind| seen.get(kind) >= Some(&10)), "some steps hardly happen: {seen:?}");
+}
+
+#[test]
+fn the_buyer_pays_the_same_in_any_order_of_steps() {
+    for is_gross in [false, true] {
+        let (mut desk, mut random) = (Desk::new(), StdRng::seed_from_u64(is_gross.into()));
+        open_shop(&mut desk, is_gross);
+        for case in 0..24 {
+            // An amount that staff name includes tax only until the tax is corrected, so a case has one or the other.
+            let (is_by_card, corrects_tax) = (case & 1 == 0, case % 6 < 2);
+            let mut chosen =
+                Vec::from_iter((0..if corrects_tax { 7 } else { 11 }).filter(|_| random.random_ratio(3, 4)));
+            let amount = random.random_range(1..700);
+            let prices = [(); 4].map(|()| {
+                let mut order = order_to("DE/10115", &[("POT", 3), ("BOOK", 3), ("TEA", 2)]);
+                order.checkout.codes = vec!["TEN".into()];
+                order.payment = if is_by_card { order.payment } else { Some(by_invoice()) };
+                let id = desk.place(order);
+                let payment = PaymentId::of(id, 1);
+                if is_by_card {
+                    desk.pay(id);
+                }
+                desk.harness.ok(FulfilOrder { order: id, lines: vec![(0, 2), (1, 2)], tracking: None });
+                chosen.shuffle(&mut random);
+                for step in &chosen {
+                    desk.harness.ok(match step {
+                        0 => take_back(id, 0, 0, None),
+                        1 => take_back(id, 0, 0, Some("POT")),
+                        2 => take_back(id, 1, if corrects_tax { 0 } else { 150 }, None),
+                        3 => CancelUnits { order: id, lines: vec![(1, 1)] }.into(),
+                        4 => edit(id, &[], &[(2, 1)]).into(),
+                        5 if is_by_card => CancelUnits { order: id, lines: vec![(0, 1)] }.into(),
+                        5 => steps::receive(id, 20 * amount),
+                        6 if corrects_tax => {
+                            adjust(id, AdjustmentKind::TaxCorrection(ExemptionProof::Certificate))
+                        }
+                        6 => adjust(id, AdjustmentKind::PriceReduction { line: Some(1), amount }),
+                        8 if is_by_card => {
+                            RefundOrder { order: id, amount: Some(111), items: RefundItems::default() }.into()
+                        }
+                        9 if is_by_card => steps::observe(Report::Refund(dashboard_refund(
+                            payment,
+                            &format!("re_{id}"),
+                            701,
+                        ))),
+                        10 if is_by_card => steps::dispute(payment, 222, DisputeStatus::Lost),
+                        _ => adjust(id, AdjustmentKind::PriceReduction { line: None, amount: 99 }),
+                    });
+                }
+                check(&desk.order(id));
+                price(&desk.order(id))
+            });
+            assert_eq!(prices, [prices[0]; 4], "case {case}: {chosen:?}");
+        }
     }
 }
 
@@ -244,7 +314,8 @@ fn check_without_purposes(order: &Order) {
     let total = |order: &Order| {
         ledger(order).map(|ledger| ledger.entries.iter().map(|entry| entry.figures.total).sum::<i64>())
     };
-    if order.refunds.iter().all(|refund| refund.state != RefundState::Failed) {
+    let is_as_old = order.ledger.is_empty() && order.disputes().next().is_none();
+    if is_as_old && order.refunds.iter().all(|refund| refund.state != RefundState::Failed) {
         assert_eq!(total(&old), total(order));
     }
 }
@@ -269,6 +340,8 @@ fn the_rates_of_an_external_provider_are_refunded_in_proportion() {
     pricing.taxes = vec![tax("state", "15", 1_423), tax("city", "4", 380)];
     pricing.tax_calculation = Some("taxcalc_1".into());
     pricing.lines[0].taxes.clear();
+    pricing.lines[0].tax_reason = Some(TaxReason::OutsideProvider);
+    order.ledger.clear();
     let entries = ledger(&order).unwrap().entries;
     let taxes =
         |at: usize| entries[at].taxes.iter().map(|figures| (figures.net, figures.tax)).collect::<Vec<_>>();

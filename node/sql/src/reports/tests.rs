@@ -4,6 +4,7 @@ use shop::catalog::fixtures::tea;
 use shop::catalog::{Content, CreateProduct, DeleteProduct, Status, UpdateProduct};
 use shop::ids::RefundId;
 use shop::inventory::SetStock;
+use shop::invoice::{Invoicing, invoicing};
 use shop::order::testing::{Desk, edit, lines, refund_report, sku};
 use shop::order::{CancelOrder, CancelUnits, FulfilOrder, PlaceOrder};
 use shop::payment::{Choice, Provider, RefundItems, RefundOrder, RefundStatus, Source};
@@ -23,6 +24,7 @@ fn from<T: serde::de::DeserializeOwned>(value: Value) -> T {
 /// Sets up a shop in Germany that is also registered in Canada, with shipping at 4.90 EUR and the codes `TEN` and `POST`.
 pub(crate) fn open_shop(desk: &mut Desk, prices_include_tax: bool) {
     desk.harness.active_version = VERSIONS.most;
+    desk.mix_test_money();
     desk.settings(|settings| settings.manual_payments = true);
     let goods = [
         ("TEA", 999, None),
@@ -86,15 +88,20 @@ fn at(desk: &mut Desk, time: &str) {
     desk.harness.pass_millis(passed);
 }
 
-fn days(from: Option<&str>, to: Option<&str>, month: Option<&str>) -> Result<Days, String> {
+pub(crate) fn days(from: Option<&str>, to: Option<&str>, month: Option<&str>) -> Result<Days, String> {
     let now = "2026-12-31T23:30:00Z".parse().unwrap();
     Days::of(from, to, month, &time_zone(Some("Europe/Berlin")), now)
         .map_err(|rejection| rejection.detail.to_string())
 }
 
+fn settings(bench: &Bench) -> Invoicing {
+    invoicing(&bench.desk.harness.view()).unwrap()
+}
+
 async fn sales(bench: &Bench, month: &str, by: SalesGrouping, limit: usize) -> SalesReport {
     let days = days(None, None, Some(month)).unwrap();
-    bench.read(move |db| super::sales(db, days, by, limit)).await.unwrap()
+    let settings = settings(bench);
+    bench.read(move |db| super::sales(db, &settings, days, by, limit)).await.unwrap()
 }
 
 /// Returns the rows of a CSV file, without its header.
@@ -104,7 +111,8 @@ fn rows(csv: std::io::Result<Vec<u8>>) -> Vec<String> {
 
 async fn tax(bench: &Bench, month: &str) -> Vec<String> {
     let period = days(None, None, Some(month)).unwrap().period;
-    let report = bench.read(move |db| super::tax(db, period, 100)).await.unwrap();
+    let settings = settings(bench);
+    let report = bench.read(move |db| super::tax(db, &settings, period, 100)).await.unwrap();
     let of_sales = sales(bench, month, SalesGrouping::Day, 1).await.totals;
     let totals = report.totals.iter().map(|total| (total.figures.net, total.figures.tax));
     assert!(totals.eq(of_sales.iter().map(|total| (total.figures.net, total.figures.tax))));
@@ -156,7 +164,8 @@ async fn an_edit_counts_on_its_own_day() {
         ["2026-11-02,EUR,0,1,1,1.34,12.03,0.00,40.50,-28.47,-6.86,-35.33"]
     );
     let period = days(None, None, Some("2026-11")).unwrap().period;
-    let report = bench.read(move |db| super::tax(db, period, 100)).await.unwrap();
+    let settings = settings(&bench);
+    let report = bench.read(move |db| super::tax(db, &settings, period, 100)).await.unwrap();
     assert_eq!((report.totals[0].figures.sales_tax, report.totals[0].figures.refunds_tax), (84, 770));
     assert_eq!(
         rows(report.csv()),
@@ -194,7 +203,7 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
         [
             "2026-10-01,EUR,1,3,0,10.34,93.03,4.90,0.00,97.93,17.09,115.02",
             "2026-10-25,EUR,1,1,0,0.00,45.00,4.90,0.00,49.90,5.99,55.89",
-            "2026-10-25,JPY,1,2,0,0,1998,490,0,2488,0,2488",
+            "2026-10-25,JPY,1,3,1,0,2997,490,999,2488,0,2488",
         ]
     );
     let tax_of_october = tax(&bench, "2026-10").await;
@@ -205,7 +214,7 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
             "CA,CA-BC,GST,5,,EUR,49.90,2.50,0.00,0.00,49.90,2.50",
             "DE,DE,VAT,19,,EUR,85.27,16.20,0.00,0.00,85.27,16.20",
             "DE,DE,VAT,7,,EUR,12.66,0.89,0.00,0.00,12.66,0.89",
-            "CH,,,0,export,JPY,2488,0,0,0,2488,0",
+            "CH,,,0,export,JPY,3487,0,999,0,2488,0",
         ]
     );
 
@@ -235,7 +244,7 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
     );
     assert_eq!(
         rows(sales(&bench, "2026-12", SalesGrouping::Country, 100).await.csv()),
-        ["CA,EUR,0,0,0,0.00,0.00,0.00,-10.00,10.00,1.20,11.20", "CH,JPY,0,0,2,0,0,0,2488,-2488,0,-2488"]
+        ["CH,JPY,0,0,2,0,0,0,2488,-2488,0,-2488"]
     );
 
     let names = |report: &SalesReport| {
@@ -260,13 +269,30 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
 }
 
 #[tokio::test]
+async fn untaxed_sales_are_listed_by_us_state() {
+    let mut bench = Bench::new();
+    open_shop(&mut bench.desk, false);
+    for place in ["US-Texas/73301", "US-TX/75201", "US-NY/10001"] {
+        let order = bench.desk.place(order_to(place, &[("POT", 1)]));
+        bench.desk.pay(order);
+    }
+    assert_eq!(
+        tax(&bench, "2026-01").await,
+        [
+            "US,US-NY,,0,export,EUR,49.90,0.00,0.00,0.00,49.90,0.00",
+            "US,US-TX,,0,export,EUR,99.80,0.00,0.00,0.00,99.80,0.00"
+        ]
+    );
+}
+
+#[tokio::test]
 async fn a_report_reads_only_its_period() {
     let plans = Bench::new()
         .read(|db| {
             let plan = |query| {
-                db.query_one(&format!("EXPLAIN QUERY PLAN {query}"), [0; 4], |row| row.get::<_, String>(3))
+                db.query_row(&format!("EXPLAIN QUERY PLAN {query}"), [0; 4], |row| row.get::<_, String>(3))
             };
-            Ok(super::sums::queries("taxes").map(|query| plan(query).unwrap()))
+            Ok(super::sums::queries("taxes", true).map(|query| plan(query).unwrap()))
         })
         .await;
     let expected = ["PRIMARY KEY (order_id>? AND order_id<?)", "INDEX ledger_0 (at>? AND at<?)"];
