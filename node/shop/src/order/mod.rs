@@ -5,6 +5,7 @@
 
 mod adjustments;
 mod agreement;
+pub(crate) mod backfill;
 mod by_number;
 #[cfg(test)]
 mod change_tests;

@@ -1,17 +1,12 @@
 use serde::{Deserialize, Serialize};
-use storage::{Read, Span};
 
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::lease::Fence;
 use crate::order::guest_orders::{listed_under, relist};
-use crate::order::{GuestOrdersIndexed, Orders};
+use crate::order::{GuestOrdersIndexed, backfill};
 use crate::outcome::Outcome;
-use crate::payment::IndexProgress;
 use crate::rejection::Halt;
-
-/// The maximum number of orders of one step.
-const MAX_ORDERS: usize = 150;
 
 /// Adds older orders to the index of guests' orders, one step at a time. Each step begins where the last one ended. Once all
 /// orders are read, the command changes nothing.
@@ -25,21 +20,10 @@ pub struct IndexGuestOrders {
 impl Execute for IndexGuestOrders {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(&*ctx.tx)?;
-        let span = match ctx.tx.get::<GuestOrdersIndexed>(&())? {
-            None => Span::<Orders>::all(),
-            Some(IndexProgress::UpTo(last)) => Span::after(&last),
-            Some(IndexProgress::Complete) => return Ok(Outcome::Done),
-        };
-        let most = (self.orders as usize).clamp(1, MAX_ORDERS);
-        let step = ctx.tx.scan(span).take(most).collect::<Result<Vec<_>, _>>()?;
+        let step = backfill::next_orders::<GuestOrdersIndexed>(ctx, self.orders)?;
         for (id, order) in &step {
             relist(ctx, *id, None, listed_under(order))?;
         }
-        let progress = match step.last() {
-            Some((last, _)) if step.len() == most => IndexProgress::UpTo(*last),
-            _ => IndexProgress::Complete,
-        };
-        ctx.tx.put::<GuestOrdersIndexed>(&(), &progress)?;
         Ok(Outcome::Done)
     }
 }
