@@ -2,7 +2,7 @@
 //! notifications and text messages, ended sessions and codes, old entries of the audit trail, expired imports, the erased
 //! buyers of old invoices, and events that every worker has read.
 //! Before that, it completes the indexes of failed refunds and of guests' orders for orders older than
-//! the indexes.
+//! the indexes, and opens the ledgers of older orders.
 //!
 //! One sweep follows another after a long pause. Each step is one bounded command, and apply decides by log
 //! time which records go.
@@ -19,7 +19,7 @@ use shop::ids::CartId;
 use shop::import::{self, TrimImports};
 use shop::invoice::{EraseBuyers, InvoicesToErase};
 use shop::lease::Fence;
-use shop::order::{IndexGuestOrders, guest_orders_are_indexed};
+use shop::order::{IndexGuestOrders, OpenLedgers, guest_orders_are_indexed, ledgers_are_opened};
 use shop::outbox::cursor;
 use shop::payment::{self, IndexFailedRefunds};
 use shop::sms::{self, TrimMessages};
@@ -47,6 +47,7 @@ const INDEXED_PER_STEP: u32 = 150;
 enum Stage {
     FailedRefunds,
     GuestOrders,
+    Ledgers,
     Replies { after: Option<[u8; 32]> },
     RepliesByEpoch { after: Option<(u64, [u8; 32])> },
     Carts { after: Option<CartId> },
@@ -69,6 +70,7 @@ impl Stage {
                 | (Stage::RepliesByEpoch { .. }, Stage::RepliesByEpoch { .. })
                 | (Stage::Notifications { .. }, Stage::Notifications { .. })
                 | (Stage::Texts { .. }, Stage::Texts { .. })
+                | (Stage::Ledgers, Stage::Ledgers)
                 | (Stage::Accounts, Stage::Accounts)
                 | (Stage::Trail, Stage::Trail)
                 | (Stage::Imports, Stage::Imports)
@@ -107,10 +109,19 @@ impl Retention {
                 let step = Command::from(IndexGuestOrders { fence, orders: INDEXED_PER_STEP });
                 let complete = context.read(|view| guest_orders_are_indexed(view)).await?;
                 if complete || !context.knows(&step) {
-                    return Ok(Some(Stage::Replies { after: None }));
+                    return Ok(Some(Stage::Ledgers));
                 }
                 context.submit(step, None).await?;
                 Some(Stage::GuestOrders)
+            }
+            Stage::Ledgers => {
+                let step = Command::from(OpenLedgers { fence, orders: INDEXED_PER_STEP });
+                let complete = context.read(|view| ledgers_are_opened(view)).await?;
+                if complete || !context.knows(&step) {
+                    return Ok(Some(Stage::Replies { after: None }));
+                }
+                context.submit(step, None).await?;
+                Some(Stage::Ledgers)
             }
             Stage::Replies { after } => {
                 let query =

@@ -321,6 +321,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::MISUSE_NOTICES,
         tables::GUEST_ORDERS,
         tables::GUEST_ORDERS_INDEXED,
+        tables::LEDGERS_OPENED,
         tables::ACME_REQUEST,
         tables::OLD_SLUGS,
         tables::IMAGE_SIZES,

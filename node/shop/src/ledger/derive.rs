@@ -24,13 +24,14 @@ use crate::payment::{
 };
 use crate::time::Timestamp;
 use crate::version::LEDGER_SINCE;
+use crate::withdrawal;
 
 /// Returns the entries of any order. Those of an older one lack its disputes until a command has opened its ledger.
 pub fn entries(order: &Order) -> Cow<'_, [Entry]> {
     if order.ledger.is_empty() { Cow::Owned(derive(order, &[])) } else { Cow::Borrowed(&order.ledger) }
 }
 
-/// Gives an older order its entries, before a command changes it.
+/// Gives an older order its entries and [`Order::has_withdrawal`], before a command changes it.
 pub(crate) fn open(ctx: &Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Fault> {
     if ctx.active_version < LEDGER_SINCE || !order.ledger.is_empty() {
         return Ok(());
@@ -49,6 +50,7 @@ pub(crate) fn open(ctx: &Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<
     }
     entries.sort_by_key(|entry| entry.at);
     order.ledger = entries;
+    order.has_withdrawal = withdrawal::any_upheld(&*ctx.tx, id)?;
     Ok(())
 }
 
@@ -59,7 +61,8 @@ fn derive(order: &Order, documented: &[Posting]) -> Vec<Entry> {
         let (shipping, mut before) = (shipping_parts(order, UntaxedShipping::AsOnePart), Vec::new());
         let has_goodwill = documented.iter().any(|posting| posting.subject == Subject::Goodwill);
         for (at, reason, standing) in replay(order) {
-            let after = standing.postings(order, &shipping, if has_goodwill { documented } else { &before });
+            let earlier = if has_goodwill && reason != Reason::ItemsAdded { documented } else { &before };
+            let after = standing.postings(order, &shipping, earlier);
             let postings = difference(&before, after.clone());
             entries.extend((!postings.is_empty()).then(|| Entry::of_sale(at, reason, postings)));
             before = after;

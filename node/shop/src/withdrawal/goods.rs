@@ -217,6 +217,11 @@ pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> R
     Ok(())
 }
 
+/// Returns what [`Order::has_withdrawal`] should be for an order that was stored without it.
+pub(crate) fn any_upheld(read: &dyn ReadBytes, order: OrderId) -> Result<bool, Fault> {
+    Ok(queries::of_order(read, order)?.iter().any(|(_, it)| is_upheld(it)))
+}
+
 fn is_upheld(withdrawal: &Withdrawal) -> bool {
     withdrawal.is_accepted
         && withdrawal.resolved.as_ref().is_none_or(|it| it.resolution == Resolution::Settled)

@@ -15,7 +15,7 @@ mod tests;
 
 pub use commands::*;
 pub use event::{Changed, Event, Outcome};
-pub(crate) use goods::{check_shipping, settle};
+pub(crate) use goods::{any_upheld, check_shipping, settle};
 pub use goods::{may_ship, period_seems_over, unshipped, withdrawable};
 pub use model::{
     Declaration, OfOrder, OrderWithdrawals, Proof, Resolution, Resolved, Withdrawal, WithdrawalQueues,

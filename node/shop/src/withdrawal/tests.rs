@@ -3,8 +3,8 @@ use crate::actor::Caller;
 use crate::email::{Kind, Notification};
 use crate::ids::{OrderId, WithdrawalId};
 use crate::lease::Fence;
-use crate::order::testing::{Desk, lines};
-use crate::order::{CancelUnits, EraseOrders, FulfilOrder, Status};
+use crate::order::testing::{Desk, fence, lines};
+use crate::order::{CancelUnits, EraseOrders, FulfilOrder, OpenLedgers, Status};
 use crate::returns::{self, CancelReturn, RequestReturn, WantedLine};
 use crate::{Code, Private, VERSIONS, outbox};
 
@@ -62,6 +62,19 @@ fn number_and_address_hold_the_order_back_and_move_no_money() {
     assert!(get(&desk, id).is_open(), "the return is still to arrive");
     desk.harness.ok(CancelReturn { id: get(&desk, id).returns[0], caller: Caller::Staff, message: None });
     assert_eq!(get(&desk, id).resolved.unwrap().resolution, Resolution::Settled);
+}
+
+#[test]
+fn an_order_of_version_9_learns_of_its_withdrawal() {
+    let mut desk = Desk::new();
+    desk.harness.active_version = 9;
+    let order = desk.place(lines(&[("TEA-1", 1)]));
+    desk.pay(order);
+    declare(&mut desk, Contract::Number(Some(1001)), "ada@example.com", &[]);
+    assert!(!desk.order(order).has_withdrawal);
+    desk.harness.active_version = 10;
+    desk.harness.ok(OpenLedgers { fence: fence(), orders: 150 });
+    assert!(desk.order(order).has_withdrawal);
 }
 
 #[test]

@@ -188,6 +188,7 @@ fn every_table_s_value_has_golden_bytes() {
         oauth::MisuseNotices,
         order::GuestOrders,
         order::GuestOrdersIndexed,
+        order::LedgersOpened,
         order::drafts::Drafts,
         order::drafts::PlacedDrafts,
         certificate::RequestedCertificate,

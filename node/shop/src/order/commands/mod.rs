@@ -17,6 +17,7 @@ mod expire;
 mod fulfil;
 mod index_guest_orders;
 mod issue_gift_cards;
+mod open_ledgers;
 mod place;
 mod place_draft;
 mod record_payment;
@@ -59,6 +60,7 @@ crate::commands! {
     "resend_invoice" => resend_invoice::ResendInvoice { adds_data: true, audited: true, restore: Discard, since: 9 },
     "send_reminder" => send_reminder::SendReminder { adds_data: false, audited: true, restore: Discard, since: 10 },
     "adjust" => adjust::AdjustOrder { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "open_ledgers" => open_ledgers::OpenLedgers { adds_data: false, audited: false, restore: Discard, since: 10 },
 }
 
 #[cfg(test)]
@@ -75,6 +77,7 @@ pub use correct_contact::Contact;
 pub use edit::EditPlan;
 pub use erase::erase;
 pub use issue_gift_cards::SealedCode;
+pub use open_ledgers::{LedgersOpened, ledgers_are_opened};
 pub use place::{LineRequest, Wanted};
 pub use place_draft::Settlement;
 pub use request_payment::MAX_LINK_DAYS;
