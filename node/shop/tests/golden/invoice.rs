@@ -4,7 +4,7 @@ use shop::invoice::{
     Buyer, Counter, Event, ExchangeRate, Invoice, InvoiceSettings, Invoiced, Invoicing, IssueOn, Issued,
     Kind, Line, LineKind, LocalNumber, Outcome, PaymentMeans, Reference, Seller, Tax, TaxGroup, Warning,
 };
-use shop::ledger::{Class, Posting, Subject};
+use shop::ledger::{Class, Posting, Reason, Subject};
 use shop::payment::Provider;
 use shop::payment::offline::BankAccount;
 use shop::pricing::tax::TaxReason;
@@ -153,7 +153,7 @@ fn invoice() {
         value("Invoice", &credit_note()),
         value("InvoiceId", &id),
         value("Invoicing", &Invoicing { settings, since: AT, updated_at: AT.plus_millis(1), revision: 2 }),
-        value("Ledger", &ledger),
+        value("Invoiced", &ledger),
         value("Counter of a series", &Counter { next: 124, is_used: true }),
         value("UtcOffsets", &UtcOffsets(vec![(AT, -3_600)])),
         part("moments", &[IssueOn::Never, IssueOn::Payment, IssueOn::Shipment]),
@@ -164,6 +164,7 @@ fn invoice() {
         ),
         part("line kind of a deduction", &LineKind::Deduction),
         value("Invoice of version 10", &detailed),
+        value("Invoice with a reason", &Invoice { reason: Some(Reason::Dispute), ..credit_note() }),
         value("Invoicing with exchange rates", &Invoicing { settings: with_rates, ..Invoicing::default() }),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
     ];

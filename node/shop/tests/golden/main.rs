@@ -21,6 +21,7 @@ mod import;
 mod inventory;
 mod invoice;
 mod kafka;
+mod ledger;
 mod notification;
 mod order;
 mod passkey;

@@ -29,6 +29,7 @@ mod indexes;
 mod invoices;
 mod kept_errors;
 mod keys;
+mod ledger;
 mod manual_refunds;
 mod money;
 mod outside_accounts;
@@ -77,7 +78,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 45] = [
+const LOGS: [(&str, Script); 47] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -120,6 +121,7 @@ const LOGS: [(&str, Script); 45] = [
     ("from7_hosted", hosted::play),
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_receivables", receivables::play),
+    ("from7_ledger", ledger::play),
     ("from7_payments", payments::play),
     ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),
