@@ -24,7 +24,7 @@ mod settings;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use commands::*;
 pub use event::{Event, Issued, Outcome};

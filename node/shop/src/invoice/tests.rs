@@ -24,7 +24,7 @@ use crate::time::Timestamp;
 
 const DAY: u64 = 86_400_000;
 
-pub(super) fn sell(desk: &mut Desk, name: &str, price: i64, tax_category: Option<&str>) {
+pub(crate) fn sell(desk: &mut Desk, name: &str, price: i64, tax_category: Option<&str>) {
     let mut content = tea(&name.to_lowercase(), name);
     content.variants[0].prices = vec![Money::new(price, Currency::EUR)];
     content.variants[0].details.tax_category = tax_category.map(|category| category.parse().unwrap());
@@ -32,7 +32,7 @@ pub(super) fn sell(desk: &mut Desk, name: &str, price: i64, tax_category: Option
     desk.harness.ok(SetStock { sku: sku(name), location: None, on_hand: 1_000, if_on_hand: None });
 }
 
-pub(super) fn german_tax(is_gross: bool) -> Value {
+pub(crate) fn german_tax(is_gross: bool) -> Value {
     json!({"home": "DE", "prices_include_tax": is_gross, "rates": [
         {"area": "DE", "name": "VAT", "percent": "19"},
         {"area": "DE", "name": "VAT", "percent": "7", "category": "reduced"},
@@ -40,7 +40,7 @@ pub(super) fn german_tax(is_gross: bool) -> Value {
 }
 
 /// Makes a shop with coffee at 17.80 (reduced), mugs at 14.90, shipping at 4.90, and the code `TEN` for 10 % off.
-pub(super) fn shop(issue_on: IssueOn, tax: Value) -> Desk {
+pub(crate) fn shop(issue_on: IssueOn, tax: Value) -> Desk {
     let mut desk = Desk::new();
     desk.issue_invoices(issue_on);
     desk.settings(|settings| settings.manual_payments = true);
@@ -54,27 +54,27 @@ pub(super) fn shop(issue_on: IssueOn, tax: Value) -> Desk {
     desk
 }
 
-pub(super) fn to_berlin(wanted: &[(&str, u32)]) -> PlaceOrder {
+pub(crate) fn to_berlin(wanted: &[(&str, u32)]) -> PlaceOrder {
     let mut order = lines(wanted);
     order.personal.0.shipping_address = Some(address("Ada", "DE", "10115"));
     order
 }
 
-pub(super) fn by_hand() -> Option<Choice> {
+pub(crate) fn by_hand() -> Option<Choice> {
     Some(Choice { provider: Provider::Manual, method: String::new(), capture: None })
 }
 
-fn buy(desk: &mut Desk, order: PlaceOrder) -> OrderId {
+pub(crate) fn buy(desk: &mut Desk, order: PlaceOrder) -> OrderId {
     let order = desk.place(order);
     desk.pay(order);
     order
 }
 
-fn ship(desk: &mut Desk, order: OrderId, lines: &[(u8, u32)]) {
+pub(crate) fn ship(desk: &mut Desk, order: OrderId, lines: &[(u8, u32)]) {
     desk.harness.ok(FulfilOrder { order, lines: lines.to_vec(), tracking: None });
 }
 
-fn goodwill(order: OrderId, amount: Option<i64>) -> RefundOrder {
+pub(crate) fn goodwill(order: OrderId, amount: Option<i64>) -> RefundOrder {
     RefundOrder { order, amount, items: Default::default() }
 }
 

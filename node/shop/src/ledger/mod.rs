@@ -23,6 +23,8 @@ mod money;
 mod posting;
 mod record;
 mod standing;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use classes::{UntaxedShipping, of_shipping as shipping_parts};
 pub use derive::entries;
