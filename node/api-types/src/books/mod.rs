@@ -77,9 +77,9 @@ figures! {
         total,
         /// The part of `total` that was paid with, or refunded to, gift cards and exchanges.
         store_credit,
-        /// Negative. They are not in `total`, because the sale stands.
+        /// Negative. They are a part of `total`.
         lost_disputes,
-        /// What reached the shop's accounts, before fees: `total − store_credit + lost_disputes`.
+        /// What reached the shop's accounts, before fees: `total − store_credit`.
         received,
     }
 }

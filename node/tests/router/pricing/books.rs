@@ -228,8 +228,8 @@ async fn without_invoices_the_books_have_the_money_and_lost_disputes() {
         });
     }
     let march = figures(&shop.get(MARCH).await);
-    assert_eq!(march["money"], json!({"payments": 24_000, "total": 24_000, "lost_disputes": -24_000}));
-    assert_eq!(march["difference"], json!({"orders_without_invoice": -24_000, "total": -24_000}));
+    assert_eq!(march["money"], json!({"payments": 24_000, "lost_disputes": -24_000}));
+    assert_eq!(march["difference"], json!({}));
     let april = shop.file("exports/books?month=2025-04&file=payments").await;
     assert!(april[0].contains(",won_dispute,sandbox,card,du_1,1001,,EUR,240.00,"), "{april:?}");
     let supplies = shop.file("reports/one-stop-shop?quarter=2025-Q1&format=csv").await;
