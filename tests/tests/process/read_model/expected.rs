@@ -54,22 +54,62 @@ struct Part {
     quantity: i64,
     total: i64,
     tax: i64,
-    /// The row of the tax report, the net amount and the tax.
-    rates: Vec<(String, i64, i64)>,
-    /// What was canceled or refunded: in all, by name, and in units.
-    gone: i64,
-    named: i64,
-    units_gone: i64,
+    rates: Vec<Rate>,
+    canceled_units: i64,
+    refunded_units: i64,
+    refunded: i64,
 }
 
+/// The row of the tax report, the net amount and the tax.
+type Rate = (String, i64, i64);
+
 impl Part {
-    /// Returns the net amount and the tax that remain without an amount.
-    fn without(&self, gone: i64) -> (i64, i64) {
-        let units = (0..=self.quantity).find(|units| rounded(self.total, *units, self.quantity) == gone);
-        let (part, whole) = units.map_or((gone, self.total), |units| (units, self.quantity));
-        let tax = self.tax - rounded(self.tax, part, whole);
-        (self.total - gone - tax, tax)
+    fn units(&self) -> i64 {
+        (self.quantity - self.canceled_units - self.refunded_units).max(0)
     }
+
+    /// Returns what is neither canceled nor refunded by name.
+    fn left(&self) -> Vec<Rate> {
+        if self.quantity == 0 {
+            return shares(&self.rates, self.total - self.refunded);
+        }
+        if self.canceled_units == self.quantity {
+            return Vec::new();
+        }
+        let up_to = |end| {
+            [self.total, self.tax].map(|all| {
+                rounded(all, end, self.quantity) - rounded(all, self.canceled_units, self.quantity)
+            })
+        };
+        let ([sold, sold_tax], [kept, kept_tax]) =
+            (up_to(self.quantity), up_to(self.canceled_units + self.units()));
+        let total = (sold - self.refunded).max(0);
+        let tax = if total == kept { kept_tax } else { rounded(sold_tax, total, sold) };
+        vec![(self.rates[0].0.clone(), total - tax, tax)]
+    }
+}
+
+fn shares(rates: &[Rate], amount: i64) -> Vec<Rate> {
+    let totals = Vec::from_iter(rates.iter().map(|(_, net, tax)| net + tax));
+    let share = |((row, net, tax), total): (&Rate, i64)| {
+        let tax = rounded(*tax, total, net + tax);
+        (row.clone(), total - tax, tax)
+    };
+    rates.iter().zip(divided(amount, &totals)).map(share).collect()
+}
+
+fn plus(mut sums: Vec<Rate>, rates: &[Rate], sign: i64) -> Vec<Rate> {
+    for (row, net, tax) in rates {
+        match sums.iter_mut().find(|sum| sum.0 == *row) {
+            Some(sum) => (sum.1, sum.2) = (sum.1 + sign * net, sum.2 + sign * tax),
+            None => sums.push((row.clone(), sign * net, sign * tax)),
+        }
+    }
+    sums
+}
+
+fn net_and_tax(rates: &[Rate]) -> (i64, i64) {
+    rates.iter().fold((0, 0), |sums, (_, net, tax)| (sums.0 + net, sums.1 + tax))
 }
 
 /// Returns the lines and then shipping, as they were placed. No amount of this shop bears two taxes.
@@ -98,40 +138,52 @@ fn placed(order: &Value, country: &str) -> Vec<Part> {
     parts
 }
 
-/// Notes what is gone of each part. Every order is paid in full or not at all, and no refund fails.
-fn take_back(order: &Value, parts: &mut [Part]) {
-    let (refunds, captured) = (list(&order["refunds"]), sum(list(&order["payment_attempts"]), "captured"));
-    if order["status"] == "canceled" || (captured > 0 && sum(refunds, "amount") == captured) {
-        for part in parts {
-            (part.gone, part.named, part.units_gone) = (part.total, part.total, part.quantity);
-        }
-        return;
+/// Notes what is gone of each part, and returns what remains at each rate. Every order is paid in full or not at all, and no
+/// refund fails.
+fn take_back(order: &Value, parts: &mut [Part]) -> Vec<Rate> {
+    if order["status"] == "canceled" {
+        parts.iter_mut().for_each(|part| part.canceled_units = part.quantity);
+        return Vec::new();
     }
-    let lines_of = |reason: &str, position: usize| -> Vec<&Value> {
-        let refunds = refunds.iter().filter(|refund| refund["reason"] == reason);
-        refunds
-            .flat_map(|refund| list(&refund["purpose"]["lines"]))
-            .filter(|line| line["line"] == position)
-            .collect()
-    };
+    let refunds = list(&order["refunds"]);
     for (at, (part, line)) in parts.iter_mut().zip(list(&order["lines"])).enumerate() {
-        let canceled = part.total - number(&line["total"]);
-        part.gone = canceled - sum(lines_of("units_canceled", at), "amount");
-        part.named = canceled + sum(lines_of("requested", at), "amount");
-        part.units_gone = number(&line["canceled"]) + sum(lines_of("requested", at), "quantity");
+        let later = refunds.iter().filter(|refund| refund["reason"] == "units_canceled");
+        let later = later.flat_map(|refund| list(&refund["purpose"]["lines"]));
+        part.canceled_units =
+            number(&line["canceled"]) - sum(later.filter(|line| line["line"] == at), "quantity");
     }
-    for purpose in refunds.iter().map(|refund| &refund["purpose"]) {
-        let lines =
-            list(&purpose["lines"]).iter().map(|line| (number(&line["line"]) as usize, &line["amount"]));
-        let mut rest = number(&purpose["goodwill"]);
-        for (at, amount) in lines.chain([(parts.len() - 1, &purpose["shipping"])]) {
-            let wanted = parts[at].gone + number(amount);
-            parts[at].gone = wanted.min(parts[at].total);
-            rest += wanted - parts[at].gone;
+    let sold = |parts: &[Part]| parts.iter().fold(Vec::new(), |sums, part| plus(sums, &part.left(), 1));
+    let (mut kept, mut goodwill) = (sum(list(&order["payment_attempts"]), "captured"), Vec::new());
+    for refund in refunds {
+        for line in list(&refund["purpose"]["lines"]) {
+            let part = &mut parts[number(&line["line"]) as usize];
+            if refund["reason"] == "units_canceled" {
+                part.canceled_units += number(&line["quantity"]);
+            } else {
+                part.refunded_units += number(&line["quantity"]);
+                part.refunded += number(&line["amount"]);
+            }
         }
-        let left: Vec<i64> = parts.iter().map(|part| part.total - part.gone).collect();
-        parts.iter_mut().zip(divided(rest, &left)).for_each(|(part, share)| part.gone += share);
+        parts[parts.len() - 1].refunded += number(&refund["purpose"]["shipping"]);
+        kept -= number(&refund["amount"]);
+        goodwill = spread_goodwill(sold(parts), &goodwill, kept);
     }
+    plus(sold(parts), &goodwill, -1)
+}
+
+/// Returns the goodwill that lowers what is sold to the money that is kept. Earlier goodwill stays at its rate if it fits.
+fn spread_goodwill(sold: Vec<Rate>, earlier: &[Rate], kept: i64) -> Vec<Rate> {
+    let mut given = Vec::new();
+    for (row, net, tax) in earlier {
+        match sold.iter().find(|room| room.0 == *row) {
+            Some(room) if *net <= room.1 && *tax <= room.2 => given.push((row.clone(), *net, *tax)),
+            Some(room) => given.extend(shares(std::slice::from_ref(room), (net + tax).min(room.1 + room.2))),
+            None => {}
+        }
+    }
+    let room = plus(sold, &given, -1);
+    let (net, tax) = net_and_tax(&room);
+    plus(given, &shares(&room, (net + tax - kept).max(0)), 1)
 }
 
 /// Returns the reports of sales and tax, for orders that were all confirmed and refunded on one day.
@@ -143,18 +195,12 @@ pub fn of_orders(orders: &[Value], day: &str) -> BTreeMap<&'static str, Sums> {
         let country = country.unwrap_or(text(&order["pricing"]["taxes"][0]["area"]));
         let row = |key: &str| format!("{} {key}", text(&order["currency"]));
         let mut parts = placed(order, country);
-        take_back(order, &mut parts);
+        let rates = take_back(order, &mut parts);
 
-        let (mut net, mut tax, mut units) = (0, 0, 0);
-        for part in &parts {
-            let left = part.without(part.gone);
-            (net, tax, units) = (net + left.0, tax + left.1, units + part.quantity - part.units_gone);
-            let (nets, taxes): (Vec<_>, Vec<_>) = part.rates.iter().map(|(_, net, tax)| (*net, *tax)).unzip();
-            let (nets, taxes) =
-                (divided(part.total - part.tax - left.0, &nets), divided(part.tax - left.1, &taxes));
-            for (at, (rate, net, tax)) in part.rates.iter().enumerate() {
-                add(&mut by_rate, &row(rate), &[("net", net - nets[at]), ("tax", tax - taxes[at])]);
-            }
+        let (mut net, mut tax) = net_and_tax(&rates);
+        let units: i64 = parts.iter().map(Part::units).sum();
+        for (rate, net, tax) in rates {
+            add(&mut by_rate, &row(&rate), &[("net", net), ("tax", tax)]);
         }
         add(&mut by_rate, &row("total"), &[("net", net), ("tax", tax)]);
 
@@ -170,9 +216,9 @@ pub fn of_orders(orders: &[Value], day: &str) -> BTreeMap<&'static str, Sums> {
             add(&mut by_promotion, &row(text(&promotion["name"])), &figures);
         }
         for (line, part) in list(&order["lines"]).iter().zip(&parts) {
-            let (own_net, own_tax) = part.without(part.named);
+            let (own_net, own_tax) = net_and_tax(&part.left());
             (net, tax) = (net - own_net, tax - own_tax);
-            let units = part.quantity - part.units_gone;
+            let units = part.units();
             let figures =
                 [("units", units), ("net", own_net), ("tax", own_tax), ("total", own_net + own_tax)];
             add(&mut by_product, &row(text(&line["product_id"])), &figures);
