@@ -20,7 +20,7 @@ from playwright.sync_api import APIResponse, Playwright, sync_playwright
 
 #: For a part of the console: the API's route that reads the same, and the one that changes it. The first match counts.
 PARTS = [
-    (r"orders/.*/(refund|capture|mark-paid|refund-sent)$", "GET orders", "POST payments/{id}/refunds"),
+    (r"orders/.*/(refund|adjust|capture|mark-paid|refund-sent)$", "GET orders", "POST payments/{id}/refunds"),
     (r"orders|jobs|exports/order", "GET orders", "POST orders/{id}/fulfilments"),
     (r"returns", "GET returns", "POST returns/{id}/approve"),
     (r"withdrawals", "GET withdrawals", "POST withdrawals/{id}/resolve"),
@@ -63,7 +63,7 @@ COMMANDS = [
     (r"invoice\.issue", "POST orders/{id}/invoices"),
     (r"invoice\.", "PATCH invoice-settings"),
     (r"order\.(.*_draft|request_payment)", "POST drafts"),
-    (r"order\.record_payment|payment\.", "POST payments/{id}/refunds"),
+    (r"order\.(record_payment|adjust)|payment\.", "POST payments/{id}/refunds"),
     (r"order\.erase|user\..*_customer", "POST customers"),
     (r"order\.|notification\.retry", "POST orders/{id}/fulfilments"),
     (r"pricing\.set_(tax|shipping)|.*\.update(_settings)?$|storefront\..*_theme", "PATCH settings"),

@@ -120,6 +120,7 @@ fn order(event: &shop::order::Event) -> Value {
         Event::TrackingChanged(changed) => serde_json::to_value(changed),
         Event::EmailResent(resent) => serde_json::to_value(resent),
         Event::Edited(edited) => serde_json::to_value(edited),
+        Event::Adjusted(adjusted) => serde_json::to_value(adjusted),
         Event::GiftCardsIssued(cards) | Event::GiftCardsRevoked(cards) | Event::GiftCardResent(cards) => {
             serde_json::to_value(cards)
         }

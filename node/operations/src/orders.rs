@@ -6,9 +6,10 @@ use shop::user::Scope::{CustomersWrite, OrdersPlace, OrdersRead, OrdersWrite, Pa
 use shopnode_api_types::Empty;
 use shopnode_api_types::email::ResendInput;
 use shopnode_api_types::order::{
-    CancelInput, ContactPatch, EditInput, EditPreview, FulfilmentInput, NoteInput, NoteView, OrderPatch,
-    OrderView, OrdersQuery, OwnOrdersQuery, PackingList, PackingQuery, PlaceOrderInput, PriceExplanation,
-    ShipmentResult, ShipmentsInput, TimelineStepView, TrackingInput,
+    CancelInput, ContactPatch, EditInput, EditPreview, FulfilmentInput, NoteInput, NoteView,
+    OrderAdjustmentInput, OrderAdjustmentPreview, OrderPatch, OrderView, OrdersQuery, OwnOrdersQuery,
+    PackingList, PackingQuery, PlaceOrderInput, PriceExplanation, ShipmentResult, ShipmentsInput,
+    TimelineStepView, TrackingInput,
 };
 use shopnode_api_types::past_order::{MyPastOrdersQuery, PastOrdersQuery};
 use shopnode_api_types::payment::{AttemptView, OrderRefundInput, PaymentInput, RefundPreview};
@@ -133,6 +134,19 @@ operations! { "payments":
     /// Nothing is stored.
     PreviewOrderRefund: POST "/admin/v1/orders/{id}/refunds/preview", Policy::only(PaymentsWrite).changes_nothing(),
         (Named<OrderId>, MaybeJson<OrderRefundInput>) -> 200 "What the refund would do": RefundPreview;
+
+    /// Reduces a price, corrects the tax, or writes off what is unpaid.
+    ///
+    /// The amount first comes off what is due, and the rest is refunded. Requires active version 10.
+    AdjustOrder: POST "/admin/v1/orders/{id}/adjustments", Policy::only(PaymentsWrite).key_required(),
+        (Named<OrderId>, Json<OrderAdjustmentInput>) -> 200 "The updated order": OrderView;
+
+    /// Previews an adjustment.
+    ///
+    /// Nothing is stored.
+    PreviewOrderAdjustment: POST "/admin/v1/orders/{id}/adjustments/preview",
+        Policy::only(PaymentsWrite).changes_nothing(),
+        (Named<OrderId>, Json<OrderAdjustmentInput>) -> 200 "What the adjustment would do": OrderAdjustmentPreview;
 }
 
 operations! { "store":

@@ -383,6 +383,7 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
     let batch = json!({"orders": [{"order": format!("ord_{NONE}")}]});
     let no_orders = vec![("no orders", changed(&batch, "/orders", json!([])), &[422][..], "/orders")];
     let edit = json!({"add": [{"sku": "TEA-1", "quantity": 1}], "remove": [{"line": 0, "quantity": 1}]});
+    let reduction = json!({"reason": "price_reduction", "amount": {"amount": 1, "currency": "EUR"}});
     let bad_edits = || {
         vec![
             ("nothing to add", changed(&edit, "/add/0/quantity", json!(0)), &[422][..], "/add/0/quantity"),
@@ -394,6 +395,18 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
     let mut routes = vec![
         post(format!("/admin/v1/orders/{order}/edits/preview"), 200, edit.clone(), bad_edits()),
         post(format!("/admin/v1/orders/{order}/edits"), 200, edit.clone(), bad_edits()),
+        post(
+            format!("/admin/v1/orders/{order}/adjustments/preview"),
+            200,
+            reduction.clone(),
+            bad_amounts(&reduction),
+        ),
+        post(
+            format!("/admin/v1/orders/{order}/adjustments"),
+            200,
+            reduction.clone(),
+            bad_amounts(&reduction),
+        ),
         post_if_any(
             format!("/admin/v1/orders/{order}/refunds/preview"),
             200,

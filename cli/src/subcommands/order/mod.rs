@@ -1,5 +1,6 @@
 //! `shopctl order`: lists, shows, cancels, ships and erases orders.
 
+mod adjust;
 mod batch;
 mod correct;
 mod edit;
@@ -99,6 +100,8 @@ pub enum Order {
         received_on: Option<String>,
     },
     Refund(refund::Refund),
+    #[command(flatten)]
+    Adjust(adjust::Adjust),
     Edit(edit::Edit),
     /// Explain the price of each line, of shipping and of tax
     Price {
@@ -185,6 +188,7 @@ impl Order {
                 })
             }
             Self::Refund(verb) => verb.run(context).await,
+            Self::Adjust(verb) => verb.run(context).await,
             Self::Edit(verb) => verb.run(context).await,
             Self::Set { id, purchase_order } => {
                 let body = Payload::json(&json!({"details": {"purchase_order": purchase_order}}))?;

@@ -57,6 +57,7 @@ pub fn one(order: &OrderView) -> Vec<Table> {
     ]);
     let mut tables = vec![details, lines(&order.lines)];
     tables.extend(order.pricing.iter().map(|pricing| breakdown(pricing, order.currency)));
+    tables.push(adjustments(order));
     tables.push(attempts(&order.payment_attempts));
     tables.push(refunds(&order.refunds));
     tables.push(fulfilments(&order.fulfilments));
@@ -74,6 +75,19 @@ pub fn changed(order: &OrderView) -> Vec<Table> {
 /// As [`changed`], with the order's lines.
 pub fn with_lines(order: &OrderView) -> Vec<Table> {
     vec![list(std::slice::from_ref(order)), lines(&order.lines)]
+}
+
+pub fn adjustments(order: &OrderView) -> Table {
+    let mut table = Table::new(&["ADJUSTMENT", "LINE", "AMOUNT", "TIME"]);
+    for it in &order.adjustments {
+        table.row(vec![
+            Cell::word(&it.reason),
+            Cell::maybe(it.line),
+            Cell::money(it.amount),
+            Cell::time(it.created_at),
+        ]);
+    }
+    table
 }
 
 fn fulfilment(order: &OrderView) -> Cell {

@@ -1,5 +1,6 @@
 //! Orders in the HTTP API.
 
+mod adjustment;
 mod batch;
 mod cancel;
 mod claim;
@@ -15,6 +16,7 @@ mod place;
 mod timeline;
 mod view;
 
+pub use adjustment::*;
 pub use batch::*;
 pub use cancel::*;
 pub use claim::*;

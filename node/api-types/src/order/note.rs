@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use crate::Checks;
 
-const MAX_NOTE_BYTES: usize = 2_000;
+pub(super) const MAX_NOTE_BYTES: usize = 2_000;
 
 /// The body of `POST /admin/v1/orders/{id}/notes`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use shop::catalog::Sku;
 use shop::ids::{CartId, ClientId, CustomerId, FulfilmentId, OrderId, ProductId, ReturnId, VariantId};
+use shop::ledger::Reason;
 use shop::money::{Currency, Money};
 use shop::order::{
     CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, Order, PaymentStatus, Recipient, ReturnStatus,
@@ -12,6 +13,7 @@ use shop::time::Timestamp;
 use shop::user::{Address, BuyerDetails, InternalDetails};
 use utoipa::ToSchema;
 
+use super::OrderAdjustmentView;
 use crate::payment::{AttemptView, RefundView, WarningView};
 
 /// An order. `email`, `phone`, `details` and the addresses are empty after an erasure, and in responses to
@@ -29,9 +31,15 @@ pub struct OrderView {
     /// The return for which this order is the exchange. Its value is a `manual` payment whose `method` is this id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exchange_of: Option<ReturnId>,
-    /// What returns have taken off the amount to pay, because the order was unpaid. Omitted if 0.
+    /// What returns and adjustments have taken off the amount to pay, because the order was unpaid. Omitted if 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub credited: Option<Money>,
+    /// Later changes of the price, which `total` and `tax` do not include. Only staff see write-offs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub adjustments: Vec<OrderAdjustmentView>,
+    /// What is written off and still unpaid. Returned only when staff read or adjust the order. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written_off: Option<Money>,
     /// Whether the order will be canceled as soon as the payment in flight finishes.
     pub cancel_requested: bool,
     /// Why staff canceled the order. Returned only when staff read the order.
@@ -113,7 +121,13 @@ impl OrderView {
     pub fn for_staff(id: OrderId, order: &Order) -> Self {
         let internal = order.personal.as_ref().map(|personal| personal.reveal().internal.clone());
         let cancel_reason = order.cancel_reason.filter(|_| order.cancel_wanted);
-        Self { internal: Private(internal.unwrap_or_default()), cancel_reason, ..Self::of(id, order) }
+        Self {
+            internal: Private(internal.unwrap_or_default()),
+            cancel_reason,
+            adjustments: OrderAdjustmentView::all(order).collect(),
+            written_off: Some(Money::new(order.bad_debt(), order.currency)).filter(|debt| debt.amount > 0),
+            ..Self::of(id, order)
+        }
     }
 
     /// Makes the view that the order's customer may see, without a token.
@@ -133,6 +147,8 @@ impl OrderView {
             return_status: order.return_status(),
             exchange_of: order.exchange_of,
             credited: Some(order.credited()).filter(|credited| *credited > 0).map(money),
+            adjustments: OrderAdjustmentView::all(order).filter(|it| it.reason != Reason::WriteOff).collect(),
+            written_off: None,
             cancel_requested: order.cancel_wanted && order.status != Status::Canceled,
             is_test: order.is_test(),
             cancel_reason: None,

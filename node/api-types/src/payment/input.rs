@@ -159,6 +159,9 @@ impl OrderRefundInput {
         if let Some(lines) = &self.unshipped {
             check_units(&mut checks, "/unshipped", lines);
         }
+        if matches!(self.reason, Some(RefundReason::PriceReduction | RefundReason::TaxCorrection)) {
+            checks.fail("/reason", "only an adjustment has this reason: adjust the order instead");
+        }
         let has_units = self.lines.is_some() || self.unshipped.is_some();
         if self.restock == Some(true) && !has_units {
             checks.fail("/restock", "name the units to restock in `lines`");

@@ -1,5 +1,6 @@
 //! Places, reads, pays, cancels, updates and erases orders, and decides who may access an order.
 
+pub mod adjust;
 mod client_library;
 pub mod corrections;
 pub mod edit;

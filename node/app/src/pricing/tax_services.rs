@@ -122,7 +122,12 @@ fn unlocated(order: &PlaceOrder, question: &TaxRequest) -> Rejection {
 }
 
 /// Checks an id of another member state. Other ids change no tax.
-async fn check_vat_id(call: &Call, table: &TaxTable, id: &str, purpose: &Purpose) -> Option<VatCheck> {
+pub(crate) async fn check_vat_id(
+    call: &Call,
+    table: &TaxTable,
+    id: &str,
+    purpose: &Purpose,
+) -> Option<VatCheck> {
     let issuer: Area = match id.get(..2)? {
         "XI" => "GB/BT".parse().ok()?,
         prefix => prefix.parse().ok()?,

@@ -1,5 +1,6 @@
-//! Refunds, changes of the items of an order, and the explanation of its price.
+//! Refunds, adjustments, changes of the items of an order, and the explanation of its price.
 
+mod adjust;
 pub mod items;
 mod refund;
 
@@ -23,6 +24,8 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/console/orders/{id}/refund", refund::show, op::RefundOrder)
         .post("/console/orders/{id}/refund", refund::save, op::RefundOrder)
+        .get("/console/orders/{id}/adjust", adjust::show, op::AdjustOrder)
+        .post("/console/orders/{id}/adjust", adjust::save, op::AdjustOrder)
         .get("/console/orders/{id}/items", items::show, op::EditOrder)
         .post("/console/orders/{id}/items", items::save, op::EditOrder)
         .get("/console/orders/{id}/price", price, op::ExplainOrderPrice)

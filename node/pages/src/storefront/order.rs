@@ -412,7 +412,11 @@ impl Opened {
             bill.add_gift_card(visit.text("bill", "gift_card"), card.captured);
         }
         let exchanged = order.attempts.iter().filter(|attempt| attempt.of_return().is_some());
-        let returned = order.credited() + exchanged.map(|attempt| attempt.captured).sum::<i64>();
+        let adjusted = order.adjustments.iter().map(|it| it.credit.total()).sum::<i64>().max(0);
+        if adjusted > 0 {
+            bill.add_gift_card(visit.text("bill", "adjusted"), adjusted);
+        }
+        let returned = order.credited() - adjusted + exchanged.map(|attempt| attempt.captured).sum::<i64>();
         if returned > 0 {
             bill.add_gift_card(visit.text("bill", "returned"), returned);
         }

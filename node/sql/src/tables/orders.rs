@@ -132,12 +132,14 @@ table! {
         region TEXT [CustomersRead] = address.and_then(|address| address.region.as_ref()),
         /// `none`, `requested`, `approved`, `received`, `closed` or `rejected`
         return_status TEXT = json(&order.return_status()),
-        /// What returns have taken off the amount that was due, before it was paid
+        /// What returns and adjustments have taken off the amount that was due. Negative if units were canceled after a refunded adjustment
         credited INTEGER = order.credited(),
         /// The return for which this order is the exchange
         exchange_of TEXT = order.exchange_of,
         /// The buyer's purchase order number
         purchase_order TEXT [CustomersRead] = personal.and_then(|personal| personal.details.purchase_order.as_ref()),
+        /// What is written off and still unpaid
+        written_off INTEGER = order.bad_debt(),
     }
 }
 
