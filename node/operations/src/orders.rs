@@ -6,7 +6,7 @@ use shop::user::Scope::{CustomersWrite, OrdersPlace, OrdersRead, OrdersWrite, Pa
 use shopnode_api_types::Empty;
 use shopnode_api_types::email::ResendInput;
 use shopnode_api_types::order::{
-    CancelInput, ContactPatch, EditInput, EditPreview, FulfilmentInput, NoteInput, NoteView,
+    CancelInput, ContactPatch, EditInput, EditPreview, FulfilmentInput, LedgerEntryView, NoteInput, NoteView,
     OrderAdjustmentInput, OrderAdjustmentPreview, OrderPatch, OrderView, OrdersQuery, OwnOrdersQuery,
     PackingList, PackingQuery, PlaceOrderInput, PriceExplanation, ShipmentResult, ShipmentsInput,
     TimelineStepView, TrackingInput,
@@ -34,6 +34,10 @@ operations! { "orders":
     /// Each step includes the index of its log entry.
     GetOrderTimeline: GET "/admin/v1/orders/{id}/timeline", Policy::only(OrdersRead),
         (Named<OrderId>) -> 200 "The order's timeline, in one page": List<TimelineStepView>;
+
+    /// Returns the ledger of an order: each change of the sale, and each movement of money.
+    GetOrderLedger: GET "/admin/v1/orders/{id}/ledger", Policy::only(OrdersRead),
+        (Named<OrderId>) -> 200 "The entries as they were recorded, in one page": List<LedgerEntryView>;
 
     /// Cancels an order from which nothing has shipped, or individual unshipped units.
     ///

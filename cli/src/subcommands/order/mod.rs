@@ -5,6 +5,7 @@ mod batch;
 mod correct;
 mod edit;
 mod filters;
+mod ledger;
 mod notes;
 mod past;
 mod refund;
@@ -108,6 +109,11 @@ pub enum Order {
         /// Order number or id
         id: Reference<OrderId>,
     },
+    /// Show each change of the sale by tax rate, and each movement of money
+    Ledger {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
     Ship(ship::Ship),
     ShipMany(batch::ShipMany),
     Pack(batch::Pack),
@@ -194,6 +200,10 @@ impl Order {
                 let body = Payload::json(&json!({"details": {"purchase_order": purchase_order}}))?;
                 let answer = context.client.change_if(&op::PatchOrder.at([&id]), body, None).await?;
                 context.ended(&answer, &format!("updated order {id}"))
+            }
+            Self::Ledger { id } => {
+                let answer = context.client.get(&op::GetOrderLedger.at([&id]), &()).await?;
+                context.output.answer(&answer.body, ledger::entries)
             }
             Self::Price { id } => edit::explain_price(context, &id.to_string()).await,
             Self::Cancel { id, rest, lines, reason, no_email, no_restock, confirm } => {

@@ -5,7 +5,7 @@ use shopnode_api_types::order::OrderView;
 use shopnode_app::orders::adjust::{adjust_order, preview_adjustment};
 use shopnode_app::orders::edit::{edit_order, preview_edit};
 use shopnode_app::orders::explanation::explain_price;
-use shopnode_app::orders::order_of;
+use shopnode_app::orders::{order_of, read_ledger};
 use shopnode_app::payments::preview_refund;
 use shopnode_operations as op;
 
@@ -31,5 +31,6 @@ pub fn routes(api: &mut Api) {
     api.add(op::PreviewOrderAdjustment, async |call, (id, body)| {
         preview_adjustment(&call, id, body.value).await?.answer()
     });
+    api.add(op::GetOrderLedger, async |call, id| read_ledger(&call, id).await?.answer());
     api.add(op::ExplainOrderPrice, async |call, id| explain_price(&call, id).await?.answer());
 }

@@ -17,7 +17,8 @@ use shop::payment::{CancelAttempt, LimitedCommand, OpenAttempt, Provider, test_m
 use shop::private::Private;
 use shop::user::Scope;
 use shop::{Code, Outcome};
-use shopnode_api_types::order::{OrderPatch, OrderView, PlaceOrderInput, Placing};
+use shopnode_api_types::Page;
+use shopnode_api_types::order::{LedgerEntryView, OrderPatch, OrderView, PlaceOrderInput, Placing};
 use shopnode_api_types::payment::PaymentInput;
 use shopnode_auth::ORDER_TOKEN;
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision, unexpected};
@@ -120,6 +121,18 @@ fn visible(view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<Orde
     let order =
         queries::get(view, id)?.filter(|order| caller.may_touch(order.owner)).ok_or_else(order_not_found)?;
     Ok(OrderView::of(id, &order))
+}
+
+/// Returns the ledger of an order, for staff.
+///
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn read_ledger(call: &Call, id: OrderId) -> Result<ReadResult<Page<LedgerEntryView>>, Problem> {
+    call.read(move |view| {
+        let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
+        Ok(Page { data: LedgerEntryView::all(&order), next_cursor: None })
+    })
+    .await
 }
 
 /// Starts a new payment for the caller's order.

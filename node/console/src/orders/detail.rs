@@ -4,12 +4,13 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::Code;
 use shop::ids::OrderId;
+use shop::ledger;
 use shop::order::{Deliveries, Delivery, Line, Order, Status, by_number, queries};
 use shop::payment::{Provider, State, gift_card, is_wanted};
 use shop::pricing::shipping::Shipping;
 use shop::user::Scope;
 use shopnode_api_types::Reference;
-use shopnode_api_types::order::OrderView;
+use shopnode_api_types::order::{LedgerEntryView, OrderView};
 use shopnode_api_types::payment::gift_card::GiftCardView;
 use shopnode_app::drafts::has_order_pages;
 use shopnode_app::names::{Place, resolve};
@@ -107,6 +108,8 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "carriers": carriers(view)?,
             "withdrawals": shopnode_app::withdrawals::of_order(view, id, now)?,
             "is_held": shop::withdrawal::may_ship(view, id, &order)?.iter().all(|units| *units == 0),
+            "ledger": LedgerEntryView::all(&order),
+            "sold": ledger::total(&ledger::balance(&ledger::entries(&order))),
             "history": history(view, id, &order)?,
             "previous": neighbour(order.number.saturating_sub(1))?,
             "next": neighbour(order.number.saturating_add(1))?,
