@@ -130,6 +130,7 @@ impl Cii<'_> {
             text("TypeCode", if invoice.kind == Kind::Invoice { "380" } else { "381" }),
             date("IssueDateTime", "udt", Some(invoice.date)),
             note(if invoice.is_test { texts.test_mark() } else { "" }),
+            note(texts.reason().unwrap_or_default()),
             side_by_side.collect(),
             note(invoice.seller.footer.as_deref().unwrap_or_default()),
         ];

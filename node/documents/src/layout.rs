@@ -198,6 +198,7 @@ impl Sheet<'_> {
         let Self { invoice, texts, .. } = self;
         let (total, open) = (texts.money(invoice.total().amount), texts.money(invoice.open_amount()));
         let headline = match (invoice.kind, invoice.due_on.map(|day| texts.date(day))) {
+            _ if invoice.is_internal() => total,
             (Kind::CreditNote, _) => {
                 texts.say(format!("{total} credited"), format!("{total} zu Ihren Gunsten"))
             }
@@ -213,6 +214,7 @@ impl Sheet<'_> {
             (_, Some(day)) => texts.say(format!("{open} due by {day}"), format!("{open} fällig bis {day}")),
             (_, None) => texts.say(format!("{open} due"), format!("{open} fällig")),
         };
+        let headline = texts.reason().map(|reason| format!("{reason}: {headline}")).unwrap_or(headline);
         let run = self.fonts.fit(&headline, Style { size: 14.0, ..STRONG }, self.right - LEFT);
         let mut strips = columns(22.0, [Left(LEFT, vec![run])]);
         let (verb, originals) = match invoice.kind {

@@ -3,6 +3,7 @@
 use shop::Money;
 use shop::calendar::Date;
 use shop::invoice::{ExchangeRate, Invoice, Kind, Line, LineKind, Tax};
+use shop::ledger::Reason;
 use shop::payment::Provider;
 use shop::pricing::Percent;
 use shopnode_base::language::Language;
@@ -48,13 +49,28 @@ impl<'a> Texts<'a> {
         )
     }
 
+    /// Names the cause of a document that changes no items.
+    pub fn reason(self) -> Option<&'static str> {
+        Some(match (self.invoice.reason?, self.invoice.kind) {
+            (Reason::PriceReduction, _) => self.say("Price reduction", "Preisnachlass"),
+            (Reason::TaxCorrection, _) => self.say("Tax correction", "Steuerkorrektur"),
+            _ if !self.invoice.is_internal() => return None,
+            (Reason::Dispute, Kind::CreditNote) => self.say("Chargeback", "Rückbuchung"),
+            (Reason::Dispute, Kind::Invoice) => self.say("Chargeback reversed", "Rückbuchung aufgehoben"),
+            (_, Kind::CreditNote) => self.say("Write-off", "Forderungsausfall"),
+            (_, Kind::Invoice) => self.say("Payment after write-off", "Zahlung nach Forderungsausfall"),
+        })
+    }
+
     pub fn item(self, line: &Line) -> String {
         let (title, shipping) = (line.title.trim(), self.say("Shipping", "Versand"));
+        // A tax correction repeats the lines of the invoice, with their earlier reductions.
+        let reason = self.reason().filter(|_| self.invoice.reason != Some(Reason::TaxCorrection));
         match line.kind {
             LineKind::Shipping if title.is_empty() => shipping.into(),
             LineKind::Shipping => format!("{shipping}: {title}"),
             LineKind::Item if line.quantity == 0 => {
-                format!("{}: {title}", self.say("Price adjustment", "Preisanpassung"))
+                format!("{}: {title}", reason.unwrap_or(self.say("Price adjustment", "Preisanpassung")))
             }
             LineKind::Deduction => {
                 format!(
@@ -64,7 +80,7 @@ impl<'a> Texts<'a> {
             }
             _ if !title.is_empty() => title.into(),
             LineKind::Item => self.say("Item", "Artikel").into(),
-            LineKind::Goodwill => self.say("Price reduction", "Preisnachlass").into(),
+            LineKind::Goodwill => reason.unwrap_or(self.say("Price reduction", "Preisnachlass")).into(),
         }
     }
 
@@ -89,6 +105,13 @@ impl<'a> Texts<'a> {
         let open = self.invoice.open_amount();
         let amount = self.money(open);
         match kind {
+            _ if self.invoice.is_internal() => Some(
+                self.say(
+                    "For the seller's books. This document causes no payment or refund.",
+                    "Interner Buchungsbeleg. Er löst keine Zahlung oder Erstattung aus.",
+                )
+                .into(),
+            ),
             _ if open <= 0 => None,
             // That can be the rest of this order, or the order of an exchange.
             Kind::CreditNote => Some(self.say(

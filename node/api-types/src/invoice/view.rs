@@ -5,6 +5,7 @@ use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
     Buyer, ExchangeRate, Invoice, Kind, Line, LineKind, LocalNumber, Reference, Seller, TaxGroup, Warning,
 };
+use shop::ledger::Reason;
 use shop::pricing::tax::TaxReason;
 use shop::pricing::{Area, Percent};
 use shop::user::Address;
@@ -20,6 +21,13 @@ pub struct InvoiceView {
     pub number: String,
     /// Whether it belongs to a test order, and stays out of the books.
     pub is_test: bool,
+    /// The change of the sale that caused the document. On an invoice, `dispute` is a reversed chargeback, and `payment` is a
+    /// payment after a write-off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<Reason>,
+    /// Whether it only books or reverses a write-off or a chargeback, so that the buyer does not see it. Omitted if false.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub is_internal: bool,
     pub issued_at: Timestamp,
     /// The day of `issued_at` in the shop's time zone.
     #[schema(format = Date)]
@@ -173,6 +181,8 @@ impl InvoiceView {
             kind: invoice.kind,
             number: invoice.number.clone(),
             is_test: invoice.is_test,
+            reason: invoice.reason,
+            is_internal: invoice.is_internal(),
             issued_at: invoice.issued_at,
             date: invoice.date.to_string(),
             order_id: invoice.order,

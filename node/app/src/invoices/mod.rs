@@ -98,7 +98,7 @@ pub fn documents_for(
 ) -> Result<Vec<(InvoiceId, Invoice)>, Problem> {
     let order = shop::order::queries::get(view, id)?.filter(|order| caller.may_touch(order.owner));
     match order.ok_or_else(order_not_found)?.personal {
-        Some(_) => Ok(queries::of_order(view, id)?),
+        Some(_) => Ok(queries::of_order(view, id)?.into_iter().filter(|(_, it)| !it.is_internal()).collect()),
         None => Ok(Vec::new()),
     }
 }

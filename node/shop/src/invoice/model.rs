@@ -248,8 +248,19 @@ impl Invoice {
         Money::new(self.net() + self.tax(), self.currency)
     }
 
+    /// Returns whether the document only books a write-off or a chargeback, or reverses one. The buyer does not get it,
+    /// because such a credit note would read like a waiver of the claim.
+    pub fn is_internal(&self) -> bool {
+        matches!(self.reason, Some(Reason::WriteOff | Reason::Dispute | Reason::Payment))
+            && self.lines.iter().all(|line| line.quantity == 0)
+    }
+
     /// Returns the part of the total that was neither settled nor authorized when the document was issued.
     pub fn open_amount(&self) -> i64 {
+        // Nobody has to pay anything because of it.
+        if self.is_internal() {
+            return 0;
+        }
         self.total().amount - self.authorized - self.settled.iter().map(|(_, amount)| amount).sum::<i64>()
     }
 }

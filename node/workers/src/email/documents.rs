@@ -112,7 +112,11 @@ fn due(view: &View<'_>, cause: Cause<'_>, order: OrderId) -> Result<Vec<InvoiceI
         _ => false,
     };
     if carries {
-        documents.extend(new);
+        for id in new {
+            if invoice::queries::invoice(view, id)?.is_some_and(|document| !document.is_internal()) {
+                documents.push(id);
+            }
+        }
     }
     Ok(documents)
 }
