@@ -56,7 +56,7 @@ pub struct NotificationView {
     /// The notification's id: the sequence number of the event that caused it.
     pub cause_seq: u64,
     /// `order_confirmed`, `order_shipped`, `order_refunded`, `order_canceled`, `order_partly_canceled`,
-    /// `order_edited`, `payment_reminder`, `payment_under_way`, `payment_link`, `invoice`, `credit_note`,
+    /// `order_edited`, `order_adjusted`, `payment_reminder`, `payment_under_way`, `payment_link`, `invoice`, `credit_note`,
     /// `withdrawal_received`, `return_` and a return's status; or `new_order`, `new_return` and `new_withdrawal` for the merchant.
     pub kind: String,
     /// All zeros for an email about a withdrawal that matches no order.

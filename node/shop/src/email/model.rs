@@ -102,6 +102,8 @@ pub enum Kind {
     Return(u8, returns::Status),
     /// The return with this ordinal was requested. It goes to the merchant, as [`Kind::NewOrder`] does.
     NewReturn(u8, u32),
+    /// Staff have reduced a price or corrected the tax.
+    Adjusted,
 }
 
 impl Kind {
@@ -122,6 +124,7 @@ impl Kind {
             Self::Canceled => "order_canceled",
             Self::PartlyCanceled => "order_partly_canceled",
             Self::Edited(_) => "order_edited",
+            Self::Adjusted => "order_adjusted",
             Self::PaymentReminder => "payment_reminder",
             Self::PaymentUnderWay => "payment_under_way",
             Self::NewOrder(_) => "new_order",
@@ -147,6 +150,7 @@ impl Kind {
             Self::Confirmed | Self::Shipped(_) | Self::Refunded(_) => FIRST_VERSION,
             Self::Invoice(_) | Self::CreditNote(_) => 9,
             Self::PaymentLink => 9,
+            Self::Adjusted => 10,
             Self::WithdrawalReceived(_)
             | Self::NewWithdrawal(..)
             | Self::Return(..)

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use shop::payment::{PaymentStatus, RefundStatus};
 
 use super::messages::{card, units};
-use super::{Shop, each, id};
+use super::{Shop, each, eur, id};
 use crate::pages::harness_with;
 
 const SETTINGS: &str = "PATCH /admin/v1/invoice-settings";
@@ -168,4 +168,48 @@ async fn a_replacement_has_the_corrected_purchase_order_number() {
     shop.act(&order, "invoices", json!({"replace": true})).await;
     let documents = shop.get("/admin/v1/invoices").await;
     assert_eq!(each(&documents["data"], "/buyer/purchase_order"), json!(["PO-2", "PO-1", "PO-1"]));
+}
+
+#[tokio::test]
+async fn the_buyer_hears_of_a_reduction_and_a_tax_correction_but_not_of_a_write_off() {
+    let shop = open("payment").await;
+    let order = shop.placed(json!({})).await;
+
+    shop.act(&order, "fulfilments", json!({})).await;
+    for (route, body, field) in [
+        ("adjustments", json!({"reason": "write_off", "amount": eur(1)}), "/amount"),
+        ("adjustments", json!({"reason": "tax_correction", "proof": "vat_id"}), "/vat_id"),
+        ("refunds", json!({"reason": "tax_correction"}), "/reason"),
+    ] {
+        let problem = shop.send(&format!("POST {order}/{route}"), body).await.expect(422);
+        assert_eq!(problem["errors"][0]["pointer"], field);
+    }
+    for (body, amount) in [
+        (json!({"reason": "price_reduction", "line": 0, "amount": eur(1190)}), 1190),
+        (json!({"reason": "tax_correction", "proof": "certificate"}), 380),
+        (json!({"reason": "write_off"}), 2000),
+    ] {
+        let preview = shop.send(&format!("POST {order}/adjustments/preview"), body.clone()).await.expect(200);
+        assert_eq!((&preview["amount"], &preview["credit"]), (&eur(amount), &eur(amount)));
+        shop.act(&order, "adjustments", body).await;
+    }
+
+    let ledger = shop.get(&format!("{order}/ledger")).await;
+    assert_eq!(
+        each(&ledger["data"], "/reason"),
+        json!(["sale", "price_reduction", "tax_correction", "write_off"])
+    );
+    assert_eq!(ledger["data"][1]["tax_groups"][0]["tax"], eur(-190));
+    assert_eq!(shop.get(&order).await["written_off"], eur(2000));
+    assert_eq!(shop.get("/admin/v1/invoices/K000003").await["reason"], "write_off");
+
+    let own = order.replace("/admin/", "/store/");
+    let seen = shop.get(&own).await;
+    assert_eq!(each(&seen["adjustments"], "/reason"), json!(["price_reduction", "tax_correction"]));
+    assert!(seen["written_off"].is_null());
+    let documents = shop.get(&format!("{own}/invoices")).await;
+    assert_eq!(each(&documents["data"], "/number"), json!(["R/000001", "K000001", "K000002", "R/000002"]));
+    let expected =
+        ["price of order 1001 reduced + K000001", "tax of order 1001 corrected + K000002 + R/000002"];
+    assert_eq!(attached(&shop)[2..], expected);
 }

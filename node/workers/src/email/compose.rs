@@ -170,6 +170,7 @@ pub fn draft(
         Kind::Canceled => Some(facts.canceled()?),
         Kind::PartlyCanceled => Some(facts.partly_canceled()?),
         Kind::Edited(ordinal) => facts.edited(ordinal)?,
+        Kind::Adjusted => facts.adjusted()?,
         Kind::PaymentReminder if order.awaits_prepayment() || order.payment_due_at().is_some() => {
             Some(facts.reminder()?)
         }

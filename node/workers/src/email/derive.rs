@@ -3,6 +3,7 @@
 use shop::email::{Cursor, Item, Kind};
 use shop::event::Event;
 use shop::ids::{OrderId, PaymentId, RefundId};
+use shop::ledger::Reason;
 use shop::{Money, Timestamp, inventory, order, outbox, payment, returns};
 use storage::{Fault, View};
 
@@ -97,6 +98,9 @@ pub(super) fn notification(event: &Event) -> Option<(Kind, OrderId)> {
             Some((Kind::PartlyCanceled, canceled.order_id))
         }
         Event::Order(order::Event::Edited(edited)) => Some((Kind::Edited(edited.edit), edited.order_id)),
+        Event::Order(order::Event::Adjusted(adjusted)) if adjusted.reason != Reason::WriteOff => {
+            Some((Kind::Adjusted, adjusted.order_id))
+        }
         Event::Order(order::Event::Shipped(shipped)) => {
             Some((Kind::Shipped(shipped.fulfilment_id.ordinal()), shipped.order_id))
         }
@@ -162,7 +166,7 @@ fn is_said_for_exchange(view: &View<'_>, kind: Kind, id: OrderId, events: &[Even
     let Some(found) = order::queries::get(view, id)? else { return Ok(false) };
     let Some(refund) = payment::queries::refund(&found, RefundId::of(id, ordinal)) else { return Ok(false) };
     let cause = events.iter().filter_map(notification).find(|(kind, of)| {
-        *of == id && matches!(kind, Kind::Canceled | Kind::PartlyCanceled | Kind::Edited(_))
+        *of == id && matches!(kind, Kind::Canceled | Kind::PartlyCanceled | Kind::Edited(_) | Kind::Adjusted)
     });
     match cause {
         Some((cause, _)) if found.has_passed_back(refund) => is_due(view, cause, id, events),

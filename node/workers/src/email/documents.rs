@@ -61,6 +61,7 @@ fn carrier(view: &View<'_>, events: &[Event], order: OrderId) -> Result<Carrier,
                     | Kind::Canceled
                     | Kind::PartlyCanceled
                     | Kind::Edited(_)
+                    | Kind::Adjusted
                     | Kind::Return(..)
             )
             && of == order

@@ -1,8 +1,10 @@
 //! What each kind of email says.
 
+use shop::event::Event;
 use shop::ids::RefundId;
 use shop::invoice::Invoice;
-use shop::order::{Delivery, Status};
+use shop::ledger::Reason;
+use shop::order::{self, Delivery, Status};
 use shop::payment::{self, State};
 use shopnode_integrations::email::templates::harmless;
 use shopnode_theme::format;
@@ -192,6 +194,20 @@ impl Facts<'_> {
         if matches!(self.order.status, Status::Open | Status::Completed) {
             self.add_bill(&mut page, "list_remaining")?;
         }
+        Ok(Some(page))
+    }
+
+    pub(super) fn adjusted(&self) -> Result<Option<Page>, Fault> {
+        let found = self.events.iter().find_map(|event| match event {
+            Event::Order(order::Event::Adjusted(adjusted)) => Some((adjusted.reason, adjusted.amount.amount)),
+            _ => None,
+        });
+        let Some((reason, amount)) = found else { return Ok(None) };
+        let name = if reason == Reason::TaxCorrection { "tax_corrected" } else { "reduced" };
+        let mut page = self.begin(name, amount, self.say(name, &[("amount", &self.money(amount))]));
+        page.paragraphs.extend(self.new_refunds()?);
+        page.paragraphs.extend(self.reserved());
+        self.ask_for_payment(&mut page);
         Ok(Some(page))
     }
 
