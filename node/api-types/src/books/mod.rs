@@ -73,11 +73,11 @@ figures! {
         payments,
         /// Negative. Less the refunds that have failed in the period.
         refunds,
-        /// `payments + refunds`
+        /// `payments + refunds + lost_disputes`
         total,
         /// The part of `total` that was paid with, or refunded to, gift cards and exchanges.
         store_credit,
-        /// Negative. They are a part of `total`.
+        /// Negative. Less the disputes that were won back in the period.
         lost_disputes,
         /// What reached the shop's accounts, before fees: `total − store_credit`.
         received,

@@ -180,7 +180,7 @@ pub struct SalesReport {
 pub struct TaxGroup {
     /// The country that levies the tax. For untaxed sales, the buyer's country.
     pub country: Option<String>,
-    /// The jurisdiction that levies the tax, such as `DE` or `US-CA`. Null for untaxed sales.
+    /// The jurisdiction that levies the tax, such as `DE` or `US-CA`. For untaxed sales, the buyer's US state, or null.
     pub area: Option<String>,
     /// The name of the tax. Null for untaxed sales.
     pub name: Option<String>,

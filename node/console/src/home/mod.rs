@@ -72,6 +72,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         "sales": sales?, "newest": newest?, "findings": findings?, "checklist": checklist?, "sample": sample?,
         "returns": returns?, "has_sandbox": page.call.app.providers().sandbox,
         "withdrawals": withdrawals?, "restored_at": restored_at,
+        "omits_tests": crate::reports::omits_tests(&page),
     });
     Ok(page.show("home/home.html", content))
 }

@@ -40,7 +40,7 @@ async fn sales(page: Page) -> Result<Screen, Problem> {
         for total in report.totals.iter().filter(|_| is_by_day) {
             charts.insert(total.currency.to_string(), json!(points(&page, &report, total.currency)?));
         }
-        Ok(json!({"report": report, "charts": charts}))
+        Ok(json!({"report": report, "charts": charts, "omits_tests": omits_tests(&page)}))
     };
     Ok(page.list("reports/sales.html", content.await)?.and(periods(&page)))
 }
@@ -48,7 +48,7 @@ async fn sales(page: Page) -> Result<Screen, Problem> {
 async fn tax(page: Page) -> Result<Screen, Problem> {
     let content = async {
         let query = TaxReportQuery { limit: None, ..page.query(&[])? };
-        Ok(json!({"report": reports::tax(&page.call, query).await?.value}))
+        Ok(json!({"report": reports::tax(&page.call, query).await?.value, "omits_tests": omits_tests(&page)}))
     };
     Ok(page.list("reports/tax.html", content.await)?.and(periods(&page)))
 }
@@ -59,6 +59,14 @@ async fn stock(page: Page) -> Result<Screen, Problem> {
         Ok(json!({"report": reports::stock(&page.call, query).await?.value}))
     };
     page.list("reports/stock.html", content.await)
+}
+
+/// Returns whether the shop takes test payments that its reports leave out.
+pub fn omits_tests(page: &Page) -> bool {
+    let providers = page.call.app.providers();
+    let seen =
+        page.call.app.read_now(|view| Ok(shop::invoice::invoicing(view)?.settings.separate_test_orders));
+    (providers.sandbox || providers.has_test_key) && seen.is_ok_and(|seen| seen.value)
 }
 
 /// Returns the first days of the periods that end today.
