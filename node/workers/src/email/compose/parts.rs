@@ -47,6 +47,8 @@ impl Facts<'_> {
         }
         rows.push((if is_included { "included_tax" } else { "tax" }, amounts.tax));
         rows.push(("total", amounts.total));
+        let adjusted: i64 = self.order.adjustments.iter().map(|it| it.credit.total()).sum();
+        rows.extend((adjusted > 0).then_some(("adjusted", -adjusted)));
         page.totals = rows.into_iter().map(|(label, minor)| self.row(label, self.money(minor))).collect();
         Ok(())
     }
