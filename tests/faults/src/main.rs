@@ -158,13 +158,13 @@ fn replay_command(seed: u64, bug: Option<&str>) -> String {
 
 fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> Result<()> {
     let (totals, began) = (Mutex::new(Counts::new()), Instant::now());
-    let actions = trade::ACTIONS.map(|(action, _)| action.to_owned());
+    let actions = trade::ACTIONS.into_iter().chain(trade::INCIDENTS).map(|(action, _)| action);
     let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
     let required: Vec<String> = Fault::ALL
         .map(Fault::name)
         .into_iter()
         .chain(DestinationFault::ALL.map(DestinationFault::name))
-        .chain(actions)
+        .chain(actions.chain(trade::CONSEQUENCES).map(str::to_owned))
         .chain(datagrams)
         .collect();
     // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.

@@ -9,6 +9,10 @@ use shopnode_tests::Api;
 use super::{each, number};
 use crate::trade::{STOCK, text};
 
+const TAXES: &str = "SELECT 'ledger', order_id, percent, net, tax FROM order_taxes UNION ALL
+    SELECT 'documents', i.order_id, t.percent, sum(t.net), sum(t.tax)
+    FROM invoice_taxes t JOIN invoices i ON i.id = t.invoice_id GROUP BY 2, 3";
+
 #[derive(Debug, Default)]
 pub struct Evidence {
     pub orders: Vec<Value>,
@@ -17,6 +21,7 @@ pub struct Evidence {
     /// The card processor's entries for each order.
     pub ledger: BTreeMap<String, Vec<Value>>,
     pub returns: Vec<Value>,
+    pub withdrawals: Vec<Value>,
     pub invoices: Vec<Value>,
     pub gift_cards: Vec<Value>,
     pub promotions: Vec<Value>,
@@ -26,6 +31,13 @@ pub struct Evidence {
     pub unmatched: Vec<Value>,
     /// The orders in each node's read model.
     pub read_models: Vec<Value>,
+    /// The shop's own entries for each order.
+    pub order_ledgers: BTreeMap<String, Value>,
+    /// The rows of [`TAXES`].
+    pub taxes_in_sql: Vec<(String, String, f64, i64, i64)>,
+    pub tax_report: Value,
+    pub sales_report: Value,
+    pub books: Value,
     /// What the mail server has received for the order that was placed after the last fault.
     pub last_emails: Vec<Value>,
     last_seq: Value,
@@ -38,15 +50,16 @@ impl Evidence {
         (evidence.orders, evidence.emails) =
             (list(shop, "orders").await?, list(shop, "notifications").await?);
         evidence.jobs = list(shop, "jobs").await?;
-        let mut after = json!(0);
+        let (mut after, mut orders) = (json!(0), BTreeMap::new());
         while !after.is_null() {
             let mut page = cards.get(&format!("/sandbox/ledger?after={after}")).await?.expect(200)?;
             for entry in each(&page, "data") {
-                evidence
-                    .ledger
-                    .entry(text(&entry["metadata"], "order").to_owned())
-                    .or_default()
-                    .push(entry.clone());
+                // A refund from the dashboard names only its payment.
+                let of_payment = orders
+                    .entry(text(entry, "payment_intent").to_owned())
+                    .or_insert_with(|| text(&entry["metadata"], "order").to_owned());
+                let order = entry["metadata"]["order"].as_str().unwrap_or(of_payment.as_str());
+                evidence.ledger.entry(order.to_owned()).or_default().push(entry.clone());
             }
             after = page["next_after"].take();
         }
@@ -59,6 +72,7 @@ impl Evidence {
         (self.returns, self.invoices) = (list(shop, "returns").await?, list(shop, "invoices").await?);
         (self.gift_cards, self.products) = (list(shop, "gift-cards").await?, list(shop, "products").await?);
         self.unmatched = list(shop, "payments/unmatched").await?;
+        self.withdrawals = list(shop, "withdrawals").await?;
         for name in promotions {
             self.promotions.push(shop.get(&format!("/admin/v1/promotions/{name}")).await?.expect(200)?);
         }
@@ -77,8 +91,34 @@ impl Evidence {
         for node in nodes {
             self.read_models.push(node.post("/admin/v1/sql", &query).await?.expect(200)?["rows"].take());
         }
+        self.read_books(shop).await?;
         ensure!(last_seq(shop).await? == self.last_seq, "the shop still changes");
         Ok(())
+    }
+
+    async fn read_books(&mut self, shop: &Api) -> Result<()> {
+        for id in self.orders.iter().map(|order| text(order, "id")) {
+            let entries = shop.get(&format!("/admin/v1/orders/{id}/ledger")).await?.expect(200)?;
+            self.order_ledgers.insert(id.to_owned(), entries);
+        }
+        let mut result = shop.post("/admin/v1/sql", &json!({"query": TAXES})).await?.expect(200)?;
+        self.taxes_in_sql = serde_json::from_value(result["rows"].take())?;
+        let Some(order) = self.orders.first() else { return Ok(()) };
+        let year: u32 = text(order, "created_at").get(..4).context("the year of an order")?.parse()?;
+        let period = format!("from={}-12-01&to={}-01-31", year - 1, year + 1);
+        for (name, report) in
+            [("tax", &mut self.tax_report), ("sales", &mut self.sales_report), ("books", &mut self.books)]
+        {
+            *report = shop.get(&format!("/admin/v1/reports/{name}?{period}")).await?.expect(200)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the refunds of an order that were made in the processor's dashboard.
+    pub fn dashboard_refunds(&self, order: &Value) -> Vec<&Value> {
+        let mut refunds = self.entries(order, &["refund"]);
+        refunds.retain(|entry| entry["idempotency_key"].is_null() && entry["metadata"]["order"].is_null());
+        refunds
     }
 
     /// Returns the card processor's entries of these kinds for an order.

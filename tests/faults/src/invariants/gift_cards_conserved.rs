@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 
-use super::{Evidence, each, number};
+use super::{Evidence, Funds, number};
 use crate::trade::{History, text};
 
 pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
@@ -10,11 +10,8 @@ pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
         // Clients put the card's ID into the order's email address.
         let orders =
             evidence.orders.iter().filter(|order| text(order, "email").starts_with(text(card, "id")));
-        let payments = orders
-            .flat_map(|order| each(order, "payment_attempts"))
-            .filter(|payment| payment["provider"] == "gift_card");
-        let spent: i64 =
-            payments.map(|payment| number(payment, "captured") - number(payment, "refunded")).sum();
+        let funds = orders.map(|order| Funds::of(order, Some("gift_card")));
+        let spent: i64 = funds.map(|funds| funds.captured - funds.sent_back()).sum();
         let balance = number(card, "balance");
         ensure!(
             balance >= 0 && balance == number(card, "amount") - spent,

@@ -2,12 +2,14 @@
 //!
 //! Clients call `check` while faults strike. `check_at_rest` runs when everything has healed and settled.
 
+mod books_agree;
 pub mod charges_accounted;
 pub mod claim_restorable;
 mod codes_conserved;
 pub mod digests_agree;
 mod evidence;
 pub mod fresh_reads;
+mod funds;
 mod gift_cards_conserved;
 mod money_conserved;
 pub mod no_gaps;
@@ -24,12 +26,13 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 pub use self::evidence::Evidence;
-use crate::trade::History;
+use self::funds::Funds;
+use crate::trade::{ADDED_BY_EDITS, History};
 
 type Check = fn(&Evidence, &History) -> Result<()>;
 
 pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
-    let checks: [(&str, Check); 8] = [
+    let checks: [(&str, Check); 9] = [
         ("no_write_lost", no_write_lost::check_at_rest),
         ("repeated_keys", repeated_keys::check_at_rest),
         ("money_conserved", money_conserved::check_at_rest),
@@ -38,18 +41,24 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
         ("codes_conserved", codes_conserved::check_at_rest),
         ("no_gaps", no_gaps::check_at_rest),
         ("read_model_agrees", read_model_agrees::check_at_rest),
+        ("books_agree", books_agree::check_at_rest),
     ];
     checks.iter().try_for_each(|(name, check)| check(evidence, history).context(*name))
 }
 
 /// Returns the items of a member; none if it is no array.
-fn each<'a>(value: &'a Value, member: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+pub fn each<'a>(value: &'a Value, member: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     value[member].as_array().into_iter().flatten()
 }
 
 /// Returns a member that is a number or an amount of money.
-fn number(value: &Value, member: &str) -> i64 {
+pub fn number(value: &Value, member: &str) -> i64 {
     value[member].as_i64().or(value[member]["amount"].as_i64()).unwrap_or_default()
+}
+
+/// Returns how often an order was edited.
+fn edits(order: &Value) -> usize {
+    each(order, "lines").filter(|line| line["sku"] == ADDED_BY_EDITS).count()
 }
 
 /// Returns whether an order still claims its stock and its codes.

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use serde_json::Value;
 
-use super::{Evidence, each, is_alive, number};
+use super::{Evidence, Funds, is_alive, number};
 use crate::trade::History;
 
 pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
@@ -13,19 +13,14 @@ pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
 }
 
 pub fn check(evidence: &Evidence, order: &Value) -> Result<()> {
-    let sum = |amount, cards_only: bool| -> i64 {
-        let payments =
-            each(order, "payment_attempts").filter(|payment| !cards_only || payment["provider"] == "sandbox");
-        payments.map(|payment| number(payment, amount)).sum()
-    };
+    let (all, cards) = (Funds::of(order, None), Funds::of(order, Some("sandbox")));
     let in_ledger = (evidence.moved(order, &["charge", "capture"]), evidence.moved(order, &["refund"]));
-    ensure!(
-        in_ledger == (sum("captured", true), sum("refunded", true)),
-        "the ledger has {in_ledger:?} for {order}"
-    );
+    ensure!(in_ledger == (cards.captured, cards.sent_back()), "the ledger has {in_ledger:?} for {order}");
     let worth = if is_alive(order) { number(order, "total") } else { 0 };
-    let kept = sum("captured", false) - sum("refunded", false);
-    ensure!((0..=worth).contains(&kept), "the shop keeps {kept} for {order}");
+    ensure!(
+        all.refunded + all.owed <= all.captured && all.kept() <= worth,
+        "the shop has {all:?} for {order}"
+    );
     let is_reserved = evidence.entries(order, &["authorization"]).len()
         > evidence.entries(order, &["capture", "cancel"]).len();
     ensure!(is_alive(order) || !is_reserved, "money is still reserved for {order}");

@@ -6,15 +6,20 @@ use anyhow::{Result, ensure};
 use serde_json::Value;
 use shopnode_tests::Answer;
 
-use super::Evidence;
-use crate::trade::{Acknowledged, History, Request, text};
+use super::{Evidence, each, edits};
+use crate::trade::{ADDED_BY_EDITS, Acknowledged, History, Request, text};
 
 /// Checks an order that a node has returned against the one that was acknowledged.
 pub fn check(placed: &Acknowledged, order: &Value) -> Result<()> {
+    // An edit changes the order's total, and may cancel units of its first line.
+    let is_edited = edits(order) > 0;
     let facts = |order: &Value| {
-        let lines = super::each(order, "lines")
-            .map(|line| ["sku", "quantity", "total"].map(|fact| line[fact].clone()));
-        (["id", "number", "total"].map(|fact| order[fact].clone()), lines.collect::<Vec<_>>())
+        let lines = each(order, "lines").filter(|line| line["sku"] != ADDED_BY_EDITS).map(|line| {
+            let price = if is_edited && line["line"] == 0 { "unit_price" } else { "total" };
+            ["sku", "quantity", price].map(|fact| line[fact].clone())
+        });
+        let total = (!is_edited).then(|| order["total"].clone());
+        (["id", "number"].map(|fact| order[fact].clone()), total, lines.collect::<Vec<_>>())
     };
     // The response to an order has no personal data.
     let is_same = facts(order) == facts(&placed.response) && order["email"] == placed.request.body["email"];
@@ -36,13 +41,20 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
     let orders: BTreeMap<&str, &Value> =
         evidence.orders.iter().map(|order| (text(order, "id"), order)).collect();
     let order = |id: &str| orders.get(id).copied().unwrap_or(&Value::Null);
-    let records = [&evidence.orders, &evidence.returns, &evidence.gift_cards, &evidence.jobs];
+    let records =
+        [&evidence.orders, &evidence.returns, &evidence.withdrawals, &evidence.gift_cards, &evidence.jobs];
     let known: BTreeSet<&str> = records.into_iter().flatten().flat_map(ids).collect();
     for write in history.acknowledged.iter().filter(|write| write.request.action != "cart") {
         let id = text(&write.response, "id");
         ensure!(ids(&write.response).iter().all(|id| known.contains(id)), "this is lost: {write:?}");
         match write.request.action {
             "cancellation" => ensure!(!super::is_alive(order(id)), "this is lost: {write:?}"),
+            "edit" => ensure!(edits(order(id)) >= edits(&write.response), "this is lost: {write:?}"),
+            _ if write.request.path.ends_with("/adjustments") => {
+                let [then, now] =
+                    [&write.response, order(id)].map(|order| Vec::from_iter(each(order, "adjustments")));
+                ensure!(now.starts_with(&then), "this is lost: {write:?}");
+            }
             "import" => {
                 let is_imported = |product: &Value| {
                     write.request.body.to_string().contains(&format!("n{},", text(product, "slug")))
@@ -56,7 +68,7 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
         }
     }
     let emails: BTreeSet<&str> = evidence.orders.iter().map(|order| text(order, "email")).collect();
-    for body in &history.not_executed {
+    for body in history.not_executed.iter().filter(|body| body["payment"].is_object()) {
         ensure!(
             !emails.contains(text(body, "email")),
             "the shop has refused this order, and placed it: {body}"

@@ -3,21 +3,38 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use serde_json::Value;
 
-use super::Evidence;
+use super::{Evidence, each, edits};
 use crate::trade::text;
 
 pub fn check(evidence: &Evidence) -> Result<()> {
     for order in &evidence.orders {
         let charges = evidence.entries(order, &["charge", "authorization"]);
-        let is_once = charges.len() <= 1 && evidence.entries(order, &["capture"]).len() <= 1;
+        // Each edit can leave a balance, which is a payment of its own.
+        let is_once = [&charges, &evidence.entries(order, &["capture"])]
+            .iter()
+            .all(|entries| entries.len() <= 1 + edits(order) && are_distinct(entries));
         ensure!(is_once, "one_charge: {order} has the charges {charges:?}");
         let refunds = evidence.entries(order, &["refund"]);
-        let distinct: BTreeSet<String> = refunds.iter().map(|entry| entry["metadata"].to_string()).collect();
-        ensure!(distinct.len() == refunds.len(), "one_charge: a refund is paid twice: {refunds:?}");
+        ensure!(are_distinct(&refunds), "one_charge: a refund is paid twice: {refunds:?}");
     }
     let orders: BTreeSet<&str> = evidence.orders.iter().map(|order| text(order, "id")).collect();
     let stray = evidence.ledger.iter().find(|(order, _)| !orders.contains(order.as_str()));
     ensure!(stray.is_none(), "one_charge: the ledger has entries for no order: {stray:?}");
     Ok(())
+}
+
+/// Checks an order before and after staff have entered a refund that the processor had made already.
+pub fn check_entered_again(before: &Value, after: &Value) -> Result<()> {
+    let new = Vec::from_iter(each(after, "refunds").skip(each(before, "refunds").count()));
+    let is_assigned = matches!(new.as_slice(), [refund] if refund["origin"] == "assigned");
+    ensure!(is_assigned, "one_charge: a refund that was paid already has led to {new:?}");
+    Ok(())
+}
+
+/// The metadata names the shop's payment or refund.
+fn are_distinct(entries: &[&Value]) -> bool {
+    let distinct: BTreeSet<String> = entries.iter().map(|entry| entry["metadata"].to_string()).collect();
+    distinct.len() == entries.len()
 }

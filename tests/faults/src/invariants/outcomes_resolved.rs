@@ -1,32 +1,59 @@
-//! Without faults, every payment, refund, email and job comes to an end.
+//! Without faults, every payment, refund, dispute, email and job comes to an end.
 
 use anyhow::{Result, ensure};
 
-use super::{Evidence, each, is_alive};
-use crate::trade::text;
+use super::{Evidence, each, is_alive, number};
+use crate::trade::{History, text};
 
 /// Fails while something is unfinished.
-pub fn check(evidence: &Evidence) -> Result<()> {
+pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
     for order in &evidence.orders {
+        let cards = each(order, "payment_attempts").filter(|payment| payment["provider"] == "sandbox");
+        let charged =
+            cards.filter(|payment| number(payment, "authorized") + number(payment, "captured") > 0).count();
+        let mut is_disputed = false;
         for payment in each(order, "payment_attempts") {
             let is_done = match text(payment, "status") {
                 // A dead order still has to release the money.
                 "authorized" => is_alive(order),
                 "captured" | "voided" | "canceled" | "declined" => true,
+                "created" => payment["provider"] == "manual" && is_alive(order),
                 // It waits for the buyer, unless the buyer has paid.
                 "requires_action" => {
                     order["cancel_requested"] == false
-                        && evidence.entries(order, &["charge", "authorization"]).is_empty()
+                        && evidence.entries(order, &["charge", "authorization"]).len() == charged
                 }
                 _ => false,
             };
             ensure!(is_done, "outcomes_resolved: this payment is unfinished: {payment}");
+            let decided = history
+                .disputes
+                .get(text(payment, "provider_object"))
+                .map(|status| (*status, number(payment, "captured")));
+            let known =
+                each(payment, "disputes").map(|dispute| (text(dispute, "status"), number(dispute, "amount")));
+            ensure!(
+                known.eq(decided),
+                "outcomes_resolved: the processor has the dispute {decided:?} for {payment}"
+            );
+            is_disputed |= decided.is_some();
+        }
+        let in_dashboard = evidence.dashboard_refunds(order);
+        for entry in &in_dashboard {
+            let is_known = each(order, "refunds").any(|refund| refund["provider_object"] == entry["refund"]);
+            ensure!(is_known, "outcomes_resolved: {entry} is missing from {order}");
         }
         for refund in each(order, "refunds") {
-            ensure!(
-                refund["status"] == "succeeded",
-                "outcomes_resolved: this refund is unfinished: {refund}"
-            );
+            // A refund may fail only because of what was done at the processor.
+            let is_done = match (text(refund, "status"), text(refund, "failure")) {
+                ("succeeded", _) => true,
+                ("failed", "charge_disputed") => is_disputed,
+                ("failed", "replaced" | "amount_too_large" | "charge_already_refunded") => {
+                    !in_dashboard.is_empty()
+                }
+                _ => refund["to_send"] == true,
+            };
+            ensure!(is_done, "outcomes_resolved: this refund is unfinished: {refund}");
         }
     }
     let email = evidence.emails.iter().find(|email| email["status"] != "sent");

@@ -26,9 +26,11 @@ fn stored(write: &Acknowledged, response: Value) -> Value {
 }
 
 pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
-    let mut emails = BTreeSet::new();
-    for email in evidence.orders.iter().map(|order| text(order, "email")) {
-        ensure!(emails.insert(email), "one request has placed two orders for {email}");
+    let mut origins = BTreeSet::new();
+    for order in &evidence.orders {
+        // An exchange has the email address of its first order.
+        let origin = order["exchange_of"].as_str().unwrap_or(text(order, "email"));
+        ensure!(origins.insert(origin), "one request has placed two orders for {origin}");
     }
     Ok(())
 }

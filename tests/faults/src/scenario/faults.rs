@@ -248,7 +248,8 @@ impl<P: Platform> Scenario<P> {
                 self.is_old =
                     self.insist(Method::POST, "/admin/v1/cluster/upgrade/finalize", json!({})).await?.status
                         != 200;
-                return if self.is_old { Ok(false) } else { self.issue_invoices().await.map(|()| true) };
+                self.trade.has_ledger.set(!self.is_old);
+                return Ok(!self.is_old);
             }
             _ => return Ok(false),
         }

@@ -13,7 +13,7 @@ use anyhow::{Context, Result, ensure};
 use net::sim::Random;
 use reqwest::Method;
 use serde_json::{Value, json};
-use shopnode_tests::{Api, orders};
+use shopnode_tests::Api;
 use tokio::time::Instant;
 
 pub use self::disaster::DestinationFault;
@@ -78,7 +78,7 @@ pub async fn run<P: Platform>(
     if !plan.disasters.is_empty() {
         providers.configuration += &disaster::configure(&disks, &passphrase)?;
     }
-    let (trade, admin) = (Trade::new(random.fork()), providers.cards.clone());
+    let (trade, admin) = (Trade::new(random.fork(), providers.cards.clone()), providers.cards.clone());
     let (slots, suspect, verified) = Default::default();
     let (is_old, began) = (plan.is_old, Instant::now());
     let mut scenario = Scenario {
@@ -144,25 +144,53 @@ impl<P: Platform> Scenario<P> {
             .insist(&self.trade.request("", Method::PUT, "/admin/v1/cluster/autopilot", autopilot))
             .await?
             .expect(200)?;
-        for (sku, units) in STOCK {
-            orders::sell(&admin, sku, units).await?;
-        }
-        if !self.is_old {
-            self.issue_invoices().await?;
-        }
+        self.set_prices(&admin).await?;
+        self.issue_invoices().await?;
+        self.trade.has_ledger.set(!self.is_old);
         for machine in 1..nodes {
             self.add(machine).await?;
         }
         self.recover().await
     }
 
+    /// The products take turns at two tax rates, and shipping bears both.
+    async fn set_prices(&mut self, admin: &Api) -> Result<()> {
+        let is_gross = self.random.chance(500);
+        self.trade.count(if is_gross { "shop with gross prices" } else { "shop with net prices" }, 1);
+        let rates = json!([
+            {"area": "DE", "name": "VAT", "percent": "19"},
+            {"area": "DE", "name": "VAT", "percent": "7", "category": "reduced"},
+        ]);
+        let post = json!({"name": "post", "zone": ["DE"], "price": {"amount": 490, "currency": "EUR"}});
+        for (path, table) in [
+            ("/admin/v1/tax", json!({"home": "DE", "prices_include_tax": is_gross, "rates": rates})),
+            ("/admin/v1/shipping", json!({"methods": [post]})),
+        ] {
+            self.insist(Method::PUT, path, table).await?.expect(204)?;
+        }
+        for ((sku, units), category) in STOCK.into_iter().zip([None, Some("reduced")].into_iter().cycle()) {
+            let price = json!({"amount": self.random.between(900, 1_100), "currency": "EUR"});
+            let product = json!({
+                "title": sku, "slug": sku.to_lowercase(), "status": "published", "category": "tea",
+                "variants": [{"sku": sku, "options": {"size": "M"}, "prices": [price], "details": {"tax_category": category}}],
+            });
+            admin.post("/admin/v1/products", &product).await?.expect(201)?;
+            admin.post("/admin/v1/stock/set", &json!({"sku": sku, "on_hand": units})).await?.expect(200)?;
+        }
+        Ok(())
+    }
+
     async fn issue_invoices(&mut self) -> Result<()> {
+        // Every card payment is a test, so the books of such a shop have only gift cards and transfers.
+        let is_separate = self.random.chance(300);
+        self.trade.history.borrow_mut().separates_test_orders = is_separate;
         let address = json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
         for (path, patch) in [
+            ("/admin/v1/settings", json!({"manual_payments": true})),
             ("/admin/v1/storefront", json!({"identity": {"address": address}})),
             (
                 "/admin/v1/invoice-settings",
-                json!({"issue_on": "payment", "tax_number": "1/2/3", "separate_test_orders": false}),
+                json!({"issue_on": "payment", "tax_number": "1/2/3", "separate_test_orders": is_separate}),
             ),
         ] {
             self.insist(Method::PATCH, path, patch).await?.expect(200)?;
@@ -218,6 +246,8 @@ impl<P: Platform> Scenario<P> {
         // The last order does not count.
         self.trade.count("paid order", paid.saturating_sub(1));
         self.trade.count("invoice", evidence.invoices.len() as u64);
+        let tests = evidence.invoices.iter().filter(|document| document["is_test"] == true);
+        self.trade.count("separate test document", tests.count() as u64);
         let accepted = self.providers.control(json!({})).await?["webhooks"]["delivered"].as_u64();
         self.trade.count("accepted webhook", accepted.unwrap_or_default());
         let newest = self.trade.history.borrow().newest_index;
@@ -247,7 +277,7 @@ impl<P: Platform> Scenario<P> {
     /// Fails while the shop has unfinished work.
     async fn complete(&self, begun: Result<Evidence>, calm_order: Option<&Value>) -> Result<Evidence> {
         let mut evidence = begun?;
-        outcomes_resolved::check(&evidence)?;
+        outcomes_resolved::check(&evidence, &self.trade.history.borrow())?;
         self.cancel_old_unpaid_orders(&evidence).await?;
         let promotions = Vec::from_iter(self.trade.history.borrow().promotions.clone());
         evidence.complete(&self.nodes(), &promotions).await?;

@@ -5,11 +5,14 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::api::answer;
 
-use super::{Acknowledged, Request, Trade, text};
+use super::{Acknowledged, INCIDENTS, Request, Trade, text};
 use crate::invariants::repeated_keys;
 
 /// The products, with their stock at the start. One often runs out.
-pub const STOCK: [(&str, u32); 3] = [("TEA", 1_000_000), ("CUP", 1_000_000), ("RARE", 4)];
+pub const STOCK: [(&str, u32); 4] =
+    [("TEA", 1_000_000), ("CUP", 1_000_000), ("RARE", 4), (ADDED_BY_EDITS, 1_000_000)];
+/// Each edit adds one line of this product, and nothing else does.
+pub const ADDED_BY_EDITS: &str = "POT";
 /// The actions, with their weights.
 pub const ACTIONS: [(&str, u64); 15] = [
     ("order", 24),
@@ -21,7 +24,7 @@ pub const ACTIONS: [(&str, u64); 15] = [
     ("capture", 3),
     ("cancellation", 8),
     ("shipment", 10),
-    ("refund", 8),
+    ("goodwill", 8),
     ("return", 6),
     ("stock adjustment", 3),
     ("gift card", 2),
@@ -38,14 +41,18 @@ pub fn order(name: &str, lines: Value, payment: Value) -> Value {
     json!({"currency": "EUR", "email": format!("{name}@example.com"), "lines": lines, "shipping_address": address, "payment": payment})
 }
 
-fn euros(cents: u64) -> Value {
+pub(super) fn euros(cents: u64) -> Value {
     json!({"amount": cents, "currency": "EUR"})
 }
 
 impl Trade {
     pub(super) async fn act(&self) -> Result<()> {
-        let weighted: Vec<_> =
-            ACTIONS.iter().flat_map(|(action, weight)| (0..*weight).map(|_| *action)).collect();
+        let incidents = if self.has_ledger.get() { INCIDENTS.as_slice() } else { &[] };
+        let weighted: Vec<_> = ACTIONS
+            .iter()
+            .chain(incidents)
+            .flat_map(|(action, weight)| (0..*weight).map(|_| *action))
+            .collect();
         let action = self.pick(&weighted).unwrap_or_default();
 
         let recent = self.recent(8, Acknowledged::is_order).map(|order| order.response).unwrap_or_default();
@@ -115,24 +122,25 @@ impl Trade {
             }
             "cancellation" => (format!("/admin/v1/orders/{id}/cancel"), json!({})),
             "shipment" => (format!("/admin/v1/orders/{id}/fulfilments"), json!({})),
-            "refund" => {
+            "goodwill" => {
                 (format!("/admin/v1/orders/{id}/refunds"), json!({"amount": euros(self.between(1, 700))}))
             }
-            _ => {
+            "return" => {
                 let Some(shipment) = self.recent(3, |write| write.request.action == "shipment") else {
                     return Ok(());
                 };
                 let body = json!({"lines": one_unit, "receive": {"restock": self.chance(70)}, "refund": {}});
                 (shipment.request.path.replace("/fulfilments", "/returns"), body)
             }
+            _ => return self.cause(action).await,
         };
         self.write(self.request(action, Method::POST, path, body)).await.map(drop)
     }
 
-    fn order(&self, prefix: &str, payment: Value) -> Value {
+    pub(super) fn order(&self, prefix: &str, payment: Value) -> Value {
         let first = self.between(0, 2) as usize;
-        let skus =
-            (first..first + self.between(1, 2) as usize).map(|position| STOCK[position % STOCK.len()].0);
+        let skus = (first..first + self.between(1, 2) as usize)
+            .map(|position| STOCK[position % (STOCK.len() - 1)].0);
         order(
             &self.name(prefix),
             skus.map(|sku| json!({"sku": sku, "quantity": self.between(1, 2)})).collect(),

@@ -1,10 +1,11 @@
 //! Clients that use the shop through its HTTP API, and remember what it has told them.
 
 mod actions;
+mod incidents;
 mod reads;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ use shopnode_tests::api::{Answer, Api, answer};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
 
-pub use self::actions::{ACTIONS, STOCK, order};
+pub use self::actions::{ACTIONS, ADDED_BY_EDITS, STOCK, order};
+pub use self::incidents::{CONSEQUENCES, INCIDENTS};
 use crate::invariants::no_write_lost;
 
 const BUYERS: usize = 5;
@@ -32,6 +34,10 @@ pub struct Trade {
     /// A client for each member, by machine.
     pub nodes: RefCell<BTreeMap<usize, Api>>,
     pub history: RefCell<History>,
+    /// Whether the shop has reached active version 10.
+    pub has_ledger: Cell<bool>,
+    /// The card processor.
+    cards: Api,
     random: RefCell<Random>,
     is_over: Cell<bool>,
 }
@@ -51,6 +57,13 @@ pub struct History {
     pub counts: BTreeMap<String, u64>,
     /// The first broken promise.
     pub violation: Option<anyhow::Error>,
+    pub separates_test_orders: bool,
+    /// How the processor has decided each dispute, by its ID of the payment.
+    pub disputes: BTreeMap<String, &'static str>,
+    /// The orders with a refund at the processor that staff have not entered in the shop.
+    refunds_to_enter: VecDeque<String>,
+    /// See [`Trade::reserve`].
+    reserved: BTreeSet<String>,
     names: u64,
 }
 
@@ -75,14 +88,14 @@ pub struct Acknowledged {
 
 impl Acknowledged {
     pub fn is_order(&self) -> bool {
-        self.request.body["email"].is_string()
+        self.request.body["payment"].is_object()
     }
 }
 
 impl Trade {
-    pub fn new(random: Random) -> Rc<Trade> {
-        let (nodes, history, is_over) = Default::default();
-        Rc::new(Trade { nodes, history, random: RefCell::new(random), is_over })
+    pub fn new(random: Random, cards: Api) -> Rc<Trade> {
+        let (nodes, history, has_ledger, is_over) = Default::default();
+        Rc::new(Trade { nodes, history, has_ledger, cards, random: RefCell::new(random), is_over })
     }
 
     /// Starts the clients. They end after [`Trade::finish`], when each of their requests has an outcome.

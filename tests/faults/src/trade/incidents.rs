@@ -1,0 +1,178 @@
+//! Sales that go wrong. They share their orders with the other actions, so the steps come in any order.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use reqwest::Method;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::actions::euros;
+use super::{ADDED_BY_EDITS, Acknowledged, STOCK, Trade, text};
+use crate::invariants::{each, number, one_charge};
+
+/// The actions that begin at active version 10, with their weights.
+pub const INCIDENTS: [(&str, u64); 11] = [
+    ("price reduction", 3),
+    ("tax correction", 2),
+    ("part payment", 2),
+    ("write-off", 1),
+    ("lost dispute", 2),
+    ("won dispute", 1),
+    ("refund at the processor", 4),
+    ("refund entered again", 4),
+    ("edit", 3),
+    ("exchange", 3),
+    ("withdrawal", 3),
+];
+/// What follows from some of them, and must also happen in a run.
+pub const CONSEQUENCES: [&str; 3] = ["return of an exchange", "withdrawn parcel", "separate test document"];
+
+impl Trade {
+    pub(super) async fn cause(&self, action: &'static str) -> Result<()> {
+        let Some(placed) = self.recent(8, Acknowledged::is_order) else { return Ok(()) };
+        let id = text(&placed.response, "id");
+        let (verb, body) = match action {
+            "price reduction" => {
+                let (amount, line) = (euros(self.between(1, 700)), self.chance(60).then_some(0));
+                ("adjustments", json!({"reason": "price_reduction", "amount": amount, "line": line}))
+            }
+            "tax correction" => ("adjustments", json!({"reason": "tax_correction", "proof": "certificate"})),
+            "edit" => {
+                let remove = Vec::from_iter(self.chance(60).then(|| json!({"line": 0, "quantity": 1})));
+                ("edits", json!({"add": [{"sku": ADDED_BY_EDITS, "quantity": 1}], "remove": remove}))
+            }
+            "part payment" | "write-off" => return self.sell_by_invoice(action == "write-off").await,
+            "refund entered again" => return self.enter_refund_again().await,
+            "exchange" => return self.exchange(id).await,
+            "withdrawal" => return self.withdraw(&placed).await,
+            _ => return self.act_at_the_processor(action, id).await,
+        };
+        self.change(action, id, verb, body).await.map(drop)
+    }
+
+    async fn sell_by_invoice(&self, writes_off: bool) -> Result<()> {
+        let order = self.order("company", json!({"provider": "manual"}));
+        let Some(order) = self.post("order by invoice", "/store/v1/orders", order).await? else {
+            return Ok(());
+        };
+        let (id, part) = (text(&order, "id"), || json!({"amount": euros(self.between(1, 1_400))}));
+        self.change("part payment", id, "mark-paid", part()).await?;
+        if writes_off {
+            self.change("shipment", id, "fulfilments", json!({})).await?;
+            self.change("write-off", id, "adjustments", json!({"reason": "write_off"})).await?;
+        }
+        // This one may be too much, or come after the write-off.
+        if self.chance(40) {
+            self.change("part payment", id, "mark-paid", part()).await?;
+        }
+        Ok(())
+    }
+
+    async fn exchange(&self, id: &str) -> Result<()> {
+        if !self.reserve(id) {
+            return Ok(());
+        }
+        let one_unit = |refund: Value| json!({"lines": [{"line": 0, "quantity": 1}], "receive": {"restock": true}, "refund": refund});
+        let lines = json!([{"sku": STOCK[self.between(0, 1) as usize].0, "quantity": 1}]);
+        self.change("shipment", id, "fulfilments", json!({})).await?;
+        let body = one_unit(json!({"exchange": {"lines": lines, "payment": "later"}}));
+        let returned = self.change("exchange", id, "returns", body).await?.unwrap_or_default();
+        if let Some(new) = returned["settlement"]["exchange_order_id"].as_str().filter(|_| self.chance(70)) {
+            self.change("shipment", new, "fulfilments", json!({})).await?;
+            self.change("return of an exchange", new, "returns", one_unit(json!({}))).await?;
+        }
+        Ok(())
+    }
+
+    async fn withdraw(&self, placed: &Acknowledged) -> Result<()> {
+        let id = text(&placed.response, "id");
+        if self.chance(50) {
+            self.change("shipment", id, "fulfilments", json!({})).await?;
+        }
+        let body = json!({"name": "Ada", "email": placed.request.body["email"], "order_id": id});
+        let Some(receipt) = self.post("withdrawal", "/store/v1/withdrawals", body).await? else {
+            return Ok(());
+        };
+        let path = format!("/admin/v1/withdrawals/{}", text(&receipt, "id"));
+        let withdrawal = self.look_at(&path).await?;
+        if each(&withdrawal, "to_cancel").next().is_some() {
+            self.post("withdrawn items", &format!("{path}/cancel-items"), json!({})).await?;
+        }
+        for parcel in each(&withdrawal, "return_ids").filter_map(Value::as_str) {
+            let body = json!({"restock": true, "refund": {}});
+            self.post("withdrawn parcel", &format!("/admin/v1/returns/{parcel}/receive"), body).await?;
+        }
+        Ok(())
+    }
+
+    /// Refunds or disputes a charge, so that only a webhook tells the shop.
+    async fn act_at_the_processor(&self, action: &str, id: &str) -> Result<()> {
+        let order = self.look_at(&format!("/admin/v1/orders/{id}")).await?;
+        let charged = each(&order, "payment_attempts")
+            .find(|payment| payment["provider"] == "sandbox" && number(payment, "captured") > 0);
+        let Some(payment) = charged.filter(|_| self.reserve(id)) else { return Ok(()) };
+        let intent = text(payment, "provider_object");
+        if action == "refund at the processor" {
+            let body =
+                json!({"dashboard_refund": {"payment_intent": intent, "amount": self.between(1, 700)}});
+            // The processor refuses more than the charge has left.
+            if self.cards.post("/sandbox/control", &body).await?.status != 200 {
+                return Ok(());
+            }
+            self.history.borrow_mut().refunds_to_enter.push_back(id.to_owned());
+        } else {
+            let outcome = if action == "lost dispute" { "lost" } else { "won" };
+            let dispute = |status: &str| json!({"dispute": {"payment_intent": intent, "status": status}});
+            self.cards.post("/sandbox/control", &dispute("needs_response")).await?.expect(200)?;
+            sleep(Duration::from_millis(self.between(0, 600))).await;
+            self.cards.post("/sandbox/control", &dispute(outcome)).await?.expect(200)?;
+            self.history.borrow_mut().disputes.insert(intent.to_owned(), outcome);
+        }
+        self.count(action, 1);
+        Ok(())
+    }
+
+    /// Enters a refund from the processor's dashboard as the price reduction that it was meant to be.
+    async fn enter_refund_again(&self) -> Result<()> {
+        let Some(id) = self.history.borrow_mut().refunds_to_enter.pop_front() else { return Ok(()) };
+        let before = self.look_at(&format!("/admin/v1/orders/{id}")).await?;
+        let Some(refund) = each(&before, "refunds").find(|refund| refund["origin"] == "provider") else {
+            self.history.borrow_mut().refunds_to_enter.push_back(id);
+            return Ok(());
+        };
+        let is_unassigned =
+            refund["status"] == "succeeded" && refund["purpose"]["goodwill"] == refund["amount"];
+        if !is_unassigned || !before["balance_due"].is_null() {
+            return Ok(());
+        }
+        let body = json!({"reason": "price_reduction", "amount": refund["amount"], "line": 0, "if_revision": before["revision"]});
+        let after = self.change("refund entered again", &id, "adjustments", body).await?;
+        after.map_or(Ok(()), |after| one_charge::check_entered_again(&before, &after))
+    }
+
+    /// Returns false if the order has had an exchange, a dispute or a refund at the processor. With two of them, the
+    /// processor can return money that the order no longer has, which only staff can resolve.
+    fn reserve(&self, id: &str) -> bool {
+        self.history.borrow_mut().reserved.insert(id.to_owned())
+    }
+
+    /// Returns null if the node does not serve the request.
+    async fn look_at(&self, path: &str) -> Result<Value> {
+        Ok(self.try_get(path, &[]).await?.map(|response| response.json()).unwrap_or_default())
+    }
+
+    async fn change(
+        &self,
+        action: &'static str,
+        order: &str,
+        verb: &str,
+        body: Value,
+    ) -> Result<Option<Value>> {
+        self.post(action, &format!("/admin/v1/orders/{order}/{verb}"), body).await
+    }
+
+    async fn post(&self, action: &'static str, path: &str, body: Value) -> Result<Option<Value>> {
+        self.write(self.request(action, Method::POST, path, body)).await
+    }
+}
