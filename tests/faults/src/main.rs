@@ -26,7 +26,7 @@ use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 16] = [
+const BUGS: [(&str, &[&str], u64); 17] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
@@ -37,6 +37,7 @@ const BUGS: [(&str, &[&str], u64); 16] = [
     ("key-applied-twice", &["repeated_keys"], 10),
     ("lost-charge-not-reported", &["charges_accounted"], 10),
     ("read-model-skips-changes", &["read_model_agrees"], 10),
+    ("refund-paid-twice", &["one_charge"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
     ("rejection-takes-a-number", &["no_gaps"], 10),
     ("stale-lease-read", &["fresh_reads"], 20),

@@ -51,6 +51,9 @@ impl Refundable {
     /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units: that amount, or all that
     /// its payment had left if another has the rest. Returns its position and its amount.
     pub fn assign(&mut self, owed: i64) -> Option<(usize, i64)> {
+        if storage::planted!("refund-paid-twice") {
+            return None;
+        }
         let is_equal = |&(_, amount, index): &(usize, i64, usize)| {
             amount == owed
                 || self.payments[index].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
