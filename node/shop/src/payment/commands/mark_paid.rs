@@ -39,6 +39,7 @@ impl MarkPaid {
             return Err(Rejection::at(Code::InvalidValue, "/amount", "a payment must be more than 0").into());
         }
         let mut draft = Draft::load(ctx, self.order)?;
+        let amount = amount.or(Some(draft.order.bad_debt()).filter(|debt| *debt > 0));
         let status = draft.order.status;
         let open = matches!(status, Status::PendingPayment | Status::Open) && !draft.order.cancel_wanted;
         if amount.is_none() && (!open || draft.order.is_paid()) {
