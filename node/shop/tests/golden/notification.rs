@@ -51,6 +51,7 @@ fn notification() {
         part("notification kind shipped", &Kind::Shipped(3)),
         part("notification kind refunded", &Kind::Refunded(2)),
         part("notification kind canceled", &Kind::Canceled),
+        part("notification kind adjusted", &Kind::Adjusted),
         part("notification kind edited", &Kind::Edited(2)),
         part("notification kind partly_canceled", &Kind::PartlyCanceled),
         part("delivery sent", &Delivery::Sent),
