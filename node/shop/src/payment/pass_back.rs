@@ -11,7 +11,9 @@ use crate::ids::OrderId;
 use crate::order::record::Draft;
 use crate::order::{Order, Orders};
 use crate::payment::settle::{give_back, refundable_of};
-use crate::payment::{Attempt, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin, purpose};
+use crate::payment::{
+    Attempt, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin, Refundable, assign, purpose,
+};
 use crate::rejection::Halt;
 use crate::version::EXCHANGE_REFUNDS_SINCE;
 
@@ -46,9 +48,15 @@ pub(super) fn pass_back(
     let Some(mut first) = Draft::find(ctx, id)? else { return Ok(None) };
     let Some(shares) = lower(&mut first.order, new.id, amount) else { return Ok(None) };
     for share in shares {
-        let moved = first.order.refunds[share.refund].purpose.as_mut().map(|from| split(from, share.amount));
+        let mut moved =
+            first.order.refunds[share.refund].purpose.as_mut().map(|from| split(from, share.amount));
+        // Staff may have sent it in the provider's dashboard, which knows only the first order.
+        let assigned =
+            assign(ctx, &mut first, share.amount, RefundCause::Requested, moved.get_or_insert_default())?;
         let at = first.order.refunds.len();
-        if give_back(ctx, &mut first, share.payment, share.amount, RefundCause::Requested)?.is_some() {
+        if give_back(ctx, &mut first, share.payment, share.amount - assigned, RefundCause::Requested)?
+            .is_some()
+        {
             first.order.refunds[at].origin = RefundOrigin::Exchange;
         }
         purpose::record(ctx, &mut first.order, at, moved);
@@ -87,8 +95,12 @@ fn follow(
     let Some(id) = first_order(order, position, active_version) else { return Ok(None) };
     let Some(mut first) = read.get::<Orders>(&id)? else { return Ok(None) };
     let Some(shares) = lower(&mut first, new, amount) else { return Ok(None) };
-    let mut found = Vec::new();
+    let (mut found, mut adopted) = (Vec::new(), Refundable::of(&first, active_version));
     for Share { payment, amount, .. } in shares {
+        let amount = adopted.after_assigning(amount);
+        if amount == 0 {
+            continue;
+        }
         let further = follow(read, (id, &first), payment, amount, active_version)?;
         found.extend(further.unwrap_or_else(|| vec![(first.attempts[payment].provider, amount)]));
     }

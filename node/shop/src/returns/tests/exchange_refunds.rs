@@ -1,7 +1,7 @@
 use super::*;
 use crate::invoice::IssueOn;
 use crate::money::{Currency, Money};
-use crate::order::testing::{edit, fence};
+use crate::order::testing::{dashboard_refund, edit, fence};
 use crate::payment::{Dispute, DisputeStatus, IssueGiftCard, ObserveDispute, RefundState};
 
 fn paid_pot() -> (Desk, OrderId) {
@@ -116,4 +116,18 @@ fn a_return_after_a_lost_dispute_warns_and_closes_without_money() {
         run(&mut desk, at_once(order, &[(0, 1)], ReturnRefund::default()));
         assert_eq!((desk.order(order).refunded_units(0), desk.order(first).refunding()), (1, 0));
     }
+}
+
+#[test]
+fn an_exchange_that_was_refunded_in_the_dashboard_is_not_refunded_again() {
+    let mut desk = open_shop();
+    let first = desk.place(lines(&[("POT-1", 3)]));
+    desk.pay(first);
+    let second = swap(&mut desk, first, 1);
+    desk.observe(
+        payment::Report::Refund(dashboard_refund(PaymentId::of(first, 1), "re_1", 4_500)),
+        Source::Webhook,
+    );
+    desk.harness.ok(goodwill(second, 4_500));
+    assert_eq!((to_card(&desk, first), desk.order(first).refunding()), (vec![], 4_500));
 }
