@@ -137,6 +137,23 @@ fn a_reduction_of_an_unpaid_invoice_lowers_what_is_due() {
 }
 
 #[test]
+fn a_reduction_stays_with_the_last_unit_after_a_fee_and_a_failed_refund() {
+    let mut desk = selling(2140, None);
+    let order = buy(&mut desk, to_berlin(&[("ITEM", 2), ("MUG", 2)]));
+    ship(&mut desk, order, &[(0, 1)]);
+    adjust(&mut desk, order, AdjustmentKind::PriceReduction { line: Some(0), amount: 1070 });
+    let mut with_fee = goodwill(order, Some(1640));
+    with_fee.items.lines = vec![(0, 1)];
+    desk.harness.ok(with_fee);
+    let (refund, cancel) = (RefundId::of(order, 2), crate::order::CancelUnits { order, lines: vec![(0, 1)] });
+    desk.observe(refund_report(refund, RefundStatus::Failed, 1640), Source::Webhook);
+    assert!(desk.harness.refused(cancel.clone()).detail.contains("send it again"));
+    desk.harness.ok(MarkRefundSent { refund });
+    desk.harness.ok(cancel);
+    assert_eq!(desk.order(order).refunding(), 1070 + 1640 + 1070);
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

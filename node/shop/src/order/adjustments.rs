@@ -8,11 +8,13 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use crate::codes::Code;
 use crate::ledger::{Reason, Subject};
 use crate::order::{Order, Totals};
-use crate::payment::{Purpose, RefundedLine};
+use crate::payment::{Purpose, RefundedLine, has_failed_refund};
 use crate::pricing::half_up;
 use crate::pricing::tax::TaxReason;
+use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
 /// The maximum number of adjustments of an order.
@@ -84,12 +86,9 @@ impl Order {
     pub fn reducible(&self, position: u8) -> i64 {
         let Some(line) = self.lines.get(usize::from(position)) else { return 0 };
         let (sold, left) = (self.priced_units(line), (line.total - self.refunded_amount(position)).max(0));
-        if self
-            .returns
-            .iter()
-            .filter_map(|one| one.settlement.as_ref())
-            .all(|settlement| settlement.deduction == 0)
-        {
+        let mut settlements = self.returns.iter().filter_map(|one| one.settlement.as_ref());
+        // After a tax correction, the calculation below can be off by a cent.
+        if self.exemption(Subject::Item(position)).is_some() && settlements.all(|it| it.deduction == 0) {
             return left;
         }
         // The fee for an earlier return is a part of `left`, but not of these units.
@@ -99,6 +98,14 @@ impl Order {
         });
         let kept = sold.saturating_sub(self.refunded_units(position));
         (self.value_after_exemption(position, kept, line.quantity - sold).total - reduced).clamp(0, left)
+    }
+
+    /// Rejects taking back units of a reduced line while a refund has failed. The units of that refund count as kept, so the
+    /// reduction would be paid again.
+    pub(crate) fn check_reduced(&self, position: u8) -> Result<(), Rejection> {
+        let is_reduced =
+            self.adjustments.iter().any(|it| it.reason == Reason::PriceReduction && it.of_line(position) > 0);
+        if is_reduced && has_failed_refund(self) { Err(failed_refund()) } else { Ok(()) }
     }
 
     /// Prepares the cancellation of units. Their full price is about to leave the order's total, so what adjustments have
@@ -131,4 +138,8 @@ impl Adjustment {
 /// Returns an amount off a line that leaves its units alone.
 pub(super) fn off_line(line: u8, amount: i64) -> RefundedLine {
     RefundedLine { line, quantity: 0, amount, is_removed: false }
+}
+
+pub(super) fn failed_refund() -> Rejection {
+    Rejection::new(Code::Conflict, "a refund of the order has failed: send it again first")
 }

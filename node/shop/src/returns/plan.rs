@@ -53,6 +53,7 @@ impl Plan {
             let quantity = order.units_to_refund(id.position(), line.line);
             plan.units_refunded_before += line.received - quantity;
             if quantity > 0 {
+                order.check_reduced(line.line)?;
                 let value = payment::value_of(order, line.line, quantity);
                 plan.items = plan.items.plus(value).unwrap_or(plan.items);
                 lines.push(RefundedLine {

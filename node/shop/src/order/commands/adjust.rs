@@ -8,7 +8,7 @@ use crate::event::Event;
 use crate::ids::OrderId;
 use crate::ledger::{self, Posting, Reason, Subject};
 use crate::money::Money;
-use crate::order::adjustments::off_line;
+use crate::order::adjustments::{failed_refund, off_line};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::{Draft, erased};
 use crate::order::{self, Adjusted, Adjustment, Deliveries, Delivery, MAX_ADJUSTMENTS, Order, Status, notes};
@@ -134,7 +134,7 @@ impl AdjustOrder {
             _ if order.adjustments.len() >= MAX_ADJUSTMENTS => {
                 "the order has reached its limit of adjustments"
             }
-            _ if payment::has_failed_refund(order) => "a refund of the order has failed: send it again first",
+            _ if payment::has_failed_refund(order) => return Err(failed_refund()),
             Status::Open | Status::Completed => return payment::check_at_rest(id, order),
         }))
     }

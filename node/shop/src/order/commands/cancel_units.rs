@@ -105,6 +105,7 @@ pub(crate) fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outsta
         let line = line_with(order, position, *index, *units)?;
         let priced: u32 = line.allocations.iter().map(|allocation| allocation.quantity).sum();
         let skipped = line.quantity - priced;
+        order.check_reduced(*index)?;
         let adjusted = order.release_adjustments(*index, *units, skipped);
         let line = &mut order.lines[usize::from(*index)];
         let mut missing = *units;
