@@ -154,6 +154,20 @@ fn a_reduction_stays_with_the_last_unit_after_a_fee_and_a_failed_refund() {
 }
 
 #[test]
+fn only_a_plain_refund_of_the_remaining_tax_counts_as_its_correction() {
+    let (mut desk, order) = paid(11_410);
+    desk.harness.ok(goodwill(order, Some(1190)));
+    desk.harness.ok(goodwill(order, Some(1710)));
+    adjust(&mut desk, order, EXEMPTION);
+    assert_eq!(money(&desk, order), [11_900, -1190, -1710]);
+
+    let (mut desk, order) = paid(11_410);
+    adjust(&mut desk, order, AdjustmentKind::PriceReduction { line: None, amount: 1900 });
+    adjust(&mut desk, order, EXEMPTION);
+    assert_eq!(money(&desk, order), [11_900, -1900, -1597]);
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

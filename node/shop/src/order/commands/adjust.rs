@@ -249,9 +249,17 @@ fn tax_correction(
         plan.exemptions.push((posting.subject, proof.reason(read, order, delivery)?));
     }
     // Staff have refunded just the tax as a plain amount. The correction then only says what that refund was for.
-    let goodwill = sold.iter().filter(|posting| posting.subject == Subject::Goodwill);
-    if -goodwill.map(Posting::total).sum::<i64>() == plan.named.total() {
-        (plan.amount, plan.refunded_before) = (plan.named.total(), plan.named.total());
+    let is_goodwill = |posting: &Posting| posting.subject == Subject::Goodwill;
+    let goodwill: i64 =
+        sold.iter().filter(|posting| is_goodwill(posting)).map(|posting| -posting.total()).sum();
+    let refunded = ledger::entries(order).iter().find_map(|entry| {
+        let amount = -ledger::total(&entry.postings);
+        let tax_without_it = plan.amount - entry.postings.iter().map(Posting::tax).sum::<i64>();
+        let is_plain = entry.reason == Reason::Refund && entry.postings.iter().all(is_goodwill);
+        (is_plain && amount == tax_without_it && (1..=goodwill).contains(&amount)).then_some(amount)
+    });
+    if let Some(amount) = refunded {
+        (plan.amount, plan.refunded_before) = (amount, amount);
     }
     Ok(plan)
 }
