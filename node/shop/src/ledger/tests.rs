@@ -172,6 +172,12 @@ fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);
     assert_eq!((desk.order(order).due(), taxes(&desk, order)), (0, [0, 0]));
+    assert!(
+        desk.harness
+            .refused(crate::invoice::IssueInvoice { order, replace: true })
+            .detail
+            .contains("write-off")
+    );
     desk.harness.ok(RecordPayment {
         order,
         reference: Default::default(),

@@ -7,11 +7,13 @@ use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice::issue::Issuer;
 use crate::invoice::{self, Invoiced, IssueOn, Ledgers, invoicing, settings};
+use crate::ledger;
 use crate::order::record::Draft;
 use crate::order::{Status, record};
 use crate::outcome::Outcome;
 use crate::payment::receivable;
 use crate::rejection::{Halt, Rejection};
+use crate::version::LEDGER_SINCE;
 
 /// The maximum number of documents that an order can have when staff ask for more.
 const MAX_DOCUMENTS: usize = 250;
@@ -28,7 +30,7 @@ impl Execute for IssueInvoice {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         // A dispute that was lost before active version 10 gets its entry now.
-        crate::ledger::record(ctx, &mut draft.order, 0);
+        ledger::record(ctx, &mut draft.order, 0);
         receivable::before_invoicing(ctx, &mut draft.order);
         let (order, settings) = (&draft.order, invoicing(&*ctx.tx)?.settings);
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());
@@ -53,6 +55,15 @@ impl Execute for IssueInvoice {
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
         let issuer = Issuer { id: self.order, order, settings: &settings };
+        if self.replace && ctx.active_version >= LEDGER_SINCE {
+            // The new invoice would show the buyer what the shop has given up.
+            if order.bad_debt() > 0 || order.disputes().any(|dispute| dispute.status.is_lost()) {
+                return conflict("an invoice cannot be replaced after a write-off or a lost dispute");
+            }
+            if ledger::total(&invoiced.postings) == 0 {
+                return conflict("the order has no invoice to replace");
+            }
+        }
         if self.replace {
             // No refund belongs to this credit note.
             invoiced.refunds = order.refunds.len() as u8;
