@@ -3,8 +3,10 @@
 //! The step after which the buyer keeps nothing refunds it. Of two units at 20.00 with 4.90 for delivery, the first comes
 //! back as 20.00 and the second as 24.90, whether it is returned, refunded on the order, or canceled.
 
+use crate::ledger::Subject;
 use crate::order::Order;
 use crate::payment::Purpose;
+use crate::pricing::half_up;
 
 impl Order {
     /// Returns what is left of standard delivery if the buyer keeps no goods after these units are refunded, and else 0.
@@ -16,7 +18,11 @@ impl Order {
             self.refunded_units(position) + owed + now < self.priced_units(line)
         });
         let charge = self.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
-        let standard = self.refundable_shipping() - charge.map_or(0, |charge| charge.surcharge());
+        let surcharge = charge.map_or(0, |charge| match self.exemption(Subject::Shipping) {
+            Some(_) => half_up(charge.surcharge(), charge.total - charge.tax, charge.total),
+            None => charge.surcharge(),
+        });
+        let standard = self.refundable_shipping() - surcharge;
         if keeps_goods { 0 } else { standard.max(0) }
     }
 
