@@ -168,6 +168,17 @@ fn only_a_plain_refund_of_the_remaining_tax_counts_as_its_correction() {
 }
 
 #[test]
+fn a_swap_after_a_tax_correction_costs_nothing() {
+    let (mut desk, order) = paid(11_900);
+    adjust(&mut desk, order, EXEMPTION);
+    desk.harness.ok(crate::order::testing::edit(order, &[("ITEM", 1)], &[(0, 1)]));
+    assert_eq!(
+        (desk.order(order).due(), money(&desk, order), taxes(&desk, order)),
+        (0, vec![12_390, -1978], [0, 0])
+    );
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

@@ -8,8 +8,10 @@ use std::collections::BTreeMap;
 use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{PromotionResult, PromotionStatus};
+use super::tax::TaxReason;
 use super::{Basket, Breakdown, DiscountShare, Priced, PricedLine, Rules, half_up, spread};
 use crate::catalog::{Sku, Skus, Slug};
+use crate::ledger::Subject;
 use crate::order::{Order, Totals, totals};
 
 /// The most minor units by which rounding can change the tax of a line.
@@ -23,6 +25,8 @@ pub struct KeptPrice {
     promotions: Vec<PromotionResult>,
     /// What was paid for the old units, if both variants have the same list price.
     paid: Option<Totals>,
+    /// Set if the tax of the old units was corrected.
+    exemption: Option<TaxReason>,
 }
 
 /// Units that leave an order.
@@ -104,7 +108,8 @@ impl KeptPrice {
             let total = subtotal - discount;
             let line =
                 PricedLine { unit_price, price_list, subtotal, discount, total, ..PricedLine::default() };
-            return Ok(Some((units, Self { line, promotions, paid: is_equal.then_some(paid) })));
+            let exemption = order.exemption(Subject::Item(old.line));
+            return Ok(Some((units, Self { line, promotions, exemption, paid: is_equal.then_some(paid) })));
         }
         Ok(None)
     }
@@ -177,13 +182,23 @@ pub(super) fn discount(
     off_shipping
 }
 
-/// Rounds the tax of each line as that of its old units was rounded, so that an even swap leaves no cent to pay.
+/// Rounds the tax of each line as that of its old units was rounded, so that an even swap leaves no cent to pay. A line whose
+/// old units were freed from tax has none either.
 pub(super) fn round_as_paid(kept: &BTreeMap<usize, KeptPrice>, breakdown: &mut Breakdown) {
     // A provider reports the amounts that it has calculated.
     if breakdown.tax_calculation.is_some() {
         return;
     }
     for (at, price) in kept {
+        if let Some(line) = breakdown.lines.get_mut(*at).filter(|_| price.exemption.is_some()) {
+            for share in std::mem::take(&mut line.taxes) {
+                let rate = &mut breakdown.taxes[usize::from(share.tax)];
+                (rate.net, rate.amount) = (rate.net - (line.total - line.tax), rate.amount - share.amount);
+            }
+            let total = price.paid.map_or(line.total - line.tax, |paid| paid.total);
+            line.tax_in_prices = line.subtotal - line.discount - total;
+            (line.tax, line.total, line.tax_reason) = (0, total, price.exemption);
+        }
         let Some((line, paid)) = breakdown.lines.get_mut(*at).zip(price.paid) else { continue };
         let total = paid.total - line.total;
         let tax = if line.tax_in_prices == 0 { total } else { paid.tax - line.tax };
