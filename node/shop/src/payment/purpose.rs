@@ -72,10 +72,8 @@ impl Purpose {
         let failed = order.refunds.iter().rfind(|refund| refund.has_failed());
         match failed.filter(|failed| amount <= failed.amount && has_failed_refund(order)) {
             Some(repeated) => repeated.purpose.clone(),
-            // Giving back a part payment leaves the items sold.
-            None if is_all && !order.open_attempt().is_some_and(|(_, attempt)| attempt.is_rest) => {
-                Some(Self::of_rest(order))
-            }
+            // From active version 10, giving back a part payment leaves the items sold.
+            None if is_all && (order.is_paid() || order.ledger.is_empty()) => Some(Self::of_rest(order)),
             None => Some(Self::default()),
         }
     }

@@ -76,7 +76,10 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
             }
         }
         // A refund of all that is left has named all items.
-        if how == Repeat::Amount && !repeats.is_empty() && (left == 0 || order.refundable() > 0) {
+        if how == Repeat::Amount
+            && !repeats.is_empty()
+            && (left == 0 || order.refundable() > 0 || !order.is_paid())
+        {
             let has_purpose =
                 repeats.iter().any(|(failed, _)| order.refunds[usize::from(*failed)].purpose.is_some());
             order.refunds[at].purpose = (has_purpose || left > 0).then(|| sum(&repeats, left));
