@@ -13,8 +13,8 @@ use crate::payment::purpose::{self, Purpose};
 use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{append, check_room, give_back, refundable, refundable_of_all};
 use crate::payment::{
-    self, MAX_REFUNDS, Operation, Refund, RefundCause, RefundOrigin, RefundReport, RefundState, Refundable,
-    queries,
+    self, MAX_REFUNDS, Operation, Refund, RefundCause, RefundOrigin, RefundReason, RefundReport, RefundState,
+    Refundable, queries,
 };
 use crate::rejection::Halt;
 
@@ -35,7 +35,10 @@ impl Refund {
     pub(super) fn is_unassigned(&self) -> bool {
         self.origin == RefundOrigin::Provider
             && self.state != RefundState::Failed
-            && self.purpose.as_ref().is_some_and(|purpose| purpose.goodwill == self.amount)
+            && self
+                .purpose
+                .as_ref()
+                .is_some_and(|purpose| purpose.goodwill == self.amount && purpose.reason.is_none())
     }
 }
 
@@ -86,7 +89,8 @@ pub(super) fn adopt(
         let Purpose { lines, shipping, reason, .. } = replace(ctx, draft, *at).purpose.unwrap_or_default();
         inherited.lines.extend(lines);
         inherited.shipping += shipping;
-        inherited.reason = reason.or(inherited.reason);
+        // The reason keeps it from being assigned to something else as well.
+        inherited.reason = reason.or(inherited.reason).or(Some(RefundReason::Other));
     }
     let total = if replaced.is_empty() { amount } else { room };
     let is_all = total == refundable_of_all(draft);
