@@ -78,6 +78,15 @@ fn a_dispute_that_is_won_after_all_restores_the_sale() {
 }
 
 #[test]
+fn a_canceled_order_is_refunded_when_its_dispute_is_won_after_all() {
+    let (mut desk, order) = paid(5000);
+    decide(&mut desk, order, DisputeStatus::Lost);
+    take_back(&mut desk, order, Cancellation);
+    decide(&mut desk, order, DisputeStatus::Won);
+    assert_eq!(money(&desk, order), [5490, -5490, 5490, -5490]);
+}
+
+#[test]
 fn a_reduced_line_is_credited_at_its_rate_and_can_still_come_back() {
     let mut desk = selling(2140, Some("reduced"));
     let order = buy(&mut desk, to_berlin(&[("ITEM", 1), ("MUG", 1)]));

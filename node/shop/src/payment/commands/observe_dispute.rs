@@ -6,12 +6,17 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::PaymentId;
+use crate::ledger::Standing;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::{self, Dispute, DisputeChanged, DisputeLosses, Loss, Mismatch, OpenDisputes, Provider};
+use crate::payment::settle::{give_back, refundable};
+use crate::payment::{
+    self, Dispute, DisputeChanged, DisputeLosses, Loss, Mismatch, OpenDisputes, Provider, RefundCause,
+};
 use crate::rejection::Halt;
 use crate::tables::Present;
+use crate::version::LEDGER_SINCE;
 
 /// The maximum number of disputes of one payment. Further ones are listed as unmatched.
 const MAX_DISPUTES: usize = 10;
@@ -85,7 +90,24 @@ impl Execute for ObserveDispute {
         } else {
             ctx.tx.delete::<OpenDisputes>(&order_id)?;
         }
+        if amount.amount < 0 && ctx.active_version >= LEDGER_SINCE {
+            refund_canceled(ctx, &mut draft, position, -amount.amount)?;
+        }
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(order_id)))
     }
+}
+
+/// What was canceled while a dispute was lost got no refund. It is owed now that the bank has returned the money.
+fn refund_canceled(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    position: usize,
+    regained: i64,
+) -> Result<(), Halt> {
+    if draft.order.cancel_wanted {
+        return payment::undo(ctx, draft);
+    }
+    let beyond_sale = (-Standing::of(&draft.order).goodwill).min(regained).min(refundable(draft, position));
+    give_back(ctx, draft, position, beyond_sale, RefundCause::LateMoney).map(drop)
 }
