@@ -11,7 +11,8 @@ pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
         let priced = evidence
             .orders
             .iter()
-            .filter(|order| is_alive(order))
+            // An exchange keeps the discount of its first order, which has counted the use.
+            .filter(|order| is_alive(order) && order["exchange_of"].is_null())
             .flat_map(|order| each(&order["pricing"], "promotions"));
         let orders = priced
             .filter(|used| used["name"] == promotion["name"] && used["status"] == "applied")
