@@ -77,6 +77,21 @@ impl Host {
     pub async fn leader_other_than(&self, known: NodeId) {
         self.inner.leader_other_than(known).await;
     }
+
+    /// Returns true when this node takes the lead after another has had it, and false when the host has ended.
+    pub async fn leads_after_another(&self) -> bool {
+        let own = self.inner.config.node;
+        self.leader_other_than(own).await;
+        // Proposals watch the metrics too, so none learns of the election earlier.
+        let mut metrics = self.inner.raft.metrics();
+        let has_followed = self.inner.leader_changes.has_changed().is_ok();
+        while self.inner.leader() != Some(own) {
+            if metrics.changed().await.is_err() {
+                return false;
+            }
+        }
+        has_followed
+    }
 }
 
 impl Inner {

@@ -90,8 +90,19 @@ impl NodeService {
             return;
         }
         let (answered, answers) = mpsc::channel(MAX_FORWARDED_IN_FLIGHT);
+        // A partition can hold a command back until this node leads again. The leader in between may have rejected it, and the
+        // client was told so.
+        let host = self.shared.upgrade().map(|shared| shared.host.clone());
+        let is_outdated = async move {
+            match host {
+                Some(host) => host.leads_after_another().await,
+                None => false,
+            }
+        };
         // Two tasks, so that an executed command frees its slot even if the peer does not read its answers.
         tokio::select! {
+            biased;
+            true = is_outdated => {}
             () = self.execute(from, receiver, answered) => {}
             () = send_answers(sender, answers) => {}
         }
@@ -220,5 +231,34 @@ impl Service for NodeService {
                 _ => tracing::debug!(from, kind = kind.0, "channel of an unknown kind"),
             }
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use net::{GroupId, Lane, Route};
+    use tokio::time::{Duration, Instant, sleep, timeout};
+
+    use crate::peers::kind;
+    use crate::testing::{Cluster, LIMIT};
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_channel_for_commands_ends_when_its_node_leads_again() {
+        let cluster = Cluster::over_quic(3).await;
+        let (first, deadline) = (cluster.leader().await, Instant::now() + LIMIT);
+        let other = cluster.ids().find(|id| *id != first).unwrap();
+        let route = Route { peer: first, group: GroupId::NODE, kind: kind::SUBMIT_MANY };
+        let mut channel =
+            cluster.replica(other).peers.transport().open(route, Lane::Steady, deadline).await.unwrap();
+        assert!(channel.receiver.receive().await.unwrap().is_some());
+        for next in [other, first] {
+            while let Err(error) =
+                cluster.replica(cluster.leader().await).host.transfer_leader(next, deadline).await
+            {
+                assert!(Instant::now() < deadline, "{error}");
+                sleep(Duration::from_millis(50)).await;
+            }
+        }
+        assert!(!matches!(timeout(LIMIT, channel.receiver.receive()).await.unwrap(), Ok(Some(_))));
     }
 }

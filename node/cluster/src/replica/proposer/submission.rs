@@ -158,7 +158,8 @@ impl Submission<'_> {
 /// Returns whether a rejection by the node `by` settles an attempt on the node `doubtful`, whose outcome is unknown.
 ///
 /// The log would have answered a repeated command with the first outcome if there were one. But `doubtful` may still
-/// hold the first attempt and propose it later. It cannot do that once another node leads.
+/// hold the first attempt and propose it later. It cannot do that once another node leads, because it closes its channels
+/// if it leads again.
 fn is_final(dedupe: &Dedupe, doubtful: NodeId, by: NodeId) -> bool {
     match dedupe {
         Dedupe::Idempotent => false,
