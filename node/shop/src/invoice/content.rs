@@ -132,7 +132,10 @@ pub(super) fn line(order: &Order, posting: &Posting, groups: &[Posting]) -> Line
             (line.title, line.options) = (item.title.clone(), item.options.clone());
             let priced = pricing.and_then(|pricing| pricing.lines.get(usize::from(position)));
             let is_gross = pricing.is_some_and(|pricing| pricing.prices_include_tax);
-            let has_other_tax = is_gross && priced.is_some_and(|priced| priced.tax_in_prices != priced.tax);
+            let has_other_tax = is_gross
+                && priced.is_some_and(|priced| {
+                    priced.tax_in_prices != priced.tax || priced.tax_reason != posting.class.reason
+                });
             let discount =
                 item.unit_price * posting.units - if is_gross { posting.total() } else { posting.net };
             if line.quantity > 0 && !has_other_tax && discount >= 0 {

@@ -132,6 +132,7 @@ fn a_tax_correction_of_an_unpaid_invoice_lowers_what_is_due() {
     desk.harness.ok(MarkPaid { order });
     check(&desk, order, &[(Sale, 13_140), (TaxCorrection, -2098)], &[13_140, -13_140, 11_042]);
     assert_eq!((money(&desk, order), taxes(&desk, order)), (vec![11_042], [0, 0]));
+    assert_eq!(desk.documents(order)[2].lines[0].discount, 0);
 }
 
 #[test]
