@@ -89,8 +89,11 @@ impl Issuer<'_> {
                 Subject::Shipping => shipping > 0,
                 Subject::Item(_) | Subject::Goodwill => (posting.total(), posting.units) > (0, 0),
             });
+        // A replacement takes earlier goodwill along, so that all of it stays in the period of the sale.
+        let is_replacement =
+            has_ledger && invoiced.replaced > 0 && invoiced.documents.len() == usize::from(invoiced.replaced);
         // No document has a negative total.
-        let is_credit = ledger::total(&credited) + ledger::total(&goodwill) <= 0;
+        let is_credit = !is_replacement && ledger::total(&credited) + ledger::total(&goodwill) <= 0;
         if is_credit { &mut credited } else { &mut added }.extend(goodwill);
 
         let (count, others) =

@@ -189,6 +189,15 @@ fn a_swap_after_a_tax_correction_costs_nothing() {
 }
 
 #[test]
+fn a_replacement_includes_an_earlier_reduction() {
+    let (mut desk, order) = paid(5000);
+    adjust(&mut desk, order, AdjustmentKind::PriceReduction { line: None, amount: 600 });
+    desk.harness.ok(crate::invoice::IssueInvoice { order, replace: true });
+    check(&desk, order, &[(Sale, 5490), (PriceReduction, -600)], &[5490, -600, -4890, 4890]);
+    assert_eq!(desk.documents(order)[3].open_amount(), 0);
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);
