@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use crate::ledger::posting::shares;
 use crate::ledger::{Posting, Subject, classes, spread_goodwill};
 use crate::order::{Order, Status};
-use crate::payment::{Attempt, RefundState, has_failed_refund, not_given_back, still_owed};
+use crate::payment::{Attempt, Refund, RefundState, has_failed_refund, not_given_back, owed_after};
 use crate::pricing::half_up;
 
 /// Amounts are in minor units, with tax. The default is a sale of which nothing is left.
@@ -36,13 +36,14 @@ impl Standing {
     pub fn of(order: &Order) -> Self {
         let mut order = Cow::Borrowed(order);
         // A refund that failed is still owed to the buyer, so it stays off the sale until staff repeat it.
-        if has_failed_refund(&order) {
-            let debts = still_owed(&order);
-            for (refund, debt) in
-                order.to_mut().refunds.iter_mut().zip(debts).filter(|(_, debt)| debt.total() > 0)
+        // A lost dispute can pay that debt, but it does not bring the refund's items back into the sale.
+        if order.refunds.iter().any(Refund::has_failed) {
+            let debts = owed_after(&order, |_| 0).into_iter().zip(owed_after(&order, Attempt::lost));
+            for (refund, (whole, unpaid)) in
+                order.to_mut().refunds.iter_mut().zip(debts).filter(|(refund, _)| refund.has_failed())
             {
                 (refund.state, refund.amount, refund.purpose) =
-                    (RefundState::Pending, debt.total(), Some(debt));
+                    (RefundState::Pending, unpaid.total(), Some(whole));
             }
         }
         Self::after(&order, order.refunding() + order.attempts.iter().map(Attempt::lost).sum::<i64>())

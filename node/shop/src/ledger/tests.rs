@@ -198,6 +198,17 @@ fn a_replacement_includes_an_earlier_reduction() {
 }
 
 #[test]
+fn a_return_during_a_dispute_keeps_its_credit_note() {
+    let (mut desk, order) = paid(5000);
+    ship(&mut desk, order, &[]);
+    decide(&mut desk, order, DisputeStatus::NeedsResponse);
+    take_back(&mut desk, order, Return);
+    desk.observe(refund_report(RefundId::of(order, 1), RefundStatus::Failed, 5000), Source::Webhook);
+    decide(&mut desk, order, DisputeStatus::Lost);
+    check(&desk, order, &[(Sale, 5490), (Return, -5000), (Dispute, -490)], &[5490, -5000, -490]);
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

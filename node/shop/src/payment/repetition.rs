@@ -4,7 +4,7 @@
 //! is still owed. A refund of the mug, or of 14.90 without items, repeats the failed one, and records that.
 
 use crate::order::Order;
-use crate::payment::{Purpose, Refund, RefundCause, RefundState, RefundedLine};
+use crate::payment::{Attempt, Purpose, Refund, RefundCause, RefundState, RefundedLine};
 
 /// How new refunds can repeat failed ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -21,8 +21,12 @@ pub(super) enum Repeat {
 /// Returns, for each refund of the order, the part that has failed and that the buyer is still owed.
 pub fn still_owed(order: &Order) -> Vec<Purpose> {
     // Refunding what a dispute has taken would pay the customer twice.
-    let mut kept =
-        Vec::from_iter(order.attempts.iter().map(|attempt| attempt.captured - attempt.withdrawn()));
+    owed_after(order, Attempt::withdrawn)
+}
+
+/// As [`still_owed`], if the bank has taken so much of each payment.
+pub(crate) fn owed_after(order: &Order, taken: fn(&Attempt) -> i64) -> Vec<Purpose> {
+    let mut kept = Vec::from_iter(order.attempts.iter().map(|attempt| attempt.captured - taken(attempt)));
     for refund in order.refunds.iter().filter(|refund| refund.state != RefundState::Failed) {
         if let Some(kept) = kept.get_mut(payment_of(refund)) {
             *kept -= refund.amount;
@@ -35,7 +39,7 @@ pub fn still_owed(order: &Order) -> Vec<Purpose> {
         let position = payment_of(refund);
         let Some(kept) = kept.get_mut(position) else { continue };
         // If a refund for something else has used up the payment, the order's other payments hold the money.
-        let is_shared = records_repetitions && order.attempts[position].withdrawn() == 0;
+        let is_shared = records_repetitions && taken(&order.attempts[position]) == 0;
         let amount = debt.total().min(if is_shared { kept_of_all } else { kept_of_all.min(*kept) }).max(0);
         *debt = debt.take(amount);
         *kept -= amount;
