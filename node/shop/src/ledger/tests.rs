@@ -31,7 +31,10 @@ fn a_refund_in_the_dashboard_gets_a_credit_note() {
     let (mut desk, order) = paid(5000);
     desk.observe(Report::Refund(dashboard_refund(PaymentId::of(order, 1), "re_1", 2000)), Source::Webhook);
     check(&desk, order, &[(Sale, 5490), (Refund, -2000)], &[5490, -2000]);
-    assert_eq!(money(&desk, order), [5490, -2000]);
+    desk.harness.ok(goodwill(order, Some(2000)));
+    assert_eq!((money(&desk, order), desk.documents(order).len()), (vec![5490, -2000], 2));
+    desk.harness.ok(goodwill(order, Some(2000)));
+    assert_eq!(money(&desk, order), [5490, -2000, -2000]);
 }
 
 #[test]

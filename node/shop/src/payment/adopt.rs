@@ -8,6 +8,7 @@ use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{PaymentId, RefundId};
 use crate::money::Money;
+use crate::order::Order;
 use crate::order::record::Draft;
 use crate::payment::purpose::{self, Purpose};
 use crate::payment::repetition::{self, Repeat};
@@ -39,6 +40,14 @@ impl Refund {
                 .purpose
                 .as_ref()
                 .is_some_and(|purpose| purpose.goodwill == self.amount && purpose.reason.is_none())
+    }
+}
+
+impl Order {
+    /// Returns whether a refund of this amount would repeat an adopted one, rather than a failed one.
+    pub(super) fn has_unassigned_refund(&self, amount: i64) -> bool {
+        self.refunds.iter().any(|refund| refund.is_unassigned() && refund.amount == amount)
+            && !payment::has_failed_refund(self)
     }
 }
 

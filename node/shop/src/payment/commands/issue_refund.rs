@@ -66,8 +66,13 @@ impl Execute for IssueRefund {
             CancelUnits { order: id, lines: self.unshipped.clone() }.execute(ctx)?;
         }
         if plan.requested > 0 {
-            RefundOrder { order: id, amount: Some(plan.requested), items: plan.requested_items }
-                .execute(ctx)?;
+            let is_all = self.refund.amount.is_none() && plan.requested_items == RefundItems::default();
+            RefundOrder {
+                order: id,
+                amount: (!is_all).then_some(plan.requested),
+                items: plan.requested_items,
+            }
+            .execute(ctx)?;
         }
         let (restocked, rows) = match self.restock {
             Some(true) => self.returned(&before, ctx.active_version),
@@ -124,7 +129,8 @@ impl IssueRefund {
             None if has_items || !self.unshipped.is_empty() => priced,
             None => most,
         };
-        let to_send = if has_items { payments.after_assigning(plan.requested) } else { plan.requested };
+        let is_assignable = has_items || (amount.is_some() && order.has_unassigned_refund(plan.requested));
+        let to_send = if is_assignable { payments.after_assigning(plan.requested) } else { plan.requested };
         if to_send > payments.left() || most + payments.assigned == 0 {
             return wrong(format!("only {} can be refunded", money(most)));
         }

@@ -35,6 +35,9 @@ impl Execute for RefundOrder {
         let amount = self.amount.or(items.as_ref().map(Purpose::total)).unwrap_or(left);
         let assigned = match &mut items {
             Some(items) => assign(ctx, &mut draft, amount, RefundCause::Requested, items)?,
+            None if self.amount.is_some() && draft.order.has_unassigned_refund(amount) => {
+                assign(ctx, &mut draft, amount, RefundCause::Requested, &mut Purpose::default())?
+            }
             None => 0,
         };
         if !(1..=left + assigned).contains(&amount) {

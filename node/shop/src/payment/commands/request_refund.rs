@@ -24,6 +24,10 @@ pub struct RequestRefund {
 impl Execute for RequestRefund {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let OfAttempt { mut draft, position } = OfAttempt::load(ctx, self.payment)?;
+        if self.amount.is_some_and(|amount| draft.order.has_unassigned_refund(amount)) {
+            return payment::RefundOrder { order: draft.id, amount: self.amount, items: Default::default() }
+                .execute(ctx);
+        }
         let left = refundable(&draft, position);
         let amount = self.amount.unwrap_or(left);
         if !(1..=left).contains(&amount) {
