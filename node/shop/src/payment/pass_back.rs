@@ -7,9 +7,10 @@
 use storage::{Fault, Read, ReadBytes};
 
 use crate::ctx::Ctx;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, PaymentId};
+use crate::money::Money;
 use crate::order::record::Draft;
-use crate::order::{Order, Orders};
+use crate::order::{Order, Orders, Status};
 use crate::payment::settle::{give_back, refundable_of};
 use crate::payment::{
     Attempt, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin, Refundable, assign, purpose,
@@ -63,6 +64,44 @@ pub(super) fn pass_back(
     }
     first.save(ctx)?;
     Ok(Some(id))
+}
+
+/// Refunds an exchange by what the provider has refunded beyond the first order's own money. Returns whether it did. The
+/// first order can then adopt the provider's refund in place of the one that is passed back.
+pub(super) fn refund_exchange(
+    ctx: &mut Ctx<'_, '_>,
+    first: &Order,
+    payment: PaymentId,
+    refunded: Money,
+) -> Result<bool, Halt> {
+    let position = usize::from(payment.ordinal()).wrapping_sub(1);
+    let is_plain = |attempt: &Attempt| attempt.captured == attempt.authorized && attempt.lost() == 0;
+    let missing = refunded.amount - refundable_of(first, position);
+    let has_room = |order: &Order| order.refunds.len() + 3 <= MAX_REFUNDS;
+    if missing <= 0
+        || refunded.currency != first.currency
+        || !has_room(first)
+        || !first.attempts.get(position).is_some_and(is_plain)
+    {
+        return Ok(false);
+    }
+    for id in first.returns.iter().rev().filter_map(|one| one.settlement.as_ref()?.exchange) {
+        let paid = first.refunds.iter().find(|refund| refund.to_order() == Some(id) && refund.amount > 0);
+        let mut new = Draft::load(ctx, id)?;
+        let is_refundable = new.order.status != Status::PendingPayment
+            && refundable_of(&new.order, 0) >= missing
+            && has_room(&new.order);
+        if is_refundable && paid.is_some_and(|paid| paid.payment == payment && paid.amount >= missing) {
+            let (at, is_all) =
+                (new.order.refunds.len(), missing == new.order.refundable() && new.order.is_paid());
+            let purpose = if is_all { Purpose::of_rest(&new.order) } else { Purpose::default() };
+            give_back(ctx, &mut new, 0, missing, RefundCause::Requested)?;
+            purpose::record(ctx, &mut new.order, at, Some(purpose));
+            new.save(ctx)?;
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns where planned refunds of an order arrive. `exchanged` is what pays for a further exchange before them.

@@ -11,6 +11,7 @@ use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::adopt::adopt;
+use crate::payment::pass_back::refund_exchange;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
 use crate::payment::{
@@ -300,7 +301,14 @@ impl Observer {
             Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),
             Some(_) => match repeated {
                 Some(position) => Ok(position),
-                None => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
+                None => {
+                    let mut adopted = adopt(ctx, draft, *payment, report)?;
+                    if adopted.is_none() && refund_exchange(ctx, &draft.order, *payment, report.amount)? {
+                        *draft = Draft::load(ctx, draft.id)?;
+                        adopted = adopt(ctx, draft, *payment, report)?;
+                    }
+                    adopted.ok_or(Mismatch::OtherAmount)
+                }
             },
         })
     }

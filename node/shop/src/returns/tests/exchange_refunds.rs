@@ -131,3 +131,16 @@ fn an_exchange_that_was_refunded_in_the_dashboard_is_not_refunded_again() {
     desk.harness.ok(goodwill(second, 4_500));
     assert_eq!((to_card(&desk, first), desk.order(first).refunding()), (vec![], 4_500));
 }
+
+#[test]
+fn a_dashboard_refund_of_the_whole_charge_reaches_its_exchange() {
+    let (mut desk, first) = paid_pot();
+    let second = swap(&mut desk, first, 1);
+    desk.observe(
+        payment::Report::Refund(dashboard_refund(PaymentId::of(first, 1), "re_1", 4_500)),
+        Source::Webhook,
+    );
+    assert_eq!((to_card(&desk, first), desk.order(first).refunding()), (vec![], 4_500));
+    assert!(desk.order(second).has_refunded_goods_left());
+    assert_eq!([first, second].map(|order| desk.documents(order).len()), [2, 2]);
+}
