@@ -90,6 +90,8 @@ async fn the_check_finds_a_key_or_an_account_that_cannot_take_payments() {
     for (account, message) in [
         (json!({"expired_key": true}), "Expired API Key"),
         (json!({"denied": ["POST /v1/checkout"]}), "'POST /v1/checkout/sessions' permission"),
+        (json!({"denied": ["POST /v1/payment_intents"]}), "'POST /v1/payment_intents' permission"),
+        (json!({"denied": ["GET /v1/disputes"]}), "'GET /v1/disputes' permission"),
         (json!({"denied": ["POST /v1/refunds"]}), "'POST /v1/refunds' permission"),
         (json!({"session_refusal": "Set a business name."}), "Set a business name."),
     ] {
@@ -99,6 +101,8 @@ async fn the_check_finds_a_key_or_an_account_that_cannot_take_payments() {
     }
 
     harness.core.active_version.store(10, Ordering::Relaxed);
+    let signal = StripeSignal::Refused { call: "payment.refund".into(), message: "Expired API Key".into() };
+    harness.run(ReportStripe { signal });
     let signal = StripeSignal::Refused { call: START_PAYMENT.into(), message: "Set a business name.".into() };
     harness.run(ReportStripe { signal });
     let findings = async || harness.admin("GET /admin/v1/cluster/findings", &[], "").await.text;

@@ -227,7 +227,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "stripe_refused",
         "Stripe refuses the shop's key or account",
-        "The finding quotes Stripe's message. Fix the cause in the Stripe Dashboard, or enter a new key with `shopctl stripe connect`. Then run `shopctl stripe check`. The finding ends when Stripe accepts the same kind of request.",
+        "The finding quotes Stripe's message. Fix the cause in the Stripe Dashboard, or enter a new key with `shopctl stripe connect`. Then run `shopctl stripe check`. The finding ends when the check passes, or when Stripe accepts the same kind of request.",
     ),
     page(
         "stripe_webhook_silent",

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use shop::pricing::tax::TaxProvider;
-use shop::providers::health::{ReportStripe, START_PAYMENT, StripeSignal, stripe_health};
+use shop::providers::health::{ReportStripe, StripeSignal, stripe_health};
 use shop::providers::{SetStripe, StripeConnection, StripeRecord, stripe};
 use shop::settings::{Settings, settings};
 use shop::version::STRIPE_HEALTH_SINCE;
@@ -149,7 +149,9 @@ pub async fn check_stripe(call: &Call) -> Result<StripeCheck, Problem> {
     if charges_enabled || !account.is_live {
         let session = trial_session(call, &settings)?;
         ask(call, client.try_payment(&session), conflict).await?;
-        report(call, StripeSignal::Accepted { call: START_PAYMENT.to_owned() }).await;
+        for kind in health.refusals.into_keys() {
+            report(call, StripeSignal::Accepted { call: kind }).await;
+        }
     }
     Ok(StripeCheck { account, charges_enabled, last_event_at: health.last_event_at })
 }

@@ -39,13 +39,17 @@ impl Stripe {
         let key = IdempotencyKey::of_leftover(&provider_id, 0);
         checkout::expire(client, &Cancel { key, provider_id, traceparent: None }).await?;
         let one: Fields = vec![("limit", "1".to_owned())];
-        for path in ["/v1/payment_intents", "/v1/refunds"] {
+        for path in ["/v1/payment_intents", "/v1/refunds", "/v1/disputes"] {
             read_answer::<Value>(client.get(path, &one, None).await?, &Source::Poll)?.or_not_done()?;
         }
-        // A refund that names no payment is always refused, and the status shows whether the key may refund.
-        match read_answer::<Value>(client.ask("/v1/refunds", &[]).await?, &Source::Answer) {
-            Err(error) if error.code() == codes::UNAUTHORIZED => Err(error),
-            _ => Ok(()),
+        // An empty request is always refused, and the status shows whether the key may write.
+        for path in ["/v1/payment_intents", "/v1/refunds"] {
+            if let Err(error) = read_answer::<Value>(client.ask(path, &[]).await?, &Source::Answer)
+                && error.code() == codes::UNAUTHORIZED
+            {
+                return Err(error);
+            }
         }
+        Ok(())
     }
 }
