@@ -217,8 +217,10 @@ def t23_mark_a_transfer_as_paid(merchant: Merchant) -> None:
     order = place(payment=None)
     open_order(merchant, order)
     merchant.click("Mark as paid")
-    merchant.send(f"Mark {total(order)} as paid", {"Reference": "Transfer 4711", "Date received": "2025-01-31"})
-    merchant.sees("31 Jan 2025 · Transfer 4711")
+    yesterday = time.gmtime(time.time() - 86_400)
+    day = time.strftime("%Y-%m-%d", yesterday)
+    merchant.send(f"Mark {total(order)} as paid", {"Reference": "Transfer 4711", "Date received": day})
+    merchant.sees(time.strftime("%-d %b %Y · Transfer 4711", yesterday))
     assert get(order)["payment_status"] == "paid"
 
 

@@ -15,6 +15,9 @@ use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 use super::execute_refund;
 use crate::orders::order_not_found;
 
+/// How long before its order a payment may arrive. A mistyped year would change the books of a closed period.
+const MAX_ADVANCE_MILLIS: u64 = 90 * 24 * 60 * 60 * 1_000;
+
 /// Records a payment that has arrived.
 ///
 /// # Errors
@@ -29,12 +32,17 @@ pub async fn record_payment(
         return call.execute(MarkPaid { order: id }, fingerprint).await;
     }
     let found = call.read_records(|view| {
-        Ok((orders::get(view, id)?.ok_or_else(order_not_found)?.currency, settings(view)?.time_zone))
+        let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
+        Ok((order.currency, order.created_at, settings(view)?.time_zone))
     });
-    let (currency, zone) = found.await?.value;
+    let (currency, ordered_at, zone) = found.await?.value;
     let mut command = input.command(id, currency, &time_zone(zone.as_deref()), call.app.clock.now())?;
     if call.app.health.active_version() < RECEIVABLES_SINCE {
         command.received_at = None;
+    }
+    if command.received_at.is_some_and(|at| ordered_at.since(at) > MAX_ADVANCE_MILLIS) {
+        let detail = "the date is more than 90 days before the order: check the year";
+        return Err(Problem::at(Code::InvalidValue, "/received_on", detail));
     }
     if command.amount.is_some() {
         execute_refund(call, LimitedCommand::RecordPayment(command), fingerprint).await

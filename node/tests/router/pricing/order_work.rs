@@ -39,6 +39,14 @@ async fn a_batch_ships_what_it_can_and_can_be_repeated() {
 }
 
 #[tokio::test]
+async fn a_payment_cannot_be_booked_long_before_its_order() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let path = format!("POST {}/mark-paid", shop.placed(json!({})).await);
+    let problem = shop.send(&path, json!({"received_on": "2020-01-01"})).await.expect(422).to_string();
+    assert!(problem.contains("/received_on") && problem.contains("90 days"), "{problem}");
+}
+
+#[tokio::test]
 async fn the_customer_learns_nothing_of_notes_or_of_a_silent_cancellation() {
     let shop = Shop::with(&[(1000, 1)]).await;
     let order = shop.placed(json!({})).await;
