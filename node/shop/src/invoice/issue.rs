@@ -12,6 +12,7 @@ use crate::invoice::{
 };
 use crate::ledger::{self, Posting, Reason, Subject};
 use crate::order::{Order, Status};
+use crate::payment::receivable::invoice_due_at;
 use crate::time::Timestamp;
 use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE};
 
@@ -195,13 +196,11 @@ impl Issuer<'_> {
         if has_details && kind == Kind::Invoice {
             invoice.authorized = content::authorized(order, others, invoice.open_amount());
             invoice.payment_means = Some(content::payment_means(order));
-            let due_at = order.payment_due_at().filter(|_| invoice.open_amount() > 0);
+            invoice.replaces = replaced(&*ctx.tx, invoiced)?;
+            let due_at = invoice_due_at(&*ctx.tx, order, &invoice)?.filter(|_| invoice.open_amount() > 0);
             invoice.due_on = due_at.map(|at| offsets.date(at)).or(invoice.due_on).or(Some(date));
         }
         if has_details {
-            if kind == Kind::Invoice {
-                invoice.replaces = replaced(&*ctx.tx, invoiced)?;
-            }
             let original = match invoice.corrects.last().or(invoice.replaces.last()) {
                 Some(reference) => ctx.tx.get::<Invoices>(&reference.id)?,
                 None => None,

@@ -81,7 +81,6 @@ impl Draft {
         self.order.updated_at = ctx.now;
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;
         payment::check_invariants(&self.order)?;
-        receivable::before_invoicing(ctx, &mut self.order);
         ledger::record(ctx, &mut self.order, self.events_before);
         invoice::reconcile(ctx, self.id, &self.order)?;
         receivable::after_invoicing(ctx, self.id, &mut self.order)?;

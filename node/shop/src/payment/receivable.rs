@@ -8,7 +8,7 @@ use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
-use crate::invoice::{self, Kind};
+use crate::invoice::{self, Invoice, Invoices, Kind};
 use crate::order::{Order, Orders, OrdersByStatus, Status};
 use crate::pagination::Found;
 use crate::payment::offline::OfflineKind;
@@ -26,7 +26,7 @@ pub(super) const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 pub struct Receivable {
     /// The days to pay that the method named when it was chosen.
     pub days: Option<u32>,
-    /// The time of the order's latest invoice.
+    /// When the payment term of the order's latest invoice began.
     pub invoiced_at: Option<Timestamp>,
     /// The number of reminders since the payment was overdue, and the time of the latest.
     pub reminders: u32,
@@ -99,23 +99,25 @@ pub fn list_overdue(
     Ok(Found { items, next: None })
 }
 
-/// Makes [`Order::payment_due_at`] right for an invoice that is issued now. [`after_invoicing`] must follow.
-pub(crate) fn before_invoicing(ctx: &Ctx<'_, '_>, order: &mut Order) {
-    if ctx.active_version >= RECEIVABLES_SINCE
-        && let Some((position, _)) = awaited(order)
-    {
-        order.attempts[position].receivable.invoiced_at = Some(ctx.now);
-    }
+/// Returns when an invoice is due, if the order awaits a manual payment.
+pub(crate) fn invoice_due_at(
+    read: &dyn ReadBytes,
+    order: &Order,
+    invoice: &Invoice,
+) -> Result<Option<Timestamp>, Fault> {
+    let Some((_, attempt)) = awaited(order) else { return Ok(None) };
+    Ok(Some(due_at(attempt, term_start(read, invoice)?)))
 }
 
-/// Counts the days from the latest invoice that was really issued, and plans the next reminder.
+/// Counts the days from the latest invoice, and plans the next reminder.
 pub(crate) fn after_invoicing(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Fault> {
     if ctx.active_version >= RECEIVABLES_SINCE
         && let Some((position, _)) = awaited(order)
     {
         let documents = invoice::queries::of_order(&*ctx.tx, id)?;
         let latest = documents.iter().rfind(|(_, document)| document.kind == Kind::Invoice);
-        order.attempts[position].receivable.invoiced_at = latest.map(|(_, invoice)| invoice.issued_at);
+        order.attempts[position].receivable.invoiced_at =
+            latest.map(|(_, invoice)| term_start(&*ctx.tx, invoice)).transpose()?;
         reminders::plan(ctx, id, order, order.payment_due_at())?;
     }
     Ok(())
@@ -128,6 +130,17 @@ pub(super) fn awaited(order: &Order) -> Option<(usize, &Attempt)> {
             && attempt.offline.as_ref().is_none_or(|terms| terms.kind != OfflineKind::CashOnDelivery)
             && is_wanted(order)
     })
+}
+
+/// A replacement keeps the payment term of the latest invoice that it replaces.
+fn term_start(read: &dyn ReadBytes, invoice: &Invoice) -> Result<Timestamp, Fault> {
+    let (mut start, mut replaced) = (invoice.issued_at, invoice.replaces.last().map(|it| it.id));
+    while let Some(id) = replaced
+        && let Some(earlier) = read.get::<Invoices>(&id)?
+    {
+        (start, replaced) = (earlier.issued_at, earlier.replaces.last().map(|it| it.id));
+    }
+    Ok(start)
 }
 
 fn due_at(attempt: &Attempt, from: Timestamp) -> Timestamp {
@@ -152,7 +165,7 @@ fn unpaid(
     let mut parts = Vec::new();
     for (_, invoice) in documents.iter().rev().filter(|(_, document)| document.kind == Kind::Invoice) {
         let part = open.min(invoice.total().amount);
-        parts.push((due_at(attempt, invoice.issued_at), part));
+        parts.push((due_at(attempt, term_start(read, invoice)?), part));
         open -= part;
     }
     Ok(parts)

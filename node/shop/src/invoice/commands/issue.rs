@@ -11,7 +11,6 @@ use crate::ledger;
 use crate::order::record::Draft;
 use crate::order::{Status, record};
 use crate::outcome::Outcome;
-use crate::payment::receivable;
 use crate::rejection::{Halt, Rejection};
 use crate::version::LEDGER_SINCE;
 
@@ -31,7 +30,6 @@ impl Execute for IssueInvoice {
         let mut draft = Draft::load(ctx, self.order)?;
         // A dispute that was lost before active version 10 gets its entry now.
         ledger::record(ctx, &mut draft.order, 0);
-        receivable::before_invoicing(ctx, &mut draft.order);
         let (order, settings) = (&draft.order, invoicing(&*ctx.tx)?.settings);
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());
         if settings.issue_on == IssueOn::Never {

@@ -213,6 +213,22 @@ fn each_invoice_has_its_own_days_to_pay() {
 }
 
 #[test]
+fn a_replacement_keeps_the_due_date() {
+    let mut desk = desk();
+    desk.issue_invoices(IssueOn::Shipment);
+    desk.settings(|changed| *changed = settings());
+    let order = desk.place(tea(1, "invoice"));
+    desk.harness.ok(ship(order));
+    let due = |desk: &Desk| (desk.order(order).payment_due_at(), desk.documents(order).pop().unwrap().due_on);
+    let before = due(&desk);
+    for _ in 0..2 {
+        desk.harness.pass_millis(16 * DAY_MILLIS);
+        desk.harness.ok(IssueInvoice { order, replace: true });
+    }
+    assert_eq!((due(&desk), overdue(&desk)), (before, vec![(999, 2, 0)]));
+}
+
+#[test]
 fn an_order_from_before_the_upgrade_is_overdue_and_staff_remind_of_it() {
     let mut desk = desk();
     desk.harness.active_version = 9;
