@@ -44,6 +44,15 @@ pub struct Overdue {
     pub receivable: Receivable,
 }
 
+/// What is unpaid of an invoice, or of an order that has none.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Unpaid {
+    pub invoice_number: Option<String>,
+    pub due_at: Timestamp,
+    /// Minor units.
+    pub amount: i64,
+}
+
 impl Order {
     /// Returns when the latest invoice is due. Without an invoice, the days count from the first shipment. `None` if they have
     /// not begun, if no manual payment is due, and for cash on delivery.
@@ -62,11 +71,11 @@ pub fn overdue(
     now: Timestamp,
 ) -> Result<Option<Overdue>, Fault> {
     let Some((_, attempt)) = awaited(order) else { return Ok(None) };
-    let mut parts = unpaid(read, id, order, attempt)?;
+    let mut parts = unpaid(read, id, order)?;
     // The buyer has all of the last day.
-    parts.retain(|(due_at, amount)| *amount > 0 && due_at.plus_millis(DAY_MILLIS) <= now);
-    Ok(parts.last().map(|&(due_at, _)| Overdue {
-        amount: parts.iter().map(|(_, amount)| amount).sum(),
+    parts.retain(|part| part.amount > 0 && part.due_at.plus_millis(DAY_MILLIS) <= now);
+    Ok(parts.last().map(|&Unpaid { due_at, .. }| Overdue {
+        amount: parts.iter().map(|part| part.amount).sum(),
         due_at,
         days: now.since(due_at) / DAY_MILLIS,
         receivable: attempt.receivable,
@@ -148,16 +157,13 @@ fn due_at(attempt: &Attempt, from: Timestamp) -> Timestamp {
     attempt.act_until.unwrap_or(from.max(attempt.created_at).plus_millis(days * DAY_MILLIS))
 }
 
-/// Returns when each invoice is due, and its unpaid minor units, newest first.
-fn unpaid(
-    read: &dyn ReadBytes,
-    id: OrderId,
-    order: &Order,
-    attempt: &Attempt,
-) -> Result<Vec<(Timestamp, i64)>, Fault> {
+/// Returns the unpaid parts of a manual payment whose term has begun, newest first.
+pub fn unpaid(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<Unpaid>, Fault> {
+    let Some((_, attempt)) = awaited(order) else { return Ok(Vec::new()) };
     let documents = invoice::queries::of_order(read, id)?;
     if documents.is_empty() {
-        return Ok(Vec::from_iter(order.payment_due_at().map(|at| (at, order.due()))));
+        let whole = |due_at| Unpaid { invoice_number: None, due_at, amount: order.due() };
+        return Ok(Vec::from_iter(order.payment_due_at().map(whole)));
     }
     let invoiced: i64 =
         documents.iter().map(|(_, document)| document.kind.sign() * document.total().amount).sum();
@@ -165,7 +171,10 @@ fn unpaid(
     let mut parts = Vec::new();
     for (_, invoice) in documents.iter().rev().filter(|(_, document)| document.kind == Kind::Invoice) {
         let part = open.min(invoice.total().amount);
-        parts.push((due_at(attempt, term_start(read, invoice)?), part));
+        if part > 0 {
+            let due_at = due_at(attempt, term_start(read, invoice)?);
+            parts.push(Unpaid { invoice_number: Some(invoice.number.clone()), due_at, amount: part });
+        }
         open -= part;
     }
     Ok(parts)

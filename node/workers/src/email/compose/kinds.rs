@@ -6,6 +6,7 @@ use shop::invoice::Invoice;
 use shop::ledger::Reason;
 use shop::order::{self, Delivery, Status};
 use shop::payment::{self, State};
+use shopnode_api_types::settings::local_time;
 use shopnode_integrations::email::templates::harmless;
 use shopnode_theme::format;
 use storage::Fault;
@@ -49,7 +50,23 @@ impl Facts<'_> {
     }
 
     pub(super) fn reminder(&self) -> Result<Page, Fault> {
-        let mut page = self.begin("reminder", self.order.due(), self.say("reminder", &[]));
+        let received = self.order.captured() - self.order.refunding();
+        let name = if received > 0 { "reminder_part" } else { "reminder" };
+        let lead = self.say(name, &[("amount", &self.money(received))]);
+        let mut page = self.begin("reminder", self.order.due(), lead);
+        for part in payment::receivable::unpaid(self.view, self.id, self.order)?.iter().rev() {
+            let due_at = local_time(part.due_at, self.settings.time_zone.as_deref());
+            let day = format::date(&due_at, self.frame.language);
+            page.paragraphs.push(match &part.invoice_number {
+                Some(number) => self.say("reminder_invoice", &[("document", number), ("day", &day)]),
+                // The request for payment names the deadline.
+                None if self.order.pay_by().is_some() => continue,
+                None => self.say("reminder_due", &[("day", &day)]),
+            });
+        }
+        if let Some(reference) = &self.personal.details.purchase_order {
+            page.paragraphs.push(self.say("purchase_order", &[("reference", &harmless(reference))]));
+        }
         self.ask_for_payment(&mut page);
         self.with_order(page)
     }

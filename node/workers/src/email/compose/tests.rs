@@ -273,3 +273,28 @@ fn both_languages_have_the_same_texts_with_the_same_names_in_them() {
     };
     assert_eq!(texts("en"), texts("de"));
 }
+
+#[test]
+fn a_reminder_names_what_has_arrived_and_the_invoice() {
+    let mut desk = open("");
+    desk.issue_invoices(shop::invoice::IssueOn::Shipment);
+    let mut place = order("transfer", "en", "");
+    place.personal.0.details.purchase_order = Some("PO-7".into());
+    let order = desk.place(place);
+    desk.harness.ok(shop::invoice::IssueInvoice { order, replace: false });
+    desk.harness.ok(shop::order::RecordPayment {
+        order,
+        reference: Default::default(),
+        received_on: None,
+        received_at: None,
+        amount: Some(500),
+    });
+    let now = desk.harness.now();
+    let state = State::Pending { next_at: now };
+    let due = Notification { kind: Kind::PaymentReminder, order, created_at: now, tries: 0, state };
+    let sent = mail(&desk.harness.view(), 1, &due, &site(&Themes::default())).unwrap().unwrap();
+    let invoice = format!("Due date of invoice {}: ", desk.documents(order)[0].number);
+    for part in ["5.00 that we have received", invoice.as_str(), "PO-7"] {
+        assert!(sent.content.text.contains(part), "{}", sent.content.text);
+    }
+}
