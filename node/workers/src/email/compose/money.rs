@@ -146,7 +146,7 @@ impl Facts<'_> {
         let amount = self.money(refund.amount);
         let attempt = queries::attempt(order, refund.payment);
         let (to, is_sent) = match attempt {
-            _ if refund.is_by_transfer() => ("to_you", true),
+            _ if refund.is_by_transfer() => ("by_transfer", true),
             Some(attempt) if attempt.provider == Provider::GiftCard => {
                 let card = self.gift_card(attempt)?;
                 let is_invalid = card
