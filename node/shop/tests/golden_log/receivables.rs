@@ -37,6 +37,7 @@ pub fn play() -> Vec<Entry> {
     player.now_ms += 32 * 86_400_000;
     for amount in [Some(1), Some(100_000)] {
         player.ok(SendReminder { order });
+        player.now_ms += 3_600_000;
         player.ok(RecordPayment {
             order,
             reference: Private::default(),

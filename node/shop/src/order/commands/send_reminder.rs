@@ -7,6 +7,8 @@ use crate::payment::receivable::overdue;
 use crate::payment::reminders;
 use crate::{Code, Ctx, Halt, Outcome, Rejection, order};
 
+const HOUR_MILLIS: u64 = 60 * 60 * 1_000;
+
 /// Reminds the buyer of an overdue payment, by email.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SendReminder {
@@ -22,6 +24,9 @@ impl Execute for SendReminder {
         let Some(overdue) = overdue(&*ctx.tx, self.order, &draft.order, ctx.now)? else {
             return Err(Rejection::new(Code::Conflict, "the order has no overdue payment").into());
         };
+        if overdue.receivable.reminded_at.is_some_and(|at| ctx.now.since(at) < HOUR_MILLIS) {
+            return Err(Rejection::new(Code::Conflict, "the last reminder was less than an hour ago").into());
+        }
         reminders::send(ctx, &mut draft)?;
         reminders::plan(ctx, self.order, &draft.order, Some(overdue.due_at))?;
         Ok(order::Outcome::of(draft.save(ctx)?))

@@ -238,7 +238,9 @@ fn an_order_from_before_the_upgrade_is_overdue_and_staff_remind_of_it() {
     assert_eq!(desk.harness.refused(SendReminder { order }).code, Code::Conflict);
     desk.harness.pass_millis(33 * DAY_MILLIS);
     desk.harness.ok(SendReminder { order });
+    assert_eq!(desk.harness.refused(SendReminder { order }).code, Code::Conflict);
     assert_eq!((overdue(&desk), emails(&desk)), (vec![(999, 3, 1)], vec![(Kind::PaymentReminder, order)]));
+    desk.harness.pass_millis(DAY_MILLIS);
     desk.harness.ok(MarkPaid { order });
     assert_eq!(desk.harness.refused(SendReminder { order }).code, Code::Conflict);
 }
