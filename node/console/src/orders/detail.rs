@@ -6,11 +6,13 @@ use shop::Code;
 use shop::ids::OrderId;
 use shop::ledger;
 use shop::order::{Deliveries, Delivery, Line, Order, Status, by_number, queries};
+use shop::payment::receivable::{overdue, unpaid};
 use shop::payment::{Provider, State, gift_card, is_wanted};
 use shop::pricing::shipping::Shipping;
 use shop::user::Scope;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{LedgerEntryView, OrderView};
+use shopnode_api_types::payment::OverdueView;
 use shopnode_api_types::payment::gift_card::GiftCardView;
 use shopnode_app::drafts::has_order_pages;
 use shopnode_app::names::{Place, resolve};
@@ -90,6 +92,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             }));
         }
         let is_active = matches!(order.status, Status::PendingPayment | Status::Open) && !order.cancel_wanted;
+        let late = overdue(view, id, &order, now)?.map(|late| OverdueView::of(id, &order, late));
         let neighbour = |number| by_number(view, number).map(|found| found.map(|(id, _)| id));
         Ok(json!({
             "order": OrderView::for_staff(id, &order),
@@ -100,6 +103,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "sends_email": sends_email,
             "captured": order.captured(),
             "due": if is_wanted(&order) { order.due() } else { 0 },
+            "term": {"due_at": unpaid(view, id, &order)?.last().map(|oldest| oldest.due_at), "overdue": late},
             "refundable": order.refundable(),
             "capturable": capturable(&order),
             "payable": payable(&order),
