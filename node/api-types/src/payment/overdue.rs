@@ -22,6 +22,8 @@ pub struct OverdueView {
     pub reminders: u32,
     /// When the latest reminder was queued.
     pub reminded_at: Option<Timestamp>,
+    /// Whether nothing is left to ship, which a write-off requires.
+    pub is_shipped: bool,
 }
 
 impl OverdueView {
@@ -35,6 +37,7 @@ impl OverdueView {
             days_overdue: overdue.days,
             reminders: overdue.receivable.reminders,
             reminded_at: overdue.receivable.reminded_at,
+            is_shipped: order.all_shipped(),
         }
     }
 }
