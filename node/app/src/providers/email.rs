@@ -110,7 +110,9 @@ fn advice(code: &str) -> &'static str {
             "the mail server does not offer this encryption or sign-in, or its certificate is not trusted"
         }
         "mail_authentication" => "the mail server rejects the user name or the password",
-        "mail_sender_refused" => "the mail server does not let you send from this address",
+        "mail_sender_refused" => {
+            "the mail server does not let you send from this address, or to this recipient"
+        }
         "mail_refused" => "the mail server rejects the recipient or the email",
         "mail_deferred" => "the mail server asks to try again later",
         "mail_unanswered" => "the mail server did not confirm the email, which may still arrive",
