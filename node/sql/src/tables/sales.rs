@@ -116,8 +116,8 @@ pub(crate) fn tax_group(key: &[u8]) -> Option<TaxGroup> {
 }
 
 table! {
-    /// The tax of each order by rate, and its untaxed amounts by reason. Only orders that count in reports have rows. An
-    /// amount that bears several taxes is in the row of each.
+    /// The tax of each order by rate, and its untaxed amounts by reason. Only confirmed orders have rows, also test
+    /// orders, which reports may leave out. An amount that bears several taxes is in the row of each.
     ORDER_TAXES {
         name: "order_taxes",
         kind: Kind::Public(Scope::OrdersRead),
