@@ -142,6 +142,7 @@ operations! { "payments":
     /// Reduces a price, corrects the tax, or writes off what is unpaid.
     ///
     /// The amount first comes off what is due, and the rest is refunded. Requires active version 10.
+    /// A reduction stays with what the customer keeps, so it comes off the last items that come back.
     AdjustOrder: POST "/admin/v1/orders/{id}/adjustments", Policy::only(PaymentsWrite).key_required(),
         (Named<OrderId>, Json<OrderAdjustmentInput>) -> 200 "The updated order": OrderView;
 

@@ -21,6 +21,7 @@ pub enum Adjust {
     /// Reduce the price of a line or of an order
     ///
     /// The amount first comes off what is due, and the rest is refunded. The items can still be returned.
+    /// The reduction stays with what the customer keeps, so it comes off the last items that come back.
     Reduce {
         /// Amount to take off, including tax, e.g. 12.50EUR
         #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
