@@ -152,7 +152,7 @@ pub struct Refund {
     /// Show the amounts without changing anything
     #[arg(long, requires = "giving")]
     dry_run: bool,
-    /// Do not ask or warn if a payment of the order is disputed
+    /// Do not ask or warn about a dispute or an unassigned refund
     #[arg(long)]
     yes: bool,
     /// Text for the customer's email
@@ -279,7 +279,7 @@ impl Decision {
 }
 
 impl Refund {
-    /// Shows the preview, or takes the step. Before a refund during a dispute, it asks at a terminal and warns a script.
+    /// Shows the preview, or takes the step. Before a refund with warnings, it asks at a terminal and warns a script.
     async fn send(
         &self,
         context: &Context,
@@ -296,8 +296,8 @@ impl Refund {
             let shown = answer.and_then(|answer| output::read::<ReturnPreview>(&answer.body));
             let warnings = shown.map(|shown| shown.warnings).unwrap_or_default();
             if !warnings.is_empty() {
-                let disputes = Vec::from_iter(warnings.into_iter().map(|warning| warning.detail)).join("; ");
-                let doubt = format!("{disputes}. A refund may fail, or pay the customer twice");
+                let risks = Vec::from_iter(warnings.into_iter().map(|warning| warning.detail)).join("; ");
+                let doubt = format!("{risks}. A refund may fail, or pay the customer twice");
                 context.doubt(&doubt, "Close the return anyway?").await?;
             }
         }

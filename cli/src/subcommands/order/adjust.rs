@@ -89,7 +89,7 @@ impl Adjust {
                 ])]
             });
         }
-        common.confirm.despite_disputes(context, &id, "Adjust it anyway?").await?;
+        common.confirm.despite_risks(context, &id, "Adjust it anyway?").await?;
         let answer = context.client.change(&op::AdjustOrder.at([&id]), body).await?;
         context.changed(&answer, |order: &OrderView| {
             let sentence = format!("order {} now has these adjustments", order.number);

@@ -45,7 +45,7 @@ impl Edit {
             let answer = context.client.change(&op::PreviewOrderEdit.at([&id]), body).await?;
             return context.output.answer(&answer.body, preview);
         }
-        self.confirm.despite_disputes(context, &id, "Edit it anyway?").await?;
+        self.confirm.despite_risks(context, &id, "Edit it anyway?").await?;
         let answer = context.client.change(&op::EditOrder.at([&id]), body).await?;
         context.changed(&answer, |order: &OrderView| {
             let mut sentence =

@@ -207,7 +207,7 @@ impl Order {
             }
             Self::Price { id } => edit::explain_price(context, &id.to_string()).await,
             Self::Cancel { id, rest, lines, reason, no_email, no_restock, confirm } => {
-                confirm.despite_disputes(context, &id.to_string(), "Cancel it anyway?").await?;
+                confirm.despite_risks(context, &id.to_string(), "Cancel it anyway?").await?;
                 let is_whole = !rest && lines.is_empty();
                 let (notify, restock) = (no_email.then_some(false), no_restock.then_some(false));
                 let input = CancelInput {

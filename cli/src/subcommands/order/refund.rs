@@ -78,7 +78,7 @@ impl Refund {
                 ])]
             });
         }
-        self.confirm.despite_disputes(context, &id, "Refund it anyway?").await?;
+        self.confirm.despite_risks(context, &id, "Refund it anyway?").await?;
         let answer = context.client.change(&op::RefundOrder.at([&id]), body).await?;
         context.changed(&answer, |order: &OrderView| {
             let sentence = format!("order {} now has these refunds", order.number);

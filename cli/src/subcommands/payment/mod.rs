@@ -162,7 +162,7 @@ impl Payment {
                     Reference::Id(payment) => payment.order().to_string(),
                     Reference::Name(number) => number.clone(),
                 };
-                confirm.despite_disputes(context, &order, "Refund it anyway?").await?;
+                confirm.despite_risks(context, &order, "Refund it anyway?").await?;
                 let body = Payload::json(&RefundInput { amount: part.amount })?;
                 let answer = context.client.change(&op::RefundPayment.at([&id]), body).await?;
                 context.changed(&answer, refund_changed)?;

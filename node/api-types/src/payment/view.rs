@@ -93,7 +93,8 @@ impl From<Dispute> for DisputeView {
 /// A reason why the shop might not receive or keep the payment for an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WarningView {
-    /// `payment_disputed`, `payment_not_captured`, `authorization_ended`, `balance_due` or `items_refunded`. More may be added.
+    /// `payment_disputed`, `payment_not_captured`, `authorization_ended`, `balance_due` or `items_refunded`.
+    /// The preview of a return may have `refund_not_assigned`. More may be added.
     #[schema(example = "payment_disputed")]
     pub code: String,
     pub detail: String,
@@ -304,6 +305,19 @@ impl RefundView {
             original_order_id: refund.to_order().filter(|_| order.has_passed_back(refund)),
             purpose: refund.purpose.as_ref().map(|purpose| PurposeView::of(purpose, order.currency)),
             warnings: Vec::new(),
+        })
+    }
+
+    /// Returns a warning if the refund was made at the provider, and staff have yet to say what it is for.
+    pub fn unassigned_warning(&self) -> Option<WarningView> {
+        let purpose = self.purpose.as_ref()?;
+        let is_unassigned = self.origin == shop::payment::RefundOrigin::Provider
+            && self.status != RefundState::Failed
+            && purpose.goodwill == self.amount
+            && purpose.reason.is_none();
+        is_unassigned.then(|| WarningView {
+            code: "refund_not_assigned".to_owned(),
+            detail: format!("{} was already refunded at the payment provider, and is not assigned yet (a refund of exactly this amount is not sent again)", self.amount),
         })
     }
 

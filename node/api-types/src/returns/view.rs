@@ -185,7 +185,7 @@ pub struct ReturnPreview {
     pub refund: Money,
     /// The payments that `refund` comes from. For an exchange they are the first order's, less any lost dispute.
     pub refunds: Vec<PlannedRefund>,
-    /// The open and lost disputes of these payments. Omitted if there are none.
+    /// The open and lost disputes of these payments, and the order's unassigned refunds. Omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WarningView>,
 }

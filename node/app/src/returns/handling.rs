@@ -6,6 +6,7 @@ use shop::payment::{LimitedCommand, Warning, final_refunds};
 use shop::returns::{CloseReturn, CreateReturn, Exchange, Handling, Plan, ReceiveReturn};
 use shop::user::Scope;
 use shop::{Code, Halt, Money};
+use shopnode_api_types::payment::RefundView;
 use shopnode_api_types::returns::{
     CloseReturnInput, CreateReturnInput, ReceiptInput, ReceiveReturnInput, RefundTarget, ReturnPreview,
     ReturnRefundInput, ReturnView, read_message, read_return_lines,
@@ -132,7 +133,13 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
         let plan = prepared.plan(call, &order, total)?;
         let refunds = final_refunds(view, (id, &order), &plan.refunds, plan.exchanged, active_version)?;
-        Ok(ReturnPreview::of(&order, &plan, &refunds, &Warning::disputes(view, id)?))
+        let mut preview = ReturnPreview::of(&order, &plan, &refunds, &Warning::disputes(view, id)?);
+        if preview.amount.amount > 0 {
+            preview
+                .warnings
+                .extend(RefundView::all(id, &order).iter().filter_map(RefundView::unassigned_warning));
+        }
+        Ok(preview)
     })
     .await
 }
