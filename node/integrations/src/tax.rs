@@ -87,6 +87,10 @@ impl TaxServices {
         }
     }
 
+    pub const fn has_vies(&self) -> bool {
+        self.vies.is_some()
+    }
+
     /// Returns the provider's tax. `may_call` is asked only if a call is needed. A calculation becomes one transaction, so
     /// it serves any number of quotes, but one order.
     pub async fn calculate(

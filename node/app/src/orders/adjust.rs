@@ -64,5 +64,9 @@ async fn command(
     };
     let table = rules.tax.as_ref().ok_or_else(unfit)?;
     let check = Box::pin(check_vat_id(call, table, &vat_id, purpose)).await.ok_or_else(unfit)?;
+    if !call.app.tax.has_vies() {
+        let detail = "VIES is not set up: set tax.vies_url in the configuration to check VAT IDs";
+        return Err(Problem::at(Code::InvalidValue, "/vat_id", detail));
+    }
     Ok(input.command(id, currency, Some((vat_id, check)))?)
 }
