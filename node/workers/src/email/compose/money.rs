@@ -135,8 +135,8 @@ impl Facts<'_> {
             }
         }
         if disputed > 0 {
-            let (amount, to) = (self.money(disputed), self.say("to_method", &[]));
-            told.push((false, self.say("refund_disputed", &[("amount", &amount), ("to", &to)])));
+            let amount = self.money(disputed);
+            told.push((false, self.say("refund_charged_back", &[("amount", &amount)])));
         }
         let (are_sent, sentences): (Vec<bool>, Vec<String>) = told.into_iter().unzip();
         Ok((!are_sent.contains(&false), sentences.join(" ")))
