@@ -1,5 +1,6 @@
 //! Payments and refunds as tables.
 
+use shop::payment::RefundReason;
 use shopnode_api_types::payment::{
     AttemptView, NextActionView, OverdueView, PurposeView, RefundView, UnmatchedView,
 };
@@ -46,7 +47,12 @@ pub fn refunds(refunds: &[RefundView]) -> Table {
 
 fn purpose(purpose: &PurposeView) -> String {
     let lines = purpose.lines.iter().map(|line| format!("{} × line {}", line.quantity, line.line));
-    let others = [("shipping", purpose.shipping), ("goodwill", purpose.goodwill)];
+    let rest = match purpose.reason {
+        Some(RefundReason::PriceReduction) => "price reduction",
+        Some(RefundReason::TaxCorrection) => "tax correction",
+        _ => "goodwill",
+    };
+    let others = [("shipping", purpose.shipping), (rest, purpose.goodwill)];
     let others = others.iter().filter(|(_, part)| part.amount > 0);
     lines
         .chain(others.map(|(name, part)| format!("{name} {}", format_money(*part))))
