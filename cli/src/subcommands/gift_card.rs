@@ -182,7 +182,7 @@ impl GiftCard {
 }
 
 fn list(views: &[GiftCardView]) -> Table {
-    let mut table = Table::new(&["ID", "ENDING", "BALANCE", "AMOUNT", "DISABLED", "EXPIRES"]);
+    let mut table = Table::new(&["ID", "ENDING", "BALANCE", "AMOUNT", "DISABLED", "EXPIRES", "TEST"]);
     for card in views {
         table.row(vec![
             Cell::of(card.id),
@@ -191,6 +191,7 @@ fn list(views: &[GiftCardView]) -> Table {
             Cell::money(card.amount),
             Cell::maybe(card.is_disabled.then_some("yes")),
             Cell::maybe(card.expires_at),
+            Cell::maybe(card.is_test.then_some("yes")),
         ]);
     }
     table
@@ -214,6 +215,7 @@ fn one(card: &GiftCardView) -> Vec<Table> {
             .into_iter()
             .chain(card.bought_in.map(|order| ("bought in", Cell::of(order))))
             .chain(card.revoked.map(|amount| ("revoked", Cell::text(format_money(amount)))))
+            .chain(card.is_test.then(|| ("test", Cell::text("yes"))))
             .chain(customer)
             .chain(note)
             .chain(card.orders.iter().map(|order| ("order", Cell::of(order)))),
