@@ -128,7 +128,7 @@ impl Sheets {
         let Some(order) = read.get::<Orders>(&order_id)? else { return Ok(None) };
         let Some((payment, refund)) = source(movement.kind, &order) else { return Ok(None) };
         let Some(attempt) = queries::attempt(&order, payment) else { return Ok(None) };
-        let object = refund.and_then(|refund| refund.object.clone());
+        let object = refund.and_then(|refund| provider_object(&order.refunds, refund));
         let (kind, id, object) = match movement.kind {
             MovementKind::Payment(id) => {
                 ("payment", id.to_string(), attempt.payment_object().map(str::to_owned))
@@ -210,6 +210,16 @@ fn source(kind: MovementKind, order: &Order) -> Option<(PaymentId, Option<&Refun
             Some((refund.payment, Some(refund)))
         }
     }
+}
+
+/// Returns the provider's id of a refund. Assigning a refund moves its id to the one that replaces it.
+fn provider_object(all: &[Refund], refund: &Refund) -> Option<String> {
+    // Look-ups of a pending refund change the rest of `sent`.
+    let call = |it: &Refund| it.sent.map(|sent| (it.payment, sent.sequence, sent.first_at));
+    refund.object.clone().or_else(|| {
+        let first = call(refund).filter(|_| refund.is_replaced())?;
+        all.iter().filter(|other| call(other) == Some(first)).find_map(|other| other.object.clone())
+    })
 }
 
 fn text(text: Option<impl AsRef<str>>) -> Cell {
