@@ -252,7 +252,7 @@ impl Invoice {
     /// because such a credit note would read like a waiver of the claim.
     pub fn is_internal(&self) -> bool {
         matches!(self.reason, Some(Reason::WriteOff | Reason::Dispute | Reason::Payment))
-            && self.lines.iter().all(|line| line.quantity == 0)
+            && (self.kind == Kind::CreditNote || self.lines.iter().all(|line| line.quantity == 0))
     }
 
     /// Returns the part of the total that was neither settled nor authorized when the document was issued.

@@ -7,6 +7,7 @@ use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ledger::{
     Entry, Posting, Reason, Standing, Subject, UntaxedShipping, balance, difference, money, shipping_parts,
+    total,
 };
 use crate::order::{self, Order, Status};
 use crate::payment;
@@ -32,7 +33,13 @@ pub(crate) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first_event: usize) {
                 posting.units > 0 && before.iter().all(|known| known.subject != posting.subject)
             };
             let (added, others): (Vec<_>, Vec<_>) = changes.into_iter().partition(is_new_line);
-            let reason = reason(order, ctx.events.iter().skip(first_event));
+            // A dispute that was lost before active version 10 lowers the sale with the order's next change.
+            let mut disputes = order.ledger.iter().filter(|entry| entry.reason == Reason::Dispute).peekable();
+            let is_late = disputes.peek().is_some()
+                && disputes.all(|entry| entry.money.is_some_and(|money| money.amount < 0))
+                && total(&others) < 0;
+            let reason =
+                if is_late { Reason::Dispute } else { reason(order, ctx.events.iter().skip(first_event)) };
             for (reason, postings) in [(Reason::ItemsAdded, added), (reason, others)] {
                 order
                     .ledger

@@ -90,6 +90,18 @@ fn a_canceled_order_is_refunded_when_its_dispute_is_won_after_all() {
 }
 
 #[test]
+fn an_older_dispute_is_credited_as_one_with_the_next_change() {
+    let mut desk = shop(IssueOn::Payment, german_tax(true));
+    let order = buy(&mut desk, to_berlin(&[("MUG", 1)]));
+    ship(&mut desk, order, &[]);
+    decide(&mut desk, order, DisputeStatus::Lost);
+    desk.harness.active_version = LEDGER_SINCE;
+    take_back(&mut desk, order, Return);
+    check(&desk, order, &[(Sale, 1980), (Dispute, -1980)], &[1980, -1980]);
+    assert!(desk.documents(order)[1].is_internal());
+}
+
+#[test]
 fn a_reduced_line_is_credited_at_its_rate_and_can_still_come_back() {
     let mut desk = selling(2140, Some("reduced"));
     let order = buy(&mut desk, to_berlin(&[("ITEM", 1), ("MUG", 1)]));
