@@ -30,7 +30,7 @@ table! {
         kind: Kind::Public(Scope::PaymentsRead),
         owner: &["order_id"],
         key: &["order_id", "id"],
-        indexes: &["(captured_at) WHERE captured_at IS NOT NULL", "(gift_card_id) WHERE gift_card_id IS NOT NULL"],
+        indexes: &["(gift_card_id) WHERE gift_card_id IS NOT NULL"],
     }
     fn add_payment(id: PaymentId, order: &Order, attempt: &Attempt) {
         id TEXT = id,
@@ -63,7 +63,7 @@ table! {
         kind: Kind::Public(Scope::PaymentsRead),
         owner: &["order_id"],
         key: &["order_id", "id"],
-        indexes: &["(paid_at)", "(gift_card_id) WHERE gift_card_id IS NOT NULL"],
+        indexes: &["(gift_card_id) WHERE gift_card_id IS NOT NULL"],
     }
     fn add_refund(id: RefundId, order: &Order, refund: &Refund, payment: Option<&Attempt>) {
         id TEXT = id,
