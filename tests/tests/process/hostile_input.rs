@@ -753,6 +753,7 @@ async fn bad_bodies_of_money_staff_and_people_are_refused_and_change_nothing() -
 
 /// Operations that change money or stock, by `operationId`. They need an idempotency key.
 const WANT_A_KEY: &[&str] = &[
+    "adjust_order",
     "adjust_stock",
     "cancel_order",
     "cancel_own_order",
@@ -843,6 +844,7 @@ const WANT_NONE: &[&str] = &[
     "invite_staff",
     "join_group",
     "preview_email",
+    "preview_order_adjustment",
     "preview_order_edit",
     "preview_order_refund",
     "preview_theme",
