@@ -224,6 +224,16 @@ fn a_return_during_a_dispute_keeps_its_credit_note() {
 }
 
 #[test]
+fn a_dashboard_refund_from_before_a_tax_correction_reduces_a_line_by_its_net_amount() {
+    let (mut desk, order) = paid(11_410);
+    desk.observe(Report::Refund(dashboard_refund(PaymentId::of(order, 1), "re_1", 1190)), Source::Webhook);
+    adjust(&mut desk, order, EXEMPTION);
+    adjust(&mut desk, order, AdjustmentKind::PriceReduction { line: Some(0), amount: 1190 });
+    assert_eq!(money(&desk, order), [11_900, -1190, -1710]);
+    assert_eq!(total(&balance(&desk.order(order).ledger)), 9000);
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

@@ -204,8 +204,9 @@ fn reduction(
         let detail = format!("the price can be reduced by at most {}", Money::new(most, order.currency));
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
     }
-    let named =
-        Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, amount))), ..Purpose::default() };
+    // If the tax was corrected since that refund, only its net amount is left to move to the line.
+    let off = amount - (assigned - goodwill(sold)).max(0);
+    let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, off))), ..Purpose::default() };
     Ok(AdjustmentPlan { amount, named, ..AdjustmentPlan::default() })
 }
 
@@ -249,14 +250,11 @@ fn tax_correction(
         plan.exemptions.push((posting.subject, proof.reason(read, order, delivery)?));
     }
     // Staff have refunded just the tax as a plain amount. The correction then only says what that refund was for.
-    let is_goodwill = |posting: &Posting| posting.subject == Subject::Goodwill;
-    let goodwill: i64 =
-        sold.iter().filter(|posting| is_goodwill(posting)).map(|posting| -posting.total()).sum();
     let refunded = ledger::entries(order).iter().find_map(|entry| {
         let amount = -ledger::total(&entry.postings);
         let tax_without_it = plan.amount - entry.postings.iter().map(Posting::tax).sum::<i64>();
         let is_plain = entry.reason == Reason::Refund && entry.postings.iter().all(is_goodwill);
-        (is_plain && amount == tax_without_it && (1..=goodwill).contains(&amount)).then_some(amount)
+        (is_plain && amount == tax_without_it && (1..=goodwill(sold)).contains(&amount)).then_some(amount)
     });
     if let Some(amount) = refunded {
         (plan.amount, plan.refunded_before) = (amount, amount);
@@ -297,6 +295,14 @@ impl ExemptionProof {
         };
         Err(Rejection::at(Code::Conflict, "/vat_id", detail).into())
     }
+}
+
+fn is_goodwill(posting: &Posting) -> bool {
+    posting.subject == Subject::Goodwill
+}
+
+fn goodwill(sold: &[Posting]) -> i64 {
+    sold.iter().filter(|posting| is_goodwill(posting)).map(|posting| -posting.total()).sum()
 }
 
 fn conflict(detail: &str) -> Rejection {
