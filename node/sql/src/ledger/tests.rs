@@ -238,6 +238,8 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
         let figures = bench.read(move |db| {
             let report = crate::reports::tax(db, &invoicing, period.clone(), 100)?.totals[0].figures;
             let books = crate::books::books(db, period, &invoicing, now)?.report.data.remove(0);
+            let mismarked = "SELECT count(*) FROM order_taxes JOIN orders ON id = order_id WHERE is_test_order IS NOT is_test";
+            assert_eq!(db.query_one(mismarked, [], |row| row.get::<_, i64>(0))?, 0);
             Ok((db.query_one(DISAGREEMENTS, [], |row| row.get::<_, i64>(0))?, report, books))
         });
         let (disagreements, report, books) = figures.await.unwrap();

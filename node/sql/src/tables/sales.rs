@@ -149,5 +149,7 @@ table! {
         net INTEGER = figures.net,
         /// `sales_tax - refunds_tax`
         tax INTEGER = figures.tax,
+        /// `orders.is_test`
+        is_test_order INTEGER = order.is_test(),
     }
 }
