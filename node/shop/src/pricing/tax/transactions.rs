@@ -14,7 +14,7 @@ use crate::ids::OrderId;
 use crate::ledger::Reason;
 use crate::money::Currency;
 use crate::order::{Order, Status};
-use crate::payment::{RefundState, is_to_send};
+use crate::payment::{Provider, RefundState, is_to_send, test_money};
 use crate::pricing::Breakdown;
 use crate::pricing::arithmetic::{half_up, spread};
 use crate::table;
@@ -122,6 +122,7 @@ pub(crate) fn plan(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<
         && let Some(record) = ctx.tx.get::<TaxRecords>(&id)?
         && let Some(request) = record.next(order)
         && ctx.tx.get::<TaxCalls>(&id)?.is_none()
+        && (record.sale.is_some() || !is_left_out(ctx, order)?)
     {
         let (number, created_at, due_at) = (record.calls, ctx.now, ctx.now);
         let call =
@@ -129,6 +130,13 @@ pub(crate) fn plan(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<
         ctx.tx.insert::<TaxCalls>(&id, &call)?;
     }
     Ok(())
+}
+
+/// Test money must not reach a live account's reports. Stripe keeps the sales of its own test mode apart.
+fn is_left_out(ctx: &Ctx<'_, '_>, order: &Order) -> Result<bool, Fault> {
+    let is_test_mode =
+        order.attempts.iter().any(|it| it.provider == Provider::Stripe && it.is_test && it.captured > 0);
+    Ok(order.is_test() && !is_test_mode && test_money::is_separate(&*ctx.tx, ctx.active_version)?)
 }
 
 fn calculated(order: &Order) -> Option<(&Breakdown, &String)> {

@@ -11,7 +11,7 @@ use crate::pricing::{ReportTaxCall, RulesCache, SetTax};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
-/// Places an order of 45.00 with a tax of 4.50 at this active version, and pays it by card at version 9.
+/// Places an order of 45.00 with a tax of 4.50 at this active version, and pays it by card at version 9 or later.
 fn sell(version: u32) -> (Desk, OrderId) {
     let mut shop = Desk::new();
     shop.harness.active_version = version;
@@ -40,7 +40,7 @@ fn sell(version: u32) -> (Desk, OrderId) {
     order.checkout.outside_tax =
         Some(ExternalTax { id, question, lines: vec![450], shipping: 0, taxes, shipping_excess: 0 });
     let order = shop.place(order);
-    shop.harness.active_version = 9;
+    shop.harness.active_version = version.max(9);
     assert_eq!(call(&shop, order), None);
     shop.pay(order);
     (shop, order)
@@ -65,6 +65,22 @@ fn error(is_refusal: bool) -> Result<&'static str, TaxCallError> {
 fn orders_of_earlier_versions_are_not_recorded() {
     let (shop, order) = sell(8);
     assert_eq!(call(&shop, order), None);
+}
+
+#[test]
+fn a_sandbox_order_is_not_recorded_while_test_money_is_separate() {
+    let (mut shop, order) = sell(10);
+    assert_eq!(call(&shop, order), None);
+    shop.mix_test_money();
+    shop.harness.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
+    assert!(call(&shop, order).is_some());
+
+    // A sale that is already recorded is still reversed.
+    let (mut shop, order) = sell(9);
+    report(&mut shop, order, Ok("tax_1"));
+    shop.harness.active_version = 10;
+    shop.harness.ok(crate::order::CancelOrder { order, caller: crate::actor::Caller::Staff });
+    assert_eq!(call(&shop, order).unwrap().request, TaxRequest::Cancel { transaction: "tax_1".into() });
 }
 
 #[test]
