@@ -199,11 +199,14 @@ pub struct Order {
     pub adjustments: Vec<Adjustment>,
     /// Empty in stored responses, and for an older order until it changes: read it with [`ledger::entries`].
     pub ledger: Vec<ledger::Entry>,
+    /// Whether it is a free exchange of a test order, which has no payment to mark it as a test.
+    pub is_test_exchange: bool,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
-    returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10);
+    returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
+    is_test_exchange since 10);
 
 storage::versioned!(Order, 1);
 

@@ -77,7 +77,9 @@ impl Order {
         let mut tests =
             self.attempts.iter().filter(|attempt| attempt.provider == Provider::Sandbox || attempt.is_test);
         let has_no_other = tests.clone().count() == self.attempts.len();
-        tests.any(|attempt| has_no_other || !matches!(attempt.state, State::Declined | State::Canceled))
+        self.is_test_exchange
+            || tests
+                .any(|attempt| has_no_other || !matches!(attempt.state, State::Declined | State::Canceled))
     }
 
     /// Returns whether the whole total is captured. A free order is paid at once.

@@ -24,7 +24,11 @@ pub fn check_payment(
 ) -> Result<(), Halt> {
     // The mode of an open attempt may not be known yet, and no other can begin before it ends.
     let is_decided = order.open_attempt().is_none()
-        && order.attempts.iter().any(|attempt| !matches!(attempt.state, State::Declined | State::Canceled));
+        && (order.is_test_exchange
+            || order
+                .attempts
+                .iter()
+                .any(|attempt| !matches!(attempt.state, State::Declined | State::Canceled)));
     if !is_decided || order.is_test() == is_test || !is_separate(read, active_version)? {
         return Ok(());
     }

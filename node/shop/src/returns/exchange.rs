@@ -18,7 +18,7 @@ use crate::pricing::{Checkout, KeptPrice, Replaced, Rules};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{BuyerDetails, InternalDetails};
-use crate::version::KEPT_PRICES_SINCE;
+use crate::version::{KEPT_PRICES_SINCE, TEST_MONEY_SINCE};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exchange {
@@ -121,6 +121,8 @@ impl Exchange {
     ) -> Result<(), Halt> {
         let mut draft = Draft::load(ctx, new)?;
         draft.order.exchange_of = Some(from);
+        draft.order.is_test_exchange =
+            ctx.active_version >= TEST_MONEY_SINCE && draft.order.totals.total == 0 && first.is_test();
         payment::pay_with_return(ctx, &mut draft, from, amount, first.is_test())?;
         if draft.save(ctx)?.1.status == Status::PendingPayment {
             self.settlement.apply(ctx, new).map_err(Self::locate)?;

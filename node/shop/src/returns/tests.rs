@@ -238,6 +238,25 @@ fn test_money_stays_test_money_through_gift_cards_and_exchanges() {
 }
 
 #[test]
+fn a_free_exchange_of_a_test_order_is_a_test() {
+    for (version, is_test) in [(9, false), (10, true)] {
+        let mut desk = Desk::new();
+        desk.harness.active_version = version;
+        let order = desk.place(lines(&[("POT-1", 1)]));
+        desk.pay(order);
+        ship(&mut desk, order, &[]);
+        let mut free = exchange("TEA-1", 1);
+        free.exchange.as_mut().unwrap().lines[0].unit_price =
+            Some(crate::Money::new(0, crate::Currency::EUR));
+        let id = run(&mut desk, at_once(order, &[(0, 1)], free));
+        let new = desk.order(new_order(&desk, id));
+        assert_eq!((new.totals.total, new.is_test()), (0, is_test));
+        let real_payment = payment::test_money::check_payment(&desk.harness.view(), version, &new, false);
+        assert_eq!(real_payment.is_err(), is_test);
+    }
+}
+
+#[test]
 fn a_return_of_an_unpaid_order_lowers_what_is_due() {
     let mut desk = open_shop();
     desk.settings(|settings| settings.manual_payments = true);

@@ -85,6 +85,10 @@ fn ledger() {
         value("Order with a ledger", &adjusted_order()),
         part("reasons of entries", &reasons),
         part("reasons of refunds", &[RefundReason::PriceReduction, RefundReason::TaxCorrection]),
+        value(
+            "Order of a free test exchange",
+            &Order { is_test_exchange: true, ..order(Status::Open, Hold::Committed) },
+        ),
     ];
     check("ledger", golden);
 }

@@ -121,6 +121,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         has_withdrawal: false,
         adjustments: Vec::new(),
         ledger: Vec::new(),
+        is_test_exchange: false,
     }
 }
 

@@ -133,6 +133,7 @@ impl Execute for PlaceOrder {
             has_withdrawal: false,
             adjustments: Vec::new(),
             ledger: Vec::new(),
+            is_test_exchange: false,
             cancel_wanted: false,
             cancel_reason: None,
             attempts: Vec::new(),
