@@ -415,7 +415,10 @@ impl<S: Site> Harness<S> {
             outside_provider,
             staff_provider,
             staff_passwords: !config.staff_sign_in.only,
-            webhooks: WebhookSecrets { stripe: has_stripe.then(signing), sandbox: None },
+            webhooks: WebhookSecrets {
+                stripe: has_stripe.then(signing),
+                sandbox: config.payments.sandbox.enabled.then(signing),
+            },
             outbound: GuardedClient::with_hosts(config.outbound, BTreeMap::new()),
             spool: Spool::within(directory.path()),
             routes: S::routes,

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use shop::payment::{Observe, ObserveDispute, Provider};
+use shop::ids::PaymentId;
+use shop::payment::{Observe, ObserveDispute, Provider, Report, queries};
 use shop::providers::health::StripeSignal;
 use shop::{Actor, Code, apply};
 use shopnode_gateway::{Call, Problem};
@@ -55,12 +56,28 @@ pub async fn process_event(
         Notice::Ignored => Vec::new(),
     };
     for (source, report) in reported {
+        let payment = match &report {
+            Report::Payment(report) => report.payment,
+            Report::Refund(report) => report.payment.as_ref().map(|(payment, _)| *payment),
+        };
+        let provider = provider_of(call, provider, payment).await?;
         let command = Observe { fence: None, provider, source, report };
         // The state machine merges reports monotonically, so an event that arrives twice or was half processed does no
         // harm.
         call.execute_further_as(Actor::Provider, command).await?;
     }
     Ok(())
+}
+
+/// Returns the provider that an event is about. In `shopnode dev`, the sandbox also stands in for Stripe, and sends the
+/// events of both to its own route.
+async fn provider_of(call: &Call, sender: Provider, payment: Option<PaymentId>) -> Result<Provider, Problem> {
+    let config = &call.app.connections.config.payments;
+    let stands_in = sender == Provider::Sandbox && config.sandbox.base_url == config.stripe.base_url;
+    let Some(id) = payment.filter(|_| stands_in && call.app.providers().stripe) else { return Ok(sender) };
+    let order = call.read_records(|view| Ok(shop::order::queries::get(view, id.order())?)).await?.value;
+    let attempt = order.as_ref().and_then(|order| queries::attempt(order, id));
+    Ok(if attempt.is_some_and(|it| it.provider == Provider::Stripe) { Provider::Stripe } else { sender })
 }
 
 /// Returns the shop's payment, with its refunds, for a refund from the provider's dashboard. That has no metadata.
@@ -103,6 +120,7 @@ async fn record_dispute(call: &Call, provider: Provider, observed: ObservedDispu
         let payment =
             look_up(call, provider, provider_id, |adapter, request| adapter.retrieve(request)).await?;
         command.payment = payment.and_then(|payment| payment.attempt_id?.parse().ok());
+        command.provider = provider_of(call, provider, command.payment).await?;
     }
     call.execute_further_as(Actor::Provider, command).await.map(drop)
 }
@@ -118,7 +136,8 @@ async fn record_session(
     let Some(mut observed) = found else { return Ok(()) };
     // Unlike the worker's look-ups, this one may overlap with a call.
     observed.payment.source = Source::Webhook { event_id };
-    let command = session(&observed, provider, None, call.app.health.active_version());
+    let mut command = session(&observed, provider, None, call.app.health.active_version());
+    command.provider = provider_of(call, provider, command.report.payment).await?;
     call.execute_further_as(Actor::Provider, command).await.map(drop)
 }
 

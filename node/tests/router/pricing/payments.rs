@@ -125,6 +125,30 @@ async fn a_payment_in_stripe_s_test_mode_makes_a_test_order() {
 }
 
 #[tokio::test]
+async fn the_sandbox_reports_a_stripe_payment_only_where_it_stands_in_for_stripe() {
+    for stands_in in [true, false] {
+        let harness = Harness::with_payments(
+            |config| {
+                config.payments.sandbox.enabled = true;
+                config.payments.sandbox.base_url =
+                    config.payments.stripe.base_url.clone().filter(|_| stands_in);
+            },
+            by_name(Vec::new()),
+        );
+        let shop = Shop::open(harness, "EUR", &[(1000, 1)]).await;
+        let order = shop.place(card(None)).await.expect(201);
+        let intent = json!({"id": "pi_1", "created": 1, "status": "succeeded", "amount": 1000, "currency": "eur",
+            "metadata": {"attempt": order["payment_attempt"]["id"]}});
+        let event = json!({"id": "evt_1", "type": "payment_intent.succeeded", "created": 1, "data": {"object": intent}});
+        let event = event.to_string();
+        let signature = signed(&event, WEBHOOK_SECRET, shop.harness.app.clock.now_ms() / 1_000);
+        shop.harness.call("POST /hooks/sandbox", &[&signature], &event).await.expect(200);
+        assert_eq!(shop.reread(&order).await["payment_status"] == "paid", stands_in);
+        assert_eq!(shop.get("/admin/v1/payments/unmatched").await["data"] == json!([]), stands_in);
+    }
+}
+
+#[tokio::test]
 async fn a_gift_card_leaves_at_least_what_a_card_can_be_charged() {
     let shop = Shop::with(&[(5000, 1)]).await;
     let issue = async |amount| {
