@@ -209,6 +209,9 @@ pub struct RefundView {
     /// True if staff have sent the money outside the shop, in place of a failed refund. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub by_transfer: bool,
+    /// True if it was made at the payment provider, and staff have yet to say what it is for. Omitted otherwise.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub unassigned: bool,
     pub failure: Option<String>,
     pub provider_object: Option<String>,
     pub created_at: Timestamp,
@@ -296,6 +299,7 @@ impl RefundView {
             to_send: shop::payment::is_to_send(order, refund),
             owed: (owed > 0).then(|| Money::new(owed, order.currency)),
             by_transfer: refund.is_by_transfer(),
+            unassigned: refund.is_unassigned(),
             failure: refund.failure.clone(),
             provider_object: refund.object.clone(),
             created_at: refund.created_at,
@@ -310,12 +314,7 @@ impl RefundView {
 
     /// Returns a warning if the refund was made at the provider, and staff have yet to say what it is for.
     pub fn unassigned_warning(&self) -> Option<WarningView> {
-        let purpose = self.purpose.as_ref()?;
-        let is_unassigned = self.origin == shop::payment::RefundOrigin::Provider
-            && self.status != RefundState::Failed
-            && purpose.goodwill == self.amount
-            && purpose.reason.is_none();
-        is_unassigned.then(|| WarningView {
+        self.unassigned.then(|| WarningView {
             code: "refund_not_assigned".to_owned(),
             detail: format!("{} was already refunded at the payment provider, and is not assigned yet (a refund of exactly this amount is not sent again)", self.amount),
         })

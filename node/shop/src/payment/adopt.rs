@@ -33,7 +33,7 @@ impl Refund {
     }
 
     /// Returns whether it was adopted, and names no items yet.
-    pub(super) fn is_unassigned(&self) -> bool {
+    pub fn is_unassigned(&self) -> bool {
         self.origin == RefundOrigin::Provider
             && self.state != RefundState::Failed
             && self
