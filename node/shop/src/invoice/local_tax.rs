@@ -12,7 +12,7 @@ use crate::calendar::Date;
 use crate::invoice::{Invoice, Kind};
 use crate::money::{Currency, Money};
 use crate::pricing::Area;
-use crate::pricing::tax::{Registration, TaxTable};
+use crate::pricing::tax::{Registration, TaxTable, vat_country};
 
 /// An exchange rate for stating tax in the currency of the country that levies it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -138,10 +138,9 @@ fn is_one_stop_shop(invoice: &Invoice, table: &TaxTable, country: &str) -> bool 
 /// Returns the country whose VAT applies in an area.
 fn state(area: &Area) -> &str {
     match area.country() {
-        "MC" => "FR",
         "IM" | "XI" => "GB",
         "LI" => "CH",
-        other => other,
+        other => vat_country(other),
     }
 }
 

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use rusqlite::{Connection, params};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::Invoicing;
-use shop::pricing::tax::{TaxRate, TaxTable};
+use shop::pricing::tax::{TaxRate, TaxTable, vat_country};
 use shop::pricing::{Area, Percent};
 use shop::{Currency, Timestamp};
 use shopnode_api_types::books::{OneStopShopReport, OneStopShopRow, OneStopShopTotal, Quarter, RateType};
@@ -153,12 +153,11 @@ fn rate_type(table: &TaxTable, member_state: &str, percent: Percent) -> Option<R
     Some(if has_category { RateType::Reduced } else { RateType::Standard })
 }
 
-/// Monaco counts as France. Of the United Kingdom, only Northern Ireland takes part.
+/// Of the United Kingdom, only Northern Ireland takes part.
 fn state(country: &str) -> &str {
     match country {
-        "MC" => "FR",
         "GB" => NORTHERN_IRELAND,
-        other => other,
+        other => vat_country(other),
     }
 }
 

@@ -15,6 +15,7 @@ pub use model::{
     VatResult, VatTerritory,
 };
 pub use outside::{ExternalTax, TaxRequest, Taxable};
+pub use place::vat_country;
 
 use self::amounts::Part;
 use super::arithmetic::spread;

@@ -29,7 +29,7 @@ impl TaxTable {
             return TaxReason::ExemptCustomer;
         }
         let home = locate(&self.home);
-        let is_abroad = state(place.country()) != state(home.country());
+        let is_abroad = vat_country(place.country()) != vat_country(home.country());
         let is_outside = self.is_outside(place, is_goods);
         let home_territory = home.outside_territory(is_goods);
         let is_home = !is_abroad
@@ -48,10 +48,9 @@ impl TaxTable {
                 && at.from.is_none_or(|from| from <= now)
         });
         let is_within_eu = self.has_eu_vat(&home, is_goods) && self.has_eu_vat(place, is_goods);
-        let is_business =
-            basket.checkout.vat_check.as_ref().is_some_and(|check| {
-                check.result == VatResult::Valid && check.country != state(home.country())
-            });
+        let is_business = basket.checkout.vat_check.as_ref().is_some_and(|check| {
+            check.result == VatResult::Valid && check.country != vat_country(home.country())
+        });
         if is_within_eu && is_business {
             if is_goods { TaxReason::IntraCommunitySupply } else { TaxReason::ReverseCharge }
         } else if is_registered || (is_within_eu && self.one_stop_shop) {
@@ -156,6 +155,6 @@ impl TaxTable {
 }
 
 /// Monaco counts as France (Directive 2006/112/EC, article 7). From active version 9 on, `Place` knows that itself.
-fn state(country: &str) -> &str {
+pub fn vat_country(country: &str) -> &str {
     if country == "MC" { "FR" } else { country }
 }
