@@ -4,13 +4,11 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::ids::OrderId;
 use shopnode_api_types::from_value;
-use shopnode_api_types::order::{
-    OrderAdjustmentInput, OrderAdjustmentPreview, OrderAdjustmentReason, OrderView,
-};
+use shopnode_api_types::order::{OrderAdjustmentInput, OrderAdjustmentPreview, OrderAdjustmentReason};
 use shopnode_app::orders::adjust::{adjust_order, preview_adjustment};
 use shopnode_gateway::{PathId, Problem};
 
-use super::{confirmed, read_order, review, summary};
+use super::{confirmed, order_values, read_order, review, summary};
 use crate::kit::{Form, Page, Screen, done};
 
 pub async fn show(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {
@@ -40,12 +38,13 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
     let lines = (0..=u8::MAX).zip(&order.lines).filter(|(_, line)| !line.is_gift_card());
     let reducible = Vec::from_iter(lines.map(|(position, _)| (position, order.reducible(position))));
     let content = json!({
-        "order": OrderView::of(id, &order),
         "reason": reason(page),
         "reducible": reducible,
-        "confirmed": form.and_then(|form| confirmed(form, &order)),
     });
-    Ok(page.show("order_changes/adjust.html", content).and(summary(planned)))
+    Ok(page
+        .show("order_changes/adjust.html", content)
+        .and(order_values(id, &order, form))
+        .and(summary(planned)))
 }
 
 async fn preview(

@@ -56,6 +56,11 @@ fn confirmed(form: &Form, order: &Order) -> Option<Money> {
     form.text("_confirmed").parse().ok().map(|minor| Money::new(minor, order.currency))
 }
 
+/// Returns the order, and the amount that a form with an unknown outcome must send again.
+fn order_values(id: OrderId, order: &Order, form: Option<&Form>) -> Value {
+    json!({"order": OrderView::of(id, order), "confirmed": form.and_then(|form| confirmed(form, order))})
+}
+
 /// Returns the values of a summary: the preview, or why there is none.
 pub fn summary(preview: Result<Option<impl Serialize>, Problem>) -> Value {
     match preview {

@@ -7,13 +7,13 @@ use shop::order::{Line, Order, Status};
 use shop::user::Scope;
 use shop::{Code, Money};
 use shopnode_api_types::from_value;
-use shopnode_api_types::order::{FulfilmentLineInput, OrderView};
+use shopnode_api_types::order::FulfilmentLineInput;
 use shopnode_api_types::payment::{OrderRefundInput, RefundPreview};
 use shopnode_app::payments::{preview_refund, refund_order};
 use shopnode_app::stock::item_of;
 use shopnode_gateway::{PathId, Problem};
 
-use super::{confirmed, image, quantity, read_order, review, summary};
+use super::{confirmed, image, order_values, quantity, read_order, review, summary};
 use crate::kit::{Form, Page, Screen, done};
 
 pub async fn show(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {
@@ -50,7 +50,6 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
     });
     let [shipped, unshipped] = refundable_units(page, &order);
     let content = json!({
-        "order": OrderView::of(id, &order),
         "images": images.await?.value,
         "shipped": shipped,
         "unshipped": unshipped,
@@ -58,9 +57,11 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
         "refundable": order.refundable(),
         "paid": order.captured(),
         "first": first,
-        "confirmed": form.and_then(|form| confirmed(form, &order)),
     });
-    Ok(page.show("order_changes/refund.html", content).and(summary(planned)))
+    Ok(page
+        .show("order_changes/refund.html", content)
+        .and(order_values(id, &order, form))
+        .and(summary(planned)))
 }
 
 /// Returns the position of each line with its units: first the shipped ones, then those that the member can cancel.
