@@ -76,7 +76,7 @@ impl Draft {
     /// change that breaks a rule about the order's money. Returns the order without personal data, for the
     /// response.
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
-        crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
+        let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
         self.order.revision += 1;
         self.order.updated_at = ctx.now;
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;
@@ -110,6 +110,9 @@ impl Draft {
             guest_orders::listed_under(&self.order),
         )?;
         ctx.tx.put::<Orders>(&self.id, &self.order)?;
+        if ends_withdrawal && self.order.has_withdrawal {
+            crate::withdrawal::refund_earlier_deliveries(ctx, &self.order)?;
+        }
         Ok((self.id, self.order.into_response()))
     }
 

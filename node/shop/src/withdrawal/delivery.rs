@@ -11,19 +11,23 @@ use crate::pricing::half_up;
 impl Order {
     /// Returns what is left of standard delivery if the buyer keeps no goods after these units are refunded, and else 0.
     pub(crate) fn delivery_with(&self, units: &[(u8, u32)]) -> i64 {
-        let mut goods = (0..=u8::MAX).zip(&self.lines).filter(|(_, line)| !line.is_gift_card());
-        let keeps_goods = goods.any(|(position, line)| {
-            let now = units.iter().find(|(at, _)| *at == position).map_or(0, |(_, units)| *units);
-            let owed = if self.has_withdrawal { self.units_of_failed_returns(position) } else { 0 };
-            self.refunded_units(position) + owed + now < self.priced_units(line)
-        });
         let charge = self.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
         let surcharge = charge.map_or(0, |charge| match self.exemption(Subject::Shipping) {
             Some(_) => half_up(charge.surcharge(), charge.total - charge.tax, charge.total),
             None => charge.surcharge(),
         });
         let standard = self.refundable_shipping() - surcharge;
-        if keeps_goods { 0 } else { standard.max(0) }
+        if self.keeps_goods(units) { 0 } else { standard.max(0) }
+    }
+
+    /// Returns whether the buyer keeps any goods after these units are refunded.
+    pub(super) fn keeps_goods(&self, units: &[(u8, u32)]) -> bool {
+        let mut goods = (0..=u8::MAX).zip(&self.lines).filter(|(_, line)| !line.is_gift_card());
+        goods.any(|(position, line)| {
+            let now = units.iter().find(|(at, _)| *at == position).map_or(0, |(_, units)| *units);
+            let owed = if self.has_withdrawal { self.units_of_failed_returns(position) } else { 0 };
+            self.refunded_units(position) + owed + now < self.priced_units(line)
+        })
     }
 
     /// Adds the delivery to units that were just taken out, if they were the last. What is not paid of it is no longer due.

@@ -191,14 +191,15 @@ pub(super) fn held_back(ctx: &Ctx<'_, '_>, withdrawal: &Withdrawal) -> Result<He
 type HeldBack = (OrderId, Order, Vec<(u8, u32)>);
 
 /// Resolves the withdrawals of which nothing is left to cancel or to take back, and updates
-/// [`Order::has_withdrawal`]. It runs whenever an order is stored.
-pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Fault> {
+/// [`Order::has_withdrawal`]. It runs whenever an order is stored. Returns whether it resolved any.
+pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<bool, Fault> {
     if order.status == Status::PendingPayment {
-        return Ok(());
+        return Ok(false);
     }
     let all = queries::of_order(&*ctx.tx, id)?;
     order.has_withdrawal =
         ctx.active_version >= WITHDRAWN_DELIVERY_SINCE && all.iter().any(|(_, it)| is_upheld(it));
+    let mut has_resolved = false;
     for (id, mut withdrawal) in all {
         let is_awaited = withdrawal
             .returns
@@ -212,9 +213,10 @@ pub(crate) fn settle(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> R
             withdrawal.resolved = Some(Resolved { at: ctx.now, resolution: Resolution::Settled, note: None });
             record::emit(ctx, Event::Resolved, id, &withdrawal);
             record::store(ctx, id, Some(&withdrawal))?;
+            has_resolved = true;
         }
     }
-    Ok(())
+    Ok(has_resolved)
 }
 
 /// Returns what [`Order::has_withdrawal`] should be for an order that was stored without it.

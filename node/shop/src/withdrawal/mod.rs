@@ -6,6 +6,7 @@
 mod commands;
 mod delivery;
 mod event;
+mod exchange;
 mod goods;
 mod model;
 pub mod queries;
@@ -15,6 +16,7 @@ mod tests;
 
 pub use commands::*;
 pub use event::{Changed, Event, Outcome};
+pub(crate) use exchange::refund_earlier_deliveries;
 pub(crate) use goods::{any_upheld, check_shipping, settle};
 pub use goods::{may_ship, period_seems_over, unshipped, withdrawable};
 pub use model::{

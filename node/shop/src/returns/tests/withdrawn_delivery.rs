@@ -110,3 +110,20 @@ fn a_failed_refund_does_not_hold_the_delivery_back() {
     desk.harness.ok(refund(order, &[(0, 2)], &[]));
     assert_eq!(refunds(&desk, order), [1_998, 999 + 490, 1_998]);
 }
+
+#[test]
+fn the_withdrawal_from_the_last_exchange_refunds_the_first_delivery() {
+    let (mut desk, first) = two_parcels(true);
+    ship(&mut desk, first, &[]);
+    let [shipped, unshipped] = [1, 2].map(|teas| {
+        let id = run(&mut desk, at_once(first, &[(0, teas)], exchange("TEA-1", teas)));
+        new_order(&desk, id)
+    });
+    let id = withdraw(&mut desk, unshipped, &[]);
+    desk.harness.ok(CancelWithdrawn { id });
+    ship(&mut desk, shipped, &[]);
+    withdraw(&mut desk, shipped, &[]);
+    assert_eq!(desk.order(first).refundable_shipping(), 490);
+    desk.harness.ok(receive(ReturnId::of(shipped, 1), Some(ReturnRefund::default())));
+    assert_eq!((desk.order(first).refundable_shipping(), desk.order(first).refunding()), (0, 3_487));
+}
