@@ -104,6 +104,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "captured": order.captured(),
             "due": if is_wanted(&order) { order.due() } else { 0 },
             "term": {"due_at": unpaid(view, id, &order)?.last().map(|oldest| oldest.due_at), "overdue": late},
+            "adjusted": Vec::from_iter(order.adjustments.iter().map(shop::order::Adjustment::off_total)),
             "returned": order.credited() - order.adjustments.iter().map(|it| it.credit.total()).sum::<i64>(),
             "refundable": order.refundable(),
             "capturable": capturable(&order),

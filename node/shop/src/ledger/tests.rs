@@ -234,6 +234,16 @@ fn a_dashboard_refund_from_before_a_tax_correction_reduces_a_line_by_its_net_amo
 }
 
 #[test]
+fn the_total_less_its_adjustments_is_the_net_payment_after_an_edit() {
+    let (mut desk, id) = paid(11_900);
+    adjust(&mut desk, id, EXEMPTION);
+    desk.harness.ok(crate::order::testing::edit(id, &[("ITEM", 1)], &[(0, 1)]));
+    let order = desk.order(id);
+    assert_eq!((order.adjustments[0].amount, order.adjustments[0].off_total()), (1978, 78));
+    assert_eq!(order.totals.total - 78, order.captured() - order.refunding());
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

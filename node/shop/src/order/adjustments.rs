@@ -35,6 +35,8 @@ pub struct Adjustment {
     pub refunds: Range<u8>,
     /// What a tax correction has freed from tax, and why.
     pub exemptions: Vec<(Subject, TaxReason)>,
+    /// The part of `amount` that was for units which have since been canceled, and have left the order's total.
+    pub released: i64,
 }
 
 impl Order {
@@ -119,10 +121,12 @@ impl Order {
         {
             let of_line = self.adjustments.iter_mut().filter_map(|adjustment| {
                 let is_alike = adjustment.reason == reason;
-                Some((is_alike, adjustment.credit.lines.iter_mut().find(|line| line.line == position)?))
+                let line = adjustment.credit.lines.iter_mut().find(|line| line.line == position)?;
+                Some((is_alike, line, &mut adjustment.released))
             });
-            if let Some((_, line)) = of_line.max_by_key(|(is_alike, _)| *is_alike) {
+            if let Some((_, line, released)) = of_line.max_by_key(|(is_alike, ..)| *is_alike) {
                 line.amount -= amount;
+                *released += amount;
             }
         }
         full - reduced
@@ -130,6 +134,11 @@ impl Order {
 }
 
 impl Adjustment {
+    /// Returns the minor units that it takes off the order's present total.
+    pub fn off_total(&self) -> i64 {
+        self.amount - self.released
+    }
+
     fn of_line(&self, position: u8) -> i64 {
         self.credit.lines.iter().filter(|line| line.line == position).map(|line| line.amount).sum()
     }

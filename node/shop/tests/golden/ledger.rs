@@ -31,6 +31,7 @@ fn adjusted_order() -> Order {
             credit: Purpose { shipping: 78, goodwill: -5, ..Purpose::default() },
             refunds: 1..2,
             exemptions: vec![(Subject::Shipping, TaxReason::Export)],
+            released: 112,
         }],
         ..order(Status::Open, Hold::Committed)
     }

@@ -116,6 +116,7 @@ impl Execute for AdjustOrder {
             credit,
             refunds,
             exemptions,
+            released: 0,
         });
         payment::ask_for_less(ctx, &mut draft);
         complete_if_done(ctx, &mut draft);
