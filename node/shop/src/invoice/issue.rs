@@ -184,7 +184,7 @@ impl Issuer<'_> {
             replaces: Vec::new(),
             exchange_rate: None,
             warnings: Vec::new(),
-            reason: reason(order, ctx.now),
+            reason: reason(order, ctx.now, total),
         };
         if kind == Kind::CreditNote {
             invoice.corrects = corrected(&earlier, &invoice);
@@ -243,10 +243,20 @@ fn only_names_items(changes: &[Posting]) -> bool {
         && !ledger::by_class(changes, Subject::Goodwill).iter().any(Posting::has_amount)
 }
 
-/// Returns why the sale has changed, if it has just done so.
-fn reason(order: &Order, now: Timestamp) -> Option<Reason> {
+/// Returns why the sale has changed, if it has just done so. `total` is that of the document.
+fn reason(order: &Order, now: Timestamp, total: i64) -> Option<Reason> {
     let latest = order.ledger.iter().rfind(|entry| !entry.postings.is_empty())?;
-    (latest.at == now && latest.reason != Reason::Sale).then_some(latest.reason)
+    // Goods that come back after a loss may only move that loss between tax rates, which does not concern the buyer.
+    let moves_loss = total == 0 && matches!(latest.reason, Reason::Return | Reason::Cancellation);
+    let is_written_off = order.adjustments.iter().any(|adjustment| adjustment.reason == Reason::WriteOff);
+    let reason = if moves_loss && is_written_off {
+        Reason::WriteOff
+    } else if moves_loss && order.disputes().any(|dispute| dispute.status.is_lost()) {
+        Reason::Dispute
+    } else {
+        latest.reason
+    };
+    (latest.at == now && reason != Reason::Sale).then_some(reason)
 }
 
 /// Returns the order's invoices that were not replaced, oldest first.

@@ -244,6 +244,18 @@ fn the_total_less_its_adjustments_is_the_net_payment_after_an_edit() {
 }
 
 #[test]
+fn a_return_that_only_moves_a_write_off_between_rates_stays_internal() {
+    let mut desk = selling(2140, Some("reduced"));
+    let order = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("ITEM", 1), ("MUG", 1)]) });
+    ship(&mut desk, order, &[]);
+    transfer(&mut desk, order, 1000);
+    adjust(&mut desk, order, AdjustmentKind::WriteOff);
+    take_back(&mut desk, order, Return);
+    check(&desk, order, &[(Sale, 4120), (WriteOff, -3120), (Return, 0)], &[4120, -3120, 0]);
+    assert!(desk.documents(order)[2].is_internal());
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);
@@ -254,13 +266,7 @@ fn a_late_payment_reverses_a_write_off() {
             .detail
             .contains("write-off")
     );
-    desk.harness.ok(RecordPayment {
-        order,
-        reference: Default::default(),
-        received_on: None,
-        received_at: None,
-        amount: Some(5490),
-    });
+    transfer(&mut desk, order, 5490);
     check(&desk, order, &[(Sale, 5490), (WriteOff, -5490), (Payment, 5490)], &[5490, -5490, 5490]);
     assert_eq!(money(&desk, order), [5490]);
 }
@@ -352,6 +358,16 @@ fn unpaid(price: i64) -> (Desk, OrderId) {
     let order = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("ITEM", 1)]) });
     ship(&mut desk, order, &[]);
     (desk, order)
+}
+
+fn transfer(desk: &mut Desk, order: OrderId, amount: i64) {
+    desk.harness.ok(RecordPayment {
+        order,
+        reference: Default::default(),
+        received_on: None,
+        received_at: None,
+        amount: Some(amount),
+    });
 }
 
 fn adjust(desk: &mut Desk, order: OrderId, kind: AdjustmentKind) {
