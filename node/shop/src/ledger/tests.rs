@@ -13,8 +13,8 @@ use crate::invoice::tests::{buy, by_hand, german_tax, goodwill, sell, ship, shop
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, dashboard_refund, fence, refund_report};
 use crate::order::{
-    AdjustOrder, AdjustmentKind, CancelOrder, ExemptionProof, OpenLedgers, Order, PlaceOrder, RecordPayment,
-    ledgers_are_opened,
+    AdjustOrder, AdjustmentKind, CancelOrder, ExemptionProof, OpenLedgers, Order, PaymentStatus, PlaceOrder,
+    RecordPayment, ledgers_are_opened,
 };
 use crate::payment::{
     self, DisputeStatus, MarkPaid, MarkRefundSent, ObserveDispute, Operation, Provider, RefundStatus, Report,
@@ -253,6 +253,17 @@ fn a_return_that_only_moves_a_write_off_between_rates_stays_internal() {
     take_back(&mut desk, order, Return);
     check(&desk, order, &[(Sale, 4120), (WriteOff, -3120), (Return, 0)], &[4120, -3120, 0]);
     assert!(desk.documents(order)[2].is_internal());
+}
+
+#[test]
+fn an_overpaid_order_stays_paid_when_the_excess_is_returned() {
+    let (mut desk, order) = unpaid(5000);
+    transfer(&mut desk, order, 6000);
+    desk.harness.ok(MarkRefundSent { refund: RefundId::of(order, 1) });
+    assert_eq!(desk.order(order).payment_status(), PaymentStatus::Paid);
+    desk.harness.ok(goodwill(order, Some(100)));
+    desk.harness.ok(MarkRefundSent { refund: RefundId::of(order, 2) });
+    assert_eq!(desk.order(order).payment_status(), PaymentStatus::PartiallyRefunded);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::money::Money;
 use crate::order::{FulfilmentStatus, Order, PaymentStatus, Status};
-use crate::payment::{Provider, RefundState, State};
+use crate::payment::{Provider, Refund, RefundCause, RefundState, State};
 
 impl Order {
     /// Returns the payment status.
@@ -19,12 +19,13 @@ impl Order {
                 && self.refunds.is_empty();
         if captured > 0 && !is_rest_pending {
             let succeeded = self.refunds.iter().filter(|refund| refund.state == RefundState::Succeeded);
-            let refunded: i64 = succeeded.map(|refund| refund.amount).sum();
+            let refunded: i64 = succeeded.clone().map(|refund| refund.amount).sum();
+            let excess: i64 = succeeded.map(|refund| self.excess_in(refund)).sum();
             return if self.balance_due().is_some() {
                 PaymentStatus::PartiallyPaid
             } else if refunded >= captured {
                 PaymentStatus::Refunded
-            } else if refunded > 0 {
+            } else if refunded > excess {
                 PaymentStatus::PartiallyRefunded
             } else if self.unpaid() <= 0 {
                 PaymentStatus::Paid
@@ -37,6 +38,17 @@ impl Order {
             Some((State::Authorized | State::Capturing | State::Voiding, _)) => PaymentStatus::Authorized,
             Some(_) => PaymentStatus::Processing,
         }
+    }
+
+    /// Returns the minor units of a refund that only give back an overpayment, also by repeating a failed refund.
+    fn excess_in(&self, refund: &Refund) -> i64 {
+        let is_excess = |refund: &Refund| refund.cause == RefundCause::PaidTwice;
+        if is_excess(refund) {
+            return refund.amount;
+        }
+        let repeats = refund.repeats.iter().flatten();
+        let of_excess = repeats.filter(|(at, _)| self.refunds.get(usize::from(*at)).is_some_and(is_excess));
+        of_excess.map(|(_, part)| part.total()).sum()
     }
 
     /// Returns the fulfilment status, from shipments and deliveries.
