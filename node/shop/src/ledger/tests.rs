@@ -267,6 +267,21 @@ fn an_overpaid_order_stays_paid_when_the_excess_is_returned() {
 }
 
 #[test]
+fn a_return_is_refunded_when_its_dispute_is_won_after_all() {
+    let (mut desk, order) = paid(5000);
+    ship(&mut desk, order, &[]);
+    decide(&mut desk, order, DisputeStatus::Lost);
+    take_back(&mut desk, order, Return);
+    for _ in 0..2 {
+        decide(&mut desk, order, DisputeStatus::Won);
+    }
+    let sale = [(Sale, 5490), (Dispute, -5490), (Return, 0), (Dispute, 5490), (Refund, -5000)];
+    check(&desk, order, &sale, &[5490, -5490, 5490, -5000]);
+    assert_eq!(money(&desk, order), [5490, -5490, 5490, -5000]);
+    assert_eq!([2, 3].map(|at| desk.documents(order)[at].is_internal()), [true, false]);
+}
+
+#[test]
 fn a_late_payment_reverses_a_write_off() {
     let (mut desk, order) = unpaid(5000);
     adjust(&mut desk, order, AdjustmentKind::WriteOff);

@@ -107,6 +107,9 @@ pub struct Settlement {
     pub gift_card: Option<GiftCardId>,
     /// The new order of an exchange.
     pub exchange: Option<OrderId>,
+    /// What did not go back because a lost dispute had taken the money. It is refunded if the dispute is won after all.
+    #[serde(with = "storage::Since::<10>")]
+    pub withheld: Purpose,
 }
 
 impl Status {

@@ -8,6 +8,7 @@ use crate::payment::{self, Provider, Purpose, RefundReason, Refundable, Refunded
 use crate::pricing::spread;
 use crate::rejection::Rejection;
 use crate::returns::ReturnRefund;
+use crate::version::LEDGER_SINCE;
 
 /// Amounts are in minor units, with tax.
 ///
@@ -34,6 +35,8 @@ pub struct Plan {
     pub(super) assigned: i64,
     /// What all of it is for.
     pub(super) purpose: Purpose,
+    /// As [`Settlement::withheld`](super::Settlement::withheld).
+    pub(super) withheld: Purpose,
 }
 
 impl Plan {
@@ -97,8 +100,19 @@ impl Plan {
         // What the shop keeps comes off each line in proportion, so it stays under that line's tax rate.
         let off_lines = plan.items.total.min(deduction + plan.refunded_before - plan.assigned);
         let amounts = Vec::from_iter(lines.iter().map(|line| line.amount));
-        lines.iter_mut().zip(spread(off_lines, &amounts)).for_each(|(line, share)| line.amount -= share);
+        let shares = spread(off_lines, &amounts);
+        lines.iter_mut().zip(&shares).for_each(|(line, share)| line.amount -= share);
         let shipping = value + plan.assigned - (plan.items.total - off_lines);
+        let has_loss = order.disputes().any(|dispute| dispute.status.is_lost());
+        if active_version >= LEDGER_SINCE && has_loss && plan.refunded_before > plan.assigned {
+            let unpaid = lines.iter().zip(spread(off_lines - deduction, &shares));
+            plan.withheld = Purpose {
+                lines: unpaid.map(|(line, amount)| RefundedLine { quantity: 0, amount, ..*line }).collect(),
+                shipping: plan.shipping - shipping,
+                reason: Some(RefundReason::Returned),
+                ..Purpose::default()
+            };
+        }
         plan.purpose =
             Purpose { lines, shipping, reason: Some(RefundReason::Returned), ..Purpose::default() };
         Ok(plan)

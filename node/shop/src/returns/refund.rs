@@ -75,6 +75,7 @@ impl ReturnRefund {
             deduction: self.deduction,
             gift_card,
             exchange: placed.map(|(new, _)| new),
+            withheld: plan.withheld,
         });
         payment::ask_for_less(ctx, draft);
         complete_if_done(ctx, draft);

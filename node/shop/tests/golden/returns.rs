@@ -27,6 +27,7 @@ fn returns() {
         received_at: Some(at),
         earlier_refunds: 1,
         settlement: Some(Settlement {
+            withheld: Default::default(),
             at,
             credit: Purpose { lines, ..Purpose::default() },
             refunds: 1..3,

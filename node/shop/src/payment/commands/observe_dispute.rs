@@ -5,14 +5,15 @@ use super::quarantine::{Stranger, quarantine};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
-use crate::ids::PaymentId;
+use crate::ids::{OrderId, PaymentId};
 use crate::ledger::Standing;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::settle::{give_back, refundable};
+use crate::payment::settle::{give_back, give_back_of_all, refundable};
 use crate::payment::{
-    self, Dispute, DisputeChanged, DisputeLosses, Loss, Mismatch, OpenDisputes, Provider, RefundCause,
+    self, Dispute, DisputeChanged, DisputeLosses, Loss, MAX_REFUNDS, Mismatch, OpenDisputes, Provider,
+    Purpose, RefundCause, still_owed,
 };
 use crate::rejection::Halt;
 use crate::tables::Present;
@@ -90,10 +91,14 @@ impl Execute for ObserveDispute {
         } else {
             ctx.tx.delete::<OpenDisputes>(&order_id)?;
         }
-        if amount.amount < 0 && ctx.active_version >= LEDGER_SINCE {
+        let is_regained = amount.amount < 0 && ctx.active_version >= LEDGER_SINCE;
+        if is_regained {
             refund_canceled(ctx, &mut draft, position, -amount.amount)?;
         }
         draft.save(ctx)?;
+        if is_regained {
+            refund_returned(ctx, order_id, -amount.amount)?;
+        }
         Ok(Outcome::Payment(payment::Outcome::Changed(order_id)))
     }
 }
@@ -110,4 +115,33 @@ fn refund_canceled(
     }
     let beyond_sale = (-Standing::of(&draft.order).goodwill).min(regained).min(refundable(draft, position));
     give_back(ctx, draft, position, beyond_sale, RefundCause::LateMoney).map(drop)
+}
+
+/// Refunds what returns have withheld. This is a change of its own, so that the buyer gets its credit note, while the
+/// reversal of the chargeback stays internal.
+fn refund_returned(ctx: &mut Ctx<'_, '_>, id: OrderId, regained: i64) -> Result<(), Halt> {
+    let mut draft = Draft::load(ctx, id)?;
+    let failed: i64 = still_owed(&draft.order).iter().map(Purpose::total).sum();
+    let (first, mut left) = (draft.order.refunds.len(), regained.min(draft.order.refundable() - failed));
+    for at in 0..draft.order.returns.len() {
+        let order = &mut draft.order;
+        // The report is a fact, so the limit of refunds must not reject it.
+        if left <= 0 || order.refunds.len() + order.attempts.len() > MAX_REFUNDS {
+            break;
+        }
+        let Some(settlement) = &mut order.returns[at].settlement else { continue };
+        let mut owed = settlement.withheld.take(left.min(settlement.withheld.total()));
+        // Staff may have refunded some of it from another payment.
+        owed.shipping = owed.shipping.min(order.refundable_shipping());
+        for part in &mut owed.lines {
+            let charged = order.lines.get(usize::from(part.line)).map_or(0, |line| line.total);
+            part.amount = part.amount.min((charged - order.refunded_amount(part.line)).max(0));
+        }
+        left -= owed.total();
+        give_back_of_all(ctx, &mut draft, owed.total(), RefundCause::Requested, Some(owed))?;
+    }
+    if draft.order.refunds.len() > first {
+        draft.save(ctx)?;
+    }
+    Ok(())
 }
