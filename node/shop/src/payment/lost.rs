@@ -18,10 +18,21 @@ use crate::settings::settings;
 
 /// The failure code of a placeholder.
 const LOST: &str = "lost_in_restore";
+/// The failure code of a placeholder whose payment was refunded while it was unmatched. No order takes that payment.
+const REFUNDED: &str = "lost_and_refunded";
 
 impl Attempt {
     pub(super) fn is_placeholder(&self) -> bool {
+        matches!(self.failure.as_deref(), Some(LOST | REFUNDED))
+    }
+
+    /// Returns whether it is a placeholder that can still become the lost payment.
+    pub(super) fn is_recoverable(&self) -> bool {
         self.failure.as_deref() == Some(LOST)
+    }
+
+    pub(super) fn mark_lost_and_refunded(&mut self) {
+        self.failure = Some(REFUNDED.to_owned());
     }
 }
 

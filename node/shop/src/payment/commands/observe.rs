@@ -86,8 +86,9 @@ impl Observer {
             {
                 return Ok(Outcome::Payment(payment::Outcome::NothingNew));
             }
+            let is_recoverable = draft.order.attempts[position].is_recoverable();
             match lost::attempt(ctx, &draft.order, self.provider, report)? {
-                Some(attempt) if !is_resolved(ctx, self.provider, &report.object)? => {
+                Some(attempt) if is_recoverable && !is_resolved(ctx, self.provider, &report.object)? => {
                     draft.order.attempts[position] = attempt
                 }
                 _ => return quarantine(ctx, Mismatch::NoSuchPayment, &stranger),
@@ -221,7 +222,10 @@ impl Observer {
         };
         let position = match self.place_refund(ctx, &mut draft, report)? {
             Ok(position) => position,
-            Err(why) => return unplaced(ctx, why),
+            Err(why) => {
+                self.note_refund_of_lost_payment(ctx, draft, report)?;
+                return unplaced(ctx, why);
+            }
         };
         let refund_id = RefundId::of(order, position as u8 + 1);
         let currency = draft.order.currency;
@@ -254,6 +258,26 @@ impl Observer {
         emit_refund_change(ctx, payment, refund_id, report, next);
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(refund_id.order())))
+    }
+
+    /// The provider still reports a refunded payment as captured, so its placeholder has to remember the refund.
+    fn note_refund_of_lost_payment(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        mut draft: Draft,
+        report: &RefundReport,
+    ) -> Result<(), Halt> {
+        if let Some((payment, object)) = &report.payment
+            && report.status != RefundStatus::Failed
+            && let Some(attempt) =
+                draft.order.attempts.get_mut(usize::from(payment.ordinal()).wrapping_sub(1))
+            && attempt.is_recoverable()
+            && was_listed(ctx, self.provider, object)?
+        {
+            attempt.mark_lost_and_refunded();
+            draft.save(ctx)?;
+        }
+        Ok(())
     }
 
     /// Returns the position of the reported refund in its order, which adopts one that it does not know.

@@ -215,3 +215,20 @@ fn a_new_refund_does_not_take_the_failure_of_a_lost_one() {
     desk.observe(Report::Refund(failed), Source::Poll);
     check(&desk, payment, &[(500, Created)], 1);
 }
+
+#[test]
+fn a_repeated_edit_takes_its_lost_payment_unless_that_was_refunded() {
+    for (is_refunded, due, unmatched) in [(false, 0, 0), (true, 4_500, 2)] {
+        let (mut desk, first) = paid();
+        let (order, lost) = (first.order(), PaymentId::of(first.order(), 2));
+        desk.harness.ok(RecordRestore { moment: desk.harness.now(), report: String::new() });
+        desk.observe(report(lost, PaymentStatus::Captured, 4_500), Source::Webhook);
+        if is_refunded {
+            hear(&mut desk, lost, None, "re_lost", 4_500);
+        }
+        desk.harness.ok(edit(order, &[("POT-1", 1)], &[]));
+        desk.observe(report(lost, PaymentStatus::Captured, 4_500), Source::Webhook);
+        assert_eq!(desk.order(order).due(), due);
+        check(&desk, first, &[], unmatched);
+    }
+}
