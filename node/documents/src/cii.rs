@@ -268,7 +268,10 @@ impl Cii<'_> {
         let Self { invoice, texts, .. } = self;
         let (total, open, currency) =
             (invoice.total().amount, invoice.open_amount(), invoice.currency.as_str());
-        let taxes = self.breakdowns.iter().map(|part| {
+        // A payment on account makes tax chargeable (BT-7). Only one breakdown may have that date (CII-SR-461).
+        let first_taxed = self.breakdowns.iter().position(|part| part.tax != 0);
+        let taxes = self.breakdowns.iter().enumerate().map(|(at, part)| {
+            let tax_point = invoice.prepaid_on.filter(|_| first_taxed == Some(at));
             let parts = [
                 self.amount("CalculatedAmount", part.tax),
                 text("TypeCode", "VAT"),
@@ -276,6 +279,7 @@ impl Cii<'_> {
                 self.amount("BasisAmount", part.net),
                 text("CategoryCode", part.category.code()),
                 optional("ExemptionReasonCode", part.category.reason_code()),
+                ram("TaxPointDate", [date_string("udt:DateString", tax_point)]),
                 percent(part.category, part.rate),
             ];
             ram("ApplicableTradeTax", parts)
@@ -378,8 +382,12 @@ fn percent(category: Category, millionths: i64) -> String {
 }
 
 fn date(name: &str, prefix: &str, date: Option<Date>) -> String {
+    ram(name, [date_string(&format!("{prefix}:DateTimeString"), date)])
+}
+
+fn date_string(name: &str, date: Option<Date>) -> String {
     let digits = date.map(|date| date.to_string().replace('-', "")).unwrap_or_default();
-    ram(name, [element(&format!("{prefix}:DateTimeString"), r#" format="102""#, &digits)])
+    element(name, r#" format="102""#, &digits)
 }
 
 fn optional(name: &str, value: Option<&str>) -> String {

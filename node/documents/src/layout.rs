@@ -170,6 +170,7 @@ impl Sheet<'_> {
                 texts.say("Date of supply", "Lieferdatum"),
                 invoice.supplied_on.map(|day| texts.date(day)).or(not_shipped),
             ),
+            (texts.say("Date of payment", "Zahlungseingang"), invoice.prepaid_on.map(|day| texts.date(day))),
             (
                 texts.say("Order", "Bestellung"),
                 Some(format!("{} · {}", invoice.order_number, texts.date(invoice.ordered_on))),

@@ -97,6 +97,7 @@ fn invoice() -> Invoice {
         payment_means: None,
         replaces: Vec::new(),
         exchange_rate: None,
+        prepaid_on: None,
         reason: None,
         warnings: Vec::new(),
     }

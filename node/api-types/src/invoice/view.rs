@@ -37,6 +37,10 @@ pub struct InvoiceView {
     /// The day of the latest shipment, or of the payment if there is nothing to ship. Null if nothing had shipped yet.
     #[schema(format = Date)]
     pub supplied_on: Option<String>,
+    /// The day on which goods that had not shipped were paid. Omitted on other documents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date)]
+    pub prepaid_on: Option<String>,
     /// The invoices that a credit note corrects.
     pub corrects: Vec<InvoiceReferenceView>,
     /// The invoices that an invoice replaces.
@@ -188,6 +192,7 @@ impl InvoiceView {
             order_id: invoice.order,
             order_number: invoice.order_number,
             supplied_on: invoice.supplied_on.map(|day| day.to_string()),
+            prepaid_on: invoice.prepaid_on.map(|day| day.to_string()),
             corrects: invoice.corrects.iter().map(reference).collect(),
             replaces: invoice.replaces.iter().map(reference).collect(),
             language: invoice.language.clone(),

@@ -148,6 +148,7 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         payment_means: None,
         replaces: Vec::new(),
         exchange_rate: None,
+        prepaid_on: None,
         reason: None,
         warnings: Vec::new(),
     })

@@ -130,3 +130,15 @@ fn an_invoice_warns_of_a_missing_number_or_rate_only_where_it_needs_one() {
     check("PL", "00-001", &[]);
     check("CH", "8001", &[]);
 }
+
+#[test]
+fn prepaid_goods_have_the_date_of_their_payment_which_a_replacement_keeps() {
+    let mut desk = open(german_tax(true));
+    let order = desk.place(to_berlin(&[("MUG", 1)]));
+    desk.pay(order);
+    desk.harness.pass_millis(40 * DAY);
+    desk.harness.ok(IssueInvoice { order, replace: true });
+    let documents = desk.documents(order);
+    let dates = [0, 2].map(|at| (documents[at].supplied_on, documents[at].prepaid_on));
+    assert_eq!(dates, [(None, Some(documents[0].date)); 2]);
+}

@@ -183,6 +183,7 @@ impl Issuer<'_> {
             payment_means: None,
             replaces: Vec::new(),
             exchange_rate: None,
+            prepaid_on: None,
             warnings: Vec::new(),
             reason: reason(order, ctx.now, total),
         };
@@ -212,6 +213,13 @@ impl Issuer<'_> {
                     None => content::supplied_without_shipment(&*ctx.tx, order, &offsets, first_date)?,
                     known => known,
                 };
+            if kind == Kind::Invoice && invoice.supplied_on.is_none() && !invoice.settled.is_empty() {
+                let payments = order
+                    .ledger
+                    .iter()
+                    .filter(|entry| entry.reason == Reason::Payment && entry.money.is_some());
+                invoice.prepaid_on = payments.map(|entry| entry.at).max().map(|at| offsets.date(at));
+            }
             let rules = ctx.rules.get(&*ctx.tx)?;
             local_tax::add(&mut invoice, original, rules.tax.as_ref(), &self.settings.exchange_rates);
         }

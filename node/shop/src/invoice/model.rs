@@ -111,6 +111,10 @@ pub struct Invoice {
     /// The change of the sale that has caused the document.
     #[serde(with = "Since::<10>")]
     pub reason: Option<Reason>,
+    /// The day of the payment on account, which takes the place of `supplied_on` on an invoice for goods that have not
+    /// shipped (Directive 2006/112/EC, Article 226(7)).
+    #[serde(with = "Since::<10>")]
+    pub prepaid_on: Option<Date>,
 }
 
 storage::versioned!(Invoice, 1);

@@ -89,6 +89,7 @@ fn credit_note() -> Invoice {
         payment_means: None,
         replaces: Vec::new(),
         exchange_rate: None,
+        prepaid_on: None,
         reason: None,
         warnings: Vec::new(),
     }
@@ -135,6 +136,7 @@ fn invoice() {
         payment_means: Some(PaymentMeans::Online),
         replaces: credit_note().corrects,
         exchange_rate: Some(rate),
+        prepaid_on: Some(day(2)),
         warnings: vec![
             Warning::MissingRegistrationNumber,
             Warning::MissingExchangeRate,
