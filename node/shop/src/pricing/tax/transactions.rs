@@ -11,7 +11,7 @@ use super::TaxReason;
 use super::problems::{self, TaxProblemKind};
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
-use crate::ledger::Reason;
+use crate::ledger::{self, Posting, Subject};
 use crate::money::Currency;
 use crate::order::{Order, Status};
 use crate::payment::{Provider, RefundState, is_to_send, test_money};
@@ -168,6 +168,23 @@ fn undone(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
     if is_exempt || matches!(order.status, Status::Canceled | Status::Expired) {
         return (parts, whole);
     }
+    if order.ledger.is_empty() {
+        return undone_without_ledger(order, sold);
+    }
+    let left = ledger::without_gift_cards(order, ledger::balance(&order.ledger));
+    let subjects = (0..=u8::MAX).map(Subject::Item).take(sold.len() - 1).chain([Subject::Shipping]);
+    for (part, subject) in parts.iter_mut().zip(subjects) {
+        let kept: i64 = left.iter().filter(|posting| posting.subject == subject).map(Posting::total).sum();
+        *part = (*part - kept).max(0);
+    }
+    let known = parts.iter().sum::<i64>();
+    (parts, known.max(whole - ledger::total(&left)))
+}
+
+/// As [`undone`], for an order from before active version 10, whose results must stay as they were released.
+fn undone_without_ledger(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
+    let mut parts: Vec<i64> = sold.iter().map(|share| share.total).collect();
+    let whole: i64 = parts.iter().sum();
     let shipping = parts.last().copied().unwrap_or(0);
     let lines = order.lines.iter().map(|line| if line.is_gift_card() { 0 } else { line.total });
     for (part, left) in parts.iter_mut().zip(lines.chain([shipping])) {
@@ -186,11 +203,9 @@ fn undone(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
     }
     // Money beyond the order's total went back for canceled units, or was paid twice. A paid order may also have captured
     // less than its total, if the rest was too small to charge.
-    // What a return or an adjustment took off the amount due counts as paid and refunded.
-    let (total, credited) = (order.totals.total, order.credited() + order.bad_debt());
-    let disputes = order.ledger.iter().filter(|entry| entry.reason == Reason::Dispute);
-    let lost: i64 = disputes.filter_map(|entry| entry.money).map(|money| -money.amount).sum();
-    let (captured, refunding) = (order.captured() + credited, order.refunding() + credited + lost);
+    // What a return took off the amount due counts as paid and refunded.
+    let (total, credited) = (order.totals.total, order.credited());
+    let (captured, refunding) = (order.captured() + credited, order.refunding() + credited);
     let is_all = order.is_paid() && refunding >= captured;
     let refunded = refunding - (captured - total).max(0);
     // Gift cards are no part of the sale.

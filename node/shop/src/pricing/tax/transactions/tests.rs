@@ -133,3 +133,20 @@ fn a_refused_call_is_given_up_after_three_days() {
     shop.harness.pass_millis(DAY_MILLIS);
     assert_eq!(recent(&shop.harness.view(), shop.harness.now()).unwrap(), []);
 }
+
+#[test]
+fn reversals_follow_the_ledger_in_which_a_failed_refund_stays_owed() {
+    for status in [RefundStatus::Succeeded, RefundStatus::Failed] {
+        let (mut shop, order) = sell(9);
+        report(&mut shop, order, Ok("tax_1"));
+        shop.harness.active_version = crate::version::LEDGER_SINCE;
+        shop.harness.ok(RefundOrder { order, amount: Some(1100), items: Default::default() });
+        shop.observe(refund_report(RefundId::of(order, 1), status, 1100), Source::Webhook);
+        let TaxRequest::Reverse { shares, .. } = call(&shop, order).unwrap().request else {
+            panic!("no reversal")
+        };
+        assert_eq!((shares[0].total, shares[0].tax), (1100, 100));
+        report(&mut shop, order, Ok("tax_2"));
+        assert_eq!(call(&shop, order), None);
+    }
+}
