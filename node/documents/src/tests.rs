@@ -413,3 +413,10 @@ fn foreign_vat_is_stated_under_the_local_number_and_in_the_local_currency() {
     assert_has(&pages(&invoice)[0], &["GB123456789 (GB)", "3.17 (1 EUR = 0.85 GBP)"]);
     assert_has(&xml(&invoice).unwrap(), &[r#""VA">GB123456789<"#, "TaxCurrencyCode>GBP<", r#""GBP">3.17<"#]);
 }
+
+#[test]
+fn a_payment_on_account_is_dated_once() {
+    let prepaid = Invoice { supplied_on: None, prepaid_on: Some(DAY), ..invoice() };
+    assert_has(&pages(&prepaid)[0], &["Not yet shipped", "Date of payment"]);
+    assert_eq!(xml(&prepaid).unwrap().matches("<ram:TaxPointDate>").count(), 1);
+}

@@ -27,13 +27,13 @@ fn returns() {
         received_at: Some(at),
         earlier_refunds: 1,
         settlement: Some(Settlement {
-            withheld: Default::default(),
             at,
             credit: Purpose { lines, ..Purpose::default() },
             refunds: 1..3,
             deduction: 50,
             gift_card: Some(card),
             exchange: Some(new),
+            withheld: Purpose::default(),
         }),
     });
     let texts = Texts {
@@ -52,7 +52,10 @@ fn returns() {
         is_withdrawal: true,
         is_passing: false,
     };
-    let withdrawn = shop::order::Order { has_withdrawal: true, ..returned.clone() };
+    let mut withdrawn = shop::order::Order { has_withdrawal: true, ..returned.clone() };
+    if let Some(settlement) = &mut withdrawn.returns[0].settlement {
+        settlement.withheld.shipping = 490;
+    }
     let golden = vec![
         value("Texts", &texts),
         value("StoredSettings", &StoredSettings { settings, revision: 300 }),
