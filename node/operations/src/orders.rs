@@ -88,6 +88,8 @@ operations! { "orders":
     /// The order's amounts never change. An address for which the tax or the shipping would differ is rejected with
     /// `conflict`, unless `keep_amounts` is true. From active version 10, an address that changes how or where the order
     /// is taxed is always rejected. Requires active version 9.
+    ///
+    /// For an order with gift cards, a new email address also requires `payments:write`, and a recent sign-in of staff.
     CorrectOrderContact: PATCH "/admin/v1/orders/{id}/contact", Policy::only(OrdersWrite).conditional(),
         (Named<OrderId>, Patch<ContactPatch>) -> 204 "The order was corrected";
 

@@ -79,6 +79,11 @@ async fn joined(harness: &Harness, email: &str, role: &str) -> Member {
     }
 }
 
+/// Returns the header with the session of a new member.
+pub async fn session_of_role(harness: &Harness, role: &str) -> String {
+    joined(harness, &format!("{role}@example.com"), role).await.session
+}
+
 async fn sign_in(harness: &Harness, body: &Value) -> TestResponse {
     harness.call("POST /admin/v1/session", &[], &body.to_string()).await
 }

@@ -9,10 +9,12 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::StaffId;
 use crate::money::Money;
+use crate::order::{Line, Order};
+use crate::payment::Provider;
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
 use crate::user::Scope;
-use crate::version::GIFT_CARD_LIMIT_SINCE;
+use crate::version::{BOUGHT_CARDS_LIMIT_SINCE, GIFT_CARD_LIMIT_SINCE};
 use crate::{staff, table};
 
 const PERIOD_MILLIS: u64 = 24 * 60 * 60 * 1_000;
@@ -68,4 +70,34 @@ pub(super) fn count(ctx: &mut Ctx<'_, '_>, card: Money) -> Result<(), Halt> {
         ctx.tx.put::<IssuedByMember>(&member, &issued)?;
     }
     Ok(())
+}
+
+/// Counts the gift cards that a further manual payment of `amount` buys. A worker issues them, but only the sender's word
+/// says that the money exists.
+pub(super) fn count_payment(ctx: &mut Ctx<'_, '_>, order: &Order, amount: i64) -> Result<(), Halt> {
+    let cards: i64 = order.gift_card_lines().map(|(_, line)| unissued(line)).sum();
+    let manual = order.attempts.iter().filter(|attempt| attempt.provider == Provider::Manual);
+    let counted: i64 = manual.map(|attempt| attempt.captured).sum();
+    count_bought(ctx, Money::new(amount.min(cards - counted), order.currency))
+}
+
+/// Counts the gift cards that will go to the order's new email address, as resending them there would.
+pub(crate) fn count_new_address(ctx: &mut Ctx<'_, '_>, order: &Order) -> Result<(), Halt> {
+    let for_buyer = order
+        .gift_card_lines()
+        .filter(|(position, _)| order.recipient(*position).is_none_or(|recipient| recipient.email.is_none()));
+    count_bought(ctx, Money::new(for_buyer.map(|(_, line)| unissued(line)).sum(), order.currency))
+}
+
+fn count_bought(ctx: &mut Ctx<'_, '_>, cards: Money) -> Result<(), Halt> {
+    if ctx.active_version >= BOUGHT_CARDS_LIMIT_SINCE && cards.amount > 0 {
+        count(ctx, cards)
+    } else {
+        Ok(())
+    }
+}
+
+/// Returns the value of a line's cards that are not issued. An expired order has them too, because a payment can reopen it.
+fn unissued(line: &Line) -> i64 {
+    (line.subtotal - line.unit_price * line.issued_cards().len() as i64).max(0)
 }

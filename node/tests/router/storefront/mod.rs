@@ -6,6 +6,7 @@ mod checkout;
 mod drafts;
 mod examples;
 mod found;
+mod limits;
 mod withdrawal;
 
 use std::collections::BTreeMap;

@@ -6,6 +6,7 @@ use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
 use crate::order::{self, Corrected, Order};
+use crate::payment::gift_card_limit;
 use crate::pricing::tax::TaxProvider;
 use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
 use crate::private::Private;
@@ -55,6 +56,9 @@ impl Execute for CorrectContact {
         let after = places([&shipping_address, &billing_address]);
         if before != after && (!self.keep_amounts || ctx.active_version >= SAME_TAX_SINCE) {
             check_amounts(ctx, &draft.order, &before, &after, self.keep_amounts)?;
+        }
+        if email != personal.email {
+            gift_card_limit::count_new_address(ctx, &draft.order)?;
         }
         let fields = [
             ("email", email != personal.email),

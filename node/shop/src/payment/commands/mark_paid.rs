@@ -60,6 +60,7 @@ impl MarkPaid {
         let currency = draft.order.currency;
         let asked = &draft.order.attempts[position];
         let gained = amount.unwrap_or(asked.amount);
+        payment::gift_card_limit::count_payment(ctx, &draft.order, gained)?;
         let leaves_rest = asks_for_rest && gained < asked.amount;
         if leaves_rest {
             check_room(&draft)?;
