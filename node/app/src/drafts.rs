@@ -167,7 +167,7 @@ pub async fn find_payment_link(call: &Call, id: OrderId) -> Result<ReadResult<Pa
     require_storefront(call)?;
     call.read_records(|view| {
         let order = order::queries::get(view, id)?.ok_or_else(order_not_found)?;
-        Ok(link(call, id, order.payable_until()?))
+        Ok(link(call, id, &order, order.payable_until()?))
     })
     .await
 }
@@ -205,12 +205,12 @@ fn require_storefront(call: &Call) -> Result<(), Problem> {
 
 fn link_if_held(call: &Call, id: OrderId, order: &Order) -> Option<PaymentLink> {
     match order.hold {
-        Hold::Active { expires_at } => Some(link(call, id, expires_at)),
+        Hold::Active { expires_at } => Some(link(call, id, order, expires_at)),
         Hold::Committed | Hold::Released | Hold::Expired => None,
     }
 }
 
-fn link(call: &Call, id: OrderId, expires_at: Timestamp) -> PaymentLink {
-    let (base, token) = (&call.app.public_base, call.app.keys.guests.for_order(id));
+fn link(call: &Call, id: OrderId, order: &Order, expires_at: Timestamp) -> PaymentLink {
+    let (base, token) = (&call.app.public_base, call.app.keys.guests.for_link(id, order.link_generation));
     PaymentLink { url: Private(format!("{base}/orders/{id}/{token}")), expires_at }
 }

@@ -26,8 +26,14 @@ impl GuestTokens {
         Ok(Self { orders: seal.derive(Purpose::OrderToken)?, carts: seal.derive(Purpose::CartToken)? })
     }
 
+    /// Returns the token of an order that was just placed.
     pub fn for_order(&self, order: OrderId) -> String {
-        URL_SAFE_NO_PAD.encode(self.orders.sign(&order.0))
+        self.for_link(order, 0)
+    }
+
+    /// Returns the token of an order with this `link_generation`.
+    pub fn for_link(&self, order: OrderId, generation: u32) -> String {
+        URL_SAFE_NO_PAD.encode(self.orders.sign(&signed(order, generation)))
     }
 
     pub fn for_cart(&self, cart: CartId) -> String {
@@ -35,14 +41,23 @@ impl GuestTokens {
     }
 
     /// In constant time.
-    pub fn opens_order(&self, order: OrderId, token: &str) -> bool {
-        URL_SAFE_NO_PAD.decode(token).is_ok_and(|tag| self.orders.verify(&order.0, &tag))
+    pub fn opens_order(&self, order: OrderId, generation: u32, token: &str) -> bool {
+        URL_SAFE_NO_PAD.decode(token).is_ok_and(|tag| self.orders.verify(&signed(order, generation), &tag))
     }
 
     /// In constant time.
     pub fn opens_cart(&self, cart: CartId, token: &str) -> bool {
         URL_SAFE_NO_PAD.decode(token).is_ok_and(|tag| self.carts.verify(&cart.0, &tag))
     }
+}
+
+/// The first link signs only the id, so the links that earlier releases have sent stay valid.
+fn signed(order: OrderId, generation: u32) -> Vec<u8> {
+    let mut bytes = order.0.to_vec();
+    if generation > 0 {
+        bytes.extend(generation.to_be_bytes());
+    }
+    bytes
 }
 
 #[cfg(test)]
@@ -60,13 +75,14 @@ mod tests {
         });
         let (order, cart) = (OrderId([1; 16]), CartId([1; 16]));
         let token = one.for_order(order);
-        assert!(one.opens_order(order, &token));
-        assert!(!one.opens_order(OrderId([2; 16]), &token));
-        assert!(!other.opens_order(order, &token));
+        assert!(one.opens_order(order, 0, &token));
+        assert!(!one.opens_order(OrderId([2; 16]), 0, &token));
+        assert!(!one.opens_order(order, 1, &token) && one.opens_order(order, 1, &one.for_link(order, 1)));
+        assert!(!other.opens_order(order, 0, &token));
         assert!(!one.opens_cart(cart, &token), "the same bytes under another purpose");
         assert!(one.opens_cart(cart, &one.for_cart(cart)));
         for wrong in ["", "x", &token[1..], &format!("{token}A")] {
-            assert!(!one.opens_order(order, wrong), "{wrong}");
+            assert!(!one.opens_order(order, 0, wrong), "{wrong}");
         }
     }
 }

@@ -90,6 +90,7 @@ operations! { "orders":
     /// is taxed is always rejected. Requires active version 9.
     ///
     /// For an order with gift cards, a new email address also requires `payments:write`, and a recent sign-in of staff.
+    /// From active version 10, a new email address ends the order's link and its `order_token`.
     CorrectOrderContact: PATCH "/admin/v1/orders/{id}/contact", Policy::only(OrdersWrite).conditional(),
         (Named<OrderId>, Patch<ContactPatch>) -> 204 "The order was corrected";
 

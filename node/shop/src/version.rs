@@ -122,6 +122,8 @@ pub const OUTSIDE_REFUNDS_SINCE: u32 = 10;
 pub const SAME_TAX_SINCE: u32 = 10;
 /// A role's limit on gift cards covers those of an order that a member marks as paid, or sends to another address.
 pub const BOUGHT_CARDS_LIMIT_SINCE: u32 = 10;
+/// A correction of an order's email address ends the order's link.
+pub const NEW_LINKS_SINCE: u32 = 10;
 /// Goods that were refunded before they shipped can only be canceled.
 pub const REFUNDED_GOODS_SINCE: u32 = 10;
 /// Stripe's test mode and the returns of test orders are test money, which no order mixes with real money.

@@ -10,6 +10,7 @@ use shopnode_api_types::{Cursor, Page, Sort};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 
 use super::{current_customer, customer_not_found};
+use crate::orders::is_current_token;
 
 /// Returns a page of the customer's own orders.
 ///
@@ -36,7 +37,8 @@ pub async fn own_orders(call: &Call, query: &MyOrdersQuery) -> Result<ReadResult
 /// `not_found` if the token is wrong and the order has another email address, and as [`Call::submit`].
 pub async fn claim(call: &Call, order: OrderId, token: Option<&str>) -> Result<CommandResult, Problem> {
     let customer = current_customer(call)?;
-    let has_token = token.is_some_and(|token| call.app.keys.guests.opens_order(order, token));
+    // A claim lasts, so a node that is behind must not accept a link that has ended.
+    let has_token = is_current_token(&call.linearizable(), order, token).await?;
     call.execute(ClaimOrder { order, customer, has_token }, call.no_body()).await
 }
 

@@ -44,12 +44,18 @@ pub(crate) async fn caller(call: &Call, id: OrderId, scope: Scope) -> Result<Cal
         return Ok(Caller::Shopper(Some(client)));
     }
     let token = call.headers.get(ORDER_TOKEN).and_then(|value| value.to_str().ok());
-    let opened = token.is_some_and(|token| call.app.keys.guests.opens_order(id, token));
+    let opened = is_current_token(call, id, token).await?;
     if opened || is_own(call, id).await? { Ok(Caller::Shopper(None)) } else { Err(order_not_found()) }
 }
 
-/// Returns whether the order belongs to the signed-in customer. An order never moves to another customer, so the result
-/// stays true.
+/// Returns whether the token is that of the order's current link.
+pub(crate) async fn is_current_token(call: &Call, id: OrderId, token: Option<&str>) -> Result<bool, Problem> {
+    let Some(token) = token else { return Ok(false) };
+    let generation = call.read_records(|view| Ok(queries::link_generation(view, id)?)).await?.value;
+    Ok(call.app.keys.guests.opens_order(id, generation, token))
+}
+
+/// Returns whether the order belongs to the signed-in customer.
 async fn is_own(call: &Call, id: OrderId) -> Result<bool, Problem> {
     let Some(customer) = call.principal.customer() else { return Ok(false) };
     let found = call.read_records(|view| Ok(order::queries::get(view, id)?)).await?.value;

@@ -100,7 +100,7 @@ async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, P
             let Some(order) = queries::get(view, id)? else { continue };
             rows.push(Row {
                 number: order.number,
-                url: link(id),
+                url: link(id, order.link_generation),
                 created_at: order.created_at,
                 total: order.total(),
                 status: progress(&order, Deliveries::of(view, &order)?.of_order()),

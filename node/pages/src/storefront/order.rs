@@ -175,7 +175,7 @@ pub(super) struct Opened {
     path: String,
 }
 
-/// Returns a call that may use an order as its guest does.
+/// Returns a call that may use a new order as its guest does.
 pub fn with_token(call: &Call, order: OrderId) -> Call {
     let token = HeaderValue::try_from(call.app.keys.guests.for_order(order));
     call.with_header(ORDER_TOKEN, token.unwrap_or(HeaderValue::from_static("")))
@@ -289,12 +289,19 @@ impl Opened {
         call: &Call,
         Path((id, token)): Link,
     ) -> Result<Option<Opened>, Problem> {
-        let Some(id) = id.parse().ok().filter(|id| call.app.keys.guests.opens_order(*id, &token)) else {
+        let (Ok(id), Ok(header)) = (id.parse::<OrderId>(), HeaderValue::from_str(&token)) else {
             return Ok(None);
         };
         let order = call.read_records(|view| Ok(queries::get(view, id)?)).await?.value;
+        let order = order.filter(|order| call.app.keys.guests.opens_order(id, order.link_generation, &token));
         let path = format!("/orders/{id}/{token}");
-        Ok(order.map(|order| Opened { visit: visit.clone(), call: with_token(call, id), id, order, path }))
+        Ok(order.map(|order| Opened {
+            visit: visit.clone(),
+            call: call.with_header(ORDER_TOKEN, header),
+            id,
+            order,
+            path,
+        }))
     }
 
     /// Reads the order again until its payment is in none of these states, or the time is over.

@@ -325,13 +325,13 @@ fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
     Ok(seen?.value.map(|frame| frame.with_accounts(app.customers_sign_in())))
 }
 
-/// Returns a function that makes the path of an order's page, if the shop serves its own storefront.
+/// Returns a function that makes the path of an order's page from its id and `link_generation`, if the shop serves its own storefront.
 pub fn order_link(
     app: &App,
     language: Language,
-) -> Result<impl Fn(OrderId) -> Option<String> + use<>, Problem> {
+) -> Result<impl Fn(OrderId, u32) -> Option<String> + use<>, Problem> {
     let (frame, tokens) = (frame_of(app, language)?, app.keys.guests.clone());
-    Ok(move |order| Some(frame.as_ref()?.order_path(order, &tokens.for_order(order))))
+    Ok(move |order, generation| Some(frame.as_ref()?.order_path(order, &tokens.for_link(order, generation))))
 }
 
 /// The storefront's frame for the account and sign-in pages, as HTML. It is always the built-in theme's, so no theme can

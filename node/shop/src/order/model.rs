@@ -201,12 +201,16 @@ pub struct Order {
     pub ledger: Vec<ledger::Entry>,
     /// Whether it is a free exchange of a test order, which has no payment to mark it as a test.
     pub is_test_exchange: bool,
+    /// Counts the links that have ended. The order's token depends on it.
+    pub link_generation: u32,
+    /// Whether its customer has added it to their account after it was placed.
+    pub is_claimed: bool,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
     returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
-    is_test_exchange since 10);
+    is_test_exchange since 10, link_generation since 10, is_claimed since 10);
 
 storage::versioned!(Order, 1);
 

@@ -36,6 +36,11 @@ pub fn get(read: &dyn ReadBytes, id: OrderId) -> Result<Option<Order>, Fault> {
     read.get::<Orders>(&id)
 }
 
+/// Returns an order's [`Order::link_generation`]. An order that this node does not have yet is new.
+pub fn link_generation(read: &dyn ReadBytes, id: OrderId) -> Result<u32, Fault> {
+    Ok(get(read, id)?.map_or(0, |order| order.link_generation))
+}
+
 impl Filter {
     /// Returns the range of a table that the filter accepts, in the order of placing, after the last order of
     /// the previous page.

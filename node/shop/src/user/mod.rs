@@ -31,6 +31,7 @@ pub use outcome::Outcome;
 pub use outside_account::{
     MAX_OUTSIDE_ACCOUNTS, OutsideAccount, OutsideAccounts, OutsideAccountsByCustomer, outside_accounts,
 };
+pub(crate) use queries::has_email;
 pub use queries::{Filter, api_key, client, clients, customer, customers, signing_keys};
 pub use scopes::{ParseScopesError, Scope, Scopes};
 pub(crate) use sign_in::open_session;

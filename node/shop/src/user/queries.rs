@@ -44,6 +44,12 @@ pub fn customer(
     Ok(customer.filter(|customer| client.is_none() || customer.owner == client))
 }
 
+/// Returns whether a customer has this normalised email address.
+pub(crate) fn has_email(read: &dyn ReadBytes, id: CustomerId, email: &str) -> Result<bool, Fault> {
+    let personal = read.get::<Customers>(&id)?.and_then(|customer| customer.personal);
+    Ok(personal.is_some_and(|personal| personal.reveal().email == email))
+}
+
 /// Which customers a list has.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Filter {

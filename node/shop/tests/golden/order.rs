@@ -119,6 +119,8 @@ pub fn order(status: Status, hold: Hold) -> Order {
         returns: Vec::new(),
         exchange_of: None,
         has_withdrawal: false,
+        is_claimed: false,
+        link_generation: 0,
         adjustments: Vec::new(),
         ledger: Vec::new(),
         is_test_exchange: false,

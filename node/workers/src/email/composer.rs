@@ -95,7 +95,8 @@ fn prepare(
                 last_seq: last_seq(view)?,
             },
         };
-        let token = mail.guests.as_ref().map(|guests| guests.for_order(notification.order));
+        let generation = shop::order::queries::link_generation(view, notification.order)?;
+        let token = mail.guests.as_ref().map(|guests| guests.for_link(notification.order, generation));
         let site = Site {
             themes: &mail.themes,
             domain: &mail.domain,

@@ -32,7 +32,13 @@ pub struct ReturnUrls {
 
 impl ReturnUrls {
     /// Returns the URL of the order's page, or of the return page if the shop does not serve its storefront.
-    fn of(&self, view: &View<'_>, order: OrderId, language: Option<Language>) -> Result<String, Fault> {
+    fn of(
+        &self,
+        view: &View<'_>,
+        order: OrderId,
+        generation: u32,
+        language: Option<Language>,
+    ) -> Result<String, Fault> {
         let storefront = storefront(view)?.settings;
         let path = if storefront.access == Access::Off || self.has_upstream {
             return_path(order)
@@ -40,7 +46,7 @@ impl ReturnUrls {
             let locale = Locale { language, currency: None };
             let frame =
                 Frame::read(view, &settings::settings(view)?, &storefront, locale, &self.public_base)?;
-            frame.order_path(order, &self.guests.for_order(order))
+            frame.order_path(order, &self.guests.for_link(order, generation))
         };
         Ok(format!("{}{path}", self.public_base))
     }
@@ -75,7 +81,7 @@ fn request(
         title: format!("{title} {}", order.number),
         email: personal.map(|personal| Private(personal.email.clone())),
         language: tag,
-        return_url: Private(urls.of(view, call.payment.order(), language)?),
+        return_url: Private(urls.of(view, call.payment.order(), order.link_generation, language)?),
         expires_at_s: seconds(sent.session_expires_at()),
         traceparent: None,
     }))

@@ -149,7 +149,9 @@ async fn orderable(visit: &Visit, call: &Call) -> Result<Result<OwnCart, Respons
 }
 
 fn to_order(visit: &Visit, order: OrderId, step: &str) -> Result<Response, Problem> {
-    let path = visit.frame.order_path(order, &visit.app.keys.guests.for_order(order));
+    let generation =
+        visit.app.read_now(|view| Ok(shop::order::queries::link_generation(view, order)?))?.value;
+    let path = visit.frame.order_path(order, &visit.app.keys.guests.for_link(order, generation));
     remember(visit, None, see_other(&format!("{path}{step}")))
 }
 

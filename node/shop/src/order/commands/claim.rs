@@ -12,6 +12,7 @@ use crate::private::Private;
 use crate::rejection::Halt;
 use crate::tables::Present;
 use crate::user::{Customer, Customers};
+use crate::version::NEW_LINKS_SINCE;
 
 /// Assigns a guest's order to a customer. It needs the order's token, unless the order has the customer's
 /// email address and no postal code. Claiming the order again changes nothing.
@@ -55,6 +56,7 @@ pub(super) fn assign(
     customer: CustomerId,
 ) -> Result<(OrderId, Order), Halt> {
     draft.order.customer = Some(customer);
+    draft.order.is_claimed = ctx.active_version >= NEW_LINKS_SINCE;
     ctx.tx.insert::<OrdersByCustomer>(&(None, Some(customer), draft.id), &Present)?;
     draft.save(ctx)
 }
@@ -78,6 +80,29 @@ mod tests {
     fn own(desk: &Desk, customer: CustomerId) -> Vec<OrderId> {
         let found = list_of_owner(&desk.harness.view(), None, Some(customer), false, None, 9).unwrap();
         found.items.into_iter().map(|(id, _)| id).collect()
+    }
+
+    #[test]
+    fn a_claim_survives_only_a_correction_to_the_accounts_address() {
+        use crate::order::{Contact, CorrectContact};
+
+        let mut desk = Desk::new();
+        desk.harness.active_version = crate::VERSIONS.most;
+        let order = desk.place(lines(&[("TEA-1", 1)]));
+        let customer = create_customer(&mut desk.harness, None, "eve@example.com");
+        desk.harness.ok(ClaimOrder { order, customer, has_token: true });
+        for (email, is_kept) in [("eve@example.com", true), ("eva@example.com", false)] {
+            let contact = crate::Private(Contact {
+                email: email.into(),
+                phone: None,
+                shipping_address: None,
+                billing_address: None,
+            });
+            let if_revision = desk.order(order).revision;
+            desk.harness.ok(CorrectContact { order, if_revision, contact, keep_amounts: false });
+            assert_eq!(desk.order(order).customer.is_some(), is_kept);
+            assert_eq!(own(&desk, customer).contains(&order), is_kept);
+        }
     }
 
     #[test]

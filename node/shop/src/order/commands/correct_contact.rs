@@ -5,14 +5,14 @@ use crate::catalog::Skus;
 use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
-use crate::order::{self, Corrected, Order};
+use crate::order::{self, Corrected, Order, OrdersByCustomer};
 use crate::payment::gift_card_limit;
 use crate::pricing::tax::TaxProvider;
 use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
 use crate::private::Private;
 use crate::rejection::check_revision;
-use crate::user::Address;
-use crate::version::SAME_TAX_SINCE;
+use crate::user::{Address, has_email};
+use crate::version::{NEW_LINKS_SINCE, SAME_TAX_SINCE};
 use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
 
 /// Corrects how the customer is reached. An order's amounts never change with it, so an address that is taxed
@@ -59,6 +59,7 @@ impl Execute for CorrectContact {
         }
         if email != personal.email {
             gift_card_limit::count_new_address(ctx, &draft.order)?;
+            end_link(ctx, &mut draft, &email)?;
         }
         let fields = [
             ("email", email != personal.email),
@@ -78,6 +79,24 @@ impl Execute for CorrectContact {
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Ends the link that the old address has received. Whoever had it may have claimed the order, and an account shows the
+/// current link. So the claim ends too, unless the account has the new address.
+fn end_link(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, email: &str) -> Result<(), Halt> {
+    if ctx.active_version < NEW_LINKS_SINCE {
+        return Ok(());
+    }
+    let order = &mut draft.order;
+    order.link_generation = order.link_generation.saturating_add(1);
+    if let Some(customer) = order.customer
+        && order.is_claimed
+        && !has_email(&*ctx.tx, customer, email)?
+    {
+        ctx.tx.delete::<OrdersByCustomer>(&(None, Some(customer), draft.id))?;
+        (order.customer, order.is_claimed) = (None, false);
+    }
+    Ok(())
 }
 
 /// Prices the order for both addresses by today's rules, so that only the address makes a difference.
