@@ -57,6 +57,8 @@ operations! { "catalog":
     ///
     /// With `kind`, the file has redirects, pages, collections, menus, customers or past orders instead, and at most 32 MiB. Menus
     /// also require the scope `settings:write`, customers `customers:write`, and orders both that and `orders:write`.
+    ///
+    /// Quantities require `stock:write`, except with a key or a client from before active version 10.
     ImportProducts: POST "/admin/v1/imports",
         Policy::only(CatalogWrite).key_required().reads(Media::Csv, Some(MAX_FILE_BYTES as usize)),
         (Query<ImportQuery>, Unread<String> as CSV = "At most 256 MiB, or 32 MiB for a workbook")
@@ -94,6 +96,7 @@ operations! { "catalog":
     ///
     /// Records that have changed since are skipped, and listed as the job's errors. Products that the import created are deleted,
     /// or archived if they were ordered. Stock gets a counter-movement. Menus also require the scope `settings:write`.
+    /// Stock requires `stock:write`, as it does in an import.
     UndoImport: POST "/admin/v1/imports/{id}/undo", Policy::only(CatalogWrite).key_required(),
         (Id<JobId>)
         -> 202 "The job of the undo": JobAccepted,

@@ -123,6 +123,7 @@ fn keep(spool: &Spool, job: JobId) {
         currency: Currency::EUR,
         hints: Hints::default(),
         keep_stock: false,
+        refuses_stock: false,
         copy_images: None,
         is_recorded: false,
         keep_file: false,

@@ -259,4 +259,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "The archive has changes that this shop lacks",
         "The shop's data has gone back in time, for example to a snapshot of its machine. Orders may be missing, and revoked keys may work again. `shopnode archive list` shows both timelines. To return to the old one, restore it with --timeline: the report lists what this discards. To keep this shop, look up what it lacks in a copy from `shopnode restore --rehearse --timeline`. Then move the old timeline's folder, and its files from `shopctl backup create`, out of the destination. Either way ends the finding.",
     ),
+    page(
+        "stock_scope_missing",
+        "An older API key or client can change stock through imports without the scope stock:write",
+        "It was created before active version 10, and keeps this right so that its imports continue to work. Create a replacement, with `stock:write` only if it should set stock, and revoke the old one.",
+    ),
 ];

@@ -1,5 +1,6 @@
 //! Finds what needs an operator's attention. It combines the nodes' reports with the state, and stores nothing.
 
+mod import_keys;
 mod pricing;
 mod rules;
 mod stripe;
@@ -33,6 +34,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
+    findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);
     }

@@ -14,6 +14,7 @@ mod read;
 mod recorder;
 mod run;
 mod source;
+pub(crate) mod stock_scope;
 mod summary;
 mod undo;
 
@@ -152,7 +153,9 @@ async fn start(
     let survey = surveyed.map_err(store_failed)?;
     let currency = call.read(|view| Ok(settings(view)?.currency)).await?.value;
     let actor = call.principal.actor();
-    let about = About { actor, currency, hints, keep_stock, copy_images, is_recorded, keep_file };
+    let refuses_stock = !stock_scope::may_change_stock(call)?;
+    let about =
+        About { actor, currency, hints, keep_stock, copy_images, is_recorded, keep_file, refuses_stock };
     let command = create(survey.items);
     start_job(call, place, digest.finalize().into(), command, |job| async move {
         let (spool, id) = (job.app.spool.clone(), job.id);

@@ -249,7 +249,17 @@ impl Run {
     async fn count(&mut self, stock: Vec<(Place, Counted)>, about: &About) -> Result<BTreeSet<u32>, Problem> {
         let keep = about.keep_stock;
         let look = move |view: &View<'_>| Ok(merge::stock(view, keep, stock)?);
-        let Compared { commands, outdated, notes } = self.job.app.read_local(look).await?.value;
+        let Compared { mut commands, outdated, mut notes } = self.job.app.read_local(look).await?.value;
+        if about.refuses_stock {
+            for ((row, column), SetStock { sku, .. }) in std::mem::take(&mut commands) {
+                let advice = "use credentials that have it, or remove the quantity";
+                notes.fail(
+                    row,
+                    column,
+                    format!("{sku}: setting stock requires the scope stock:write: {advice}"),
+                );
+            }
+        }
         self.note(notes);
         self.summary.outdated += outdated;
         self.summary.count(commands.iter().map(|(_, command)| command.on_hand));

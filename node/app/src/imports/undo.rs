@@ -14,6 +14,7 @@ use shopnode_gateway::{Call, Problem};
 use super::content;
 use super::queries::import_not_found;
 use super::recorder::Recorder;
+use super::stock_scope::{check_no_stock, may_change_stock};
 use crate::jobs::{JobResult, RunningJob, StartedJob, start_job};
 
 const REPORT_EVERY: u32 = 100;
@@ -34,11 +35,15 @@ pub async fn undo_import(call: &Call, id: JobId) -> Result<StartedJob, Problem> 
     if import.written == 0 {
         return Err(Problem::new(Code::Conflict, "this import has changed nothing"));
     }
+    let refuses_stock = !may_change_stock(call)?;
+    if refuses_stock {
+        check_no_stock(&call.app, id, import.left).await?;
+    }
     let (place, total) = (call.app.jobs.begin_import().await?, import.left);
     let job = CreateJob { kind: JobKind::ImportUndo, node: call.app.node, dry_run: false, total };
     let command = CreateImport { job, name: import.name, options: import.options, follows: Some(id) };
     start_job(call, place, call.no_body(), command, move |job| async move {
-        undo(&job, id).await.unwrap_or_else(|problem| {
+        undo(&job, id, refuses_stock).await.unwrap_or_else(|problem| {
             tracing::error!(code = problem.code().as_str(), "undoing an import failed");
             Err(format!("{}: undo the import again to continue", problem.code()))
         })
@@ -46,10 +51,13 @@ pub async fn undo_import(call: &Call, id: JobId) -> Result<StartedJob, Problem> 
     .await
 }
 
-async fn undo(job: &RunningJob, id: JobId) -> Result<JobResult, Problem> {
+async fn undo(job: &RunningJob, id: JobId, refuses_stock: bool) -> Result<JobResult, Problem> {
     catch_up(job).await?;
     // The import may have ended after the request read it.
     let total = job.app.read_now(|view| queries::import(view, id)?.ok_or_else(import_not_found))?.value.left;
+    if refuses_stock {
+        check_no_stock(&job.app, id, total).await?;
+    }
     let mut recorder = Recorder::new(job.clone(), true, 0);
     let (mut progress, mut skipped) = (Progress { total, ..Progress::default() }, Vec::new());
     for number in (0..total).rev() {

@@ -26,6 +26,9 @@ pub struct About {
     /// Whether the import leaves stock that the shop has already counted unchanged.
     #[serde(default)]
     pub keep_stock: bool,
+    /// Whether the sender may not change stock.
+    #[serde(default)]
+    pub refuses_stock: bool,
     /// Whether images are copied afterwards. `None` leaves it to the storefront's settings.
     #[serde(default)]
     pub copy_images: Option<bool>,

@@ -1,6 +1,7 @@
 //! Each limit holds on every way to its effect.
 
 mod gift_cards;
+mod import_stock;
 mod order_link;
 
 use std::sync::atomic::{AtomicU32, Ordering};
