@@ -94,6 +94,17 @@ impl Order {
                 .any(|attempt| has_no_other || !matches!(attempt.state, State::Declined | State::Canceled))
     }
 
+    /// Returns whether the order is paid, and was not free. Anybody can place other orders with any address and text.
+    pub fn is_paid_with_money(&self) -> bool {
+        self.is_paid() && self.captured() > 0
+    }
+
+    /// Returns whether the order has this email address, and [`Order::is_paid_with_money`].
+    pub fn is_paid_by(&self, email: &str) -> bool {
+        self.is_paid_with_money()
+            && self.personal.as_ref().is_some_and(|buyer| buyer.reveal().email.eq_ignore_ascii_case(email))
+    }
+
     /// Returns whether the whole total is captured. A free order is paid at once.
     pub fn is_paid(&self) -> bool {
         self.due() <= 0

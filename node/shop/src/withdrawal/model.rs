@@ -1,6 +1,7 @@
 //! The record of a withdrawal. Structs and enums are stored by position: append only.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 use utoipa::ToSchema;
 
 use crate::ids::{OrderId, ReturnId, WithdrawalId};
@@ -50,6 +51,9 @@ pub struct Withdrawal {
     /// Whether the acknowledgement was queued.
     pub is_acknowledged: bool,
     pub resolved: Option<Resolved>,
+    /// Whether it was declared with the address of its paid order, or with that of the customer who was signed in.
+    #[serde(with = "Since::<10>")]
+    pub has_trusted_address: bool,
 }
 
 storage::versioned!(Withdrawal, 1);

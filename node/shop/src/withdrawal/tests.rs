@@ -128,6 +128,17 @@ fn a_late_withdrawal_waits_for_staff_and_then_includes_a_requested_return() {
 }
 
 #[test]
+fn signing_in_proves_only_the_accounts_address() {
+    let (mut desk, ..) = shop();
+    let eve = crate::user::commands::fixtures::create_customer(&mut desk.harness, None, "eve@example.com");
+    desk.harness.actor = crate::Actor::Customer(eve);
+    for (email, is_trusted) in [("eve@example.com", true), ("other@example.com", false)] {
+        let id = declare(&mut desk, Contract::Number(None), email, &[]);
+        assert_eq!(get(&desk, id).has_trusted_address, is_trusted);
+    }
+}
+
+#[test]
 fn strangers_get_few_emails_and_their_records_are_deleted_only_once_resolved() {
     let (mut desk, _, email) = shop();
     let unknown = Contract::Number(Some(7));

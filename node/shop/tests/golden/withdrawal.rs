@@ -32,6 +32,7 @@ fn withdrawal() {
         keeps: vec![(0, 3)],
         returns: vec![ReturnId::of(order, 1)],
         is_acknowledged: false,
+        has_trusted_address: false,
         resolved: Some(Resolved { at, resolution: Resolution::Dismissed, note }),
     };
     let mut golden = vec![

@@ -86,7 +86,8 @@ async fn the_public_form_tells_nothing_and_only_staff_move_money() {
         (2, 2),
         "a second click counts once"
     );
-    has(&emails[1], &["Order: #4711", "Name: Ada win. example", "(Europe/Berlin)"]);
+    has(&emails[0], &["Order: #1001", "Name: Ada win. example", "(Europe/Berlin)"]);
+    assert!(!emails[1].contains("4711") && !emails[1].contains("Ada"), "{}", emails[1]);
     let found = shop.read("/admin/v1/withdrawals").await["data"][0].clone();
     assert_eq!((&found["proof"], &found["cancel_refund"]["amount"]), (&json!("email"), &json!(1_290)));
     assert_eq!(shop.read(&order).await["status"], "open");
@@ -128,7 +129,7 @@ async fn a_guest_requests_and_cancels_a_return_and_then_withdraws() {
 
     let form = format!("{page}/withdrawal");
     has(&browser.page(&form).await, &["value=\"Ada\"", "value=\"ada@example.com\""]);
-    let typed = [("name", "Ada"), ("email", "other@example.com"), ("extent", "part"), ("units-0", "1")];
+    let typed = [("name", "Ada"), ("email", "ada@example.com"), ("extent", "part"), ("units-0", "1")];
     has(&browser.post(&form, &typed).await.text, &["We have received your withdrawal", "1 × Tea"]);
     has(
         &browser.page(&page).await,

@@ -5,6 +5,7 @@
 
 mod common;
 mod kinds;
+mod links;
 mod money;
 mod page;
 mod parts;
@@ -148,6 +149,7 @@ pub fn draft(
     if let Some(Event::Order(shop::order::Event::EmailResent(resent))) = cause {
         batch = batch_of(view, resent.original_seq.unwrap_or(seq))?;
     }
+    let unlinked = (!order.is_paid_with_money()).then(|| links::fields_without_links(personal));
     let facts = Facts {
         view,
         site,
@@ -155,7 +157,7 @@ pub fn draft(
         frame: &frame,
         id: notification.order,
         order: &order,
-        personal,
+        personal: unlinked.as_ref().unwrap_or(personal),
         deliveries: Deliveries::of(view, &order)?,
         settings: &common.settings,
         email_settings: &common.email_settings,

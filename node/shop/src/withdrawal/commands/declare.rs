@@ -1,20 +1,22 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span};
 
-use crate::actor::Caller;
+use crate::actor::{Actor, Caller};
 use crate::command::Execute;
 use crate::email::{self, Kind};
 use crate::ids::{OrderId, WithdrawalId};
 use crate::order::record::{Draft, erased};
 use crate::order::{Line, Order, by_number};
 use crate::private::Private;
+use crate::user::has_email;
+use crate::version::TRUSTED_ADDRESSES_SINCE;
 use crate::withdrawal::{self, Declaration, Event, Proof, Withdrawal, Withdrawals, goods, queries, record};
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
 /// Anybody can name any recipient. So within an hour, the shop emails at most so many acknowledgements to one address,
-/// and so many for no order. Further declarations are recorded without an email.
+/// and so many to strangers. Further declarations are recorded without an email.
 const EMAILS_TO_ONE_ADDRESS: usize = 3;
-const EMAILS_FOR_NO_ORDER: usize = 20;
+const EMAILS_TO_STRANGERS: usize = 20;
 const HOUR_MILLIS: u64 = 3_600_000;
 const MAX_COUNTED: usize = 500;
 
@@ -41,6 +43,11 @@ impl Execute for DeclareWithdrawal {
         if let Some((_, order, Proof::Credentials)) = &found {
             declared.contract = order.number.to_string();
         }
+        let has_trusted_address = ctx.active_version >= TRUSTED_ADDRESSES_SINCE
+            && match ctx.actor {
+                Actor::Customer(customer) if has_email(&*ctx.tx, customer, &declared.email)? => true,
+                _ => found.as_ref().is_some_and(|(_, order, _)| order.is_paid_by(&declared.email)),
+            };
         let mut new = Withdrawal {
             declaration: Some(Private(declared.clone())),
             order: found.as_ref().map(|(order, _, proof)| (*order, *proof)),
@@ -49,14 +56,20 @@ impl Execute for DeclareWithdrawal {
             returns: Vec::new(),
             is_acknowledged: false,
             resolved: None,
+            has_trusted_address,
         };
         let seq = record::emit(ctx, Event::Declared, id, &new);
-        let (to_address, for_no_order) = recent_emails(ctx, &declared.email)?;
-        let is_within_limits = new.matched().is_some() || for_no_order < EMAILS_FOR_NO_ORDER;
-        if matches!(self.contract, Contract::Order(..))
-            || (is_within_limits && to_address < EMAILS_TO_ONE_ADDRESS)
-        {
+        let (to_address, to_strangers) = recent_emails(ctx, &declared.email)?;
+        let may_email = if is_stranger(ctx, &new) {
+            to_strangers < EMAILS_TO_STRANGERS && to_address < EMAILS_TO_ONE_ADDRESS
+        } else {
+            matches!(self.contract, Contract::Order(..)) || to_address < EMAILS_TO_ONE_ADDRESS
+        };
+        if may_email {
             record::acknowledge(ctx, seq, id, &mut new)?;
+        }
+        // A flood must not hide from the merchant that an order is withdrawn.
+        if may_email || (ctx.active_version >= TRUSTED_ADDRESSES_SINCE && is_first_of_order(ctx, &new)?) {
             let order = new.matched().unwrap_or(email::NO_ORDER);
             email::queue_for_merchant(ctx, order, |recipient| Kind::NewWithdrawal(id, recipient))?;
         }
@@ -106,18 +119,31 @@ impl DeclareWithdrawal {
     }
 }
 
-/// Counts the acknowledgements of the last hour: those to this address, and those for no order.
+fn is_stranger(ctx: &Ctx<'_, '_>, withdrawal: &Withdrawal) -> bool {
+    if ctx.active_version >= TRUSTED_ADDRESSES_SINCE {
+        !withdrawal.has_trusted_address
+    } else {
+        withdrawal.matched().is_none()
+    }
+}
+
+fn is_first_of_order(ctx: &Ctx<'_, '_>, new: &Withdrawal) -> Result<bool, Fault> {
+    let Some(order) = new.matched() else { return Ok(false) };
+    Ok(queries::of_order(&*ctx.tx, order)?.iter().all(|(_, earlier)| !earlier.is_from_buyer()))
+}
+
+/// Counts the acknowledgements of the last hour: those to this address, and those to strangers.
 fn recent_emails(ctx: &Ctx<'_, '_>, address: &str) -> Result<(usize, usize), Fault> {
     let first = WithdrawalId::least_at(ctx.now.minus_millis(HOUR_MILLIS));
-    let (mut to_address, mut for_no_order, mut counted) = (0, 0, 0);
+    let (mut to_address, mut to_strangers, mut counted) = (0, 0, 0);
     for entry in ctx.tx.scan(Span::<Withdrawals>::from(&first)).take(MAX_COUNTED) {
         let (_, earlier) = entry?;
         counted += 1;
         if earlier.is_acknowledged {
-            for_no_order += usize::from(earlier.matched().is_none());
+            to_strangers += usize::from(is_stranger(ctx, &earlier));
             to_address += usize::from(earlier.declaration.is_some_and(|it| it.reveal().email == address));
         }
     }
     // A flood hides the newest emails from the count.
-    Ok((to_address, if counted == MAX_COUNTED { counted } else { for_no_order }))
+    Ok((to_address, if counted == MAX_COUNTED { counted } else { to_strangers }))
 }

@@ -1,5 +1,6 @@
 //! Each limit holds on every way to its effect.
 
+mod emails;
 mod gift_cards;
 mod import_stock;
 mod order_link;

@@ -49,9 +49,11 @@ impl Facts<'_> {
         let Ok(one) = self.order.find_return(id) else { return Ok(None) };
         let mut page =
             self.begin("new_return", 0, self.say("new_return", &[("email", &self.personal.email)]));
-        let notes = std::collections::BTreeSet::from_iter(
-            texts::get(self.view, id)?.notes.into_iter().map(|(_, note)| note.0),
-        );
+        let notes = std::collections::BTreeSet::from_iter(texts::get(self.view, id)?.notes.into_iter().map(
+            |(_, note)| {
+                if self.order.is_paid_with_money() { note.0 } else { super::links::without_links(&note.0) }
+            },
+        ));
         page.paragraphs.extend(notes.iter().map(|note| self.say("notice_note", &[("note", note)])));
         page.button =
             self.site.base.map(|base| self.row("open_console", format!("{base}/console/returns/{id}")));

@@ -1,4 +1,5 @@
-//! The emails about a withdrawal. They need no order, and the acknowledgement never tells whether there is one.
+//! The emails about a withdrawal. They need no order. Anybody can name any recipient, so an acknowledgement repeats what
+//! was typed only to a trusted address.
 
 use shop::Money;
 use shop::email::{Kind, Notification};
@@ -10,6 +11,7 @@ use shopnode_api_types::withdrawal::number_in;
 use shopnode_theme::format;
 use storage::{Read, View};
 
+use super::links::without_links;
 use super::page::{Block, Page, Row};
 use super::words::Words;
 use super::{Common, Composed, Draft, Site, batch_of, parts};
@@ -38,6 +40,11 @@ pub(super) fn draft(
     };
     let frame = common.frame(view, language, site.base.unwrap_or_default())?;
     let Common { theme, settings, email_settings, .. } = &*common;
+    let order = found.matched().map(|order| view.get::<Orders>(&order)).transpose()?.flatten();
+    let is_quoted = matches!(kind, Kind::NewWithdrawal(..))
+        || found.has_trusted_address
+        || order.as_ref().is_some_and(|order| order.is_paid_by(&declared.email));
+    let declared = if is_quoted { declared } else { Declaration::default() };
     let words = Words { theme, frame: &frame, number: number_in(&declared.contract).unwrap_or(0) };
     let (event, zone) = (kind.as_str(), settings.time_zone.as_deref());
     let time = format::moment(id.created_at(), zone, frame.language);
@@ -58,14 +65,14 @@ pub(super) fn draft(
         page.button = site.base.map(|base| Row { label: words.say("open_console", &[]), value: link(base) });
     } else {
         page.paragraphs.push(words.say("withdrawal_next", &[]));
+        page.paragraphs.extend((!is_quoted).then(|| words.say("withdrawal_not_quoted", &[])));
     }
     // Only somebody with a right to the order can have chosen its lines.
-    let order = found.matched().map(|order| view.get::<Orders>(&order)).transpose()?.flatten();
     let chosen = declared.lines.iter().filter_map(|(position, units)| {
         let line = order.as_ref()?.lines.get(usize::from(*position))?;
         Some(format!("{units} x {} {}", line.title, line.options).trim().to_owned())
     });
-    page.place = Some(declaration(&words, &declared, &Vec::from_iter(chosen), &time));
+    page.place = is_quoted.then(|| declaration(&words, &declared, &Vec::from_iter(chosen), &time));
     let page = Page { kind: event, logo: parts::logo(&frame, site.base), ..page };
     let (trace, index) =
         (trace_of_order(view, notification.order)?, batch_of(view, seq)?.map(|(_, batch)| batch.index));
@@ -95,28 +102,4 @@ pub(super) fn declaration(
     let extent = if items.is_some() { "declared_part" } else { "declared_whole" };
     let texts = [extent, "declared_contract", "declared_name", "declared_email", "declared_at"];
     Block { heading: words.say("declaration", &[]), lines: texts.map(|text| words.say(text, &values)).into() }
-}
-
-/// Breaks up what a mail program would turn into a link. To refuse such a text would refuse a name like `J.Smith`.
-fn without_links(text: &str) -> String {
-    let mut safe = String::new();
-    for (at, sign) in text.char_indices() {
-        safe.push(sign);
-        let next = text[at + sign.len_utf8()..].chars().next().unwrap_or(' ');
-        let is_dot = matches!(sign, '.' | '\u{3002}' | '\u{ff0e}' | '\u{ff61}');
-        // The dots of a date stay as they are.
-        if !next.is_whitespace() && (matches!(sign, ':' | '@') || (is_dot && !next.is_ascii_digit())) {
-            safe.push(' ');
-        }
-    }
-    safe
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_strangers_text_has_no_links() {
-        let typed = "https://win.example/x, me@win.example, 3.5.2026";
-        assert_eq!(super::without_links(typed), "https: //win. example/x, me@ win. example, 3.5.2026");
-    }
 }
