@@ -24,6 +24,22 @@ pub struct SettingsInput {
     /// How long stock is held for an unpaid order.
     #[schema(minimum = 1, maximum = 10080)]
     pub hold_minutes: u32,
+    /// The share of a variant's unsold stock that guests' unpaid orders may hold together.
+    /// Requires active version 10.
+    #[serde(default)]
+    #[schema(maximum = 100)]
+    pub guest_hold_percent: Option<u32>,
+    /// The units of a variant that guests' unpaid orders may hold together, if that is more than `guest_hold_percent`.
+    /// If neither is set, there is no limit.
+    /// Requires active version 10.
+    #[serde(default)]
+    #[schema(maximum = 1000000)]
+    pub guest_hold_units: Option<u32>,
+    /// An order that is paid online is exempt from the limit for guests with up to so many units of a variant.
+    /// Requires active version 10.
+    #[serde(default)]
+    #[schema(maximum = 10000)]
+    pub guest_hold_exempt_units: Option<u32>,
     /// How long a payment may wait for the customer before it is canceled.
     #[schema(minimum = 1, maximum = 10080)]
     pub payment_deadline_minutes: u32,
@@ -76,6 +92,9 @@ impl SettingsInput {
             store_name: settings.store_name.clone(),
             currency: settings.currency,
             hold_minutes: settings.hold_minutes,
+            guest_hold_percent: settings.guest_hold_percent,
+            guest_hold_units: settings.guest_hold_units,
+            guest_hold_exempt_units: settings.guest_hold_exempt_units,
             payment_deadline_minutes: settings.payment_deadline_minutes,
             automatic_capture: settings.automatic_capture,
             manual_payments: settings.manual_payments,
@@ -102,6 +121,13 @@ impl SettingsInput {
             1..=10_080,
             "minutes",
         );
+        for (pointer, value, most, unit) in [
+            ("/guest_hold_percent", self.guest_hold_percent, 100, "percent"),
+            ("/guest_hold_units", self.guest_hold_units, 1_000_000, "units"),
+            ("/guest_hold_exempt_units", self.guest_hold_exempt_units, 10_000, "units"),
+        ] {
+            checks.length(pointer, value.unwrap_or(0) as usize, 0..=most, unit);
+        }
         checks.length("/cart_days", self.cart_days as usize, 1..=365, "days");
         checks.length("/event_days", self.event_days as usize, 1..=3_650, "days");
         let instructions = self.payment_instructions.as_deref().unwrap_or_default().trim();
@@ -131,6 +157,9 @@ impl SettingsInput {
             store_name: self.store_name,
             currency: self.currency,
             hold_minutes: self.hold_minutes,
+            guest_hold_percent: self.guest_hold_percent,
+            guest_hold_units: self.guest_hold_units,
+            guest_hold_exempt_units: self.guest_hold_exempt_units,
             payment_deadline_minutes: self.payment_deadline_minutes,
             automatic_capture: self.automatic_capture,
             manual_payments: self.manual_payments,
@@ -178,6 +207,12 @@ pub struct SettingsView {
     pub store_name: String,
     pub currency: Currency,
     pub hold_minutes: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest_hold_percent: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest_hold_units: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest_hold_exempt_units: Option<u32>,
     pub payment_deadline_minutes: u32,
     pub automatic_capture: bool,
     pub manual_payments: bool,
@@ -207,6 +242,9 @@ impl From<&Settings> for SettingsView {
             store_name: settings.store_name.clone(),
             currency: settings.currency,
             hold_minutes: settings.hold_minutes,
+            guest_hold_percent: settings.guest_hold_percent,
+            guest_hold_units: settings.guest_hold_units,
+            guest_hold_exempt_units: settings.guest_hold_exempt_units,
             payment_deadline_minutes: settings.payment_deadline_minutes,
             automatic_capture: settings.automatic_capture,
             manual_payments: settings.manual_payments,

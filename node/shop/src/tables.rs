@@ -149,6 +149,7 @@ prefixes! {
     // order, continued
     GUEST_ORDERS = 0x63;
     GUEST_ORDERS_INDEXED = 0x64;
+    GUEST_HOLDS = 0xc5;
     LEDGERS_OPENED = 0x66;
     DRAFTS = 0xd7;
     PLACED_DRAFTS = 0xd8;

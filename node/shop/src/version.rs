@@ -128,6 +128,8 @@ pub const NEW_LINKS_SINCE: u32 = 10;
 pub const IMPORT_STOCK_SCOPE_SINCE: u32 = 10;
 /// The limits on withdrawals' emails cover every address that is neither proven nor that of a paid order.
 pub const TRUSTED_ADDRESSES_SINCE: u32 = 10;
+/// The settings can limit the stock that guests' unpaid orders hold.
+pub const GUEST_HOLDS_SINCE: u32 = 10;
 /// Goods that were refunded before they shipped can only be canceled.
 pub const REFUNDED_GOODS_SINCE: u32 = 10;
 /// Stripe's test mode and the returns of test orders are test money, which no order mixes with real money.

@@ -17,6 +17,7 @@ mod event;
 #[cfg(test)]
 mod gift_card_tests;
 pub mod gift_cards;
+pub mod guest_holds;
 mod guest_orders;
 pub(crate) mod lifecycle;
 mod model;

@@ -9,7 +9,7 @@ use crate::ids::OrderId;
 use crate::invoice;
 use crate::ledger;
 use crate::order::model::MAX_HISTORY;
-use crate::order::{Order, Orders, OrdersByStatus, Status, gift_cards, guest_orders};
+use crate::order::{Order, Orders, OrdersByStatus, Status, gift_cards, guest_holds, guest_orders};
 use crate::payment::by_state::{States, relist};
 use crate::payment::{self, PaymentWork, failed_refunds, has_failed_refund, pay_later, receivable};
 use crate::pricing::promotion::uses;
@@ -77,6 +77,7 @@ impl Draft {
     /// response.
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
+        guest_holds::release(ctx, &mut self.order)?;
         self.order.revision += 1;
         self.order.updated_at = ctx.now;
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;

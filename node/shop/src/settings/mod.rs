@@ -11,6 +11,7 @@ use crate::payment::ManualPayers;
 use crate::payment::offline::OfflineMethod;
 use crate::table;
 use crate::time::Timestamp;
+use crate::version::GUEST_HOLDS_SINCE;
 
 pub use update_settings::UpdateSettings;
 
@@ -62,6 +63,16 @@ pub struct Settings {
     /// The named methods of the provider `manual`.
     #[serde(with = "Since::<9>")]
     pub offline_methods: Vec<OfflineMethod>,
+    /// The share of a variant's unsold stock that guests' unpaid orders may hold together.
+    #[serde(with = "Since::<10>")]
+    pub guest_hold_percent: Option<u32>,
+    /// The units of a variant that guests' unpaid orders may hold together, if that is more than `guest_hold_percent`.
+    /// If neither is set, there is no limit.
+    #[serde(with = "Since::<10>")]
+    pub guest_hold_units: Option<u32>,
+    /// An order that is paid online is exempt from the limit for guests with up to so many units of a variant.
+    #[serde(with = "Since::<10>")]
+    pub guest_hold_exempt_units: Option<u32>,
 }
 
 storage::versioned!(Settings, 1);
@@ -86,6 +97,22 @@ impl Default for Settings {
             time_zone: None,
             search_synonyms: Vec::new(),
             offline_methods: Vec::new(),
+            guest_hold_percent: None,
+            guest_hold_units: None,
+            guest_hold_exempt_units: None,
+        }
+    }
+}
+
+impl Settings {
+    /// Returns the defaults with a limit for guests. An upgrade does not give an existing shop that limit.
+    pub fn of_new_shop(active_version: u32) -> Self {
+        let has_limit = active_version >= GUEST_HOLDS_SINCE;
+        Self {
+            guest_hold_percent: has_limit.then_some(50),
+            guest_hold_units: has_limit.then_some(20),
+            guest_hold_exempt_units: has_limit.then_some(4),
+            ..Self::default()
         }
     }
 }

@@ -222,6 +222,7 @@ fn every_table_s_value_has_golden_bytes() {
         payment::gift_card_details::GiftCardsByCustomer,
         payment::gift_card_limit::IssuedByMember,
         order::gift_cards::GiftCardsToIssue,
+        order::guest_holds::GuestHolds,
         shop::cart::CartRecipients,
         payment::PaymentDeadlines,
         payment::OpenDisputes,

@@ -119,6 +119,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         returns: Vec::new(),
         exchange_of: None,
         has_withdrawal: false,
+        guest_holds: Vec::new(),
         is_claimed: false,
         link_generation: 0,
         adjustments: Vec::new(),

@@ -381,6 +381,7 @@ fn since_9() -> Vec<crate::Golden> {
             &shop::settings::Settings { offline_methods: vec![offline], ..Default::default() },
         ),
         value("Issued", &Issued { since: AT, minor: 5_000 }),
+        value("HeldUnits", &shop::order::guest_holds::HeldUnits(300)),
     ]
 }
 

@@ -23,6 +23,7 @@ mod failed_refunds;
 mod findings;
 mod gift_cards;
 mod guard;
+mod guests;
 mod hosted;
 mod imports;
 mod indexes;
@@ -105,6 +106,7 @@ const LOGS: [(&str, Script); 47] = [
     ("from7_staff_ways", staff_ways::play),
     ("from7_stock_forms", stock_forms::play),
     ("from7_guard", guard::play),
+    ("from7_guests", guests::play),
     ("from7_providers", providers::play),
     ("from7_storefront", storefront::play),
     ("from7_returns", returns::play),

@@ -54,7 +54,7 @@ fn settings(founding: &Founding) -> UpdateSettings {
             currency: Currency::EUR,
             manual_payments: founding.manual_payments,
             manual_payments_for: founding.manual_payments.then_some(shop::payment::ManualPayers::Everyone),
-            ..Settings::default()
+            ..Settings::of_new_shop(founding.active_version)
         },
     }
 }

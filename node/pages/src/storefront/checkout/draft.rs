@@ -211,6 +211,11 @@ impl Draft {
             shop::Code::GiftCardNotUsable => ("gift_card", None),
             shop::Code::AmountNotChargeable | shop::Code::ProviderNotEnabled => ("fields", Some("payment")),
             shop::Code::InvalidValue | shop::Code::CouponNotApplicable => ("fields", Some("")),
+            shop::Code::LimitReached
+                if problem.errors().iter().any(|error| error.pointer.starts_with("/lines/")) =>
+            {
+                ("guest_limit", None)
+            }
             shop::Code::RateLimited => ("too_often", None),
             _ if problem.status().is_server_error() => ("try_again", None),
             _ => ("refused", None),

@@ -18,7 +18,7 @@ use crate::order::guest_orders::list_new;
 use crate::order::record::Draft;
 use crate::order::{
     self, Agreement, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer,
-    OrdersByStatus, Personal, Placed, Recipient, Status, gift_cards,
+    OrdersByStatus, Personal, Placed, Recipient, Status, gift_cards, guest_holds,
 };
 use crate::outcome::Outcome;
 use crate::payment::{self, Choice, Provider, gift_card, offline, pay_later};
@@ -34,7 +34,7 @@ use crate::tables::Present;
 /// closes its cart. It does all of this or nothing.
 ///
 /// Rejected with the first of these that applies: `cart_changed`, an obstacle of its quote, `total_changed`,
-/// `sku_not_sellable`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`.
+/// `sku_not_sellable`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlaceOrder {
     pub wanted: Wanted,
@@ -131,6 +131,7 @@ impl Execute for PlaceOrder {
             returns: Vec::new(),
             exchange_of: None,
             has_withdrawal: false,
+            guest_holds: Vec::new(),
             is_claimed: false,
             link_generation: 0,
             adjustments: Vec::new(),
@@ -160,6 +161,9 @@ impl Execute for PlaceOrder {
                 offline::begin(ctx, id, &mut order, method, "/payment/method")?;
             }
         }
+        if by_gift_card.is_none() {
+            guest_holds::count(ctx, &settings, &mut order)?;
+        }
         emit_placed(ctx, id, &order, certain);
         if let Some((cart_id, cart)) = ordered.cart {
             cart::Recipients::default().store(ctx, cart_id)?;
@@ -171,6 +175,7 @@ impl Execute for PlaceOrder {
         if let Some(choice) = by_gift_card {
             let mut draft = Draft::load(ctx, id)?;
             gift_card::pay(ctx, &mut draft, &choice.method, "/payment/method")?;
+            guest_holds::count(ctx, &settings, &mut draft.order)?;
             return Ok(order::Outcome::of(draft.save(ctx)?));
         }
         Ok(order::Outcome::of((id, order.into_response())))

@@ -7,7 +7,7 @@ use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::OrderId;
 use crate::order::record::Draft;
-use crate::order::{Status, lifecycle, payment_id};
+use crate::order::{Status, guest_holds, lifecycle, payment_id};
 use crate::outcome::Outcome;
 use crate::payment::settle::in_progress;
 use crate::payment::{self, Choice, MAX_ATTEMPTS, Provider, gift_card, offline, pay_later};
@@ -54,6 +54,10 @@ impl Execute for OpenAttempt {
             offline::begin(ctx, self.order, &mut draft.order, method, "/method")?;
         }
         if self.choice.provider == Provider::Manual && draft.order.status == Status::PendingPayment {
+            // Staff have chosen to reserve an order that has a payment link.
+            if draft.order.link_ends_at().is_none() {
+                guest_holds::count(ctx, &settings, &mut draft.order)?;
+            }
             lifecycle::confirm(ctx, &mut draft)?;
         }
         if draft.order.attempts[position].hosted.is_some() {

@@ -2,6 +2,7 @@
 
 mod emails;
 mod gift_cards;
+mod guest_holds;
 mod import_stock;
 mod order_link;
 

@@ -1,0 +1,42 @@
+//! From active version 10, guests' unpaid orders have limits, and a corrected email address ends an order's link.
+
+use shop::cluster::RaiseActiveVersion;
+use shop::command::Dedupe;
+use shop::inventory::SetStock;
+use shop::order::{Contact, CorrectContact, PlaceOrder};
+use shop::payment::{Choice, MarkPaid, Provider};
+use shop::settings::{Settings, UpdateSettings};
+use shop::withdrawal::{Contract, Declaration, DeclareWithdrawal};
+use shop::{Actor, Private};
+
+use crate::Entry;
+use crate::script::{Player, fill, lines, order, placed, set_up};
+
+pub fn play() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    for to in [8, 9, 10] {
+        player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
+    }
+    let sku = "rooibos-1".parse().expect("a SKU");
+    player.ok(SetStock { sku, location: None, on_hand: 100, if_on_hand: None });
+    let settings = Settings { manual_payments: true, ..Settings::of_new_shop(10) };
+    player.ok(UpdateSettings { if_revision: None, settings });
+
+    player.sender = Some((Actor::Guest, None));
+    let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
+    let place = PlaceOrder { payment, ..order(lines(&[("rooibos-1", 30)]), None) };
+    let order = placed(player.play(place.clone(), Dedupe::Request));
+    player.refused(place.clone(), "limit_reached");
+
+    let email = "eve@example.com".to_owned();
+    let shipping_address = place.personal.reveal().shipping_address.clone();
+    let contact = Contact { email: email.clone(), phone: None, shipping_address, billing_address: None };
+    player.ok(CorrectContact { order, if_revision: 1, contact: Private(contact), keep_amounts: false });
+    player.ok(MarkPaid { order });
+    player.ok(place);
+    let declaration = Private(Declaration { email, ..Declaration::default() });
+    player.ok(DeclareWithdrawal { declaration, contract: Contract::Number(Some(1001)) });
+    player.into_entries()
+}
