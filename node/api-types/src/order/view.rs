@@ -15,6 +15,7 @@ use utoipa::ToSchema;
 
 use super::OrderAdjustmentView;
 use crate::payment::{AttemptView, RefundView, WarningView};
+use crate::user::AddressWarning;
 
 /// An order. `email`, `phone`, `details` and the addresses are empty after an erasure, and in responses to
 /// write requests.
@@ -89,6 +90,9 @@ pub struct OrderView {
     /// because warnings block neither.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WarningView>,
+    /// Postal codes that do not match their country or state. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub address_warnings: Vec<AddressWarning>,
     pub client_id: Option<ClientId>,
     pub customer_id: Option<CustomerId>,
     pub cart_id: Option<CartId>,
@@ -179,6 +183,7 @@ impl OrderView {
             pay_by: order.pay_by(),
             awaits_prepayment: order.awaits_prepayment(),
             warnings: WarningView::all(id, order),
+            address_warnings: personal.map(AddressWarning::of_order).unwrap_or_default(),
             client_id: order.owner,
             customer_id: order.customer,
             cart_id: order.cart,

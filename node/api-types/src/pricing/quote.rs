@@ -16,7 +16,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::promotion::read_code;
 use crate::order::{LineInput, Placing};
 use crate::payment::PaymentInput;
-use crate::user::{read_email, read_vat_id};
+use crate::user::{AddressWarning, read_email, read_vat_id};
 use crate::{Checks, item, member};
 
 /// The body of `POST /store/v1/quotes`: an order body, which may be incomplete.
@@ -112,6 +112,9 @@ pub struct QuoteView {
     pub shipping_options: Vec<ShippingOption>,
     /// Reasons other than stock why this order would be rejected. If there are any, the total is an estimate.
     pub obstacles: Vec<Obstacle>,
+    /// Postal codes that do not match their country or state. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub address_warnings: Vec<AddressWarning>,
 }
 
 /// An error that the order would be rejected with.
@@ -243,6 +246,7 @@ impl QuoteView {
             pricing: priced.breakdown,
             shipping_options: priced.shipping_options,
             obstacles: priced.obstacles.into_iter().map(obstacle).collect(),
+            address_warnings: Vec::new(),
         }
     }
 }

@@ -12,8 +12,8 @@ use shop::user::{
 };
 use utoipa::{IntoParams, ToSchema};
 
-use super::Purchases;
 use super::details::{check_internal_details, check_terms, read_buyer_details};
+use super::{AddressWarning, Purchases};
 use crate::user::address::{read_address, read_email, read_phone};
 use crate::{Checks, Cursor, Limit, Sort, from_value, item, merge_patch};
 
@@ -196,6 +196,9 @@ pub struct CustomerView {
     pub phone: Option<Private<String>>,
     #[schema(value_type = Vec<Address>)]
     pub addresses: Private<Vec<Address>>,
+    /// Postal codes that do not match their country or state. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub address_warnings: Vec<AddressWarning>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub erased_at: Option<Timestamp>,
@@ -231,6 +234,7 @@ impl CustomerView {
             name: wrapped(personal.and_then(|personal| personal.name.as_ref())),
             phone: wrapped(personal.and_then(|personal| personal.phone.as_ref())),
             addresses: Private(personal.map_or_else(Vec::new, |personal| personal.addresses.clone())),
+            address_warnings: personal.map(AddressWarning::of_customer).unwrap_or_default(),
             created_at: customer.created_at,
             updated_at: customer.updated_at,
             erased_at: customer.erased_at,

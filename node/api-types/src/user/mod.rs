@@ -7,6 +7,7 @@ mod customer;
 mod details;
 mod email;
 mod export;
+mod postal_code;
 mod session;
 
 pub use address::*;
@@ -17,4 +18,5 @@ pub(crate) use details::read_vat_id;
 pub(crate) use details::{check_internal_details, read_buyer_details};
 pub use email::*;
 pub use export::*;
+pub use postal_code::*;
 pub use session::*;

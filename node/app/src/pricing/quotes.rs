@@ -4,6 +4,7 @@ use shop::order::{PlaceOrder, Wanted};
 use shop::pricing::{Occasion, Priced};
 use shop::{Code, Currency, Halt};
 use shopnode_api_types::pricing::{QuoteInput, QuoteView};
+use shopnode_api_types::user::AddressWarning;
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_integrations::tax::Purpose;
 use storage::View;
@@ -45,7 +46,8 @@ pub(crate) async fn quote_order(
         {
             priced.obstacles.insert(0, rejection);
         }
-        Ok(QuoteView::of(priced, currency))
+        let address_warnings = AddressWarning::of_order(order.personal.reveal());
+        Ok(QuoteView { address_warnings, ..QuoteView::of(priced, currency) })
     });
     seen.await
 }

@@ -5,6 +5,8 @@ use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
 use shop::user::Address;
+use shopnode_api_types::Checks;
+use shopnode_api_types::user::{PostalCodeError, read_address};
 use shopnode_app::customer::addresses::{add, remove, replace};
 use shopnode_gateway::{PathId, get, language, post};
 
@@ -82,6 +84,9 @@ async fn show_new(call: Call) -> Result<Response, Problem> {
 }
 
 async fn save_new(call: Call, form: Form) -> Result<Response, Problem> {
+    if let Err(problem) = check(&form) {
+        return answer(&call, form, None, Err(problem));
+    }
     let saved = add(&call, &typed(&form), form.fingerprint()).await;
     answer(&call, form, None, saved.map(drop))
 }
@@ -109,6 +114,9 @@ async fn show_one(call: Call, PathId(place): PathId<u8>) -> Result<Response, Pro
 
 async fn save_one(call: Call, PathId(place): PathId<u8>, form: Form) -> Result<Response, Problem> {
     let revision = form.parse("revision")?;
+    if let Err(problem) = check(&form) {
+        return answer(&call, form, Some(place), Err(problem));
+    }
     let saved = replace(&call, place, &typed(&form), form.fingerprint(), Some(revision)).await;
     answer(&call, form, Some(place), saved.map(drop))
 }
@@ -131,6 +139,15 @@ fn answer(
 
 fn edited(call: &Call, form: Form, place: Option<u8>) -> Edited {
     Edited { form, place, countries: countries(language(&call.headers)) }
+}
+
+/// Refuses a wrong postal code, which the API accepts, together with the form's other errors.
+fn check(form: &Form) -> Result<(), Problem> {
+    let mut checks = Checks::new();
+    if let Some(error) = PostalCodeError::of(&read_address(&mut checks, "", &typed(form))) {
+        checks.fail("/postal_code", error.to_string());
+    }
+    Ok(checks.finish()?)
 }
 
 fn typed(form: &Form) -> Address {

@@ -7,6 +7,7 @@ mod drafts;
 mod examples;
 mod found;
 mod limits;
+mod postal_codes;
 mod withdrawal;
 
 use std::collections::BTreeMap;

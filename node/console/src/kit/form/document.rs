@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 use shopnode_api_types::{Checks, member};
 use shopnode_gateway::Problem;
 
+use super::address::postal_code_error;
 use super::kind::Kind;
 use super::{Seen, Typed};
 
@@ -82,6 +83,9 @@ pub(super) fn build(typed: &Typed, record: Option<Value>) -> Result<(Value, Vec<
                 Ok(value) => set(&mut document, &steps, value),
                 Err(detail) => checks.fail(format!("/{name}"), detail),
             }
+        }
+        if let Some(error) = postal_code_error(typed, name) {
+            checks.fail(format!("/{name}"), error.to_string());
         }
         located.push((name, steps));
     }

@@ -1,6 +1,7 @@
 //! Forms. A template declares the fields, and each field's name is its place in the JSON that the API takes. The form carries
 //! the list of its fields with their first values, so a handler needs no list of its own, and knows what has changed.
 
+mod address;
 mod document;
 mod fields;
 mod images;

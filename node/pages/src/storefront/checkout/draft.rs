@@ -140,6 +140,8 @@ impl Draft {
         missing.extend(fields::missing(form, MAIN));
         missing.extend(fields::missing(form, BILLING).into_iter().filter(|_| has_billing));
         let mut errors = Vec::from_iter(missing.into_iter().map(|name| (name, "required")));
+        errors.extend(fields::wrong_postal_code(form, MAIN));
+        errors.extend(fields::wrong_postal_code(form, BILLING).filter(|_| has_billing));
         let payment = self.payment_methods.iter().find(|method| method.value == form.text("payment"));
         if payment.is_none() && self.bill.due.amount > 0 {
             errors.push(("payment".to_owned(), "payment"));
@@ -185,6 +187,7 @@ impl Draft {
         };
         let changed =
             self.hidden(cart).into_iter().find(|(name, now)| *name != "codes" && form.text(name) != now);
+        self.errors.retain(|error| !errors.contains(error));
         errors.append(&mut self.errors);
         self.errors = errors;
         if let Err(problem) = shopnode_app::carts::check_order(&cart.call, cart.view.id, input.clone()) {

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use shop::user::{Address, Personal};
+use shopnode_api_types::user::PostalCodeError;
 use shopnode_theme::address::AddressFormat;
 use shopnode_theme::countries::countries;
 
@@ -155,6 +156,15 @@ pub fn address(form: &Form, prefix: &str) -> Address {
         district: local("district"),
         country,
     }
+}
+
+/// Returns the field and the name of the text, if an address's postal code does not match its country or state.
+pub fn wrong_postal_code(form: &Form, prefix: &str) -> Option<(String, &'static str)> {
+    let text = match PostalCodeError::of(&address(form, prefix))? {
+        PostalCodeError::Format { .. } => "postal_code",
+        PostalCodeError::Region => "postal_code_region",
+    };
+    Some((format!("{prefix}postal_code"), text))
 }
 
 /// Returns the names of the required fields of an address that are empty, in the order of the page.

@@ -11,7 +11,7 @@ const PEOPLE: [Row; 12] = [
     ("Grace Hopper", "2 Compiler Lane", "Hamburg", "20095", "DE"),
     ("Alan Turing", "3 Halting Close", "Manchester", "M13 9PL", "GB"),
     ("Katherine Johnson", "4 Orbit Road", "Vienna", "1010", "AT"),
-    ("Edsger Dijkstra", "5 Shortest Path", "Rotterdam", "3011", "NL"),
+    ("Edsger Dijkstra", "5 Shortest Path", "Rotterdam", "3011 AD", "NL"),
     ("Barbara Liskov", "6 Substitution Square", "Zurich", "8001", "CH"),
     ("Donald Knuth", "7 Volume Terrace", "Copenhagen", "1050", "DK"),
     ("Hedy Lamarr", "8 Hopping Alley", "Salzburg", "5020", "AT"),
