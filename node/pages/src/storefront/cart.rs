@@ -6,7 +6,7 @@ use http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use shop::ids::{CartId, CartItemId, ProductId};
 use shop::order::MAX_QUANTITY;
-use shop::{Code, Currency, Money, Private};
+use shop::{Code, Currency, Private};
 use shopnode_api_types::cart::{CartInput, CartStatus, CartView, ItemPatch, ItemProblemCode};
 use shopnode_api_types::order::LineInput;
 use shopnode_api_types::pricing::CartQuery;
@@ -18,9 +18,10 @@ use shopnode_theme::format::encoded;
 
 use super::card::Card;
 use super::content::not_found;
+use super::free_shipping::FreeShipping;
 use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
-use super::summary::{Bill, Line, Shipping, home_country, tax_note};
+use super::summary::{Bill, Line, home_country, tax_note};
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
 use crate::form::Form;
 use crate::response::{local_path, see_other};
@@ -80,7 +81,7 @@ pub fn remember(visit: &Visit, cart: Option<&CartView>, mut response: Response) 
 struct CartPage {
     head: Head,
     lines: Vec<Line>,
-    /// With the shipping in the shop's own country.
+    /// An estimate, for a delivery in the shop's own country.
     bill: Option<Bill>,
     tax: Option<&'static str>,
     free_shipping: Option<FreeShipping>,
@@ -89,12 +90,6 @@ struct CartPage {
     problem: Option<&'static str>,
     /// Products for an empty cart.
     related: Vec<Card>,
-}
-
-#[derive(Serialize)]
-struct FreeShipping {
-    missing: Money,
-    percent: i64,
 }
 
 pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
@@ -111,25 +106,12 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
     });
     let (lines, related) = found.await?.value;
     let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
-    let free_from = Shipping::standard(visit).and_then(|shipping| shipping.free_from);
-    let items =
-        cart.iter().flat_map(|cart| &cart.view.items).filter(|item| item.sellable && item.is_gift_card);
-    let gift_cards: i64 = items.filter_map(|item| item.subtotal).map(|subtotal| subtotal.amount).sum();
-    let free_shipping = quote.zip(free_from).and_then(|(quote, from)| {
-        let counts_discounts = visit.rules.shipping.as_ref()?.thresholds_after_discounts;
-        let reached =
-            (quote.subtotal.amount - gift_cards - if counts_discounts { quote.discount.amount } else { 0 })
-                .min(from.amount);
-        let percent = (reached * 100).checked_div(from.amount)?;
-        let applies = quote.pricing.shipping.is_some() && quote.total.currency == from.currency;
-        applies.then(|| FreeShipping { missing: Money::new(from.amount - reached, from.currency), percent })
-    });
     let page = CartPage {
         head: visit.head("/cart"),
         lines,
-        bill: quote.map(|quote| Bill::of_quote(visit, quote)),
+        bill: quote.map(|quote| Bill { is_estimate: true, ..Bill::of_quote(visit, quote) }),
         tax: tax_note(visit, visit.frame.currency),
-        free_shipping,
+        free_shipping: cart.as_ref().and_then(|cart| FreeShipping::of(visit, &cart.view)),
         is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),
         problem,
         related,

@@ -10,6 +10,7 @@ mod checkout;
 mod content;
 mod entrance;
 mod feed;
+mod free_shipping;
 mod home;
 mod list;
 mod offer;

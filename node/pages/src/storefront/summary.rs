@@ -3,6 +3,7 @@
 use serde::Serialize;
 use shop::catalog::{Sku, product, sku};
 use shop::order::{Recipient, Totals};
+use shop::payment::gift_card::payable;
 use shop::pricing::Breakdown;
 use shop::pricing::promotion::PromotionStatus;
 use shop::pricing::shipping::ShippingMethod;
@@ -99,6 +100,10 @@ pub struct Bill {
     pub gift_cards: Vec<Amount>,
     /// The total less the gift cards.
     pub due: Money,
+    /// Whether the total can still change with the address.
+    pub is_estimate: bool,
+    /// Whether a gift card pays less than it has, because a smaller rest could not be charged.
+    pub is_minimum_due: bool,
 }
 
 impl Bill {
@@ -106,12 +111,13 @@ impl Bill {
         let [subtotal, discount, tax, shipping, total] =
             [quote.subtotal, quote.discount, quote.tax, quote.shipping, quote.total]
                 .map(|money| money.amount);
-        Bill::of(
+        let bill = Bill::of(
             visit,
             Totals { subtotal, discount, tax, shipping, total },
             quote.total.currency,
             Some(&quote.pricing),
-        )
+        );
+        Bill { is_estimate: quote.tax_is_estimate || !quote.obstacles.is_empty(), ..bill }
     }
 
     pub fn of(visit: &Visit, totals: Totals, currency: Currency, pricing: Option<&Breakdown>) -> Bill {
@@ -166,7 +172,16 @@ impl Bill {
             included_taxes,
             gift_cards: Vec::new(),
             due: money(totals.total),
+            is_estimate: false,
+            is_minimum_due: false,
         }
+    }
+
+    /// Takes from a gift card what placing the order will take.
+    pub fn plan_gift_card(&mut self, visit: &Visit, title: String, balance: i64) {
+        let taken = payable(visit.app.health.active_version(), balance, self.due);
+        self.add_gift_card(title, taken);
+        self.is_minimum_due = taken < balance && self.due.amount > 0;
     }
 
     /// Takes as much from a gift card as is due.
@@ -186,22 +201,27 @@ pub fn method_title(visit: &Visit, title: Option<&str>, is_pickup: bool) -> Stri
 #[derive(Debug, Serialize)]
 pub struct Shipping {
     price: Money,
-    pub free_from: Option<Money>,
+    free_from: Option<Money>,
     min_days: Option<u16>,
     max_days: Option<u16>,
+    /// Whether another address, or a larger or heavier order, can cost more.
+    is_estimate: bool,
 }
 
 impl Shipping {
     pub fn standard(visit: &Visit) -> Option<Shipping> {
         let home = home_country(visit);
         let methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);
-        let deliveries = methods
+        let mut deliveries = methods
             .filter(|method| method.pickup_at.is_none() && method.price.currency == visit.frame.currency);
         let is_abroad =
             |method: &ShippingMethod| !method.zone.iter().any(|area| Some(area.country()) == home);
-        let method = deliveries.min_by_key(|method| (is_abroad(method), method.price.amount))?;
+        let method = deliveries.clone().min_by_key(|method| (is_abroad(method), method.price.amount))?;
         let ShippingMethod { price, free_from, min_days, max_days, .. } = *method;
-        Some(Shipping { price, free_from, min_days, max_days })
+        let is_estimate = !method.tiers.is_empty()
+            || method.min_grams.or(method.max_grams).is_some()
+            || deliveries.any(|other| other.zone != method.zone);
+        Some(Shipping { price, free_from, min_days, max_days, is_estimate })
     }
 }
 

@@ -189,8 +189,17 @@ pub fn get(read: &dyn ReadBytes, id: GiftCardId) -> Result<GiftCard, Halt> {
     read.get::<GiftCards>(&id)?.ok_or_else(missing)
 }
 
-/// Pays as much of what is due as the card has, and returns the position of the attempt. If that is not all, it leaves
-/// enough for a bank card to be charged. The caller has checked that something is due, and that no other attempt is open.
+/// Returns how much a card with this balance pays. If that is not all that is due, it leaves enough for a bank card to be
+/// charged.
+pub fn payable(active_version: u32, balance: i64, due: Money) -> i64 {
+    match CardLimits::at(active_version, Provider::Stripe, due.currency) {
+        Some(limits) if balance < due.amount => balance.min(due.amount - limits.minimum).max(0),
+        _ => balance.min(due.amount),
+    }
+}
+
+/// Pays what is [`payable`], and returns the position of the attempt.
+/// The caller has checked that something is due, and that no other attempt is open.
 pub(crate) fn pay(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
@@ -210,16 +219,15 @@ pub(crate) fn pay(
     }
     payment::test_money::check_payment(&*ctx.tx, ctx.active_version, &draft.order, card.is_test())?;
     let due = draft.order.due();
-    let mut amount = card.balance.amount.min(due);
-    if let Some(limits) = CardLimits::of(ctx, Provider::Stripe, currency).filter(|_| amount < due) {
-        amount = amount.min(due - limits.minimum);
-        if amount <= 0 {
-            let [due, minimum] = [due, limits.minimum].map(|minor| Money::new(minor, currency));
-            let detail = format!(
-                "this gift card does not cover {due}, and would leave less than the minimum payment of {minimum}"
-            );
-            return Err(Rejection::at(Code::GiftCardNotUsable, pointer, detail).into());
-        }
+    let amount = payable(ctx.active_version, card.balance.amount, Money::new(due, currency));
+    if let Some(limits) =
+        CardLimits::of(ctx, Provider::Stripe, currency).filter(|_| amount <= 0 && amount < due)
+    {
+        let [due, minimum] = [due, limits.minimum].map(|minor| Money::new(minor, currency));
+        let detail = format!(
+            "this gift card does not cover {due}, and would leave less than the minimum payment of {minimum}"
+        );
+        return Err(Rejection::at(Code::GiftCardNotUsable, pointer, detail).into());
     }
     card.balance.amount -= amount;
     card.orders.retain(|order| *order != draft.id);

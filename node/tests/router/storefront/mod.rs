@@ -1,6 +1,7 @@
 //! The storefront's pages, as a browser without JavaScript uses them. `tests/counterparts/storefront_check.py` has a real one.
 
 mod access;
+mod amounts;
 mod cache;
 mod checkout;
 mod drafts;

@@ -86,7 +86,7 @@ impl Draft {
         };
         let mut bill = Bill::of_quote(visit, &quote);
         for (code, balance) in question.codes.iter().filter_map(|code| Some((code, code.balance?))) {
-            bill.add_gift_card(code.label.clone(), balance);
+            bill.plan_gift_card(visit, code.label.clone(), balance);
         }
         let chosen = quote.pricing.shipping.as_ref().map(|charge| &charge.method);
         let shipping_methods = quote.shipping_options.iter().map(|option| ShippingChoice {
