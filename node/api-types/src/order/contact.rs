@@ -8,7 +8,7 @@ use shop::rejection::Rejection;
 use shop::user::Address;
 use utoipa::ToSchema;
 
-use crate::user::{read_address, read_email, read_phone};
+use crate::user::{read_email, read_phone, read_recipient_address};
 use crate::{Checks, from_value, merge_patch};
 
 /// The fields that `PATCH /admin/v1/orders/{id}/contact` can change with a merge patch.
@@ -43,7 +43,12 @@ impl ContactPatch {
         let mut checks = Checks::new();
         // What is not changed stays as it is, even if today's checks would refuse it.
         let mut address = |pointer: &str, new: Option<Address>, old: &Option<Address>| {
-            if new == *old { new } else { new.map(|typed| read_address(&mut checks, pointer, &typed)) }
+            let is_pickup = pointer == "/shipping_address" && current.pickup().is_some();
+            if new == *old {
+                new
+            } else {
+                new.map(|typed| read_recipient_address(&mut checks, pointer, &typed, is_pickup))
+            }
         };
         let shipping_address = address("/shipping_address", new.shipping_address.0, &old.shipping_address);
         let billing_address = address("/billing_address", new.billing_address.0, &old.billing_address);

@@ -14,7 +14,7 @@ use crate::payment::gift_card::read_recipient;
 use crate::payment::{PaymentInput, Providers};
 use crate::pricing::read_checkout;
 use crate::user::read_buyer_details;
-use crate::user::{read_address, read_email, read_phone};
+use crate::user::{read_email, read_phone, read_recipient_address};
 use crate::{Checks, item};
 
 /// Facts about the caller that are not in the body.
@@ -137,6 +137,7 @@ impl PlaceOrderInput {
             shipping_method: self.shipping_method,
             phone: self.phone,
             details: self.details,
+            is_pickup: false,
         };
         buyer.command(checks, wanted, placing)
     }
@@ -179,6 +180,9 @@ pub struct PlaceCartInput {
     #[schema(value_type = BuyerDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: Private<BuyerDetails>,
+    /// Set by the storefront when `shipping_method` is a pickup. `shipping_address` then needs no street and no city.
+    #[serde(skip)]
+    pub is_pickup: bool,
 }
 
 impl PlaceCartInput {
@@ -200,6 +204,7 @@ impl PlaceCartInput {
             shipping_method: self.shipping_method,
             phone: self.phone,
             details: self.details,
+            is_pickup: self.is_pickup,
         };
         buyer.command(Checks::new(), Wanted::Cart { cart, revision }, placing)
     }
@@ -217,15 +222,19 @@ struct Buyer {
     shipping_method: Option<Slug>,
     phone: Option<Private<String>>,
     details: Private<BuyerDetails>,
+    is_pickup: bool,
 }
 
 impl Buyer {
     fn command(self, mut checks: Checks, wanted: Wanted, placing: Placing) -> Result<PlaceOrder, Rejection> {
         let email = read_email(&mut checks, "/email", self.email.reveal());
-        let [shipping_address, billing_address] =
-            [("/shipping_address", self.shipping_address), ("/billing_address", self.billing_address)].map(
-                |(pointer, typed)| typed.map(|typed| read_address(&mut checks, pointer, typed.reveal())),
-            );
+        let [shipping_address, billing_address] = [
+            ("/shipping_address", self.shipping_address, self.is_pickup),
+            ("/billing_address", self.billing_address, false),
+        ]
+        .map(|(pointer, typed, is_pickup)| {
+            typed.map(|typed| read_recipient_address(&mut checks, pointer, typed.reveal(), is_pickup))
+        });
         if let Some(total) = self.expected_total {
             checks.money("/expected_total", total);
         }

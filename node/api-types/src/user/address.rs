@@ -7,6 +7,16 @@ use crate::{Checks, Phone, phone};
 
 /// The address that somebody has typed.
 pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Address {
+    read_recipient_address(checks, pointer, typed, false)
+}
+
+/// As [`read_address`]. Somebody who picks an order up needs only a name and a country.
+pub(crate) fn read_recipient_address(
+    checks: &mut Checks,
+    pointer: &str,
+    typed: &Address,
+    is_pickup: bool,
+) -> Address {
     // Written out only for an error.
     let at = |name: &'static str| std::fmt::from_fn(move |f| write!(f, "{pointer}/{name}"));
     let known = country(&typed.country);
@@ -28,9 +38,9 @@ pub fn read_address(checks: &mut Checks, pointer: &str, typed: &Address) -> Addr
         phone: typed.phone.as_deref().map(|typed| read_phone(checks, &at("phone").to_string(), typed, known)),
     };
     checks.line(&at("name"), &address.name, 1..=200);
-    checks.line(&at("line1"), &address.line1, 1..=200);
+    checks.line(&at("line1"), &address.line1, usize::from(!is_pickup)..=200);
     checks.optional_line(&at("line2"), address.line2.as_deref(), 0..=200);
-    checks.line(&at("city"), &address.city, usize::from(!known.is_some_and(is_city))..=200);
+    checks.line(&at("city"), &address.city, usize::from(!is_pickup && !known.is_some_and(is_city))..=200);
     checks.optional_line(&at("company"), address.company.as_deref(), 0..=200);
     checks.optional_line(&at("district"), address.district.as_deref(), 0..=200);
     checks.optional_line(&at("region"), address.region.as_deref(), 0..=200);

@@ -27,7 +27,7 @@ use super::cart::{self, OwnCart, remember};
 use super::content::not_found;
 use super::payment::{PaymentMethod, methods};
 use super::returns;
-use super::summary::{Bill, Line};
+use super::summary::{Bill, Line, pickup_place};
 use super::visit::{Head, Visit};
 use crate::form::Form;
 use crate::progress::progress;
@@ -122,6 +122,8 @@ struct OrderPage {
     refunded: Option<Money>,
     /// Null after the personal data was erased.
     email: Option<String>,
+    /// Empty unless the order is picked up.
+    pickup_place: Vec<String>,
     shipping_address: Vec<String>,
     billing_address: Vec<String>,
     /// The name of a text in `[problem]`.
@@ -464,6 +466,7 @@ impl Opened {
             refunded: Some(Money::new(order.refunding(), order.currency))
                 .filter(|refunded| refunded.amount > 0),
             email: personal.map(|personal| personal.email.clone()),
+            pickup_place: pickup_place(visit, order),
             shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))
                 .unwrap_or_default(),
             billing_address: written(personal.and_then(|personal| personal.billing_address.as_ref()))

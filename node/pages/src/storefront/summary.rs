@@ -1,8 +1,8 @@
 //! Lines and totals, as the cart, the checkout and an order's page show them.
 
 use serde::Serialize;
-use shop::catalog::{Sku, product, sku};
-use shop::order::{Recipient, Totals};
+use shop::catalog::{Sku, Slug, product, sku};
+use shop::order::{Order, Recipient, Totals};
 use shop::payment::gift_card::payable;
 use shop::pricing::Breakdown;
 use shop::pricing::promotion::PromotionStatus;
@@ -11,6 +11,7 @@ use shop::{Currency, Money, Private};
 use shopnode_api_types::cart::{ItemProblem, ItemView};
 use shopnode_api_types::pricing::QuoteView;
 use shopnode_theme::Image;
+use shopnode_theme::countries::country_name;
 use storage::{Fault, View};
 
 use super::offer::Offered;
@@ -195,6 +196,22 @@ impl Bill {
 pub fn method_title(visit: &Visit, title: Option<&str>, is_pickup: bool) -> String {
     let standard = || visit.text("bill", if is_pickup { "pickup" } else { "shipping" });
     title.map_or_else(standard, |title| visit.frame.translate(title))
+}
+
+/// Returns the area of a pickup method, such as "CO 80202, United States". The method's title has the street.
+pub fn pickup_area(visit: &Visit, name: &Slug) -> Option<String> {
+    let method = visit.rules.shipping.as_ref()?.methods.iter().find(|method| method.name == *name)?;
+    let area = method.pickup_at.as_ref()?;
+    let (local, country) =
+        ([area.region(), area.postal_code()].join(" "), country_name(visit.frame.language, area.country()));
+    Some(if local.trim().is_empty() { country.to_owned() } else { format!("{}, {country}", local.trim()) })
+}
+
+/// Returns the lines that say where an order is picked up. There are none if it is not.
+pub fn pickup_place(visit: &Visit, order: &Order) -> Vec<String> {
+    let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
+    let Some((title, charge)) = order.pickup().zip(charge) else { return Vec::new() };
+    [visit.frame.translate(&title)].into_iter().chain(pickup_area(visit, &charge.method)).collect()
 }
 
 /// The cheapest delivery in the shop's own country.

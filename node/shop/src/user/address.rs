@@ -12,7 +12,9 @@ pub struct Address {
     /// The recipient's name.
     #[schema(min_length = 1, max_length = 200, example = "Ada")]
     pub name: String,
-    #[schema(min_length = 1, max_length = 200, example = "1 Main St")]
+    /// The street and number. It must not be empty, except in a pickup order from the built-in storefront, which
+    /// may also lack the city.
+    #[schema(max_length = 200, example = "1 Main St")]
     pub line1: String,
     #[schema(max_length = 200)]
     pub line2: Option<String>,

@@ -13,17 +13,19 @@ use shopnode_api_types::pricing::{CartQuery, PlaceInput, QuoteInput, QuoteView};
 use shopnode_app::pricing::quotes::create_quote;
 use shopnode_gateway::Problem;
 
+use super::delivery::{self, Delivery};
 use super::fields::{self, BILLING, MAIN};
 use crate::form::Form;
 use crate::storefront::cart::OwnCart;
 use crate::storefront::payment::{PaymentMethod, methods};
-use crate::storefront::summary::{Bill, method_title};
+use crate::storefront::summary::{Bill, method_title, pickup_area};
 use crate::storefront::visit::Visit;
 
 pub struct Draft {
     pub form: Form,
     pub currency: Currency,
     pub is_delivered: bool,
+    pub delivery: Delivery,
     pub codes: Vec<Code>,
     pub quote: QuoteView,
     pub bill: Bill,
@@ -53,12 +55,15 @@ pub struct ShippingChoice {
     min_days: Option<u16>,
     max_days: Option<u16>,
     is_chosen: bool,
+    is_pickup: bool,
+    pickup_area: Option<String>,
 }
 
 /// What the quote is asked for. Input that the quote rejects is dropped from it, and gets an error at its field.
 struct Question {
     codes: Vec<Code>,
     shipping_method: Option<Slug>,
+    wants_pickup: Option<bool>,
     vat_id: Option<String>,
     has_details: bool,
     errors: Vec<(String, &'static str)>,
@@ -96,9 +101,12 @@ impl Draft {
             min_days: option.min_days,
             max_days: option.max_days,
             is_chosen: Some(&option.method) == chosen,
+            is_pickup: option.is_pickup,
+            pickup_area: pickup_area(visit, &option.method),
         });
         let mut errors = question.errors;
-        if quote.obstacles.iter().any(|obstacle| obstacle.code == shop::Code::NoDelivery.as_str()) {
+        let delivery = Delivery::of(visit, &form, &quote);
+        if delivery.is_refused {
             errors.push(("shipping_method".to_owned(), "no_delivery"));
         }
         let has_wrong_code = errors.iter().any(|(field, _)| field == "code");
@@ -108,6 +116,7 @@ impl Draft {
             form: if has_wrong_code { form } else { form.with("code", "") },
             currency,
             is_delivered,
+            delivery,
             codes: question.codes,
             quote,
             bill,
@@ -137,7 +146,11 @@ impl Draft {
         let form = &self.form;
         let has_billing = self.is_delivered && fields::is_filled(form, BILLING);
         let mut missing = Vec::from_iter(form.optional("email").is_none().then(|| "email".to_owned()));
-        missing.extend(fields::missing(form, MAIN));
+        // The tax of a download beside the goods can still depend on where the buyer lives.
+        let undecided = delivery::undecided_fields(&self.quote);
+        let is_needed =
+            |name: &String| !self.delivery.is_pickup || name == "name" || undecided.contains(&name.as_str());
+        missing.extend(fields::missing(form, MAIN).into_iter().filter(is_needed));
         missing.extend(fields::missing(form, BILLING).into_iter().filter(|_| has_billing));
         let mut errors = Vec::from_iter(missing.into_iter().map(|name| (name, "required")));
         errors.extend(fields::wrong_postal_code(form, MAIN));
@@ -176,6 +189,7 @@ impl Draft {
             payment: (!payments.is_empty()).then(|| payments.remove(0)),
             codes: promotion_codes(&self.codes),
             shipping_method: chosen,
+            is_pickup: self.delivery.is_pickup,
             phone: None,
             details: Private(BuyerDetails {
                 vat_id: text("vat_id"),
@@ -263,6 +277,7 @@ impl Question {
         let mut question = Question {
             codes: Vec::new(),
             shipping_method: form.text("shipping_method").parse().ok(),
+            wants_pickup: delivery::wants_pickup(visit, form, cart.view.currency),
             vat_id: form.optional("vat_id").map(str::to_owned),
             has_details: true,
             errors: Vec::new(),
@@ -308,11 +323,21 @@ impl Question {
         }
     }
 
-    /// Drops a code that does not apply, or a shipping method that the address does not have. Returns whether there was one.
+    /// Drops a code that does not apply, or a shipping method that the address does not have or the shopper no longer wants.
+    /// Returns whether there was one.
     fn drop_unusable(&mut self, quote: &QuoteView) -> bool {
         let is_offered = |method: &Slug| quote.shipping_options.iter().any(|option| option.method == *method);
         if self.shipping_method.take_if(|method| !is_offered(method)).is_some() {
             return true;
+        }
+        if let Some(wants_pickup) =
+            self.wants_pickup.take().filter(|wanted| *wanted != delivery::is_pickup(quote))
+        {
+            let first = quote.shipping_options.iter().find(|option| wants_pickup && option.is_pickup);
+            if first.is_some() || !wants_pickup {
+                self.shipping_method = first.map(|option| option.method.clone());
+                return true;
+            }
         }
         let refusal = |code: &Code| {
             let is_it = |known: &String| known.to_uppercase() == code.value;

@@ -62,13 +62,17 @@ pub struct AddressFields {
     place: Vec<Field>,
     phone: Field,
     has_extras: bool,
+    /// Whether the street, an extra or the place has a value or an error.
+    has_street: bool,
     is_filled: bool,
 }
 
 impl AddressFields {
     pub fn of(visit: &Visit, draft: &Draft, prefix: &str) -> AddressFields {
         let section = if prefix == MAIN && draft.is_delivered { "shipping" } else { "billing" };
+        let is_pickup = prefix == MAIN && draft.delivery.is_pickup;
         let field = |name: &str, token: &str, is_required: bool| {
+            let is_required = is_required && (!is_pickup || ["country", "name"].contains(&name));
             let field = Field::of(draft, &format!("{prefix}{name}"), &format!("{section} {token}"));
             // A browser would not send the form while a folded field is required.
             Field { is_required: is_required && prefix == MAIN, is_optional: !is_required, ..field }
@@ -89,14 +93,25 @@ impl AddressFields {
         };
         let extras = vec![field("line2", "address-line2", false), field("company", "organization", false)];
         let all = countries(visit.frame.language).iter();
-        let offered =
-            all.filter(|country| section == "billing" || delivers_to(visit, draft.currency, country.code));
+        // The list always has the country for which the page is priced.
+        let (takes_any, chosen) = (section == "billing" || is_pickup, country.value.clone());
+        let offered = all.filter(|country| {
+            takes_any || country.code == chosen || delivers_to(visit, draft.currency, country.code)
+        });
+        let place: Vec<Field> = format.fields(&country.value).into_iter().map(place).collect();
+        let line1 = field("line1", "address-line1", true);
+        let has_street = place
+            .iter()
+            .chain(&extras)
+            .chain([&line1])
+            .any(|field| !field.value.is_empty() || field.error.is_some());
         AddressFields {
             name: field("name", "name", true),
-            line1: field("line1", "address-line1", true),
+            line1,
+            has_street,
             has_extras: extras.iter().any(|field| !field.value.is_empty()),
             extras,
-            place: format.fields(&country.value).into_iter().map(place).collect(),
+            place,
             phone: field("phone", "tel", false),
             is_filled: is_filled(&draft.form, prefix),
             country: Field {

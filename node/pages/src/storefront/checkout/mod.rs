@@ -3,6 +3,7 @@
 //! A cart becomes an order at most once, in the command that places it. So a repeated request from any tab, to any node, can
 //! only find that order.
 
+mod delivery;
 mod draft;
 mod fields;
 
@@ -20,6 +21,7 @@ use shopnode_app::customer::load_customer;
 use shopnode_app::orders::{order_of, pay_order};
 use shopnode_gateway::{Call, Problem};
 
+use self::delivery::Delivery;
 use self::draft::{Code as EnteredCode, Draft, ShippingChoice};
 use self::fields::{AddressFields, Field};
 use super::cart::{OwnCart, remember};
@@ -42,6 +44,7 @@ struct CheckoutPage<'a> {
     email: Field,
     /// Whether the address is for a delivery. Otherwise it is the billing address.
     is_delivered: bool,
+    delivery: Delivery,
     address: AddressFields,
     billing: AddressFields,
     vat_id: Field,
@@ -168,6 +171,7 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         hidden: draft.hidden(cart),
         email: Field::of(&draft, "email", "email").required(),
         is_delivered: draft.is_delivered,
+        delivery: draft.delivery,
         address: AddressFields::of(visit, &draft, fields::MAIN),
         billing: AddressFields::of(visit, &draft, fields::BILLING),
         vat_id: Field::of(&draft, "vat_id", "off"),

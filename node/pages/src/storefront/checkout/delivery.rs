@@ -1,0 +1,60 @@
+//! Whether an order is shipped or picked up, and whether its address says enough to tell how.
+
+use serde::Serialize;
+use shop::{Code, Currency};
+use shopnode_api_types::pricing::QuoteView;
+
+use super::fields::{self, MAIN};
+use crate::form::Form;
+use crate::storefront::visit::Visit;
+
+/// The value `page.delivery` of the checkout.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct Delivery {
+    /// Whether the shop offers both shipping and pickup.
+    has_choice: bool,
+    pub is_pickup: bool,
+    /// Whether there is no shipping method yet, and the rest of the address may bring one.
+    needs_address: bool,
+    /// Whether the shop does not deliver to the address that was entered.
+    #[serde(skip)]
+    pub is_refused: bool,
+}
+
+impl Delivery {
+    pub fn of(visit: &Visit, form: &Form, quote: &QuoteView) -> Delivery {
+        let has_none = quote.obstacles.iter().any(|obstacle| obstacle.code == Code::NoDelivery.as_str());
+        let has_input = fields::is_filled(form, MAIN) || form.optional("region").is_some();
+        let is_known = has_input && undecided_fields(quote).is_empty();
+        let offers_pickup = quote.shipping_options.iter().any(|option| option.is_pickup);
+        Delivery {
+            has_choice: offers_pickup && ships(visit, quote.total.currency),
+            is_pickup: is_pickup(quote),
+            needs_address: has_none && !is_known,
+            is_refused: has_none && is_known,
+        }
+    }
+}
+
+/// Returns the fields of the shipping address without which the order cannot be priced.
+pub fn undecided_fields(quote: &QuoteView) -> Vec<&str> {
+    let pointers = quote.obstacles.iter().filter_map(|obstacle| obstacle.pointer.as_deref());
+    pointers.filter_map(|pointer| pointer.strip_prefix("/shipping_address/")).collect()
+}
+
+pub fn is_pickup(quote: &QuoteView) -> bool {
+    quote.pricing.shipping.as_ref().is_some_and(|charge| charge.is_pickup)
+}
+
+/// Reads the field `delivery`. Without it, the field `shipping_method` decides, unless the shop offers only pickup.
+pub fn wants_pickup(visit: &Visit, form: &Form, currency: Currency) -> Option<bool> {
+    if !ships(visit, currency) {
+        return Some(true);
+    }
+    form.optional("delivery").map(|way| way == "pickup")
+}
+
+fn ships(visit: &Visit, currency: Currency) -> bool {
+    let mut methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);
+    methods.any(|method| method.pickup_at.is_none() && method.price.currency == currency)
+}
