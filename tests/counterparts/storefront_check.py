@@ -333,6 +333,11 @@ def go_back_and_transfer(shopper: Shopper) -> None:
     shopper.arrive("Your order is waiting for payment")
     shopper.button("Cancel the order and return to the cart").click()
     shopper.arrive("Cart")
+    # All five clicks come before the first response.
+    five_times = "(button) => { for (let count = 0; count < 5; count++) button.click(); }"
+    shopper.button("Increase the quantity of Linen shirt").evaluate(five_times)
+    expect(page.locator(".total")).to_contain_text("€215.00")
+    shopper.button("Decrease the quantity of Linen shirt").evaluate(five_times)
     page.get_by_role("link", name="Check out").click()
     shopper.fill_form()
     page.get_by_role("radio", name="Bank transfer").click()

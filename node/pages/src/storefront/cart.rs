@@ -97,7 +97,11 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
 }
 
 async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Result<Response, Problem> {
-    let cart = OwnCart::open(visit, call).await?;
+    let mut cart = OwnCart::open(visit, call).await?;
+    // A link can change the visitor's currency on any page.
+    if let Some(cart) = cart.as_mut().filter(|cart| cart.view.currency != visit.frame.currency) {
+        *cart = Box::pin(in_visitors_currency(visit, cart)).await?;
+    }
     let (reader, items) =
         (visit.clone(), cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default());
     let found = visit.app.read_local(move |view| match items.is_empty() {
@@ -160,12 +164,22 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
     }
 }
 
-/// Sets the quantity of an item. A button's `set` takes precedence over the typed `quantity`.
+/// Sets the quantity of an item. A button's `step` or `set` takes precedence over the typed `quantity`.
 pub async fn change(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let to_cart = see_other(&visit.frame.link("/cart"));
     let item = form.text("item").parse::<CartItemId>().ok();
     let Some((cart, item)) = OwnCart::open(&visit, &call).await?.zip(item) else { return Ok(to_cart) };
-    let changed = match quantity(form.optional("set").unwrap_or(form.text("quantity"))) {
+    // A step counts from what the cart has now, because the page may be several clicks behind.
+    let line = cart.view.items.iter().zip(lines(&cart.view)).find(|(known, _)| known.id == item);
+    let Some((_, line)) = line else { return Ok(to_cart) };
+    let wanted = match form.text("step") {
+        "less" => Some(line.quantity.saturating_sub(1)),
+        _ => quantity(form.optional("set").unwrap_or(form.text("quantity"))),
+    };
+    let changed = match wanted {
+        _ if form.text("step") == "more" => {
+            add_to_cart(&cart.call, cart.view.id, LineInput { quantity: 1, ..line }, form.fingerprint()).await
+        }
         None => return page(&visit, &call, Some("quantity")).await,
         Some(0) => remove_item(&cart.call, cart.view.id, item).await,
         Some(quantity) => {
@@ -193,6 +207,18 @@ pub async fn change_currency(visit: Visit, call: Call, form: Form) -> Result<Res
         Some(cart) => remember(&visit, Some(&create(&call, currency, lines(&cart.view)).await?), response),
         None => Ok(response),
     }
+}
+
+/// Returns a new cart with the same items. The response has to [`remember`] it.
+async fn in_visitors_currency(visit: &Visit, cart: &OwnCart) -> Result<OwnCart, Problem> {
+    let id = create(&cart.call.follow_up()?, visit.frame.currency, lines(&cart.view)).await?.id;
+    let token = HeaderValue::try_from(visit.app.keys.guests.for_cart(id));
+    let call = cart
+        .call
+        .with_header(CART_TOKEN, token.map_err(|_| Problem::new(Code::Internal, "invalid cart token"))?);
+    let query = CartQuery { country: home_country(visit).map(str::to_owned), ..CartQuery::default() };
+    let view = find_cart(&call, id, query).await?.value;
+    Ok(OwnCart { call, view })
 }
 
 fn lines(cart: &CartView) -> Vec<LineInput> {

@@ -4,6 +4,7 @@ mod access;
 mod amounts;
 mod cache;
 mod checkout;
+mod continuity;
 mod delivery;
 mod drafts;
 mod examples;

@@ -82,6 +82,35 @@ function showCart(page) {
   if (!pageCart && !drawer?.open) drawer?.showModal();
 }
 
+/** The last change of the cart. Each waits for the one before, so that they arrive in order. */
+let lastChange = Promise.resolve();
+
+/** @type {(form: HTMLFormElement, button: HTMLElement | null) => void} */
+function changeCart(form, button) {
+  const body = fields(form, button);
+  const input = one("[name=quantity]", form);
+  if (body.has("step") && input instanceof HTMLInputElement) {
+    input.value = `${Math.max(0, Number(input.value) + (body.get("step") === "more" ? 1 : -1))}`;
+  }
+  form.ariaBusy = "true";
+  /** @type {Promise<void>} */
+  const change = lastChange
+    .then(async () => {
+      const page = await load(form.action, { method: "POST", body });
+      if (change === lastChange) showCart(page);
+    })
+    .catch(() => location.reload());
+  lastChange = change;
+}
+
+// Leaving the page would drop the changes that still wait.
+addEventListener("click", (event) => {
+  const link = /** @type {Element} */ (event.target).closest("a");
+  if (!link || event.defaultPrevented || event.metaKey || event.ctrlKey || !one("[data-change][aria-busy]")) return;
+  event.preventDefault();
+  lastChange.then(() => location.assign(link.href));
+});
+
 addEventListener("pageshow", showUnits);
 showUnits();
 drawer?.addEventListener("click", (event) => event.target === drawer && drawer.close());
@@ -124,10 +153,14 @@ addEventListener("submit", async (event) => {
     event.preventDefault();
     return updateCheckout(form, button).catch(() => {});
   }
+  if (form.matches("[data-change]")) {
+    event.preventDefault();
+    return changeCart(form, button);
+  }
   if (form.ariaBusy) return event.preventDefault();
   form.ariaBusy = "true";
   const done = () => form.removeAttribute("aria-busy");
-  if (!form.matches("[data-product], [data-change]")) {
+  if (!form.matches("[data-product]")) {
     addEventListener("pagehide", done);
     return void setTimeout(done, PATIENCE);
   }
@@ -140,8 +173,7 @@ addEventListener("submit", async (event) => {
     done();
   } catch {
     // The page that follows says what is wrong, or is the waiting room.
-    if (form.matches("[data-product]")) form.submit();
-    else location.reload();
+    form.submit();
   }
 });
 

@@ -144,6 +144,10 @@ async fn orderable(visit: &Visit, call: &Call) -> Result<Result<OwnCart, Respons
         Some(order) if visit.now.since(cart.view.updated_at) < PLACED_MILLIS => {
             to_order(visit, order, if call.method.is_safe() { "" } else { "/pay" }).map(Err)
         }
+        // The cart's page moves the items to the visitor's currency, and shows their new prices.
+        _ if call.method.is_safe() && cart.view.currency != visit.frame.currency => {
+            Ok(Err(see_other(&format!("{}/cart?currency={}", visit.frame.root, visit.frame.currency))))
+        }
         // A form with input stays, and shows what has to change.
         _ if call.method.is_safe() && cart.is_blocked() => to_cart(),
         _ if cart.view.status != CartStatus::Open || cart.view.quote.is_none() => to_cart(),
