@@ -18,6 +18,7 @@ pub mod apps;
 mod assets;
 mod console;
 mod form;
+mod language;
 mod login;
 mod outside;
 mod problem;

@@ -18,6 +18,7 @@ use shopnode_app::customer::sign_in::{
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get};
 
 use super::form::{Form, parameter};
+use crate::language::entry_page;
 use crate::response::{local_path, page, refused_page, see_other};
 
 /// Where a customer goes on who has only signed in.
@@ -68,7 +69,7 @@ async fn show_email(call: Call, uri: Uri) -> Result<Response, Problem> {
     // An app may know who wants to sign in.
     let email = parameter(&uri, "email").or_else(|| pending_email(&call)).unwrap_or_default();
     let form = Form::of([("email", email), ("next", next)]);
-    page(&call, StatusCode::OK, "login.html", &Login { form, provider, ..Login::default() })
+    entry_page(&call, &uri, "login.html", &Login { form, provider, ..Login::default() })
 }
 
 /// Mails a code, and leads on to the form for it.

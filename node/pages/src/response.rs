@@ -9,7 +9,7 @@ use serde::Serialize;
 use shop::Code;
 use shop::settings::settings;
 use shopnode_base::language::Language;
-use shopnode_gateway::{App, Call, OwnErrorBody, Problem, language};
+use shopnode_gateway::{App, Call, OwnErrorBody, Problem, language_at};
 
 use super::render::render;
 use crate::storefront::AccountFrame;
@@ -39,7 +39,7 @@ pub fn page(
     template: &str,
     content: &impl Serialize,
 ) -> Result<Response, Problem> {
-    let (shop, language) = (shop_name(&call.app)?, language(&call.headers));
+    let (shop, language) = (shop_name(&call.app)?, language_at(&call.path, &call.headers));
     let frame = account_frame(&call.app, &call.path, language)?;
     rendered(status, template, language, &shop, frame.as_ref(), &with_banner(&call.app, content))
 }

@@ -8,7 +8,7 @@ use shop::pricing::tax::{TaxLine, TaxReason, VatResult};
 use shop::pricing::{Breakdown, PricedLine};
 use shopnode_api_types::order::{ExplainedPart, PriceExplanation};
 use shopnode_base::language::Language;
-use shopnode_gateway::{Call, Problem, ReadResult, language};
+use shopnode_gateway::{Call, Problem, ReadResult, language_at};
 use shopnode_theme::countries::country_name;
 use shopnode_theme::format;
 
@@ -29,7 +29,7 @@ macro_rules! say {
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn explain_price(call: &Call, id: OrderId) -> Result<ReadResult<PriceExplanation>, Problem> {
-    let language = language(&call.headers);
+    let language = language_at(&call.path, &call.headers);
     call.read_records(|view| {
         let (order, plain) = (queries::get(view, id)?.ok_or_else(order_not_found)?, Breakdown::default());
         let writer = Writer { order: &order, pricing: order.pricing.as_deref().unwrap_or(&plain), language };

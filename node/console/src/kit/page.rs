@@ -19,7 +19,7 @@ use shop::user::Scope;
 use shop::{Actor, Code, Timestamp};
 use shopnode_api_types::settings::time_zone;
 use shopnode_base::language::Language;
-use shopnode_gateway::{App, Call, Problem, Query, form_pairs, language};
+use shopnode_gateway::{App, Call, Problem, Query, form_pairs, language_at};
 use shopnode_pages::html;
 use shopnode_theme::format::encoded;
 
@@ -56,7 +56,8 @@ impl FromRequestParts<App> for Page {
                     .or_insert_with(|| value.to_owned());
             }
         }
-        let (zone, language) = (time_zone(settings.time_zone.as_deref()), language(&call.headers));
+        let (zone, language) =
+            (time_zone(settings.time_zone.as_deref()), language_at(&call.path, &call.headers));
         Ok(Page { call, settings: Arc::new(settings), zone, language, query })
     }
 }

@@ -35,6 +35,8 @@ pub const CART_UNITS: &str = "__Host-shop-units";
 pub const CURRENCY: &str = "__Host-shop-currency";
 pub const PASS: &str = "__Host-shop-pass";
 pub const PREVIEW: &str = "__Host-shop-preview";
+/// The cookie with the language of the storefront's page from which a customer came to the account or the sign-in.
+pub const LANGUAGE: &str = "__Host-shop-language";
 
 /// The cookies that a storefront behind this node neither sees nor sets.
 pub const OWN: [&str; 10] =

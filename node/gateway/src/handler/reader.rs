@@ -5,6 +5,9 @@ use http::header::{ACCEPT, ACCEPT_LANGUAGE, HeaderMap};
 use http::{Method, Uri};
 use shopnode_base::language::Language;
 
+use super::cookies::{LANGUAGE, cookie};
+use crate::visit::split_language;
+
 /// The paths that only programs use. Some of them accept `text/html` as well: it is the default of Java's HTTP client.
 const FOR_PROGRAMS: [&str; 10] = [
     "/store/",
@@ -41,7 +44,7 @@ impl Reader {
         let path = uri.path();
         let accepted = headers.get(ACCEPT).and_then(|value| value.to_str().ok())?;
         (is_page(path) && accepted.contains("text/html")).then(|| Self {
-            language: language(headers),
+            language: language_at(path, headers),
             target: uri.path_and_query().map_or_else(|| path.to_owned(), ToString::to_string),
             is_safe: method.is_safe(),
         })
@@ -53,8 +56,20 @@ pub fn is_page(path: &str) -> bool {
     !FOR_PROGRAMS.iter().any(|prefix| path.starts_with(prefix)) || PAGES.contains(&path)
 }
 
-/// Returns the language that a request prefers.
+/// Returns the language of a customer's page: the one in which they were shopping, or else the browser's.
 pub fn language(headers: &HeaderMap) -> Language {
+    cookie(headers, LANGUAGE).map_or_else(|| accepted_language(headers), Language::accepted)
+}
+
+/// Returns the language of a response at any path. Shopping does not change that of the console or the API.
+pub fn language_at(path: &str, headers: &HeaderMap) -> Language {
+    if path.starts_with("/console") || !is_page(path) {
+        return accepted_language(headers);
+    }
+    split_language(path).0.unwrap_or_else(|| language(headers))
+}
+
+fn accepted_language(headers: &HeaderMap) -> Language {
     let field = headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     Language::accepted(field.unwrap_or_default())
 }

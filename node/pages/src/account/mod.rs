@@ -10,7 +10,7 @@ mod passkeys;
 mod sessions;
 
 use axum::response::Response;
-use http::StatusCode;
+use http::Uri;
 use http::header::SET_COOKIE;
 use serde::Serialize;
 use shopnode_app::customer::sign_in::{clear_session_cookie, revoke_current_session};
@@ -18,6 +18,7 @@ use shopnode_app::customer::{current_session, load_customer};
 use shopnode_gateway::{Call, Policy, Problem, Routes, get, post};
 
 use super::form::Form;
+use crate::language::entry_page;
 use crate::response::{page, see_other};
 
 pub use passkeys::{PASSKEY_NAME, Renamed};
@@ -59,10 +60,10 @@ struct Account {
     pages: &'static [(&'static str, &'static str)],
 }
 
-async fn show(call: Call) -> Result<Response, Problem> {
+async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let (id, _) = current_session(&call)?;
     let (_, personal) = load_customer(&call, id).await?;
-    page(&call, StatusCode::OK, "account.html", &Account { email: personal.email, pages: PAGES })
+    entry_page(&call, &uri, "account.html", &Account { email: personal.email, pages: PAGES })
 }
 
 /// Signs out. The session may have ended before.

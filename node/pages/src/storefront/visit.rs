@@ -347,7 +347,7 @@ pub struct AccountFrame {
 impl AccountFrame {
     pub fn read(app: &App, language: Language) -> Result<Option<AccountFrame>, Problem> {
         let Some(mut frame) = frame_of(app, language)? else { return Ok(None) };
-        // These pages follow the browser's language, and show no prices of the catalogue.
+        // These pages follow the reader's language, and show no prices of the catalogue.
         frame.language = language;
         frame.currencies.truncate(1);
         let page = serde_json::json!({"head": Head::default()});

@@ -1,6 +1,11 @@
 //! A shopper's clicks, currency and language carry over from page to page.
 
+use shop::user::account_mails;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::services::Core;
+
 use super::{Shop, between, has};
+use crate::pages::mailed_code;
 
 #[tokio::test]
 async fn every_click_on_one_page_changes_the_quantity() {
@@ -32,4 +37,26 @@ async fn the_cart_follows_a_link_to_another_currency() {
     let back = browser.get("/checkout?currency=EUR").await;
     has(&browser.page(back.header("location")).await, &["€8.00"]);
     has(&browser.page("/checkout").await, &["€12.90"]);
+}
+
+#[tokio::test]
+async fn signing_in_keeps_the_language_of_the_checkout() {
+    let shop = Shop::with(|config| config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok()).await;
+    let (mut browser, german) = (shop.browser(), ["<html lang=\"de\""]);
+    has(&browser.page("/login?next=/de/checkout").await, &german);
+    let next = ("next", "/de/checkout");
+    let asked = browser.post("/login", &[("email", "ada@example.com"), next]).await;
+    has(&browser.page(asked.header("location")).await, &german);
+    let mails = account_mails(&shop.harness.core.store().view().in_scope(STORE), 1).unwrap();
+    assert_eq!(shop.harness.app.keys.account_mails.open(&mails[0].1.sealed).unwrap().language.tag(), "de");
+    let code = mailed_code(&shop.harness);
+    assert_eq!(
+        browser.post("/login/code", &[("code", code.as_str()), next]).await.header("location"),
+        "/de/checkout"
+    );
+    has(&browser.page("/account/addresses").await, &german);
+    has(&browser.get("/console/login").await.text, &["<html lang=\"en\""]);
+
+    let link = format!("/account{}", between(&browser.page("/").await, "href=\"/account", "\""));
+    has(&browser.page(&link).await, &["<html lang=\"en\""]);
 }
