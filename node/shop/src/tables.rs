@@ -197,6 +197,7 @@ prefixes! {
     // catalog, continued
     OLD_SLUGS = 0x46;
     IMAGE_SIZES = 0x47;
+    SKU_HISTORIES = 0x4e;
     // storefront
     STOREFRONT = 0x48;
     PAGES = 0x49;

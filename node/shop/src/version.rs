@@ -102,6 +102,8 @@ pub const LEDGER_SINCE: u32 = 10;
 pub const NUMBERED_STATUS_SINCE: u32 = 10;
 /// Another variant of the same product keeps its discount in an exchange and in an edit.
 pub const KEPT_PRICES_SINCE: u32 = 10;
+/// A variant whose SKU changes keeps its id, the claims of its orders, its earlier prices and its promotions.
+pub const SKU_CHANGES_SINCE: u32 = 10;
 /// A refund of an exchange goes back to the first order's payments.
 pub const EXCHANGE_REFUNDS_SINCE: u32 = 10;
 /// Whichever step takes back the last unit of a withdrawn order also refunds its delivery.

@@ -80,7 +80,7 @@ pub struct VariantInput {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 50)]
     pub stock: Vec<VariantStock>,
-    /// The SKU that the variant had before this request. The units that no order has claimed move to `sku`. Has the same
+    /// The SKU that the variant had before this request. Its stock and promotions move to `sku`. Has the same
     /// requirements as `stock`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_sku: Option<Sku>,

@@ -5,7 +5,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use shop::audit::{Change, Entry, Kept, MAX_CHANGES};
 use shop::catalog::{
-    CategoryDetails, Content, CreateCategory, DeleteCategory, DeleteProduct, Status, UpdateCategory,
+    CategoryDetails, Content, CreateCategory, DeleteCategory, DeleteProduct, Product, Status, UpdateCategory,
     UpdateProduct,
 };
 use shop::ids::ProductId;
@@ -68,6 +68,9 @@ pub fn undo_entry(read: &dyn ReadBytes, entry: &Entry, changes: &[Change]) -> Re
 
 fn undo_change(read: &dyn ReadBytes, change: &Change) -> Result<Vec<Command>, Halt> {
     let subject = Subject::of(change.table, &change.key)?.ok_or_else(not_possible)?;
+    if matches!(subject, Subject::Product(_)) && changes_sku(change)? {
+        return Err(conflict("a change of a SKU cannot be undone: enter the old SKU again"));
+    }
     let document = |kept: &Kept| match kept {
         Kept::Absent => Ok(subject.version(None)?.document),
         Kept::Record(bytes) => Ok(subject.version(Some(bytes))?.document),
@@ -92,6 +95,16 @@ fn undo_change(read: &dyn ReadBytes, change: &Change) -> Result<Vec<Command>, Ha
         return Err(conflict("a later change has replaced this one: undo that first, or edit the record"));
     };
     write(read, &subject, &now, target)
+}
+
+/// Restoring the product would make a new variant, and leave the claims of orders with the renamed one.
+fn changes_sku(change: &Change) -> Result<bool, Fault> {
+    let (Kept::Record(before), Kept::Record(after)) = (&change.before, &change.after) else {
+        return Ok(false);
+    };
+    let before = <Product as storage::Value>::decode(before)?.variants;
+    let after = <Product as storage::Value>::decode(after)?.variants;
+    Ok(before.iter().any(|old| after.iter().any(|new| old.id == new.id && old.sku != new.sku)))
 }
 
 /// Returns `now` with the fields of `before` that `after` has changed, or `None` if one of them was changed again.

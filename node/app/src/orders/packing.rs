@@ -20,8 +20,9 @@ use crate::names::{Place, resolve};
 /// When the state cannot be read.
 pub fn image_of(view: &View<'_>, line: &Line) -> Result<Option<String>, Fault> {
     let Some(product) = product(view, line.product)? else { return Ok(None) };
+    let sku = line.current_sku(view)?;
     let shows_it =
-        |url: &&String| product.details.image_variants.get(*url).is_some_and(|skus| skus.contains(&line.sku));
+        |url: &&String| product.details.image_variants.get(*url).is_some_and(|skus| skus.contains(&sku));
     Ok(product.images.iter().find(shows_it).or(product.images.first()).cloned())
 }
 
@@ -63,14 +64,14 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
             let mut items = Vec::new();
             for (line, quantity) in to_pack(view, &order)? {
                 let item = PackedItem {
-                    sku: line.sku.clone(),
+                    sku: line.current_sku(view)?,
                     title: line.title.clone(),
                     options: (!line.options.is_empty()).then(|| line.options.clone()),
                     image: if sees_images { image_of(view, line)? } else { None },
                     quantity,
                 };
                 for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
-                    let pick = picks.entry((from.location, line.sku.clone())).or_insert_with(|| Pick {
+                    let pick = picks.entry((from.location, item.sku.clone())).or_insert_with(|| Pick {
                         location: locations
                             .get(from.location)
                             .filter(|_| sees_stock)

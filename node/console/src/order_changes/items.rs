@@ -129,11 +129,8 @@ fn input(form: &Form, order: &Order) -> Result<EditInput, Problem> {
             input.remove.push(FulfilmentLineInput { line: position, quantity: had - kept });
         }
         if wanted > kept {
-            input.add.push(LineInput {
-                sku: swap.unwrap_or_else(|| line.sku.clone()),
-                quantity: wanted - kept,
-                recipient: None,
-            });
+            let own = form.call.app.read_now(|view| Ok(line.current_sku(view)?))?.value;
+            input.add.push(LineInput { sku: swap.unwrap_or(own), quantity: wanted - kept, recipient: None });
         }
     }
     for sku in chosen(form) {

@@ -277,11 +277,17 @@ pub async fn cancel(visit: Visit, call: Call, link: Link, form: Form) -> Result<
     if OwnCart::open(&visit, &call).await?.is_some_and(|cart| !cart.view.items.is_empty()) {
         return Ok(to_cart);
     }
-    let items = Vec::from_iter((0..).zip(&opened.order.lines).map(|(position, line)| LineInput {
-        sku: line.sku.clone(),
-        quantity: line.quantity,
-        recipient: opened.order.recipient(position).cloned().map(shop::Private),
-    }));
+    let skus = call.app.read_now(|view| {
+        Ok(opened.order.lines.iter().map(|line| line.current_sku(view)).collect::<Result<Vec<_>, _>>()?)
+    })?;
+    let items =
+        Vec::from_iter((0..).zip(&opened.order.lines).zip(skus.value).map(|((position, line), sku)| {
+            LineInput {
+                sku,
+                quantity: line.quantity,
+                recipient: opened.order.recipient(position).cloned().map(shop::Private),
+            }
+        }));
     remember(&visit, Some(&cart::create(&call.follow_up()?, opened.order.currency, items).await?), to_cart)
 }
 
@@ -338,11 +344,12 @@ impl Opened {
         let found = self.visit.app.read_local(move |view| {
             let mut choices = Vec::new();
             for ((position, line), quantity) in (0..).zip(lines).zip(units).filter(|(_, units)| *units > 0) {
+                let sku = line.current_sku(view)?;
                 let shown = Line { title: line.title, options: line.options, quantity, ..Line::default() };
                 let field = format!("units-{position}");
                 let chosen = if form.optional(&field).is_some() { form.parse(&field)? } else { 0 };
                 choices.push(Choice {
-                    line: shown.described(&visit, view, &line.sku)?,
+                    line: shown.described(&visit, view, &sku)?,
                     position,
                     chosen,
                     reason: None,
@@ -375,8 +382,9 @@ impl Opened {
                 let recipient = line
                     .is_gift_card()
                     .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
+                let sku = line.current_sku(view)?;
                 Line { title, options, quantity, price, subtotal, recipient, ..Line::default() }
-                    .described(&reader, view, &line.sku)
+                    .described(&reader, view, &sku)
             };
             Ok((
                 (0..).zip(&shown.lines).map(line).collect::<Result<Vec<_>, _>>()?,

@@ -325,6 +325,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::LEDGERS_OPENED,
         tables::ACME_REQUEST,
         tables::OLD_SLUGS,
+        tables::SKU_HISTORIES,
         tables::IMAGE_SIZES,
         tables::THEME_FILES,
         tables::INVOICES,

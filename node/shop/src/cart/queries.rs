@@ -2,16 +2,24 @@
 
 use storage::{Fault, Read, ReadBytes};
 
-use crate::cart::{Cart, CartCustomers, CartPrices, Carts, Item, Recipients};
-use crate::catalog::{SkuRecord, Skus};
+use crate::cart::{Cart, CartCustomers, CartPrices, Carts, Item, Recipients, State};
+use crate::catalog::{SkuRecord, Skus, sku_history};
 use crate::ids::{CartId, CustomerId};
 use crate::inventory::queries::{Availability, availability};
 use crate::order::Recipient;
 use crate::private::Private;
 
-/// Returns one cart.
+/// Returns one cart. The items of an open one have the SKUs that their variants have today.
 pub fn get(read: &dyn ReadBytes, id: CartId) -> Result<Option<Cart>, Fault> {
-    read.get::<Carts>(&id)
+    let Some(mut cart) = read.get::<Carts>(&id)? else { return Ok(None) };
+    if cart.state == State::Open {
+        for item in &mut cart.items {
+            if let Some(sku) = sku_history::changed_since(read, &item.sku, cart.updated_at)? {
+                item.sku = sku;
+            }
+        }
+    }
+    Ok(Some(cart))
 }
 
 /// Returns the customer who created a cart while signed in.

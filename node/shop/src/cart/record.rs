@@ -22,7 +22,7 @@ pub(super) fn load(
     caller: Caller,
     revision: Option<u64>,
 ) -> Result<Cart, Halt> {
-    let Some(cart) = ctx.tx.get::<Carts>(&id)?.filter(|cart| caller.may_touch(cart.owner)) else {
+    let Some(cart) = cart::queries::get(&*ctx.tx, id)?.filter(|cart| caller.may_touch(cart.owner)) else {
         return Err(Rejection::new(Code::NotFound, format!("there is no cart {id}")).into());
     };
     if let State::Placed { order, .. } = cart.state {

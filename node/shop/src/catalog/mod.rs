@@ -12,9 +12,11 @@ mod image;
 mod outcome;
 mod product;
 mod queries;
+mod rename;
 pub(crate) mod save;
 mod size;
 mod sku;
+pub mod sku_history;
 mod slug;
 #[cfg(test)]
 mod tests;

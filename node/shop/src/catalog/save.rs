@@ -1,6 +1,7 @@
 //! Writes a product with its SKUs, indexes, category and events. No other code writes them, so they always
 //! agree.
 
+use crate::catalog::sku_history::{self, SkuStep};
 use crate::catalog::{
     Categories, Category, CategoryDetails, Content, Event, OldSlugs, Product, Products, ProductsByCategory,
     ProductsBySlug, ProductsByStatus, Sku, Skus, Slug, Variant, VariantContent,
@@ -260,6 +261,7 @@ fn write_skus(
                 ctx.tx.put::<Skus>(&variant.sku, &record)?;
             }
             None => {
+                sku_history::record(ctx, &variant.sku, SkuStep::Taken(variant.id))?;
                 history::begin(ctx, &variant.sku, &record)?;
                 ctx.tx.put::<Skus>(&variant.sku, &record)?;
             }

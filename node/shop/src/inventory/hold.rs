@@ -1,13 +1,13 @@
 //! Changes stock for orders: holds it, commits it, releases it, ships it. A command changes each row once.
 
-use crate::catalog::{Backorder, Sku, Skus};
+use crate::catalog::{Backorder, Sku, Skus, sku_history};
 use crate::codes::Code;
 use crate::ctx::Ctx;
-use crate::ids::{LocationId, OrderId};
+use crate::ids::{LocationId, OrderId, VariantId};
 use crate::inventory::movement::{Cause, move_stock};
 use crate::inventory::{Allocation, Levels, LocationBook, Locations, Reason, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
-use storage::Read;
+use storage::{Fault, Read, ReadBytes};
 
 /// The units that one order line needs.
 #[derive(Debug, Clone, Copy)]
@@ -160,18 +160,23 @@ fn allocate(pools: &mut [Pool<'_>], demand: &Demand<'_>) -> Vec<Allocation> {
     allocations
 }
 
-/// Units in each stock row, over all lines of an order.
-pub(crate) type Outstanding = Vec<((Sku, LocationId), i64)>;
+/// Units of an order's lines at each location, by the SKU and the variant that were ordered.
+pub(crate) type Outstanding = Vec<((Sku, VariantId, LocationId), i64)>;
 
-/// Adds up, for each row, the units that the lines of an order still claim.
-pub(crate) fn outstanding<'a>(lines: impl Iterator<Item = (&'a Sku, &'a [Allocation])>) -> Outstanding {
-    let mut rows: Outstanding = Vec::new();
-    for (sku, allocations) in lines {
-        for allocation in allocations.iter().filter(|allocation| allocation.outstanding() > 0) {
-            add_to(&mut rows, sku, allocation.location, allocation.outstanding());
+/// Units in each stock row.
+type Rows = Vec<((Sku, LocationId), i64)>;
+
+/// Adds up the units for each row that has them today.
+pub(crate) fn current_rows(read: &dyn ReadBytes, ordered: &Outstanding) -> Result<Rows, Fault> {
+    let mut rows = Rows::with_capacity(ordered.len());
+    for ((sku, variant, location), units) in ordered {
+        let place = (sku_history::current(read, sku, *variant)?, *location);
+        match rows.iter_mut().find(|(known, _)| *known == place) {
+            Some((_, sum)) => *sum += units,
+            None => rows.push((place, *units)),
         }
     }
-    rows
+    Ok(rows)
 }
 
 impl LocationId {
@@ -179,21 +184,22 @@ impl LocationId {
     pub const NOWHERE: Self = Self([0; 16]);
 }
 
-/// Adds units of one row to a list.
-pub(crate) fn add_to(rows: &mut Outstanding, sku: &Sku, location: LocationId, units: u32) {
-    if location == LocationId::NOWHERE {
-        return;
-    }
-    let found =
-        rows.iter_mut().find(|((row_sku, row_location), _)| row_sku == sku && *row_location == location);
-    match found {
-        Some((_, sum)) => *sum += i64::from(units),
-        None => rows.push(((sku.clone(), location), i64::from(units))),
+/// Adds units of one line to a list.
+pub(crate) fn add_to(
+    rows: &mut Outstanding,
+    sku: &Sku,
+    variant: VariantId,
+    location: LocationId,
+    units: u32,
+) {
+    if location != LocationId::NOWHERE {
+        rows.push(((sku.clone(), variant, location), i64::from(units)));
     }
 }
 
 /// Turns held stock into committed stock.
 pub(crate) fn commit(ctx: &mut Ctx<'_, '_>, order: OrderId, rows: Outstanding) -> Result<(), Halt> {
+    let rows = current_rows(&*ctx.tx, &rows)?;
     move_all(ctx, order, rows, Reason::Committed, |units| Levels::new(0, -units, units))
 }
 
@@ -205,6 +211,7 @@ pub(crate) fn release(
     from: Claim,
     reason: Reason,
 ) -> Result<(), Halt> {
+    let rows = current_rows(&*ctx.tx, &rows)?;
     move_all(ctx, order, rows, reason, |units| match from {
         Claim::Hold => Levels::new(0, -units, 0),
         Claim::Commit => Levels::new(0, 0, -units),
@@ -214,7 +221,7 @@ pub(crate) fn release(
 /// Removes committed stock that was shipped. Rejected with `stock_negative` if the units are not there (a
 /// backorder).
 pub(crate) fn fulfil(ctx: &mut Ctx<'_, '_>, order: OrderId, rows: Outstanding) -> Result<(), Halt> {
-    for row in rows {
+    for row in current_rows(&*ctx.tx, &rows)? {
         // Nobody counts the units on hand of a variant whose stock is not tracked.
         let is_tracked = ctx.tx.get::<Skus>(&row.0.0)?.is_none_or(|record| record.details.tracks_stock);
         move_all(ctx, order, vec![row], Reason::Fulfilled, |units| {
@@ -227,7 +234,7 @@ pub(crate) fn fulfil(ctx: &mut Ctx<'_, '_>, order: OrderId, rows: Outstanding) -
 fn move_all(
     ctx: &mut Ctx<'_, '_>,
     order: OrderId,
-    rows: Outstanding,
+    rows: Rows,
     reason: Reason,
     change: impl Fn(i64) -> Levels,
 ) -> Result<(), Halt> {

@@ -11,6 +11,7 @@ use crate::event::Event;
 use crate::ids::{LocationId, OrderId};
 use crate::inventory::{self, Alert, Levels, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
+use crate::version::SKU_CHANGES_SINCE;
 
 /// The reason for a movement. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -97,7 +98,7 @@ pub(crate) fn move_stock(
     Ok(row)
 }
 
-/// Moves the units that no order has claimed to the new SKU of a variant, with their thresholds.
+/// Moves the stock to the new SKU of a variant, with its thresholds.
 pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<(), Halt> {
     let cause = |note| Cause { reason: Reason::Transferred, order: None, note: Some(note) };
     for location in inventory::queries::locations(&*ctx.tx)?.locations {
@@ -105,9 +106,13 @@ pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<
         let Some(source) = ctx.tx.get::<Stock>(&from)? else { continue };
         let target = ctx.tx.get::<Stock>(&to)?.unwrap_or_default();
         let target = StockRow { safety: source.safety, low_at: source.low_at, ..target };
-        let units = source.levels.free().max(0);
-        move_stock(ctx, &from, source, Levels::new(-units, 0, 0), cause(new.to_string()))?;
-        move_stock(ctx, &to, target, Levels::new(units, 0, 0), cause(old.to_string()))?;
+        let moved = match ctx.active_version >= SKU_CHANGES_SINCE {
+            true => source.levels,
+            false => Levels::new(source.levels.free().max(0), 0, 0),
+        };
+        let removed = Levels::new(-moved.on_hand, -moved.held, -moved.committed);
+        move_stock(ctx, &from, source, removed, cause(new.to_string()))?;
+        move_stock(ctx, &to, target, moved, cause(old.to_string()))?;
     }
     Ok(())
 }

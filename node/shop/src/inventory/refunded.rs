@@ -6,7 +6,7 @@ use crate::catalog::Skus;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::inventory::movement::{Cause, move_stock};
-use crate::inventory::{Levels, Outstanding, Reason, Stock};
+use crate::inventory::{Levels, Outstanding, Reason, Stock, current_rows};
 use crate::rejection::Halt;
 
 /// Adds units that came back, or with a negative number writes off released ones. It never takes units that other orders
@@ -16,7 +16,7 @@ pub(crate) fn adjust_for_refund(
     order: OrderId,
     rows: Outstanding,
 ) -> Result<(), Halt> {
-    for (place, units) in rows {
+    for (place, units) in current_rows(&*ctx.tx, &rows)? {
         let is_tracked = ctx.tx.get::<Skus>(&place.0)?.is_some_and(|record| record.details.tracks_stock);
         let row = ctx.tx.get::<Stock>(&place)?.unwrap_or_default();
         let units = units.max(-row.levels.free().max(0));

@@ -26,7 +26,9 @@ impl Deliveries {
             order.personal.as_ref().is_none_or(|personal| personal.reveal().shipping_address.is_some());
         let of_line = |(position, line): (u8, &Line)| {
             let is_goods = !line.is_gift_card()
-                && read.get::<Skus>(&line.sku)?.is_none_or(|record| record.details.needs_shipping);
+                && read
+                    .get::<Skus>(&line.current_sku(read)?)?
+                    .is_none_or(|record| record.details.needs_shipping);
             let mut parcels = order.fulfilments.iter().filter(|fulfilment| fulfilment.tracking.is_some());
             Ok(match is_goods {
                 true if order.pickup().is_some() => Delivery::Pickup,

@@ -1,8 +1,11 @@
 //! Draft orders, which staff prepare for a buyer. A draft reserves nothing, and is priced anew until it is placed.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Span, Txn};
 
+use crate::catalog::Sku;
 use crate::codes::Code;
 use crate::ids::{CustomerId, DraftId, OrderId};
 use crate::order::{Agreement, Orders, Personal, PlaceOrder, Wanted};
@@ -96,6 +99,23 @@ pub fn list(
         None => span,
     };
     Found::of(read.scan(span), limit)
+}
+
+/// Replaces old SKUs with new ones. The drafts keep their revisions, because they sell the same goods.
+pub(crate) fn follow_skus(tx: &mut Txn<'_>, renamed: &BTreeMap<&Sku, &Sku>) -> Result<(), Fault> {
+    let all = tx.scan::<Drafts>(Span::all()).take(MAX_DRAFTS).collect::<Result<Vec<_>, _>>()?;
+    for (id, mut draft) in all {
+        let mut is_changed = false;
+        for sku in draft.content.agreement.lines.iter_mut().filter_map(|line| line.sku.as_mut()) {
+            if let Some(new) = renamed.get(&*sku).copied().cloned() {
+                (*sku, is_changed) = (new, true);
+            }
+        }
+        if is_changed {
+            tx.put::<Drafts>(&id, &draft)?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the drafts for one of these customers, or with this email address.

@@ -1,6 +1,6 @@
 //! Moves an order from one status to another, with the changes of stock that belong to it.
 
-use crate::catalog::{Sku, Skus};
+use crate::catalog::Skus;
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
@@ -52,13 +52,15 @@ pub(crate) fn reopen(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<bool, H
     if !uses::are_free(&*ctx.tx, &draft.order.promotion_uses)? {
         return Ok(false);
     }
-    let mut backorders = Vec::with_capacity(draft.order.lines.len());
+    let mut variants = Vec::with_capacity(draft.order.lines.len());
     for line in &draft.order.lines {
-        backorders.push(ctx.tx.get::<Skus>(&line.sku)?.map(|record| record.backorder).unwrap_or_default());
+        let sku = line.current_sku(&*ctx.tx)?;
+        let backorder = ctx.tx.get::<Skus>(&sku)?.map(|record| record.backorder).unwrap_or_default();
+        variants.push((sku, backorder));
     }
-    let lines = draft.order.lines.iter().zip(backorders);
+    let lines = draft.order.lines.iter().zip(&variants);
     let demands: Vec<Demand<'_>> = lines
-        .map(|(line, backorder)| Demand { sku: &line.sku, quantity: line.stock_units(), backorder })
+        .map(|(line, (sku, backorder))| Demand { sku, quantity: line.stock_units(), backorder: *backorder })
         .collect();
     let Held::All(allocations) = inventory::claim(ctx, draft.id, &demands, Claim::Commit)? else {
         return Ok(false);
@@ -94,6 +96,11 @@ fn release(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, reason: Reason) -> Result<(
 
 /// Returns the units that the order still claims of each stock row.
 fn claimed(order: &Order) -> Outstanding {
-    let lines = order.lines.iter();
-    inventory::outstanding(lines.map(|line| -> (&Sku, &[_]) { (&line.sku, &line.allocations) }))
+    let mut rows = Outstanding::new();
+    for line in &order.lines {
+        for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
+            inventory::add_to(&mut rows, &line.sku, line.variant, from.location, from.outstanding());
+        }
+    }
+    rows
 }

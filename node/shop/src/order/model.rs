@@ -256,6 +256,11 @@ pub struct Line {
 }
 
 impl Line {
+    /// Returns the SKU that the line's variant has today. Use it to look up the catalog and the stock.
+    pub fn current_sku(&self, read: &dyn storage::ReadBytes) -> Result<Sku, storage::Fault> {
+        crate::catalog::sku_history::current(read, &self.sku, self.variant)
+    }
+
     /// Returns the number of units that were shipped.
     pub fn shipped(&self) -> u32 {
         self.allocations.iter().map(|allocation| allocation.shipped).sum()

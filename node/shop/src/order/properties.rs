@@ -96,6 +96,8 @@ enum Action {
     Set(usize, i64),
     Adjust(usize, i64),
     Transfer(usize, i64),
+    /// Gives the pot another SKU, or its first one again.
+    Rename,
     Wait(u64),
     /// Raises the active version by one, up to the highest that this release supports.
     Upgrade,
@@ -161,6 +163,7 @@ fn action() -> impl Strategy<Value = Action> {
         1 => (0..3usize, -5..5i64).prop_map(|(sku, by)| Action::Adjust(sku, by)),
         1 => (0..3usize, 1..5i64).prop_map(|(sku, units)| Action::Transfer(sku, units)),
         2 => prop_oneof![Just(1_000u64), Just(60_000), Just(31 * 60_000), Just(24 * 3_600_000)].prop_map(Action::Wait),
+        1 => Just(Action::Rename),
         1 => Just(Action::Upgrade),
         2 => (1..4u32).prop_map(Action::Index),
     ]
@@ -240,6 +243,13 @@ impl World {
                     on_hand: *on_hand,
                     if_on_hand: None,
                 });
+            }
+            Action::Rename if self.desk.harness.active_version < 9 => {}
+            Action::Rename => {
+                let is_first =
+                    crate::catalog::sku(&self.desk.harness.view(), &sku("POT-1")).expect("a read").is_some();
+                let (old, new) = if is_first { ("POT-1", "POT-2") } else { ("POT-2", "POT-1") };
+                self.desk.rename(old, new);
             }
             Action::Adjust(at, by) => {
                 self.run(AdjustStock { sku: sku(SKUS[*at]), location: None, by: *by, reason: None });
@@ -605,7 +615,8 @@ pub(crate) fn check_stock(harness: &Harness, orders: &BTreeMap<OrderId, Order>) 
     for order in orders.values() {
         for line in &order.lines {
             for allocation in &line.allocations {
-                let levels = claimed.entry((line.sku.clone(), allocation.location)).or_default();
+                let sku = line.current_sku(&view).expect("a SKU");
+                let levels = claimed.entry((sku, allocation.location)).or_default();
                 match order.hold {
                     Hold::Active { .. } => levels.held += i64::from(allocation.outstanding()),
                     Hold::Committed => levels.committed += i64::from(allocation.outstanding()),

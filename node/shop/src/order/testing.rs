@@ -61,6 +61,16 @@ impl Desk {
         self.harness.ok(SetStock { sku: sku(name), location: None, on_hand, if_on_hand: None });
     }
 
+    /// Changes the SKU of a product's only variant.
+    pub fn rename(&mut self, old: &str, new: &str) {
+        let id = crate::catalog::sku(&self.harness.view(), &sku(old)).unwrap().unwrap().product;
+        let product = crate::catalog::product(&self.harness.view(), id).unwrap().unwrap();
+        let mut content = product.content();
+        content.variants[0].sku = sku(new);
+        let (replaces, renamed) = (Some((id, product.revision)), vec![(sku(old), sku(new))]);
+        self.harness.ok(crate::catalog::SaveProduct { replaces, content, stock: Vec::new(), renamed });
+    }
+
     /// Writes a record directly, without a command.
     pub fn write<T: storage::Table>(&mut self, key: &T::Key, value: &T::Value) {
         let mut tx = self.harness.store.begin();

@@ -111,6 +111,17 @@ pub(crate) fn close(ctx: &mut Ctx<'_, '_>, sku: &Sku) -> Result<(), Fault> {
     Ok(())
 }
 
+/// Moves the history to the new SKU of a variant. It replaces that of any variant that had this SKU before.
+pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<(), Fault> {
+    if let Some(history) = ctx.tx.get::<PriceHistories>(old)? {
+        ctx.tx.delete::<PriceHistories>(old)?;
+        ctx.tx.put::<PriceHistories>(new, &history)?;
+    } else if ctx.tx.contains::<PriceHistories>(new)? {
+        ctx.tx.delete::<PriceHistories>(new)?;
+    }
+    Ok(())
+}
+
 impl PriceHistory {
     /// Returns the stored history with the scheduled changes that have happened since.
     fn until(

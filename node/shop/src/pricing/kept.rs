@@ -90,8 +90,9 @@ impl KeptPrice {
             if sold.product != record.product || units == 0 {
                 continue;
             }
-            let old_list =
-                read.get::<Skus>(&sold.sku)?.and_then(|it| Some(it.price_in(order.currency)?.amount));
+            let old_list = read
+                .get::<Skus>(&sold.current_sku(read)?)?
+                .and_then(|it| Some(it.price_in(order.currency)?.amount));
             let old_list = old_list.unwrap_or(sold.unit_price);
             let (is_equal, is_reduced) =
                 (list == old_list, old.value.discount > 0 || sold.unit_price < old_list);

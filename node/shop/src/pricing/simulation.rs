@@ -128,17 +128,18 @@ fn reprice(
     let labels = Labels::read(read, promotions.clone(), order.lines.iter().map(|line| line.product))?;
     let mut details = Vec::with_capacity(order.lines.len());
     for (at, line) in order.lines.iter().enumerate() {
-        let mut today = read.get::<Skus>(&line.sku)?.map(|record| record.details).unwrap_or_default();
+        let sku = line.current_sku(read)?;
+        let mut today = read.get::<Skus>(&sku)?.map(|record| record.details).unwrap_or_default();
         // What a price rule had reduced stays reduced, for promotions that leave such goods out.
         if placed.and_then(|placed| placed.lines.get(at)).is_some_and(|line| line.price_list.is_some()) {
             today.compare_at = vec![Money::new(line.unit_price.saturating_add(1), order.currency)];
         }
-        details.push(VariantDetails { price_rules: Vec::new(), ..today });
+        details.push((sku, VariantDetails { price_rules: Vec::new(), ..today }));
     }
-    let items = order.lines.iter().zip(&details).map(|(line, details)| {
+    let items = order.lines.iter().zip(&details).map(|(line, (sku, details))| {
         let (categories, tags) = labels.of(line.product);
         Item {
-            sku: &line.sku,
+            sku,
             quantity: line.quantity,
             base_price: line.unit_price,
             details,

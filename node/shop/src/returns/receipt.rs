@@ -92,7 +92,9 @@ impl Receipt {
             let sold = &order.lines[usize::from(position)];
             if line.restocked > 0 && !sold.is_custom() {
                 match self.location {
-                    Some(chosen) => inventory::add_to(&mut rows, &sold.sku, chosen, line.restocked),
+                    Some(chosen) => {
+                        inventory::add_to(&mut rows, &sold.sku, sold.variant, chosen, line.restocked)
+                    }
                     None => order.add_to_sources(&mut rows, position, line.restocked, active_version),
                 }
             }

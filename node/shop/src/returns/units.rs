@@ -106,7 +106,7 @@ impl Order {
             let takes_rest = active_version < RESTOCK_AT_SOURCE_SINCE || sources.peek().is_none();
             let part = if takes_rest { units } else { units.min(source.shipped.saturating_sub(earlier)) };
             if part > 0 {
-                inventory::add_to(rows, &line.sku, source.location, part);
+                inventory::add_to(rows, &line.sku, line.variant, source.location, part);
             }
             (units, earlier) = (units - part, earlier.saturating_sub(source.shipped));
         }

@@ -1,3 +1,4 @@
+use shop::catalog::sku_history::{SkuHistory, SkuStep};
 use shop::catalog::{
     Backorder, Category, Change, Content, CreateCategory, CreateProduct, DeleteProduct, Event, Outcome,
     Product, Sku, SkuRecord, Slug, Status, UpdateCategory, UpdateProduct, UpsertProducts, Upserted, Variant,
@@ -117,6 +118,13 @@ fn catalog() {
         value("Product", &product()),
         value("Category", &category()),
         value("SkuRecord", &record),
+        value(
+            "SkuHistory",
+            &SkuHistory(vec![
+                SkuStep::Renamed { variant: VariantId(sixteen(2)), to: sku(), at: AT },
+                SkuStep::Taken(VariantId(sixteen(3))),
+            ]),
+        ),
     ];
     check("catalog", golden);
 }

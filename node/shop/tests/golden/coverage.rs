@@ -116,6 +116,7 @@ fn every_table_s_value_has_golden_bytes() {
         catalog::Skus,
         catalog::Categories,
         catalog::OldSlugs,
+        catalog::sku_history::SkuHistories,
         catalog::ImageSizes,
         storefront::StorefrontTable,
         storefront::Pages,

@@ -45,6 +45,7 @@ mod restore;
 mod retry;
 mod returns;
 mod script;
+mod sku_changes;
 mod sms;
 mod staff;
 mod staff_ways;
@@ -79,7 +80,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 47] = [
+const LOGS: [(&str, Script); 48] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -105,6 +106,7 @@ const LOGS: [(&str, Script); 47] = [
     ("from7_outside_accounts", outside_accounts::play),
     ("from7_staff_ways", staff_ways::play),
     ("from7_stock_forms", stock_forms::play),
+    ("from7_sku_changes", sku_changes::play),
     ("from7_guard", guard::play),
     ("from7_guests", guests::play),
     ("from7_providers", providers::play),

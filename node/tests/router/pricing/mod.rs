@@ -15,6 +15,7 @@ mod places;
 mod prices;
 mod quote_body;
 mod records;
+mod references;
 mod refunds;
 mod returns;
 mod services;

@@ -4,11 +4,12 @@ use serde::{Deserialize, Serialize};
 use storage::Read;
 
 use super::{CreateProduct, UpdateProduct};
-use crate::catalog::{Content, Sku, Skus};
+use crate::catalog::{Content, Sku, Skus, rename};
 use crate::command::Execute;
 use crate::ids::ProductId;
 use crate::inventory::{SetStock, follow_sku};
 use crate::rejection::Refusals;
+use crate::version::SKU_CHANGES_SINCE;
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
 /// Creates or updates a product together with its stock.
@@ -19,7 +20,7 @@ pub struct SaveProduct {
     pub content: Content,
     /// The count of a renamed variant names its old SKU.
     pub stock: Vec<SetStock>,
-    /// Old and new SKUs. The units that no order has claimed move to the new one.
+    /// Old and new SKUs. Below [`SKU_CHANGES_SINCE`], only the units that no order has claimed move to the new one.
     pub renamed: Vec<(Sku, Sku)>,
 }
 
@@ -41,11 +42,13 @@ impl Execute for SaveProduct {
             refusals.note("/stock", at, count.execute(ctx))?;
         }
         let content = self.content.clone();
+        let keeps_variants = ctx.active_version >= SKU_CHANGES_SINCE && !self.renamed.is_empty();
         let outcome = match self.replaces {
+            Some(replaces) if keeps_variants => rename::update(ctx, replaces, &content, &self.renamed)?,
             Some((id, if_revision)) => UpdateProduct { id, if_revision, content }.execute(ctx)?,
             None => CreateProduct { content }.execute(ctx)?,
         };
-        for (old, new) in &self.renamed {
+        for (old, new) in self.renamed.iter().filter(|_| !keeps_variants) {
             follow_sku(ctx, old, new)?;
         }
         for (at, count) in later {

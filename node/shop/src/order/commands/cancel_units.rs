@@ -114,7 +114,7 @@ pub(crate) fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outsta
             if taken > 0 {
                 allocation.quantity -= taken;
                 missing -= taken;
-                inventory::add_to(&mut rows, &line.sku, allocation.location, taken);
+                inventory::add_to(&mut rows, &line.sku, line.variant, allocation.location, taken);
             }
         }
         line.allocations.retain(|allocation| allocation.quantity > 0);

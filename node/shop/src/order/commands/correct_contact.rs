@@ -110,7 +110,8 @@ fn check_amounts(
     let rules = ctx.rules.get(&*ctx.tx)?;
     let mut variants = Vec::new();
     for line in &order.lines {
-        variants.push(ctx.tx.get::<Skus>(&line.sku)?.map(|record| record.details).unwrap_or_default());
+        let sku = line.current_sku(&*ctx.tx)?;
+        variants.push(ctx.tx.get::<Skus>(&sku)?.map(|record| record.details).unwrap_or_default());
     }
     let pricing = order.pricing.as_deref();
     let checkout = Checkout {

@@ -186,6 +186,7 @@ impl EditOrder {
         order: &Order,
         released: &Outstanding,
     ) -> Result<Vec<SkuRecord>, Halt> {
+        let released = inventory::current_rows(read, released)?;
         let mut records = Vec::with_capacity(added.len());
         for (position, LineRequest { sku, quantity, recipient }) in added.iter().enumerate() {
             let refuse =

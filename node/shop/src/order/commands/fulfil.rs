@@ -118,7 +118,7 @@ fn ship(order: &mut Order, lines: &[(u8, u32)]) -> Result<Outstanding, Rejection
             if taken > 0 {
                 allocation.shipped += taken;
                 missing -= taken;
-                inventory::add_to(&mut rows, &line.sku, allocation.location, taken);
+                inventory::add_to(&mut rows, &line.sku, line.variant, allocation.location, taken);
             }
         }
     }

@@ -246,7 +246,7 @@ impl PlaceOrder {
         id: CartId,
         revision: Option<u64>,
     ) -> Result<Ordered, Halt> {
-        let Some(cart) = read.get::<Carts>(&id)?.filter(|cart| cart.owner == self.owner) else {
+        let Some(cart) = cart::queries::get(read, id)?.filter(|cart| cart.owner == self.owner) else {
             return Err(Rejection::new(Code::NotFound, format!("there is no cart {id}")).into());
         };
         if let cart::State::Placed { order, .. } = cart.state {

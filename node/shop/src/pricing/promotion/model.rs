@@ -248,10 +248,12 @@ impl Promotion {
             && self.not_running(now) != Some(PromotionStatus::Ended)
     }
 
-    pub(crate) fn needs_labels(&self) -> bool {
+    pub fn selections(&self) -> [&Selection; 3] {
         [&self.products, &self.get_products, &self.excluded]
-            .iter()
-            .any(|goods| !goods.categories.is_empty() || !goods.tags.is_empty())
+    }
+
+    pub(crate) fn needs_labels(&self) -> bool {
+        self.selections().iter().any(|goods| !goods.categories.is_empty() || !goods.tags.is_empty())
     }
 
     pub(super) fn result(&self, status: PromotionStatus) -> PromotionResult {

@@ -168,7 +168,7 @@ impl Facts<'_> {
         let mut page = self.begin("canceled", self.order.totals.total, lead);
         page.paragraphs.extend(self.new_refunds()?);
         page.paragraphs.extend(self.not_collected());
-        self.add_list(&mut page, "list_canceled", &self.released())?;
+        self.add_list(&mut page, "list_canceled", &self.released()?)?;
         Ok(page)
     }
 
@@ -178,7 +178,7 @@ impl Facts<'_> {
         page.paragraphs.extend(self.new_refunds()?);
         page.paragraphs.extend(self.reserved());
         self.ask_for_payment(&mut page);
-        self.add_list(&mut page, "list_canceled", &self.released())?;
+        self.add_list(&mut page, "list_canceled", &self.released()?)?;
         if matches!(self.order.status, Status::Open | Status::Completed) {
             self.add_bill(&mut page, "list_remaining")?;
         }

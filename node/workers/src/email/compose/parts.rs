@@ -66,10 +66,11 @@ impl Facts<'_> {
 
     fn item(&self, line: &Line, quantity: u32, is_priced: bool) -> Result<Item, Fault> {
         let product = product(self.view, line.product)?;
+        let sku = line.current_sku(self.view)?;
         let picture = product.as_ref().and_then(|product| {
             let skus = |url: &String| product.details.image_variants.get(url);
             let mut images = product.images.iter();
-            let own = images.clone().find(|url| skus(url).is_some_and(|skus| skus.contains(&line.sku)));
+            let own = images.clone().find(|url| skus(url).is_some_and(|skus| skus.contains(&sku)));
             image(self.site.base, own.or_else(|| images.find(|url| skus(url).is_none()))?, 160)
         });
         // The translation of a product that was renamed since would not name what was ordered.
@@ -91,21 +92,23 @@ impl Facts<'_> {
     }
 
     /// Returns the units whose stock the command has released. The order itself has only the sum of all cancellations.
-    pub(super) fn released(&self) -> Vec<u32> {
+    pub(super) fn released(&self) -> Result<Vec<u32>, Fault> {
         let mut movements = Vec::from_iter(self.events.iter().filter_map(|event| match event {
             Event::Inventory(inventory::Event::Moved(moved)) if moved.order_id == Some(self.id) => {
                 Some(moved)
             }
             _ => None,
         }));
+        let skus = self.order.lines.iter().map(|line| line.current_sku(self.view));
+        let skus = skus.collect::<Result<Vec<_>, _>>()?;
         // Two lines may have the same SKU: the first one gets the units of both.
-        self.units(|_, line| {
+        Ok(self.units(|position, line| {
             let units: i64 = movements
-                .extract_if(.., |moved| moved.sku == line.sku)
+                .extract_if(.., |moved| moved.sku == line.sku || moved.sku == skus[usize::from(position)])
                 .map(|moved| -moved.change.committed)
                 .sum();
             u32::try_from(units).unwrap_or(0)
-        })
+        }))
     }
 
     pub(super) fn place(&self, delivery: Delivery) -> Option<Block<String>> {

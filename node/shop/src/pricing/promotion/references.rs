@@ -1,0 +1,45 @@
+//! Keeps the meaning of promotions when what they name changes.
+
+use std::collections::BTreeMap;
+
+use storage::{Read, ReadBytes, Span};
+
+use super::{Promotion, Promotions};
+use crate::catalog::Sku;
+use crate::pricing::rules;
+use crate::{Code, Ctx, Halt, Rejection};
+
+/// Promotions have no index by what they name.
+const MAX_SEARCHED: usize = 100_000;
+
+/// Replaces old SKUs with new ones.
+pub(crate) fn follow_skus(ctx: &mut Ctx<'_, '_>, renamed: &BTreeMap<&Sku, &Sku>) -> Result<(), Halt> {
+    let names_one = |promotion: &Promotion| {
+        promotion.selections().into_iter().flat_map(|goods| &goods.skus).any(|sku| renamed.contains_key(sku))
+    };
+    for mut promotion in find(&*ctx.tx, &names_one)? {
+        for goods in [&mut promotion.products, &mut promotion.get_products, &mut promotion.excluded] {
+            goods.skus =
+                goods.skus.iter().map(|sku| renamed.get(sku).copied().unwrap_or(sku).clone()).collect();
+        }
+        ctx.tx.put::<Promotions>(&promotion.name, &promotion)?;
+        rules::changed(ctx)?;
+    }
+    Ok(())
+}
+
+fn find(read: &dyn ReadBytes, is_wanted: &dyn Fn(&Promotion) -> bool) -> Result<Vec<Promotion>, Halt> {
+    let mut found = Vec::new();
+    for (searched, entry) in read.scan::<Promotions>(Span::all()).enumerate() {
+        if searched == MAX_SEARCHED {
+            let detail =
+                format!("the shop cannot check more than {MAX_SEARCHED} promotions: delete some first");
+            return Err(Rejection::new(Code::LimitReached, detail).into());
+        }
+        let (_, promotion) = entry?;
+        if is_wanted(&promotion) {
+            found.push(promotion);
+        }
+    }
+    Ok(found)
+}

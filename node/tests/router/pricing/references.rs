@@ -1,0 +1,73 @@
+//! What refers to a record that is renamed or removed.
+
+use serde_json::{Value, json};
+
+use super::{Shop, due, eur, id};
+
+const VARIANT: &str = "PATCH /admin/v1/products/s0/variants/S0";
+
+/// Returns the units on hand, and those that are committed.
+async fn stock(shop: &Shop, sku: &str) -> Value {
+    let rows = shop.get(&format!("/admin/v1/stock?sku={sku}")).await;
+    json!([rows["data"][0]["on_hand"], rows["data"][0]["committed"]])
+}
+
+/// A shop with ten units of `S0`, of which the cart has two.
+async fn stocked() -> Shop {
+    let mut shop = Shop::with(&[]).await;
+    shop.add(1000, 2, json!({"tracks_stock": true})).await;
+    shop.change("POST /admin/v1/stock/set", json!({"sku": "S0", "on_hand": 10})).await;
+    shop
+}
+
+#[tokio::test]
+async fn stock_and_promotions_follow_a_variant_to_its_new_sku() {
+    let mut shop = stocked().await;
+    shop.add(100, 1, json!({})).await;
+    let half =
+        json!({"kind": "product_percentage", "percent": "50", "code": "HALF", "excluded": {"skus": ["S0"]}});
+    shop.promote("half", half).await;
+    let order = shop.order(json!({})).await;
+    let renamed = shop.send(VARIANT, json!({"sku": "NEW"})).await;
+    shop.lines[0]["sku"] = json!("NEW");
+    assert_eq!(due(&shop.quote(json!({"codes": ["HALF"]})).await).1, 2050);
+    assert_eq!(stock(&shop, "NEW").await, json!([10, 2]));
+    shop.change(&format!("POST /admin/v1/orders/{}/cancel", id(&order)), json!({})).await;
+    assert_eq!((stock(&shop, "S0").await, stock(&shop, "NEW").await), (json!([0, 0]), json!([10, 0])));
+    let undo = format!("POST /admin/v1/audit/{}/undo", renamed.header("shopnode-index"));
+    shop.harness.admin(&undo, &["idempotency-key: undo"], "").await.expect(409);
+}
+
+#[tokio::test]
+async fn a_return_restocks_the_new_sku() {
+    let shop = stocked().await;
+    let order = format!("POST /admin/v1/orders/{}", id(&shop.order(json!({})).await));
+    shop.change(&format!("{order}/mark-paid"), json!({})).await;
+    shop.change(&format!("{order}/fulfilments"), json!({})).await;
+    shop.change(VARIANT, json!({"sku": "NEW"})).await;
+    shop.change(&format!("{order}/returns"), json!({"lines": [{"line": 0, "quantity": 1}], "receive": {}}))
+        .await;
+    assert_eq!(stock(&shop, "NEW").await, json!([9, 0]));
+}
+
+#[tokio::test]
+async fn carts_drafts_and_earlier_prices_follow_although_another_product_takes_the_old_sku() {
+    let shop = stocked().await;
+    let cart =
+        shop.send("POST /store/v1/carts", json!({"currency": "EUR", "items": shop.lines})).await.expect(201);
+    let draft =
+        shop.send("POST /admin/v1/drafts", json!({"currency": "EUR", "lines": shop.lines})).await.expect(201);
+    let before = shop.send(VARIANT, json!({"prices": [eur(800)]})).await.expect(200);
+    shop.change(VARIANT, json!({"sku": "NEW"})).await;
+    let other =
+        json!({"title": "Other", "status": "published", "variants": [{"sku": "S0", "prices": [eur(1)]}]});
+    shop.change("POST /admin/v1/products", other).await;
+    assert_eq!(shop.get(&format!("/store/v1/carts/{}", id(&cart))).await["items"][0]["sku"], "NEW");
+    assert_eq!(
+        shop.get(&format!("/admin/v1/drafts/{}", id(&draft))).await["content"]["lines"][0]["sku"],
+        "NEW"
+    );
+    let variant = shop.get("/store/v1/products/s0").await["variants"][0].take();
+    assert_eq!(variant["id"], before["variants"][0]["id"]);
+    assert_eq!(variant["current_prices"][0]["lowest_30_days"], eur(1000));
+}
