@@ -94,6 +94,11 @@ fn check_host(request: &Request) -> Result<(), Problem> {
 /// Rejects a path that a proxy could read differently: with `.` or `..` segments, encoded separators or control
 /// characters.
 fn check_path(path: &str) -> Result<(), &'static str> {
+    // A SKU may have separators. Without two dots, even a proxy that decodes them stays among the routes of products.
+    let may_have_sku = || {
+        path.starts_with("/admin/v1/products/")
+            && !["..", "%252e", "%252E"].iter().any(|dots| path.contains(dots))
+    };
     let bytes = path.as_bytes();
     let mut at = 0;
     while let Some(found) = bytes[at..].iter().position(|byte| *byte == b'%') {
@@ -104,6 +109,7 @@ fn check_path(path: &str) -> Result<(), &'static str> {
         });
         match decoded {
             None => return Err("the path has an invalid percent-encoding"),
+            Some(b'/' | b'\\' | b'%') if may_have_sku() => {}
             Some(b'/' | b'\\' | b'.' | b'%') => {
                 return Err("the path has an encoded separator, dot or percent sign");
             }
@@ -207,6 +213,9 @@ mod tests {
             "/a%zz",
             "/a%2",
             "/a%252f",
+            "/admin/v1/products/..%2Fsettings",
+            "/admin/v1/products/%2e%2e%2Fsettings",
+            "/admin/v1/products/%252e%252e%2Fsettings",
         ] {
             assert!(check_path(path).is_err(), "{path}");
         }

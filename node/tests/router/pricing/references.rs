@@ -71,3 +71,12 @@ async fn carts_drafts_and_earlier_prices_follow_although_another_product_takes_t
     assert_eq!(variant["id"], before["variants"][0]["id"]);
     assert_eq!(variant["current_prices"][0]["lowest_30_days"], eur(1000));
 }
+
+#[tokio::test]
+async fn a_path_can_name_a_sku_with_a_slash_or_a_percent_sign() {
+    let shop = stocked().await;
+    shop.change(VARIANT, json!({"sku": "1/2-70%"})).await;
+    let path = "/admin/v1/products/1%2F2-70%25";
+    shop.change(&format!("PATCH {path}/variants/1%2F2-70%25"), json!({"prices": [eur(5)]})).await;
+    assert_eq!(shop.get(path).await["variants"][0]["prices"][0], eur(5));
+}
