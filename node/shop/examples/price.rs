@@ -37,6 +37,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     };
     let rules = Rules {
         kept: Default::default(),
+        collections: Default::default(),
         tax: from_value(json!({"home": "DE", "prices_include_tax": true, "one_stop_shop": true}))?,
         shipping: from_value(
             json!({"methods": [{"name": "post", "zone": ["*"], "price": {"amount": 490, "currency": "EUR"}}]}),

@@ -104,6 +104,8 @@ pub const NUMBERED_STATUS_SINCE: u32 = 10;
 pub const KEPT_PRICES_SINCE: u32 = 10;
 /// A variant whose SKU changes keeps its id, the claims of its orders, its earlier prices and its promotions.
 pub const SKU_CHANGES_SINCE: u32 = 10;
+/// A promotion's category means its whole collection: also picked products, conditions and subcategories.
+pub const WHOLE_COLLECTIONS_SINCE: u32 = 10;
 /// A refund of an exchange goes back to the first order's payments.
 pub const EXCHANGE_REFUNDS_SINCE: u32 = 10;
 /// Whichever step takes back the last unit of a withdrawn order also refunds its delivery.

@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use shop::Timestamp;
 use shop::pricing::promotion::Promotion;
 use shop::pricing::shipping::{ShippingBasis, ShippingMethod};
-use shopnode_api_types::catalog::ProductView;
+use shopnode_api_types::catalog::{CategoryView, ProductView};
 use shopnode_files::rule_sheet::PriceRow;
 use shopnode_operations::{self as op, Operation};
 
@@ -32,8 +32,14 @@ pub async fn promotions(context: &Context, rows: &[(u32, Promotion)]) -> Result<
     {
         let skus: BTreeSet<_> =
             products.iter().flat_map(|product| &product.variants).map(|variant| &variant.sku).collect();
-        let categories: BTreeSet<_> =
+        let mut categories: BTreeSet<_> =
             products.iter().flat_map(|one| one.category.iter().chain(&one.details.categories)).collect();
+        // A collection can also have products that do not name it.
+        let mut all: Vec<CategoryView> = Vec::new();
+        if selections.iter().flat_map(|(_, goods)| &goods.categories).any(|slug| !categories.contains(slug)) {
+            all = super::all(context, &op::ListCategories.at([])).await?;
+        }
+        categories.extend(all.iter().map(|category| &category.slug));
         let tags: BTreeSet<_> = products.iter().flat_map(|product| &product.tags).collect();
         for (row, goods) in selections {
             let unknown = [

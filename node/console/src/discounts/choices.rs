@@ -8,6 +8,7 @@ use shop::Currency;
 use shop::catalog::{Categories, Category, Sku, Slug, sku};
 use shop::storefront::storefront;
 use shop::user::Scope;
+use shop::version::WHOLE_COLLECTIONS_SINCE;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::ProductsQuery;
 use shopnode_app::lists::list_products;
@@ -36,8 +37,11 @@ pub async fn collections(page: &Page) -> Result<Vec<(Slug, String)>, Problem> {
     Ok(categories(page).await?.into_iter().map(|(slug, category)| (slug, category.title)).collect())
 }
 
-/// A discount matches the products that name a category, so it would miss some of any other collection's.
-async fn plain_collections(page: &Page) -> Result<Vec<(Slug, String)>, Problem> {
+/// Below [`WHOLE_COLLECTIONS_SINCE`], a discount matches only the products that name a category.
+async fn usable_collections(page: &Page) -> Result<Vec<(Slug, String)>, Problem> {
+    if page.call.app.health.active_version() >= WHOLE_COLLECTIONS_SINCE {
+        return collections(page).await;
+    }
     let all = categories(page).await?;
     let parents: BTreeSet<_> =
         all.iter().filter_map(|(_, category)| category.details.parent.clone()).collect();
@@ -82,7 +86,7 @@ pub async fn all(page: &Page, stored: &Value, form: Option<&Form>) -> Result<Val
     for selection in SELECTIONS {
         offered.insert(selection, variants(page, selection, stored, form).await?);
     }
-    let collections = plain_collections(page).await?;
+    let collections = usable_collections(page).await?;
     Ok(
         json!({"collections": collections, "methods": Vec::from_iter(methods), "currencies": currencies, "variants": offered}),
     )

@@ -11,7 +11,7 @@ use crate::ctx::Ctx;
 use crate::ids::{ProductId, VariantId};
 use crate::metadata::{self, Holder};
 use crate::money::{MAX_AMOUNT_MINOR, Money};
-use crate::pricing::history;
+use crate::pricing::{collections, history};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 use crate::version::STOREFRONT_SINCE;
@@ -73,6 +73,7 @@ pub fn add_category(
     let category =
         Category { title: title.to_owned(), details, created_at: ctx.now, updated_at: ctx.now, revision: 1 };
     ctx.tx.put::<Categories>(slug, &category)?;
+    collections::changed(ctx, &category.details)?;
     ctx.emit(crate::Event::Catalog(Event::CategoryCreated { category: slug.clone() }));
     Ok(category)
 }

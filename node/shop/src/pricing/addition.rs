@@ -40,7 +40,16 @@ pub(crate) fn add_lines(
         Err(fault) => return Err(fault),
     };
     let promotions = lasting_promotions(read, &stored)?;
-    let labels = Labels::read(read, promotions.iter(), lines.iter().map(|(_, record)| record.product))?;
+    let products = lines.iter().map(|(_, record)| record.product);
+    let labels = Labels::read(
+        read,
+        rules,
+        occasion.now,
+        occasion.active_version,
+        order.currency,
+        promotions.iter(),
+        products,
+    )?;
     let items = lines.iter().map(|(line, record)| {
         let (categories, tags) = labels.of(record.product);
         let base_price = record.price_in(order.currency).map_or(0, |price| price.amount);

@@ -1,9 +1,10 @@
 //! Reads from the state what [`price`] needs: the customer's terms, the promotions with their uses, the products' labels.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use storage::{Fault, Read, ReadBytes};
 
+use super::collections::Goods;
 use super::promotion::{Candidate, Promotion, PromotionStatus, by_code, uses};
 use super::{Area, Basket, Checkout, Item, Priced, Rules, price};
 use crate::actor::Actor;
@@ -15,7 +16,7 @@ use crate::order::LineRequest;
 use crate::rejection::{Halt, Rejection};
 use crate::time::Timestamp;
 use crate::user::{CustomerTerms, Customers};
-use crate::version::PROVEN_EMAIL_SINCE;
+use crate::version::{PROVEN_EMAIL_SINCE, WHOLE_COLLECTIONS_SINCE};
 
 /// When a cart is priced, by which rules, and at whose request.
 #[derive(Debug, Clone, Copy)]
@@ -133,7 +134,8 @@ pub fn quote(
     );
 
     let promotions = candidates.iter().map(|candidate| candidate.promotion);
-    let labels = Labels::read(read, promotions, lines.iter().map(|(_, record)| record.product))?;
+    let products = lines.iter().map(|(_, record)| record.product);
+    let labels = Labels::read(read, rules, now, active_version, currency, promotions, products)?;
     let items = lines.iter().filter_map(|(line, record)| {
         let (categories, tags) = labels.of(record.product);
         let base_price = record.price_in(currency)?.amount;
@@ -170,16 +172,33 @@ impl Labels {
     /// Reads the products only if a promotion asks for their labels, because their records are large.
     pub(super) fn read<'a>(
         read: &dyn ReadBytes,
-        mut promotions: impl Iterator<Item = &'a Promotion>,
+        rules: &Rules,
+        now: Timestamp,
+        active_version: u32,
+        currency: Currency,
+        promotions: impl Iterator<Item = &'a Promotion> + Clone,
         products: impl Iterator<Item = ProductId>,
     ) -> Result<Self, Fault> {
         let mut labels = BTreeMap::new();
-        if promotions.any(Promotion::needs_labels) {
+        if promotions.clone().any(Promotion::needs_labels) {
+            let selections = promotions
+                .filter(|_| active_version >= WHOLE_COLLECTIONS_SINCE)
+                .flat_map(Promotion::selections);
+            let named: BTreeSet<&Slug> = selections.flat_map(|goods| &goods.categories).collect();
             for id in products {
                 if !labels.contains_key(&id)
                     && let Some(product) = read.get::<Products>(&id)?
                 {
-                    labels.insert(id, (product.categories().cloned().collect(), product.tags));
+                    let mut categories: Vec<Slug> = product.categories().cloned().collect();
+                    let goods = Goods { id, product: &product, currency, now };
+                    for &slug in &named {
+                        if !categories.contains(slug)
+                            && rules.collections.get(read)?.has(read, slug, &goods)?
+                        {
+                            categories.push(slug.clone());
+                        }
+                    }
+                    labels.insert(id, (categories, product.tags));
                 }
             }
         }

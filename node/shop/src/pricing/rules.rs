@@ -6,16 +6,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Span};
 
-use super::KeptPrice;
 use super::promotion::{AutomaticPromotions, Promotion, Promotions};
 use super::shipping::{Shipping, ShippingTable};
 use super::tax::{Tax, TaxTable};
+use super::{KeptPrice, LazyCollections};
 use crate::ctx::Ctx;
 use crate::table;
 use crate::time::Timestamp;
 
 table!(
-    /// The last change of promotions, tax or shipping.
+    /// The last change of promotions, collections, tax or shipping.
     RulesChanged, RULES_CHANGED, () => RulesStamp
 );
 
@@ -34,6 +34,7 @@ pub struct Rules {
     pub shipping: Option<ShippingTable>,
     /// The promotions that need no code and are not paused.
     pub automatic: Vec<Promotion>,
+    pub collections: LazyCollections,
     /// The prices that lines of an exchange or an edit take over, by position. The shop's own rules have none.
     pub kept: BTreeMap<usize, KeptPrice>,
 }
@@ -72,6 +73,7 @@ impl Rules {
             tax: read.get::<Tax>(&())?,
             shipping: read.get::<Shipping>(&())?,
             automatic,
+            collections: LazyCollections::default(),
             kept: BTreeMap::new(),
         })
     }

@@ -125,7 +125,9 @@ fn reprice(
         entered.extend(old.map(|old| Promotion { until: None, ..old }));
     }
     let promotions = rules.automatic.iter().chain(&entered);
-    let labels = Labels::read(read, promotions.clone(), order.lines.iter().map(|line| line.product))?;
+    let products = order.lines.iter().map(|line| line.product);
+    let labels =
+        Labels::read(read, rules, now, active_version, order.currency, promotions.clone(), products)?;
     let mut details = Vec::with_capacity(order.lines.len());
     for (at, line) in order.lines.iter().enumerate() {
         let sku = line.current_sku(read)?;

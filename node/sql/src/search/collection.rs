@@ -1,4 +1,4 @@
-//! Decides which products a collection has.
+//! Decides which products a collection has. Promotions decide the same in `node/shop/src/pricing/collections.rs`.
 
 use std::collections::{BTreeMap, HashMap};
 

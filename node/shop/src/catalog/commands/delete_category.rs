@@ -3,6 +3,8 @@ use storage::{Read, Span};
 
 use crate::catalog::{Categories, Event, ProductsByCategory, Slug};
 use crate::command::Execute;
+use crate::pricing::collections;
+use crate::pricing::promotion::references;
 use crate::rejection::check_revision;
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
@@ -27,6 +29,8 @@ impl Execute for DeleteCategory {
                 format!("product {product} is in category {slug}: move the category's products first");
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
+        references::keep_excluded(ctx, slug)?;
+        collections::changed(ctx, &category.details)?;
         ctx.tx.delete::<Categories>(slug)?;
         ctx.emit(crate::Event::Catalog(Event::CategoryDeleted { category: slug.clone() }));
         Ok(Outcome::Done)

@@ -5,6 +5,7 @@ use crate::catalog::{Categories, CategoryDetails, Event, Outcome, Slug, save};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::pricing::collections;
 use crate::rejection::{Halt, Rejection, check_revision};
 
 /// Changes the title and the details of a category.
@@ -30,6 +31,8 @@ impl Execute for UpdateCategory {
             save::check_parent(ctx, &self.slug, details.parent.as_ref())?;
         }
         if category.title != self.title || category.details != details {
+            collections::changed(ctx, &category.details)?;
+            collections::changed(ctx, &details)?;
             category.details = details;
             category.title.clone_from(&self.title);
             category.revision += 1;

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use storage::{Read, ReadBytes, Span};
 
 use super::{Promotion, Promotions};
-use crate::catalog::Sku;
+use crate::catalog::{Sku, Slug};
 use crate::pricing::rules;
+use crate::version::WHOLE_COLLECTIONS_SINCE;
 use crate::{Code, Ctx, Halt, Rejection};
 
 /// Promotions have no index by what they name.
@@ -26,6 +27,21 @@ pub(crate) fn follow_skus(ctx: &mut Ctx<'_, '_>, renamed: &BTreeMap<&Sku, &Sku>)
         rules::changed(ctx)?;
     }
     Ok(())
+}
+
+/// Rejects the deletion of a category that a promotion excludes, which would discount its products.
+pub(crate) fn keep_excluded(ctx: &Ctx<'_, '_>, category: &Slug) -> Result<(), Halt> {
+    if ctx.active_version < WHOLE_COLLECTIONS_SINCE {
+        return Ok(());
+    }
+    let excludes_it = |promotion: &Promotion| {
+        promotion.excluded.categories.contains(category)
+            && promotion.until.is_none_or(|until| ctx.now < until)
+    };
+    let Some(Promotion { name, .. }) = find(&*ctx.tx, &excludes_it)?.pop() else { return Ok(()) };
+    let detail =
+        format!("the discount \"{name}\" excludes this collection: change or delete the discount first");
+    Err(Rejection::new(Code::Conflict, detail).into())
 }
 
 fn find(read: &dyn ReadBytes, is_wanted: &dyn Fn(&Promotion) -> bool) -> Result<Vec<Promotion>, Halt> {

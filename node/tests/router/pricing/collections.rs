@@ -1,0 +1,40 @@
+//! Discounts on collections.
+
+use serde_json::json;
+
+use super::{Shop, due, eur};
+
+#[tokio::test]
+async fn a_discount_works_with_every_kind_of_collection() {
+    let mut shop = Shop::with(&[(100, 1)]).await;
+    let product = shop.add(1000, 1, json!({"compare_at": [eur(2000)]})).await;
+    shop.change(
+        "PATCH /admin/v1/products/s1",
+        json!({"title": "Grüner Tee", "tags": ["Été"], "vendor": "Müller"}),
+    )
+    .await;
+    shop.change("POST /admin/v1/categories", json!({"title": "Chosen"})).await;
+    let half = |field: &str| json!({"kind": "product_percentage", "percent": "50", field: {"categories": ["chosen"]}});
+    shop.promote("half", half("products")).await;
+    for (details, total) in [
+        (json!({"products": [product["id"]]}), 600),
+        (json!({"products": []}), 1100),
+        (json!({"conditions": [{"tag": "ETE"}, {"vendor": "muller"}, {"title_contains": "GRÜN"}]}), 600),
+        (json!({"conditions": [{"not_tag": "été"}]}), 1050),
+        (json!({"conditions": [{"on_sale": true}, {"in_stock": true}, {"category": "s1"}]}), 600),
+        (json!({"conditions": [{"price_below": eur(1000)}, {"price_from": eur(1000)}]}), 1100),
+        (json!({"match_any": true}), 550),
+        (json!({"conditions": []}), 1100),
+    ] {
+        shop.change("PATCH /admin/v1/categories/chosen", json!({"details": details})).await;
+        assert_eq!(shop.total().await, total, "{details}");
+    }
+    shop.change("PATCH /admin/v1/categories/s1", json!({"details": {"parent": "chosen"}})).await;
+    assert_eq!(shop.total().await, 600);
+    let form = shop.harness.admin("GET /console/discounts/-/new", &[], "").await.text;
+    assert!(form.contains("value=\"chosen\""), "{form}");
+
+    shop.promote("half", half("excluded")).await;
+    shop.harness.admin("DELETE /admin/v1/categories/chosen", &["if-match: *"], "").await.expect(409);
+    assert_eq!(due(&shop.quote(json!({})).await).1, 1050);
+}
