@@ -205,6 +205,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "A guest can enter any email address, so `first_order` and `max_uses_per_customer` apply only to shoppers who are signed in. Run `shopctl promotion export`, fill in the `guests` column for each such promotion, and import the file. With `refused`, shoppers must sign in to get the promotion. With `allowed`, every guest gets it.",
     ),
     page(
+        "reference_broken",
+        "A promotion or a link names something that does not exist",
+        "Edit the promotion, the menu or the home page. If an import has replaced an excluded SKU, exclude the new one, or it is discounted. For a link, you can also add a redirect.",
+    ),
+    page(
         "authorization_expires",
         "The authorization of an uncaptured payment expires within two days",
         "Capture the payment with `shopctl payment capture`, or cancel the order. After the authorization expires, the card cannot be charged.",

@@ -2,6 +2,7 @@
 
 mod import_keys;
 mod pricing;
+mod references;
 mod rules;
 mod stripe;
 mod tax;

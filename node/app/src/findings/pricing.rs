@@ -8,17 +8,18 @@ use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, Read, Span, View};
 
 /// The maximum number of promotions that are examined.
-const MAX_PROMOTIONS: usize = 5_000;
+pub(super) const MAX_PROMOTIONS: usize = 5_000;
 
 pub fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<FindingView>, Fault> {
     let mut findings = Vec::from_iter(tax_rates_outdated(view)?);
     if active_version >= PROVEN_EMAIL_SINCE {
         findings.extend(promotion_open_to_guests(view, now)?);
     }
+    findings.extend(super::references::find(view, now)?);
     Ok(findings)
 }
 
-fn finding(code: &str, cause: String, command: &str) -> FindingView {
+pub(super) fn finding(code: &str, cause: String, command: &str) -> FindingView {
     FindingView {
         code: code.to_owned(),
         node: None,

@@ -80,3 +80,32 @@ async fn a_path_can_name_a_sku_with_a_slash_or_a_percent_sign() {
     shop.change(&format!("PATCH {path}/variants/1%2F2-70%25"), json!({"prices": [eur(5)]})).await;
     assert_eq!(shop.get(path).await["variants"][0]["prices"][0], eur(5));
 }
+
+#[tokio::test]
+async fn a_promotion_or_a_menu_that_names_something_removed_is_a_finding() {
+    let shop = stocked().await;
+    shop.ship_for(490).await;
+    shop.promote("free", json!({"kind": "free_shipping", "shipping_methods": ["post"]})).await;
+    shop.change("POST /admin/v1/categories", json!({"title": "Gifts"})).await;
+    let main = ["/products/s0", "/collections/all", "/collections/gifts"]
+        .map(|url| json!({"title": "Go", "url": url}));
+    shop.change("PATCH /admin/v1/storefront", json!({"menus": {"main": main}})).await;
+    shop.change("PATCH /admin/v1/products/s0", json!({"slug": "renamed"})).await;
+    assert_eq!(broken(&shop).await, json!([]));
+    shop.change(
+        "PUT /admin/v1/shipping",
+        json!({"methods": [{"name": "van", "zone": ["*"], "price": eur(1)}]}),
+    )
+    .await;
+    assert_eq!(
+        shop.harness.admin("DELETE /admin/v1/categories/gifts", &["if-match: *"], "").await.status,
+        204
+    );
+    assert_eq!(broken(&shop).await, json!(["free", "/collections/gifts"]));
+}
+
+async fn broken(shop: &Shop) -> Value {
+    let all = shop.get("/admin/v1/cluster/findings").await;
+    let broken = all["data"].as_array().unwrap().iter().filter(|it| it["code"] == "reference_broken");
+    broken.map(|it| it["subject"].clone()).collect()
+}
