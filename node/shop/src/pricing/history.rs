@@ -53,12 +53,18 @@ pub fn current(
     created_at: Timestamp,
     now: Timestamp,
 ) -> Result<Vec<CurrentPrice>, Fault> {
-    let history = PriceHistory::until(read, sku, record, created_at, now)?;
+    let stored = read.get::<PriceHistories>(sku)?;
+    let is_as_created = record.variant.created_at() <= record.product.created_at()
+        && stored.as_ref().is_none_or(|history| history.since <= created_at);
+    let history = PriceHistory::until(stored, record, created_at, now);
     let of = |base: &Money| {
         let money = |amount| Money::new(amount, base.currency);
         let price = public_price(record, base.currency, now).unwrap_or(base.amount);
         let lowest = history.positions(base.currency).map(|at| history.ended[at].1.amount).min();
-        let claimed = record.details.compare_at_in(base.currency).unwrap_or(0).max(base.amount);
+        // Nobody has paid a base price that was set during a sale. One that came with the product is from another shop.
+        let is_base_real = lowest.map_or(is_as_created, |lowest| lowest <= base.amount);
+        let regular = if is_base_real { base.amount } else { 0 };
+        let claimed = record.details.compare_at_in(base.currency).unwrap_or(0).max(regular);
         let compare_at = Some(claimed.min(lowest.unwrap_or(claimed))).filter(|higher| *higher > price);
         CurrentPrice {
             price: money(price),
@@ -87,7 +93,7 @@ pub(crate) fn record(
     if is_same || ctx.active_version < EXTENDED_SINCE {
         return Ok(());
     }
-    let mut history = PriceHistory::until(&*ctx.tx, sku, old, created_at, ctx.now)?;
+    let mut history = PriceHistory::until(ctx.tx.get::<PriceHistories>(sku)?, old, created_at, ctx.now);
     history.step((old, ctx.now), (new, ctx.now));
     ctx.tx.put::<PriceHistories>(sku, &history)
 }
@@ -124,20 +130,13 @@ pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<
 
 impl PriceHistory {
     /// Returns the stored history with the scheduled changes that have happened since.
-    fn until(
-        read: &dyn ReadBytes,
-        sku: &Sku,
-        record: &SkuRecord,
-        created_at: Timestamp,
-        now: Timestamp,
-    ) -> Result<Self, Fault> {
-        let mut history =
-            read.get::<PriceHistories>(sku)?.unwrap_or(Self { since: created_at, ended: Vec::new() });
+    fn until(stored: Option<Self>, record: &SkuRecord, created_at: Timestamp, now: Timestamp) -> Self {
+        let mut history = stored.unwrap_or(Self { since: created_at, ended: Vec::new() });
         let since = std::mem::replace(&mut history.since, now);
         for at in scheduled(record).into_iter().filter(|at| since < *at && *at <= now) {
             history.step((record, at.minus_millis(1)), (record, at));
         }
-        Ok(history)
+        history
     }
 
     fn step(&mut self, (old, before): (&SkuRecord, Timestamp), (new, at): (&SkuRecord, Timestamp)) {

@@ -19,6 +19,7 @@ mod records;
 mod references;
 mod refunds;
 mod returns;
+mod sales;
 mod services;
 mod shipping;
 mod strangers;
