@@ -17,7 +17,7 @@ use shopnode_gateway::{PathId, Problem, expected_revision};
 use shopnode_theme::format::encoded;
 use storage::Read;
 
-use super::choices;
+use super::{choices, sales};
 use crate::history;
 use crate::kit::{Form, Page, Screen, done};
 
@@ -36,8 +36,11 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
     let found = async {
         let query = PromotionsQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
         let now = page.call.app.clock.now();
-        let list = page.call.read(move |view| Ok(query.promotions(view, now)?)).await?.value;
-        Ok::<_, Problem>(json!({"list": list}))
+        let read = page
+            .call
+            .read(move |view| Ok((query.promotions(view, now)?, sales::matching(view, &query, now)?)));
+        let (list, sales) = read.await?.value;
+        Ok::<_, Problem>(json!({"list": list, "sales": sales}))
     };
     page.list("discounts/list.html", found.await)
 }

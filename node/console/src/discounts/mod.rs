@@ -5,6 +5,7 @@ mod codes;
 mod discount;
 mod gift_cards;
 mod giving;
+pub mod sales;
 
 use shopnode_gateway::Routes;
 use shopnode_operations as op;

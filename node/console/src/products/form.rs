@@ -37,12 +37,14 @@ async fn screen(page: &Page, id: Option<ProductId>, uploaded: Vec<String>) -> Re
         return around(page, "products/product.html", &[], content).await;
     };
     let mut product = shown_to(&page.call)(id, &find_product(&page.call, id).await?);
+    let sales = crate::discounts::sales::of_product(&product, page.call.app.clock.now());
     let (count, texts) = (product.variants.len(), texts(&product));
     let shown = window(page, count);
     product.variants = product.variants.drain(shown.clone()).collect();
     let content = json!({
         "product": product, "record": document::record(&product), "uploaded": uploaded, "texts": texts,
         "window": {"from": shown.start, "to": shown.end, "count": count, "size": MAX_SHOWN},
+        "sales": sales,
         "history": history::recent(page, &id.to_string()).await?,
     });
     around(page, "products/product.html", &product.variants, content).await

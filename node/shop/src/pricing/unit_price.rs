@@ -37,7 +37,7 @@ impl PriceRule {
     }
 
     /// Returns whether it is for everybody who buys one unit.
-    pub(super) fn is_public(&self) -> bool {
+    pub fn is_public(&self) -> bool {
         self.min_quantity.unwrap_or(1) <= 1 && self.group.is_none() && self.areas.is_empty()
     }
 }

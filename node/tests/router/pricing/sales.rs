@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
 
-use super::{Shop, eur};
+use super::{Shop, eur, id};
 use crate::Harness;
 
 #[tokio::test]
@@ -23,5 +23,24 @@ async fn a_base_price_that_is_set_during_a_sale_is_no_earlier_price() {
         }
         let shown = shop.get("/store/v1/products/s0").await["variants"][0]["current_prices"][0].take();
         assert_eq!((&shown["price"], &shown["compare_at"]), (&eur(3920), &earlier), "{base}");
+    }
+}
+
+#[tokio::test]
+async fn a_sale_is_listed_under_discounts_and_on_its_product() {
+    let mut shop = Shop::with(&[]).await;
+    let product = format!("products/{}", id(&shop.add(4900, 1, json!({})).await));
+    let sale = json!({"products": ["s0"], "sale": {"list": "spring", "percent_off": "20"}});
+    shop.change("POST /admin/v1/product-changes", sale).await;
+    for (path, is_listed) in [
+        ("discounts", true),
+        ("discounts?state=active&q=Spring", true),
+        ("discounts?state=ended", false),
+        ("discounts?q=winter", false),
+        (product.as_str(), true),
+    ] {
+        let page = shop.harness.admin(&format!("GET /console/{path}"), &[], "").await;
+        assert_eq!(page.status, 200, "{}", page.text);
+        assert_eq!(page.text.contains(">spring<") && page.text.contains("€39.20"), is_listed, "{path}");
     }
 }
