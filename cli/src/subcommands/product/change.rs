@@ -99,11 +99,14 @@ pub struct Reprice {
     /// Change the compare-at prices instead
     #[arg(long)]
     compare_at: bool,
+    /// Round changes in per cent to the nearest price with this ending, e.g. 99 or 00
+    #[arg(long, value_name = "DIGITS")]
+    ending: Option<u8>,
 }
 
 impl Reprice {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let Self { prices, currency, compare_at } = self;
+        let Self { prices, currency, compare_at, ending } = self;
         let change = |(sku, price): (String, String)| {
             let percent = price.ends_with('%').then(|| price.clone());
             let amount = percent.is_none().then(|| amount::parse(&format!("{price}{currency}"))).transpose();
@@ -111,7 +114,17 @@ impl Reprice {
                 format!("{sku}={price}: expected an amount such as 12.50, or a change such as -10%")
             })?;
             let (sku, amount) = (word::<Sku>(&sku)?, amount.map(|money| money.amount));
-            Ok(PriceChange { sku, currency, compare_at, amount, percent, remove: false, if_amount: None })
+            let ending = ending.filter(|_| percent.is_some());
+            Ok(PriceChange {
+                sku,
+                currency,
+                compare_at,
+                amount,
+                percent,
+                ending,
+                remove: false,
+                if_amount: None,
+            })
         };
         let prices =
             prices.into_iter().map(change).collect::<Result<Vec<_>, String>>().map_err(Failure::Usage)?;

@@ -163,6 +163,11 @@ pub struct PriceChange {
     /// A change from -100 to 100 per cent, rounded half up.
     #[schema(example = "-12.5")]
     pub percent: Option<String>,
+    /// Rounds the result of `percent` to the nearest price that ends in these two digits: 99 for 12.99, or 0 for 13.00. A
+    /// price is not rounded if that would make it free, or turn the change into its opposite.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 99)]
+    pub ending: Option<u8>,
     #[serde(default)]
     pub remove: bool,
     /// The expected price, or null to expect none. If it differs, the request is rejected with `precondition_failed`.
@@ -188,6 +193,10 @@ impl PriceChange {
         {
             checks.fail(pointer.clone(), "specify one of `amount`, `percent` and `remove`");
         }
+        if self.ending.is_some_and(|ending| ending > 99 || self.percent.is_none()) {
+            checks
+                .fail(member(&pointer, "ending"), "specify an ending from 0 to 99, together with `percent`");
+        }
         if let Some(percent) = &self.percent {
             let base = *if_amount.get_or_insert(current);
             if base.is_none() {
@@ -198,7 +207,10 @@ impl PriceChange {
             }
             let base = base.inspect(|base| checks.money(&pointer, Money::new(*base, self.currency)));
             let change = checks.parse::<PercentChange>(&member(&pointer, "percent"), percent);
-            amount = change.zip(base).filter(|_| checks.is_clean()).map(|(change, base)| change.of(base));
+            amount = change
+                .zip(base)
+                .filter(|_| checks.is_clean())
+                .map(|(change, base)| change.of(Money::new(base, self.currency), self.ending));
         }
         amount.into_iter().for_each(|amount| checks.money(&pointer, Money::new(amount, self.currency)));
         PriceEdit {
@@ -219,9 +231,18 @@ pub struct PercentChange {
 }
 
 impl PercentChange {
-    /// Returns the changed amount.
-    pub fn of(self, amount: i64) -> i64 {
-        if self.is_decrease { amount - self.size.of(amount) } else { amount + self.size.of(amount) }
+    /// Returns the changed amount, rounded as [`PriceChange::ending`] says.
+    pub fn of(self, price: Money, ending: Option<u8>) -> i64 {
+        let amount = price.amount;
+        let exact =
+            if self.is_decrease { amount - self.size.of(amount) } else { amount + self.size.of(amount) };
+        let Some(ending) = ending.filter(|_| exact > 0) else { return exact };
+        // Without decimals, the ending is the last two digits, as in 1,990 yen.
+        let step = 10_i64.pow(price.currency.exponent().max(2));
+        let ending = i64::from(ending) * step / 100;
+        let rounded = (exact - ending + step / 2).div_euclid(step) * step + ending;
+        let is_opposite = (rounded - amount).signum() * (exact - amount).signum() < 0;
+        if rounded <= 0 || is_opposite { exact } else { rounded }
     }
 }
 

@@ -21,6 +21,11 @@ use crate::stock::open_locations;
 const MAX_ROWS: usize = MAX_CHANGED_VALUES / 2;
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
+    screen(page, None).await
+}
+
+/// With a change by per cent, each row also has the price that it would get.
+async fn screen(page: Page, change: Option<(PercentChange, Option<u8>)>) -> Result<Screen, Problem> {
     let locations = open_locations(&page).await?;
     let asked = page.parameter("location");
     let location =
@@ -44,9 +49,11 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
                     on_hand = Some(row.map_or(0, |row| row.levels.on_hand));
                 }
                 let options = Vec::from_iter(product.options.iter().filter_map(|name| variant.options.get(name)));
+                let price = variant.prices.iter().find(|price| price.currency == currency);
+                let changed = price.zip(change).map(|(price, (change, ending))| change.of(*price, ending));
                 rows.push(json!({
                     "id": product.id, "title": product.title, "image": product.images.first(), "options": options,
-                    "sku": variant.sku, "price": variant.prices.iter().find(|price| price.currency == currency),
+                    "sku": variant.sku, "price": price, "changed": changed,
                     "compare_at": variant.details.compare_at_in(currency), "on_hand": on_hand,
                 }));
             }
@@ -81,7 +88,7 @@ pub async fn save(page: Page, form: Form) -> Response {
             if counts.is_empty() { undo_parameter(changed.index, prices.len()) } else { String::new() };
         Ok(format!("{}&count={}{undo}", done(next, "changed"), prices.len() + counts.len()))
     };
-    form.submit(saved, show(page)).await
+    form.submit(saved, screen(page, percent_change(&form).ok())).await
 }
 
 /// The name of a field, and its change as the API takes it.
@@ -115,12 +122,18 @@ fn cells(form: &Form) -> Result<(Vec<Cell>, Vec<Cell>), Problem> {
     Ok((prices, counts))
 }
 
+/// Returns the percentage, and the ending to round to.
+fn percent_change(form: &Form) -> Result<(PercentChange, Option<u8>), Problem> {
+    let ending = if form.text("ending").is_empty() { None } else { Some(form.parse("ending")?) };
+    Ok((form.parse("percent")?, ending))
+}
+
 /// Returns a change of each price that the page showed, which `price` lists as `AMOUNT SKU`.
 fn by_percent(form: &Form) -> Result<Vec<Cell>, Problem> {
-    form.parse::<PercentChange>("percent")?;
+    let (_, ending) = percent_change(form)?;
     let change = |(amount, sku): (&str, &str)| {
         let (currency, percent) = (form.text("currency"), form.text("percent"));
-        let body = json!({"sku": sku, "currency": currency, "percent": percent, "if_amount": amount.parse::<i64>().ok()});
+        let body = json!({"sku": sku, "currency": currency, "percent": percent, "ending": ending, "if_amount": amount.parse::<i64>().ok()});
         ("percent".to_owned(), body)
     };
     Ok(form.all("price").filter_map(|shown| shown.split_once(' ')).map(change).collect())

@@ -44,3 +44,22 @@ async fn a_sale_is_listed_under_discounts_and_on_its_product() {
         assert_eq!(page.text.contains(">spring<") && page.text.contains("€39.20"), is_listed, "{path}");
     }
 }
+
+#[tokio::test]
+async fn a_change_by_per_cent_has_a_preview_and_rounding() {
+    let mut shop = Shop::with(&[]).await;
+    let line = format!("POST /console/products/grid?ids={}", id(&shop.add(4900, 1, json!({})).await));
+    let fields = ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: same-origin"];
+    let form = "_form=percent&_key=grid&currency=EUR&price=4900+S0&percent=7&ending=90";
+    let preview = shop.harness.admin(&line, &fields, &format!("{form}&_action=preview")).await.text;
+    assert!(preview.contains("€52.90"), "{preview}");
+    assert_eq!(shop.total().await, 4900);
+    assert_eq!(shop.harness.admin(&line, &fields, form).await.status, 303);
+    assert_eq!(shop.total().await, 5290);
+    // The nearest price would be lower in the second case, and free in the third.
+    for (percent, ending, price) in [("-10", 0, 4800), ("0.5", 99, 4824), ("-99", 0, 48)] {
+        let change = json!({"sku": "S0", "currency": "EUR", "percent": percent, "ending": ending});
+        shop.change("POST /admin/v1/variant-changes", json!({"prices": [change]})).await;
+        assert_eq!(shop.total().await, price, "{percent}");
+    }
+}
