@@ -31,6 +31,7 @@ mod waiting_room;
 
 use shopnode_gateway::{App, Routes};
 
+pub use console::StaffForms;
 pub use form::{Form, parameter};
 pub use problem::error_page;
 pub use response::{html, local_path, page, refused_page, see_other};

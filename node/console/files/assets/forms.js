@@ -8,7 +8,8 @@ const PREVIEW_AFTER = 250
 const first = new WeakMap()
 /** @type {WeakSet<HTMLFormElement>} */
 const sent = new WeakSet()
-let isLeaving = false
+/** @type {HTMLFormElement | null} The form that is being sent or discarded. */
+let leaving = null
 let timer = 0
 /** @type {AbortController | undefined} */
 let previewing
@@ -29,6 +30,13 @@ async function showAgain(form, action) {
   previewing?.abort()
   previewing = new AbortController()
   const response = await fetch(form.getAttribute('action') ?? '', { method: 'POST', body, signal: previewing.signal })
+  if (response.status === 401) {
+    // Only a whole page can ask for a sign-in. The form then comes back as it is now.
+    const button = form.appendChild(Object.assign(document.createElement('input'), { type: 'hidden', name: '_action', value: action }))
+    leaving = form
+    form.submit()
+    button.remove()
+  }
   return new DOMParser().parseFromString(await response.text(), 'text/html').getElementById(form.getAttribute('id') ?? '')
 }
 
@@ -106,22 +114,23 @@ addEventListener('submit', (event) => {
     event.preventDefault()
   } else if (!button?.hasAttribute('formtarget')) {
     sent.add(form)
-    isLeaving = true
+    leaving = form
     setTimeout(() => {
       sent.delete(form)
-      isLeaving = false
+      leaving = null
     }, WAIT)
   }
 })
 
 addEventListener('beforeunload', (event) => {
-  if (!isLeaving && document.querySelector('[data-saves]:is([data-dirty], [data-sent])')) event.preventDefault()
+  const unsaved = [...document.querySelectorAll('[data-saves]:is([data-dirty], [data-sent])')]
+  if (unsaved.some((form) => form !== leaving)) event.preventDefault()
 })
 
 addEventListener('click', ({ target }) => {
   const pressed = target instanceof Element ? target.closest('a, button') : null
   if (!(pressed instanceof HTMLElement)) return
-  if ('discard' in pressed.dataset) isLeaving = true
+  if ('discard' in pressed.dataset) leaving = pressed.closest('form')
   if ('print' in pressed.dataset) print()
   if (pressed.dataset.copy) void navigator.clipboard.writeText(pressed.dataset.copy).then(() => pressed.animate({ scale: [0.7, 1] }, 200))
   // For browsers without invoker commands.

@@ -28,7 +28,10 @@ async function upload(field) {
     const body = new FormData()
     body.set('_key', `${Date.now()}-${Math.random()}`)
     body.set('images', file)
-    const page = await fetch('/console/products/images', { method: 'POST', body, signal: AbortSignal.timeout(UPLOAD_WITHIN) }).then(parse, () => null)
+    const response = await fetch('/console/products/images', { method: 'POST', body, signal: AbortSignal.timeout(UPLOAD_WITHIN) }).catch(() => null)
+    // After the session has ended, the files stay in the field and go with the form.
+    if (response?.status === 401) return state()?.replaceChildren()
+    const page = response && (await parse(response))
     const [tiles, tile] = [document.getElementById('tiles'), page?.querySelector('li[data-item]')]
     if (!tile) refusals.push(page?.getElementById('refused')?.textContent || state()?.dataset.failed)
     else if (!field.multiple) tiles?.replaceChildren(tile)

@@ -9,6 +9,7 @@ mod texts;
 
 use axum::handler::Handler;
 use shopnode_gateway::{App, Media, Policy, Routes, get, post};
+use shopnode_pages::StaffForms;
 
 pub use self::form::{Form, done};
 pub use self::page::{Page, Screen};
@@ -32,7 +33,7 @@ impl ConsoleRoutes for Routes {
     }
 
     fn post<T: 'static>(self, path: &str, handler: impl Handler<T, App>, policy: impl Into<Policy>) -> Self {
-        self.page(path, &[], post(handler), for_form(policy.into()))
+        self.staff_form(path, post(handler), for_form(policy.into()))
     }
 }
 

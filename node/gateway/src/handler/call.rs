@@ -28,6 +28,7 @@ use super::problem::Problem;
 use super::read::run_query;
 use crate::handler::response::{CommandResult, ReadResult};
 use crate::state::app::App;
+use crate::steps::authorize::check_rights;
 use crate::steps::hygiene::ClientAddress;
 use crate::steps::idempotency::dedupe;
 use crate::steps::observe::{record_order, record_wanted};
@@ -84,6 +85,15 @@ impl Call {
     /// Returns the policy of the route.
     pub fn policy(&self) -> Policy {
         self.policy
+    }
+
+    /// Returns the call with the rights and the body limits of another policy.
+    ///
+    /// # Errors
+    /// `unauthenticated`, `forbidden` or `recent_sign_in_needed` if that policy does not admit the caller.
+    pub fn with_policy(&self, policy: Policy) -> Result<Call, Problem> {
+        check_rights(&self.app, &policy, &self.principal)?;
+        Ok(Authorized { policy, ..Authorized::clone(self) }.into())
     }
 
     /// Checks a scope beyond the one of the route's policy.

@@ -32,7 +32,7 @@ impl Handler<(), App> for Erased {
 
 /// The handlers of one page, by method.
 #[derive(Clone)]
-pub struct Methods(pub(crate) MethodRouter<App>);
+pub struct Methods(pub MethodRouter<App>);
 
 pub fn get<T: 'static>(handler: impl Handler<T, App>) -> Methods {
     Methods(axum::routing::get(Erased::of(handler)))

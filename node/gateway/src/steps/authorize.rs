@@ -4,9 +4,19 @@ use http::header::{HeaderValue, WWW_AUTHENTICATE};
 use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_auth::Principal;
-use shopnode_operations::Access;
+use shopnode_operations::{Access, Policy};
 
 use crate::handler::problem::Problem;
+use crate::state::app::App;
+
+/// Checks what a policy requires of the caller.
+///
+/// # Errors
+/// As [`authorize`] and [`recent_staff`].
+pub fn check_rights(app: &App, policy: &Policy, principal: &Principal) -> Result<(), Problem> {
+    authorize(policy.access, principal)?;
+    if policy.recent { recent_staff(principal, app.clock.now()) } else { Ok(()) }
+}
 
 /// Checks whether `principal` may call a route with this access.
 ///

@@ -121,8 +121,13 @@ fn in_flight(app: &App) -> usize {
 }
 
 /// The routes that accept such files, and those that may take as long to prepare one. Sending it has no deadline.
-const FILE_ROUTES: [&str; 4] =
-    ["/admin/v1/imports", "/admin/v1/exports/", "/console/imports", "/console/exports/"];
+const FILE_ROUTES: [&str; 5] = [
+    "/admin/v1/imports",
+    "/admin/v1/exports/",
+    "/console/imports",
+    "/console/exports/",
+    "/console/login/confirm",
+];
 
 fn is_probe(uri: &Uri) -> bool {
     matches!(uri.path(), "/livez" | "/readyz" | "/metrics")

@@ -172,10 +172,7 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
     let arrival = extensions.get::<Arrival>().ok_or_else(missing)?;
     let deadline = extensions.get::<Deadline>().ok_or_else(missing)?.0;
     let address = extensions.get::<ClientAddress>().ok_or_else(missing)?.0;
-    authorize::authorize(contract.policy.access, &principal)?;
-    if contract.policy.recent {
-        authorize::recent_staff(&principal, contract.app.clock.now())?;
-    }
+    authorize::check_rights(&contract.app, &contract.policy, &principal)?;
     if !contract.policy.any_query {
         refuse_unknown(request.uri(), &contract.query)?;
     }

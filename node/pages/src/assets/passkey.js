@@ -70,6 +70,9 @@ async function signIn(path, how) {
       },
     },
   });
+  // A form may be waiting for this sign-in.
+  const resume = document.getElementById("resume");
+  if (resume) return resume.click();
   // The page for signing in leads on whoever is signed in. It knows where to.
   const next = document.querySelector("input[name=next]");
   const target = next instanceof HTMLInputElement ? next.value : "";

@@ -14,7 +14,7 @@ use shopnode_app::staff::sign_in::{clear_session_cookie, revoke_current_session}
 use shopnode_gateway::{Call, Policy, Problem, Routes, get, post};
 
 use super::passkeys::LIST;
-use super::{ACCOUNT, App, named};
+use super::{ACCOUNT, App, StaffForms, named};
 use crate::account::{Device, devices};
 use crate::form::Form;
 use crate::response::{page, refused_page, see_other};
@@ -33,11 +33,11 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .page(ACCOUNT, &[], get(show), seen.takes_any_query())
         .page("/console/sign-out", &[], post(sign_out), Policy::open().form())
-        .page(PASSWORD, &[], get(show_password).post(set_password), changed)
-        .page(APP, &[], get(show_app).post(set_app), changed)
-        .page(CODES, &[], get(offer_codes).post(renew_codes), changed)
+        .staff_form(PASSWORD, get(show_password).post(set_password), changed)
+        .staff_form(APP, get(show_app).post(set_app), changed)
+        .staff_form(CODES, get(offer_codes).post(renew_codes), changed)
         .page(SESSIONS, &[], get(show_sessions), seen)
-        .page("/console/account/sessions/end", &[], post(end_some), seen.form())
+        .staff_form("/console/account/sessions/end", post(end_some), seen.form())
 }
 
 /// The content of `console/account.html`.

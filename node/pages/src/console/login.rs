@@ -8,7 +8,7 @@ use serde::Serialize;
 use shop::private::Private;
 use shopnode_app::staff::account::load_member;
 use shopnode_app::staff::require_enabled;
-use shopnode_app::staff::sign_in::{EnteredCredentials, known_device, open_session};
+use shopnode_app::staff::sign_in::{EnteredCredentials, SignedIn, known_device, open_session};
 use shopnode_auth::Principal;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get};
 
@@ -34,6 +34,8 @@ struct Login {
     is_again: bool,
     /// Whether the member has no password and signs in with a recovery code.
     is_recovery: bool,
+    /// The field `next`, encoded for a link.
+    next: String,
     /// Whether staff have passwords in this shop.
     has_passwords: bool,
     /// The way to the company's provider.
@@ -42,13 +44,13 @@ struct Login {
 
 impl Login {
     fn of(call: &Call, form: Form) -> Self {
-        let next = utf8_percent_encode(form.text("next"), NON_ALPHANUMERIC);
+        let next = utf8_percent_encode(form.text("next"), NON_ALPHANUMERIC).to_string();
         let provider = call.app.staff_provider.as_ref().map(|provider| ProviderLink {
             name: provider.name().to_owned(),
             href: format!("/console/login/provider?next={next}"),
         });
         let has_passwords = call.app.staff_passwords;
-        Self { form, is_again: false, is_recovery: false, has_passwords, provider }
+        Self { form, is_again: false, is_recovery: false, next, has_passwords, provider }
     }
 }
 
@@ -73,11 +75,7 @@ async fn sign_in(
     Extension(address): Extension<ClientAddress>,
     form: Form,
 ) -> Result<Response, Problem> {
-    let password = Private(form.exact("password").to_owned());
-    let opened = match EnteredCredentials::read(form.text("email"), &password, form.text("factor")) {
-        Ok(typed) => open_session(&call, address, typed, known_device(&call), form.fingerprint()).await,
-        Err(rejection) => Err(rejection.into()),
-    };
+    let opened = with_credentials(&call, address, &form).await;
     match opened {
         Ok(signed_in) => {
             let mut response = lead_on(form.text("next"));
@@ -85,12 +83,23 @@ async fn sign_in(
             Ok(response)
         }
         Err(problem) => {
-            let problem = named(problem);
             let is_recovery = !form.has("password");
             let content = Login { is_recovery, ..Login::of(&call, form.refused(&problem)) };
             refused_page(&call, &problem, TEMPLATE, &content)
         }
     }
+}
+
+/// Signs in with the fields `email`, `password` and `factor`.
+pub(super) async fn with_credentials(
+    call: &Call,
+    address: ClientAddress,
+    form: &Form,
+) -> Result<SignedIn, Problem> {
+    let password = Private(form.exact("password").to_owned());
+    let typed = EnteredCredentials::read(form.text("email"), &password, form.text("factor"))
+        .map_err(|rejection| named(rejection.into()))?;
+    open_session(call, address, typed, known_device(call), form.fingerprint()).await.map_err(named)
 }
 
 pub(super) fn lead_on(next: &str) -> Response {

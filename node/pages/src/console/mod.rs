@@ -1,6 +1,8 @@
 //! The pages for staff: signing in, here or at the company's provider, accepting an invitation, and a member's own account.
 
 mod account;
+mod confirm;
+mod held;
 mod invitation;
 mod login;
 mod outside;
@@ -15,6 +17,8 @@ use shop::Code;
 use shopnode_api_types::staff::TotpView;
 use shopnode_gateway::{Problem, Routes};
 
+pub use self::held::StaffForms;
+
 /// Where a member goes on who has only signed in.
 const HOME: &str = "/console";
 const ACCOUNT: &str = "/console/account";
@@ -23,6 +27,7 @@ const QR_PIXELS: u32 = 240;
 
 pub fn routes(routes: Routes) -> Routes {
     let routes = login::routes(routes);
+    let routes = confirm::routes(routes);
     let routes = invitation::routes(routes);
     let routes = outside::routes(routes);
     let routes = passkeys::routes(routes);

@@ -13,6 +13,7 @@ use shopnode_app::staff::identity_provider::{Intent, linked_accounts, provider_l
 use shopnode_app::staff::passkeys::passkey_owner;
 use shopnode_gateway::{Call, PathId, Policy, Problem, Routes, get, post};
 
+use super::StaffForms;
 use crate::account::{PASSKEY_NAME, Renamed};
 use crate::form::Form;
 use crate::login::ProviderLink;
@@ -25,10 +26,10 @@ const RENAME: &str = "account/passkey.html";
 pub fn routes(routes: Routes) -> Routes {
     let changed = Policy::member().form().recent();
     routes
-        .page(LIST, &[], get(show), changed)
-        .page("/console/account/passkeys/{id}", &[], get(show_one).post(save_one), changed)
-        .page("/console/account/passkeys/{id}/remove", &[], post(remove_one), changed)
-        .page("/console/account/unlink", &[], post(unlink_one), changed)
+        .staff_form(LIST, get(show), changed)
+        .staff_form("/console/account/passkeys/{id}", get(show_one).post(save_one), changed)
+        .staff_form("/console/account/passkeys/{id}/remove", post(remove_one), changed)
+        .staff_form("/console/account/unlink", post(unlink_one), changed)
 }
 
 /// The content of `console/passkeys.html`. The form has no fields, only the reason why something was not removed.
