@@ -63,6 +63,7 @@ async fn dismiss(page: Page, form: Form) -> Response {
         for id in ids {
             let command = ResolveWithdrawal { id, resolution: Resolution::Dismissed, note: None };
             form.step(id)?.execute(command, form.fingerprint).await?;
+            form.mark_partly_saved();
         }
         Ok(done("/console/withdrawals", "saved"))
     };

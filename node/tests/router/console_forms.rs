@@ -175,3 +175,33 @@ async fn a_held_form_waits_for_its_sender_to_sign_in_elsewhere() {
     assert_eq!(ada.send("/console/account/recovery-codes", &form).await.status, 400);
     assert_eq!(ada.send(PATH, &form).await.header("location"), "/console/account");
 }
+
+#[tokio::test]
+async fn shipping_promises_an_email_only_with_a_mail_server() {
+    let none = "No email is sent, because the shop has no mail server.";
+    for (has_mail, said) in [(false, none), (true, "The email is queued.")] {
+        let harness = shop(has_mail);
+        let (mut browser, _) = owner(&harness, ADA).await;
+        let order = order(&harness).await;
+        assert_eq!(browser.page(&order).await.contains("gets an email"), has_mail);
+        let seen = r#"[["lines/@0/line", "int", "0"], ["lines/@0/quantity", "int", "1"]]"#;
+        let shipped = browser.send(&format!("{order}/ship"), &[("_key", "1"), ("_seen", seen)]).await;
+        assert_eq!(shipped.status, 303, "{}", shipped.text);
+        let page = browser.page(shipped.header("location")).await;
+        assert!(page.contains(&format!("Done. {said}")), "{page}");
+    }
+}
+
+#[tokio::test]
+async fn a_collection_offers_its_deletion_only_if_that_works() {
+    let harness = shop(false);
+    let (mut browser, _) = owner(&harness, ADA).await;
+    product(&harness, "").await;
+    api(&harness, "POST /admin/v1/categories", json!({"title": "Empty"})).await;
+    for (slug, works) in [("goods", false), ("empty", true)] {
+        let page = browser.page(&format!("/console/collections/{slug}")).await;
+        assert_eq!((page.contains("Delete collection"), page.contains("cannot be deleted")), (works, !works));
+        let deleted = browser.send(&format!("/console/collections/{slug}/delete"), &[("_key", "1")]).await;
+        assert_eq!(deleted.status == 303, works);
+    }
+}

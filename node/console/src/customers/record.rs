@@ -65,6 +65,7 @@ pub async fn save(page: Page, PathId(id): PathId<CustomerId>, form: Form) -> Res
         let patch = form.patch(&find_customer(&form.call, id).await?.value)?;
         update_customer(&form.call, id, patch, form.fingerprint).await?;
         if let Some(chosen) = form.action().strip_prefix("default:").and_then(|at| at.parse().ok()) {
+            form.mark_partly_saved();
             make_default(&form, id, chosen).await?;
         }
         Ok(done(&form.call.path, "saved"))

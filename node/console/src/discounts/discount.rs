@@ -169,6 +169,7 @@ pub async fn create(page: Page, form: Form) -> Response {
             store(&form, promotion, IfMatch::OneOf(vec![0])).await?;
         }
         if let Some(input) = codes {
+            form.mark_partly_saved();
             generate_codes(&form.step("codes")?, name.clone(), &input, form.fingerprint).await?;
         }
         Ok(done(path(&name), "created"))

@@ -25,6 +25,7 @@ pub async fn save(page: Page, form: Form) -> Response {
         let mut patch = form.patch(&record(&form.call).await?)?;
         if let Some(identity) = patch.as_object_mut().and_then(|patch| patch.remove("identity")) {
             update_storefront(&form.step("seller")?, json!({"identity": identity}), form.fingerprint).await?;
+            form.mark_partly_saved();
         }
         update_invoice_settings(&form.call, patch, form.fingerprint).await?;
         Ok(done(&form.call.path, "saved"))

@@ -202,6 +202,7 @@ impl Screen {
                 currency => page.settings.currency.as_str(),
                 zone => page.zone.iana_name().unwrap_or("UTC"),
                 member => name,
+                sends_email => app.sends_email(),
                 is_rehearsal => app.backups.settings.is_rehearsal,
                 version => files.version.as_str(),
                 done => page.parameter("done"),

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::catalog::{self, DeleteCategory, Slug, categories, category};
+use shop::catalog::{self, DeleteCategory, ProductsByCategory, Slug, categories, category};
 use shop::ids::ProductId;
 use shop::{Code, Outcome};
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductsQuery, SearchQuery};
@@ -12,6 +12,7 @@ use shopnode_app::catalog::search::find_products;
 use shopnode_app::lists::list_products;
 use shopnode_app::stock::{item_of, repoint};
 use shopnode_gateway::{PathId, Problem, unexpected};
+use storage::{Read, Span};
 
 use super::images::Uploads;
 use super::{MAX_SHOWN, arranged, choices, conditions, put, strings, window, wrong};
@@ -81,7 +82,11 @@ async fn screen(
             }
             Err(_) => Value::Null,
         };
+        let assigned = page.call.app.read_now(|view| {
+            Ok(view.scan(Span::<ProductsByCategory>::prefix(slug)).next().transpose()?.is_some())
+        })?;
         content = json!({
+            "has_assigned": assigned.value,
             "collection": {"slug": slug, "title": collection.title, "revision": collection.revision},
             "record": record(page, &collection), "members": members,
             "window": {"from": shown.start, "to": shown.end, "count": picked.len(), "size": MAX_SHOWN},

@@ -65,6 +65,7 @@ pub async fn set_server(page: Page, form: Form) -> Response {
         }
         set_mail_server(&form.call, Some(form.read()?), form.fingerprint).await?;
         if let Some(patch) = sender {
+            form.mark_partly_saved();
             let fingerprint = form.call.fingerprint(form.text("_from").as_bytes());
             update_email_settings(&form.step("sender")?, patch, fingerprint).await?;
         }

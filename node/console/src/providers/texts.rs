@@ -81,6 +81,7 @@ pub async fn save(page: Page, PathId(kind): PathId<String>, form: Form) -> Resul
         let patch = form.patch(&find_email_settings(&form.call).await?.value)?;
         update_email_settings(&form.call, patch, form.fingerprint).await?;
         if let Some(logo) = logo {
+            form.mark_partly_saved();
             update_storefront(
                 &form.step("storefront")?,
                 json!({"identity": {"logo": logo}}),

@@ -88,6 +88,7 @@ pub async fn save(page: Page, form: Form) -> Response {
                 HeaderValue::try_from(etag(records.storefront.revision)).map_err(|_| unknown_action())?;
             let call = form.step("storefront")?.with_header(IF_MATCH, expected);
             update_storefront(&call, patch.into(), form.fingerprint).await?;
+            form.mark_partly_saved();
         }
         if has_own {
             form.step("settings")?.execute(command, fingerprint).await?;

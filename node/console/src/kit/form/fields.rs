@@ -1,6 +1,7 @@
 //! A form as a template sees it. It notes each field that the template asks for, and lists them at the form's end.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use minijinja::value::{Object, Serde, Value, from_args};
@@ -40,7 +41,7 @@ impl Fields {
         let form = reader.form.clone().filter(|form| form.text("_form") == name);
         let mut errors = BTreeMap::<_, Vec<_>>::new();
         if let Some((form, problem)) = form.as_ref().zip(reader.problem.as_ref()) {
-            reader.is_explained.store(true, std::sync::atomic::Ordering::Relaxed);
+            reader.is_explained.store(true, Ordering::Relaxed);
             for error in problem.errors() {
                 // The pointer of a missing member is that of its object.
                 let missing =
@@ -148,6 +149,11 @@ impl Object for Fields {
             "name" => self.name.as_str().into(),
             "is_sent" => self.sent.is_some().into(),
             "action" => self.sent.as_ref().map_or("", |(form, _)| form.action()).into(),
+            "is_partly_saved" => self
+                .sent
+                .as_ref()
+                .is_some_and(|(form, _)| form.is_partly_saved.load(Ordering::Relaxed))
+                .into(),
             "is_unknown" => self.is_outcome_unknown().into(),
             "code" => self.problem().map(|problem| problem.code().as_str()).into(),
             "has_wrong_fields" => self.errors.keys().any(|name| !name.is_empty()).into(),

@@ -10,6 +10,7 @@ mod kind;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::body::Bytes;
@@ -48,6 +49,7 @@ pub struct Sent {
     files: Vec<File>,
     /// The JSON pointer of each field in the last document that was made.
     pointers: Mutex<Vec<(String, String)>>,
+    is_partly_saved: AtomicBool,
 }
 
 struct Typed {
@@ -112,6 +114,7 @@ impl FromRequest<App> for Form {
             typed,
             files,
             pointers: Mutex::default(),
+            is_partly_saved: AtomicBool::new(false),
         })))
     }
 }
@@ -195,6 +198,11 @@ impl Form {
     pub fn step(&self, step: impl std::fmt::Display) -> Result<Call, Problem> {
         let call = self.call.follow_up()?.with_header(IF_MATCH, HeaderValue::from_static("*"));
         Ok(call.with_key(format!("{} {step}", self.text("_key"))))
+    }
+
+    /// Notes that one of several commands has succeeded, so that a refusal of the next does not say that nothing was changed.
+    pub fn mark_partly_saved(&self) {
+        self.is_partly_saved.store(true, Ordering::Relaxed);
     }
 
     /// Returns all fields as JSON. Empty fields are left out, and so are names that start with `_`.
