@@ -205,3 +205,18 @@ async fn a_collection_offers_its_deletion_only_if_that_works() {
         assert_eq!(deleted.status == 303, works);
     }
 }
+
+#[tokio::test]
+async fn a_video_without_a_scheme_is_kept_beside_tables_and_images() {
+    let harness = shop(false);
+    let table = r#"<table><tbody><tr><td colspan="2"><u>38</u></td></tr></tbody></table>"#;
+    let html =
+        format!(r#"{table}<img alt="Tin" src="/tin.png"><iframe src="//www.youtube.com/embed/x"></iframe>"#);
+    let product = product(&harness, &html).await;
+    assert_eq!(get(&harness, &product).await["description"], html);
+    api(&harness, "PATCH /admin/v1/storefront", json!({"access": "open"})).await;
+    let page = Browser::new(&harness).page("/products/tea").await;
+    for part in [table, r#"<img alt="Tin" src="/tin.png""#, r#"<a href="https://youtu.be/x">"#] {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+}

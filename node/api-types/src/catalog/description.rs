@@ -37,11 +37,17 @@ static CLEANER: LazyLock<Builder<'static>> = LazyLock::new(|| {
         .add_tag_attributes("source", ["src", "type"])
         .add_tag_attributes("video", ["controls", "height", "poster", "src", "width"])
         .attribute_filter(|element, attribute, value| {
-            let is_player = || PLAYERS.iter().any(|player| value.starts_with(player));
+            let is_player = || PLAYERS.iter().any(|player| with_https(value).starts_with(player));
             ((element, attribute) != ("iframe", "src") || is_player()).then_some(Cow::Borrowed(value))
         });
     cleaner
 });
+
+/// Older embed codes have no scheme, or `http`.
+pub(super) fn with_https(url: &str) -> String {
+    let rest = url.strip_prefix("http:").unwrap_or(url).strip_prefix("//");
+    rest.map_or_else(|| url.to_owned(), |rest| format!("https://{rest}"))
+}
 
 /// Returns the description without scripts, forms and event handlers. It keeps its bytes if no tag has to change.
 pub fn clean_description(text: String) -> String {
@@ -165,6 +171,7 @@ mod tests {
             ("<a href=\"java&#x09;script:alert(1)\">Tea</a>", "<a>Tea</a>"),
             ("<b title=\"a>b\" onclick=\"alert(1)\">Tea</b>", "<b title=\"a&gt;b\">Tea</b>"),
             ("<iframe src=\"https://example.com/\" srcdoc=\"x\"></iframe>", "<iframe></iframe>"),
+            ("<iframe src=\"//www.youtube.com.example/embed/x\"></iframe>", "<iframe></iframe>"),
             ("<p style=\"position:fixed;color:red\">Tea</p>", "<p style=\"color:red\">Tea</p>"),
             ("</div><form action=\"/x\"><input>Tea</form>", "Tea"),
         ] {

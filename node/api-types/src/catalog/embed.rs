@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use ammonia::Builder;
 
-use super::description::is_too_tangled;
+use super::description::{is_too_tangled, with_https};
 use crate::Checks;
 
 /// The elements that end a word.
@@ -173,8 +173,8 @@ fn attribute<'a>(rest: &'a str, name: &str) -> Option<&'a str> {
 }
 
 fn video_url(rest: &str) -> Option<String> {
-    let url = attribute(rest, "src").filter(|url| url.starts_with("https://"))?;
+    let url = attribute(rest, "src").map(with_https).filter(|url| url.starts_with("https://"))?;
     let page =
         PLAYERS.iter().find_map(|(player, page)| Some(format!("{page}{}", url.strip_prefix(*player)?)));
-    Some(page.unwrap_or_else(|| url.to_owned()))
+    Some(page.unwrap_or(url))
 }
