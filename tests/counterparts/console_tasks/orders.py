@@ -244,6 +244,18 @@ def t24_leave_a_note_for_colleagues(merchant: Merchant) -> None:
     assert "<first>" not in json.dumps(api("GET", f"/store/v1/orders/{order['id']}"))
 
 
+@task(6)
+def keep_a_typed_note_while_shipping(merchant: Merchant) -> None:
+    order = place()
+    open_order(merchant, order)
+    merchant.fill({"Note for colleagues": "Fragile"})
+    merchant.click("Ship")
+    merchant.send("Mark as shipped")
+    merchant.send("Add note")
+    assert [note["text"] for note in get(order, "/notes")["data"]] == ["Fragile"]
+    assert merchant.page.get_by_label("Note for colleagues").input_value() == ""
+
+
 @task(3)
 def t25_send_an_email_again(merchant: Merchant) -> None:
     order = place()
