@@ -172,6 +172,29 @@ def format_a_description(merchant: Merchant) -> None:
 
 
 @task(4)
+def edit_an_imported_table_and_paste_formatted_text(merchant: Merchant) -> None:
+    name, video = unique("sizes"), '<iframe src="https://www.youtube.com/embed/x"></iframe>'
+    create(name, description=f'<p>{video}</p><table style="width:50%"><tbody><tr><td>38</td></tr></tbody></table>')
+    merchant.start()
+    merchant.search(name)
+    text = merchant.page.get_by_role("textbox", name="Description", exact=True)
+    text.locator("td").click()
+    merchant.click("Insert column after")
+    text.press("Control+End")
+    text.evaluate(PASTE.replace("'text'", "'text/html'"), '<b style="font-weight:normal"><p>Pure <span style="font-weight:700">wool</span></p></b>')
+    expect(text).to_contain_text("wool")
+    with tempfile.TemporaryDirectory() as directory:
+        with merchant.page.expect_file_chooser() as chooser:
+            merchant.click("Insert a picture")
+        chooser.value.set_files(photo(directory, 7))
+        url = text.locator("img[src]").get_attribute("src")
+    merchant.send("Save")
+    saved = api("GET", f"/admin/v1/products/{name}")["description"]
+    for part in (video, '<table style="width:50%">', "<td>38</td><td></td>", "Pure <strong>wool", f'src="{url}"'):
+        assert part in saved, saved
+
+
+@task(4)
 def keep_a_colleagues_count_and_sort_images(merchant: Merchant) -> None:
     name = unique("vase")
     address = f"{SHOP}/console/products/{create(name)['id']}"
