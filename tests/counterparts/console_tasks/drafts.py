@@ -65,7 +65,7 @@ def t26_edit_a_customer(merchant: Merchant) -> None:
     merchant.search(customer["email"])
     merchant.steps += 1
     merchant.page.locator("summary", has_text="Lindenweg 4").click()
-    merchant.send("Save", {"Phone": "030 901820", "Street and number": "Ahornweg 7", "Note": "Prefers calls", "Tags": "vip, trade"})
+    merchant.send("Save", {"Phone": "030 901820", "Street and number": "Ahornweg 7", "Note": "Prefers calls", "Tags": "vip", "Tags 2": "trade"})
     saved = api("GET", f"/admin/v1/customers/{customer['id']}")
     assert saved["phone"].endswith("901820") and [address["line1"] for address in saved["addresses"]] == ["Ahornweg 7"], saved
     assert (saved["internal"]["note"], saved["internal"]["tags"], saved["name"]) == ("Prefers calls", ["vip", "trade"], customer["name"]), saved

@@ -54,7 +54,7 @@ def t03_add_a_product_with_variants_a_photo_and_stock(merchant: Merchant) -> Non
     merchant.click("Products")
     merchant.click("Add product")
     with tempfile.TemporaryDirectory() as directory:
-        fields = {"Title": name, "Option name": "Size", "Values, separated by commas": "S, M, L", "Price": "49.50"}
+        fields = {"Title": name, "Option name": "Size", "Values": "S", "Values 2": "M", "Values 3": "L", "Price": "49.50"}
         merchant.fill({**fields, "Add images": photo(directory, 10)})
         merchant.page.get_by_label("Quantity").first.fill("7")
         merchant.send("Save")

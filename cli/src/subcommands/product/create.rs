@@ -25,7 +25,8 @@ pub struct Create {
     /// Price of each variant, e.g. 12.50EUR. Repeat it for more currencies
     #[arg(long, value_parser = amount::parse, required_unless_present = "file")]
     price: Vec<Money>,
-    /// An option and its values, e.g. Size=S,M,L. Each combination of values becomes a variant
+    /// An option and its values, e.g. Size=S,M,L. Each combination of values becomes a variant. For values with commas, repeat the
+    /// option with one value each
     #[arg(long, value_name = "NAME=VALUES", value_parser = pair)]
     option: Vec<(String, String)>,
     /// SKU, or the start of each variant's SKU (default: derived from the title)
@@ -55,7 +56,7 @@ impl Create {
         let mut body = Patch::of(self.file.as_deref())?;
         if self.file.is_none() {
             body.set(&["variants"], Some(self.variants().map_err(Failure::Usage)?));
-            body.set(&["options"], Some(Vec::from_iter(self.option.iter().map(|(name, _)| name.as_str()))));
+            body.set(&["options"], Some(options(&self.option).0));
         }
         let mut images = Vec::new();
         for image in &self.image {
@@ -73,18 +74,33 @@ impl Create {
     }
 
     fn variants(&self) -> Result<Vec<Value>, String> {
-        let values = |text: &String| text.split(',').map(|value| value.trim().to_owned()).collect();
-        let lists: Vec<Vec<String>> = self.option.iter().map(|(_, text)| values(text)).collect();
+        let (names, lists) = options(&self.option);
         let name = self.sku.as_ref().map(Sku::as_str).or(self.title.as_deref()).unwrap_or_default();
         let variant = |values: Vec<String>| {
             let sku = self.sku.clone().filter(|_| values.is_empty()).or_else(|| generated_sku(name, &values));
-            let options: Value = self.option.iter().map(|(name, _)| name.clone()).zip(values).collect();
+            let options: Value = names.iter().copied().zip(values).collect();
             let stock = Vec::from_iter(self.stock.map(|on_hand| json!({"on_hand": on_hand})));
             let sku = sku.ok_or("no SKU can be derived from the title: pass --sku")?;
             Ok(json!({"sku": sku, "options": options, "prices": self.price, "stock": stock}))
         };
         shopnode_api_types::catalog::combinations(&lists)?.into_iter().map(variant).collect()
     }
+}
+
+/// Returns the names of the options, and the values of each. Commas split only an option that is given once.
+fn options(flags: &[(String, String)]) -> (Vec<&str>, Vec<Vec<String>>) {
+    let (mut names, mut lists) = (Vec::new(), Vec::new());
+    for (name, text) in flags {
+        if names.contains(&name.as_str()) {
+            continue;
+        }
+        let given =
+            Vec::from_iter(flags.iter().filter(|(other, _)| other == name).map(|(_, text)| text.as_str()));
+        let values = if given.len() > 1 { given } else { text.split(',').collect() };
+        names.push(name.as_str());
+        lists.push(Vec::from_iter(values.iter().map(|value| value.trim().to_owned())));
+    }
+    (names, lists)
 }
 
 /// Change one variant, and leave the others as they are
@@ -130,5 +146,17 @@ impl Variant {
         context.changed(&answer, |product: &ProductView| {
             (format!("updated the variant {}", self.sku), view::one(product))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_repeated_option_keeps_its_commas() {
+        let flags = [("Size", "0,3 l"), ("Tint", "Red, Tan"), ("Size", "0,5 l")]
+            .map(|(name, text)| (name.to_owned(), text.to_owned()));
+        let (names, lists) = super::options(&flags);
+        assert_eq!(names, ["Size", "Tint"]);
+        assert_eq!(lists, [["0,3 l", "0,5 l"], ["Red", "Tan"]]);
     }
 }

@@ -34,9 +34,9 @@ pub(super) enum Kind {
     Minor(Currency),
     /// A date and a time in the shop's zone.
     Time,
-    /// Strings, separated by commas.
+    /// As `Lines`, for codes: commas separate them too.
     List,
-    /// Strings, each on a line.
+    /// Strings, each on a line or in a field of its own.
     Lines,
     Json,
     /// A checkbox.
@@ -57,15 +57,18 @@ impl Kind {
     pub fn are_same(self, one: &str, other: &str) -> bool {
         match self {
             Kind::Set => BTreeSet::from_iter(one.lines()) == BTreeSet::from_iter(other.lines()),
+            Kind::List | Kind::Lines => self.items(one).eq(self.items(other)),
             _ => one.trim() == other.trim(),
         }
     }
 
+    fn items(self, text: &str) -> impl Iterator<Item = &str> {
+        let separators: &[char] = if self == Kind::List { &[',', '\n'] } else { &['\n'] };
+        text.split(separators).map(str::trim).filter(|item| !item.is_empty())
+    }
+
     pub fn read(self, text: &str, locale: &Locale) -> Result<Value, String> {
         let sign = Some(if locale.language == Language::German { Decimal::Comma } else { Decimal::Point });
-        let strings = |separators: &[char]| {
-            text.split(separators).map(str::trim).filter(|item| !item.is_empty()).collect()
-        };
         let amount = |currency: Currency| {
             // As pasted from a spreadsheet.
             let symbol = shopnode_theme::format::symbol(currency).unwrap_or_default();
@@ -75,8 +78,7 @@ impl Kind {
         Ok(match self {
             Kind::String => text.into(),
             Kind::Bool => (!text.is_empty()).into(),
-            Kind::List => strings(&[',', '\n']),
-            Kind::Lines | Kind::Set => strings(&['\n']),
+            Kind::List | Kind::Lines | Kind::Set => self.items(text).collect(),
             Kind::Remove => Value::Null,
             _ if text.is_empty() => Value::Null,
             Kind::Text | Kind::Secret => text.into(),

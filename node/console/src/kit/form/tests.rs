@@ -84,6 +84,12 @@ fn a_new_document_has_all_fields_that_are_not_empty() {
 }
 
 #[test]
+fn empty_fields_do_not_change_a_list() {
+    assert!(Kind::List.are_same("DE, AT", "DE\n\nAT\n") && Kind::Lines.are_same("a\nb", "a \n\nb"));
+    assert!(!Kind::List.are_same("en, de", "de, en") && !Kind::Lines.are_same("0,3", "0\n3"));
+}
+
+#[test]
 fn an_amount_is_never_misread() {
     let read = |text, language| Kind::Minor(shop::Currency::EUR).read(text, &locale(language)).ok();
     assert_eq!(
