@@ -1,5 +1,6 @@
 //! `shopctl product create` and `shopctl product variant`: a product with its stock, and one variant of it.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
@@ -76,8 +77,13 @@ impl Create {
     fn variants(&self) -> Result<Vec<Value>, String> {
         let (names, lists) = options(&self.option);
         let name = self.sku.as_ref().map(Sku::as_str).or(self.title.as_deref()).unwrap_or_default();
+        let mut taken = BTreeSet::new();
         let variant = |values: Vec<String>| {
-            let sku = self.sku.clone().filter(|_| values.is_empty()).or_else(|| generated_sku(name, &values));
+            let sku = self
+                .sku
+                .clone()
+                .filter(|_| values.is_empty())
+                .or_else(|| generated_sku(name, &values, &mut taken));
             let options: Value = names.iter().copied().zip(values).collect();
             let stock = Vec::from_iter(self.stock.map(|on_hand| json!({"on_hand": on_hand})));
             let sku = sku.ok_or("no SKU can be derived from the title: pass --sku")?;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shop::catalog::{MAX_VARIANTS, Product, Sku, Slug};
+use shop::catalog::{MAX_VARIANTS, Product};
 use shop::ids::LocationId;
 use shop::{Code, Rejection};
 use utoipa::ToSchema;
@@ -28,12 +28,6 @@ pub struct VariantStock {
         skip_serializing_if = "Option::is_none"
     )]
     pub if_on_hand: Option<i64>,
-}
-
-/// Returns a SKU for a variant that has none, such as `GREEN-TEA-100-G`. `name` is the product's title or slug.
-pub fn generated_sku(name: &str, options: &[String]) -> Option<Sku> {
-    let options: Vec<String> = options.iter().map(|value| value.to_uppercase()).collect();
-    super::derive_sku(&Slug::derive(name)?.as_str().to_uppercase(), &options)
 }
 
 /// Returns the position of the variant with this id or SKU.

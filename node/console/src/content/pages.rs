@@ -6,7 +6,7 @@ use shop::Code;
 use shop::catalog::Slug;
 use shop::storefront::{POLICIES, PageContent, Pages};
 use shop::user::Scope;
-use shopnode_api_types::catalog::description_html;
+use shopnode_api_types::catalog::{description_html, readable_slug};
 use shopnode_api_types::storefront::ContentQuery;
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::storefront::{delete_page, find_page, list_pages, put_page};
@@ -74,8 +74,8 @@ pub async fn create(page: Page, form: Form) -> Response {
         let content: PageContent = form.read()?;
         let text = Some(form.text("_slug")).filter(|typed| !typed.is_empty()).unwrap_or(&content.title);
         let field = if text.is_empty() { "/title" } else { "/_slug" };
-        let slug = Slug::derive(text)
-            .ok_or_else(|| Problem::at(Code::InvalidValue, field, "enter letters or digits"))?;
+        let slug = if form.text("_slug").is_empty() { readable_slug(text) } else { Slug::derive(text) };
+        let slug = slug.ok_or_else(|| Problem::at(Code::InvalidValue, field, "enter letters or digits"))?;
         match put_page(&form.call, slug.clone(), content, None, form.fingerprint).await {
             Err(problem)
                 if matches!(problem.code(), Code::PreconditionRequired | Code::PreconditionFailed) =>

@@ -3,12 +3,12 @@
 //! The record differs from the API's in two places: options are as in [`options`], and a variant has `counts`, its units on
 //! hand by location.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-use shop::catalog::Slug;
+use shop::catalog::{Sku, Slug};
 use shop::ids::LocationId;
-use shopnode_api_types::catalog::{ProductInput, ProductView, generated_sku};
+use shopnode_api_types::catalog::{ProductInput, ProductView, generated_sku, readable_slug};
 use shopnode_api_types::from_value;
 use shopnode_gateway::Problem;
 
@@ -33,6 +33,9 @@ pub(super) fn read(
 ) -> Result<ProductInput, Problem> {
     let mut body = current.map_or_else(|| form.json(), |current| form.changed(&record(current)))?;
     let title = body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?.to_owned();
+    if body["slug"].is_null() {
+        put(&mut body, &["slug"], json!(readable_slug(&title)));
+    }
     let mut variants = take_items(&mut body, "variants");
     let names = options::apply(&take_items(&mut body, "options"), &mut variants)?;
     // The one SKU of a new product's form starts the SKU of each variant.
@@ -49,12 +52,15 @@ pub(super) fn read(
     );
     let changes = form.changes()?;
     let seen = BTreeMap::from_iter(changes.iter().map(|change| (change.name, &change.before)));
+    let mut taken = BTreeSet::from_iter(
+        variants.iter().filter_map(|variant| variant["sku"].as_str()?.parse::<Sku>().ok()),
+    );
     for (at, variant) in variants.iter_mut().enumerate() {
         if variant["sku"].is_null() {
             let values = Vec::from_iter(
                 names.iter().filter_map(|name| variant["options"][name].as_str().map(str::to_owned)),
             );
-            let sku = generated_sku(&start, &values)
+            let sku = generated_sku(&start, &values, &mut taken)
                 .ok_or_else(|| wrong(&format!("variants/{at}/sku"), "fill in this field"))?;
             put(variant, &["sku"], json!(sku));
         }
