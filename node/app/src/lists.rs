@@ -98,8 +98,11 @@ pub async fn list_products(call: &Call, query: ProductsQuery) -> Listed<ProductV
 /// # Errors
 /// `forbidden` for a filter by stock without the scope that reads it.
 pub fn authorize_filters(call: &Call, query: &ProductsQuery) -> Result<(), Problem> {
-    if query.low_stock.is_some() && !call.principal.has(Scope::StockRead) {
-        return Err(Problem::new(Code::Forbidden, "low_stock: these credentials lack the scope stock:read"));
+    for (name, filter) in [("low_stock", query.low_stock), ("out_of_stock", query.out_of_stock)] {
+        if filter.is_some() && !call.principal.has(Scope::StockRead) {
+            let detail = format!("{name}: these credentials lack the scope stock:read");
+            return Err(Problem::new(Code::Forbidden, detail));
+        }
     }
     Ok(())
 }

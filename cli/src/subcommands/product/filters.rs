@@ -21,6 +21,12 @@ pub struct ProductFilters {
     /// Filter by vendor
     #[arg(long, value_name = "NAME")]
     vendor: Option<String>,
+    /// Filter by tag
+    #[arg(long)]
+    tag: Option<String>,
+    /// Only products that have no units available
+    #[arg(long)]
+    out_of_stock: bool,
     /// Only products with a variant whose stock is low at a location
     #[arg(long)]
     low_stock: bool,
@@ -42,6 +48,8 @@ impl ProductFilters {
             status: self.status,
             category: self.category,
             vendor: self.vendor,
+            tag: self.tag,
+            out_of_stock: self.out_of_stock.then_some(true),
             low_stock: self.low_stock.then_some(true),
             created_from: self.from,
             created_before: self.until,

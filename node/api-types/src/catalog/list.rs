@@ -33,6 +33,12 @@ pub struct ProductsQuery {
     /// Only products of this vendor.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vendor: Option<String>,
+    /// Only products with this tag. Case and accents are ignored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tag: Option<String>,
+    /// Whether all variants are tracked and have no available units. Requires the scope `stock:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub out_of_stock: Option<bool>,
     /// Whether a variant has low stock at a location. Requires the scope `stock:read`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub low_stock: Option<bool>,

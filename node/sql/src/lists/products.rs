@@ -9,6 +9,7 @@ use super::parse;
 use super::plan::{JOINED, List, SCATTERED, Source, all_of, indexed};
 use super::search::{Index, rowids, text_of};
 use crate::Error;
+use crate::words::fold;
 
 /// The indexes of `products`, which are named by their position.
 const BY_ID: &str = "sqlite_autoindex_products_1";
@@ -30,6 +31,11 @@ const IS_LOW: &str = "(SELECT 1 FROM variants AS v CROSS JOIN stock AS s ON s.sk
     WHERE v.product_id = (SELECT id FROM products WHERE rowid = at) AND v.tracks_stock AND s.available <= s.low_at)";
 const LOW: &str = "(SELECT DISTINCT p.rowid AS at FROM stock AS s CROSS JOIN variants AS v ON v.sku = s.sku
     CROSS JOIN products AS p ON p.id = v.product_id WHERE v.tracks_stock AND s.available <= s.low_at)";
+
+/// Whether a product has a variant that is not tracked, or has units available.
+const HAS_STOCK: &str =
+    "EXISTS (SELECT 1 FROM variants AS v WHERE v.product_id = (SELECT id FROM products WHERE rowid = at)
+    AND (NOT v.tracks_stock OR EXISTS (SELECT 1 FROM stock AS s WHERE s.sku = v.sku AND +s.available > 0)))";
 
 /// Returns a page of products.
 pub fn products(db: &Connection, query: &ProductsQuery) -> Result<CountedPage<ProductId>, Error> {
@@ -84,6 +90,17 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
         let test =
             format!("(SELECT 1 FROM product_categories AS c WHERE product_id = id AND c.category = {slug})");
         list.filter(test, joined(rows));
+    }
+    if let Some(tag) = &query.tag {
+        let tag = list.bind(fold(tag.trim()));
+        let rows = format!(
+            "(SELECT p.rowid AS at FROM admin_product_tags CROSS JOIN products AS p ON p.id = product_id WHERE tag = {tag})"
+        );
+        let test = format!("(SELECT 1 FROM admin_product_tags WHERE product_id = id AND tag = {tag})");
+        list.filter(test, joined(rows));
+    }
+    if let Some(is_out) = query.out_of_stock {
+        list.filter(if is_out { format!("NOT {HAS_STOCK}") } else { HAS_STOCK.to_owned() }, None);
     }
     match query.low_stock {
         Some(true) => list.filter(IS_LOW.to_owned(), joined(LOW.to_owned())),

@@ -12,6 +12,7 @@ use super::listings;
 use super::lists::{self, ADMIN_PRODUCT_WORDS};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
+use crate::words::fold;
 
 const CATALOG: Kind = Kind::Public(Scope::CatalogRead);
 
@@ -21,6 +22,7 @@ impl Projected for Products {
         &VARIANTS,
         &PRICES,
         &PRODUCT_CATEGORIES,
+        &PRODUCT_TAGS,
         &listings::CATALOG_CARDS,
         &listings::CATALOG_CODES,
         &listings::CATALOG_TITLES,
@@ -42,6 +44,9 @@ impl Projected for Products {
         }
         for category in product.categories().collect::<BTreeSet<_>>() {
             add_product_category(rows, id, category);
+        }
+        for tag in product.tags.iter().map(|tag| fold(tag.trim())).collect::<BTreeSet<_>>() {
+            add_product_tag(rows, id, tag);
         }
         listings::add_all(rows, id, product);
     }
@@ -132,6 +137,15 @@ table! {
         product_id TEXT = id,
         /// The category's slug
         category TEXT = category,
+    }
+}
+
+table! {
+    /// The folded tags of products of every status.
+    PRODUCT_TAGS { name: "admin_product_tags", owner: &["product_id"], key: &["product_id", "tag"], indexes: &["(tag)"] }
+    fn add_product_tag(id: ProductId, tag: String) {
+        product_id TEXT = id,
+        tag TEXT = tag,
     }
 }
 
