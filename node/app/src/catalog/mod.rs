@@ -2,6 +2,7 @@
 
 pub mod categories;
 pub mod changes;
+pub mod duplicate;
 pub mod images;
 pub mod products;
 pub mod search;

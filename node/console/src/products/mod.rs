@@ -4,6 +4,7 @@ mod bulk;
 mod collections;
 mod conditions;
 mod document;
+mod duplicate;
 mod form;
 mod grid;
 mod images;
@@ -44,6 +45,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/products/{id}", form::show, op::GetProduct)
         .post("/console/products/{id}", form::save, with_images(op::PatchProduct))
         .post("/console/products/{id}/delete", form::delete, op::DeleteProduct)
+        .post("/console/products/{id}/duplicate", duplicate::create, op::CreateProduct)
         .get("/console/products/{id}/variants/{variant}", form::show_variant, op::GetProduct)
         .post("/console/products/{id}/variants/{variant}", form::save_variant, op::PatchVariant)
         .get("/console/collections", collections::list, op::ListCategories)
