@@ -1,6 +1,7 @@
 """Finds every kind of page of the console, by following its links."""
 
 import re
+import uuid
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
@@ -18,7 +19,8 @@ MIN_PAGES = 90
 def kind(url: str) -> str:
     """Returns what two addresses share if they show the same page with other records."""
     steps = [re.sub(r"^(\w+_\w{26}|\d+)$", "*", step) for step in urlsplit(url).path.split("/")[2:]]
-    if len(steps) > 1 and steps[0] not in NAMED and steps[1] not in ("new", "~new", "grid", "change", "print", "ship", "guests", "guest", "privacy", "item", "views", "images"):
+    if len(steps) > 1 and steps[0] not in NAMED and steps[1] not in ("new", "~new", "grid", "change", "delete", "print", "ship",
+                                                                     "guests", "guest", "privacy", "item", "views", "images"):
         steps[1] = "*"
     return "/".join(steps)
 
@@ -37,9 +39,12 @@ def starts() -> list[str]:
     orders = {(order["status"], order["payment_status"], order["fulfilment_status"]): order["id"]
               for order in api("GET", "/admin/v1/orders?limit=100")["data"]}
     some, (draft,) = ",".join(orders.values()), api("GET", "/admin/v1/drafts")["data"]
+    name = uuid.uuid4().hex
+    unwanted = api("POST", "/admin/v1/products", {"title": "Unwanted", "slug": name, "variants": [{"sku": name}]})
     return ["", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", f"/orders/print?orders={some}",
             f"/orders/ship?orders={some}", f"/drafts/{draft['id']}/payment", f"/products/change?ids={guest['lines'][0]['product_id']}",
             f"/orders/{sent['id']}/return", "/orders/past", "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
+            f"/products/delete?ids={unwanted['id']},{guest['lines'][0]['product_id']}",
             *(f"/orders/{order}" for order in orders.values())]
 
 

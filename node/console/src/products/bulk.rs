@@ -24,6 +24,7 @@ pub async fn act(page: Page, form: Form) -> Response {
     let changed = match form.action() {
         _ if ids.is_empty() => Err(wrong("id", "select at least one product")),
         "grid" => return see_other(&format!("/console/products/grid?ids={named}")),
+        "delete" => return see_other(&format!("/console/products/delete?ids={named}")),
         "change" => return see_other(&format!("/console/products/change?ids={named}")),
         "sale" => return see_other(&format!("/console/products/change?sale=true&ids={named}")),
         status => change(&form, json!({"products": ids, "status": status})).await,

@@ -37,10 +37,7 @@ pub(super) async fn products(page: &Page, own: &[&str]) -> Result<CountedPage<Pr
         let query = ProductsQuery { count: Some(true), limit: query.limit.or(Limit::new(50)), ..query };
         return Ok(list_products(&page.call, query).await?.value);
     };
-    let ids = ids.split(',').map(str::parse).collect::<Result<Vec<ProductId>, _>>().ok();
-    let ids = ids.filter(|ids| ids.len() <= MAX_CHANGED_PRODUCTS).ok_or_else(|| {
-        Problem::new(Code::InvalidParameter, format!("select 1 to {MAX_CHANGED_PRODUCTS} products"))
-    })?;
+    let ids = selected(ids)?;
     let show = shown_to(&page.call);
     let found = page.call.read(move |view| {
         let mut data = Vec::new();
@@ -50,6 +47,14 @@ pub(super) async fn products(page: &Page, own: &[&str]) -> Result<CountedPage<Pr
         Ok(data)
     });
     Ok(CountedPage { data: found.await?.value, next_cursor: None, count: None, count_capped: None })
+}
+
+/// Reads ids with commas between them.
+pub(super) fn selected(ids: &str) -> Result<Vec<ProductId>, Problem> {
+    let ids = ids.split(',').map(str::parse).collect::<Result<Vec<ProductId>, _>>().ok();
+    ids.filter(|ids| ids.len() <= MAX_CHANGED_PRODUCTS).ok_or_else(|| {
+        Problem::new(Code::InvalidParameter, format!("select 1 to {MAX_CHANGED_PRODUCTS} products"))
+    })
 }
 
 fn row(

@@ -3,6 +3,7 @@
 mod bulk;
 mod collections;
 mod conditions;
+mod delete;
 mod document;
 mod duplicate;
 mod form;
@@ -37,6 +38,8 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/products", bulk::act, op::ChangeProducts)
         .get("/console/products/change", bulk::show, op::ChangeProducts)
         .post("/console/products/change", bulk::save, op::ChangeProducts)
+        .get("/console/products/delete", delete::show, op::DeleteProduct)
+        .post("/console/products/delete", delete::confirm, op::DeleteProduct)
         .get("/console/products/grid", grid::show, op::ChangeVariants)
         .post("/console/products/grid", grid::save, op::ChangeVariants)
         .post("/console/products/images", images::add, with_images(op::UploadImage))
