@@ -18,7 +18,7 @@ use shopnode_gateway::{PathId, PathIds, Problem, unexpected};
 use storage::Read;
 
 use super::images::Uploads;
-use super::{MAX_SHOWN, choices, document, put, window};
+use super::{MAX_SHOWN, choices, document, groups, put, window};
 use crate::history;
 use crate::kit::{Form, Page, Screen, done};
 use crate::stock::open_locations;
@@ -39,12 +39,13 @@ async fn screen(page: &Page, id: Option<ProductId>, uploaded: Vec<String>) -> Re
     let mut product = shown_to(&page.call)(id, &find_product(&page.call, id).await?);
     let sales = crate::discounts::sales::of_product(&product, page.call.app.clock.now());
     let (count, texts) = (product.variants.len(), texts(&product));
+    let groups = groups::arrange(&mut product, page.settings.currency);
     let shown = window(page, count);
     product.variants = product.variants.drain(shown.clone()).collect();
     let content = json!({
         "product": product, "record": document::record(&product), "uploaded": uploaded, "texts": texts,
         "window": {"from": shown.start, "to": shown.end, "count": count, "size": MAX_SHOWN},
-        "sales": sales,
+        "groups": groups, "sales": sales,
         "history": history::recent(page, &id.to_string()).await?,
     });
     around(page, "products/product.html", &product.variants, content).await

@@ -8,6 +8,7 @@ mod document;
 mod duplicate;
 mod form;
 mod grid;
+mod groups;
 mod images;
 mod list;
 mod options;
