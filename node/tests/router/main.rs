@@ -36,6 +36,7 @@ mod outside;
 mod pages;
 mod passkeys;
 mod pricing;
+mod product_forms;
 mod providers;
 mod proxies;
 mod read_model;

@@ -1,0 +1,192 @@
+//! The console's forms and list of products, as a browser without JavaScript uses them.
+
+use std::sync::atomic::Ordering;
+
+use serde_json::{Value, json};
+use shopnode_theme::format::encoded;
+
+use crate::Harness;
+use crate::commerce::selling;
+
+async fn upgraded() -> Harness {
+    let harness = selling().await;
+    harness.core.active_version.store(9, Ordering::Relaxed);
+    harness
+}
+
+async fn open(harness: &Harness, path: &str) -> String {
+    let page = harness.admin(&format!("GET {path}"), &[], "").await;
+    assert_eq!(page.status, 200, "{path}: {}", page.text);
+    page.text
+}
+
+async fn get(harness: &Harness, path: &str) -> Value {
+    harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await.expect(200)
+}
+
+/// Returns the id.
+async fn create(harness: &Harness, product: Value) -> String {
+    let created = harness.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+    created["id"].as_str().unwrap().to_owned()
+}
+
+fn each(list: &Value, pointer: &str) -> Value {
+    list.as_array().unwrap().iter().map(|item| item.pointer(pointer).unwrap().clone()).collect()
+}
+
+fn attribute(tag: &str, name: &str) -> Option<String> {
+    let value = tag.split_once('>')?.0.split_once(&format!(" {name}=\""))?.1.split_once('"')?.0;
+    Some(value.replace("&quot;", "\"").replace("&#34;", "\"").replace("&#x2f;", "/").replace("&amp;", "&"))
+}
+
+/// Sends the inputs of a form, and returns where it leads. Typed values replace all inputs with their name.
+async fn send(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> String {
+    let id = Some(format!("form-{name}"));
+    let form = page.split("<form").find(|form| attribute(form, "id") == id).expect("the page has the form");
+    let pair = |name: &str, value: &str| format!("{}={}", encoded(name), encoded(value));
+    let mut pairs = Vec::from_iter(typed.iter().map(|(name, value)| pair(name, value)));
+    for input in form.split_once("</form>").unwrap().0.split("<input").skip(1) {
+        let (tag, Some(name)) = (input.split_once('>').unwrap().0, attribute(input, "name")) else {
+            continue;
+        };
+        let is_checked = tag.ends_with(" checked");
+        let is_sent = is_checked || tag.contains("type=\"text\"") || tag.contains("type=\"hidden\"");
+        if is_sent && typed.iter().all(|(other, _)| *other != name) {
+            let default = if is_checked { "on" } else { "" };
+            pairs.push(pair(&name, attribute(input, "value").as_deref().unwrap_or(default)));
+        }
+    }
+    let headers = ["sec-fetch-site: same-origin", "content-type: application/x-www-form-urlencoded"];
+    let line = format!("POST {}", attribute(form, "action").unwrap());
+    let sent = harness.admin(&line, &headers, &pairs.join("&")).await;
+    assert_eq!(sent.status, 303, "{}", sent.text);
+    sent.header("location").to_owned()
+}
+
+#[tokio::test]
+async fn option_values_and_tags_keep_their_commas() {
+    let harness = upgraded().await;
+    let (page, values) = (open(&harness, "/console/products/new").await, "options/+0/more");
+    let typed = [
+        ("title", "Glass"),
+        ("options/+0/name", "Size"),
+        (values, "0,3 l"),
+        (values, ""),
+        (values, "0,5 l"),
+        ("tags", "Red, white"),
+        ("tags", "new"),
+    ];
+    let saved = send(&harness, &page, "product", &typed).await;
+    let page = open(&harness, &saved).await;
+    send(&harness, &page, "product", &[("options/@Size/more", "0.5 L")]).await;
+    let glass = get(&harness, "products/glass").await;
+    assert_eq!(each(&glass["variants"], "/options/Size"), json!(["0,3 l", "0,5 l", "0.5 L"]));
+    assert_eq!(each(&glass["variants"], "/sku"), json!(["GLASS-0-3-L", "GLASS-0-5-L", "GLASS-0-5-L-2"]));
+    assert_eq!(glass["tags"], json!(["Red, white", "new"]));
+    assert!(page.contains("value=\"Red, white\"") && page.contains("value=\"new\""), "{page}");
+}
+
+#[tokio::test]
+async fn a_title_with_umlauts_makes_a_readable_sku_and_slug() {
+    let harness = upgraded().await;
+    let page = open(&harness, "/console/products/new").await;
+    send(&harness, &page, "product", &[("title", "Größe Übertopf")]).await;
+    assert_eq!(get(&harness, "products/groesse-uebertopf").await["variants"][0]["sku"], "GROESSE-UEBERTOPF");
+}
+
+#[tokio::test]
+async fn a_duplicate_is_a_draft_with_its_own_names_and_no_stock() {
+    let harness = upgraded().await;
+    let (image, prices) = ("https://shop.example/mug.png", json!([{"amount": 500, "currency": "EUR"}]));
+    let variant = json!({"sku": "M1", "options": {"Size": "S"}, "prices": prices, "stock": [{"on_hand": 3}], "details": {"barcode": "4006381333931"}});
+    let details = json!({"image_variants": {image: ["M1"]}});
+    let mug = json!({"title": "Mug", "status": "published", "images": [image], "variants": [variant], "details": details});
+    let path = format!("/console/products/{}", create(&harness, mug).await);
+    for (slug, sku) in [("copy-of-mug", "COPY-OF-MUG-S"), ("copy-of-mug-2", "COPY-OF-MUG-2-S")] {
+        let page = open(&harness, &path).await;
+        let first = send(&harness, &page, "duplicate", &[]).await;
+        assert_eq!(
+            send(&harness, &page, "duplicate", &[]).await,
+            first,
+            "a form that is sent twice makes one copy"
+        );
+        let copy = get(&harness, &format!("products/{slug}")).await;
+        assert_eq!(
+            (&copy["status"], &copy["details"]["image_variants"][image]),
+            (&json!("draft"), &json!([sku]))
+        );
+        let variant = &copy["variants"][0];
+        assert_eq!((&variant["prices"], &variant["details"]["barcode"]), (&prices, &Value::Null));
+        assert_eq!(get(&harness, &format!("stock?sku={sku}")).await["data"][0]["on_hand"], 0);
+    }
+    assert_eq!(get(&harness, "stock?sku=M1").await["data"][0]["on_hand"], 3);
+}
+
+#[tokio::test]
+async fn selected_products_are_deleted_unless_they_are_active() {
+    let harness = upgraded().await;
+    let mut ids = Vec::new();
+    for (name, status) in [("a", "draft"), ("b", "archived"), ("c", "published"), ("d", "draft")] {
+        ids.push(
+            create(&harness, json!({"title": name, "status": status, "variants": [{"sku": name}]})).await,
+        );
+    }
+    let ticked = Vec::from_iter(ids.iter().map(|id| ("id", id.as_str())).chain([("_action", "delete")]));
+    let next = send(&harness, &open(&harness, "/console/products").await, "products", &ticked).await;
+    let question = open(&harness, &next).await;
+    assert!(question.contains("Delete 3 products") && question.contains("Archive these first"), "{question}");
+    harness
+        .admin("PATCH /admin/v1/products/d", &["if-match: *"], r#"{"status": "published"}"#)
+        .await
+        .expect(200);
+    let result = open(&harness, &send(&harness, &question, "delete", &[]).await).await;
+    assert!(result.contains("2 products deleted") && result.contains(&ids[3]), "{result}");
+    assert_eq!(each(&get(&harness, "products?sort=title").await["data"], "/slug"), json!(["c", "d", "tea"]));
+}
+
+#[tokio::test]
+async fn products_are_filtered_by_tag_and_stock() {
+    let harness = upgraded().await;
+    let gone =
+        create(&harness, json!({"title": "Gone", "tags": ["Öko", "öko"], "variants": [{"sku": "G"}]})).await;
+    let untracked = json!({"sku": "F", "details": {"tracks_stock": false}});
+    let file =
+        create(&harness, json!({"title": "File", "tags": ["öko", "a, b"], "variants": [untracked]})).await;
+    for (query, slugs) in [
+        ("tag=%C3%96KO", json!(["file", "gone"])),
+        ("tag=a,+b&status=draft", json!(["file"])),
+        ("tag=a", json!([])),
+        ("out_of_stock=true", json!(["gone"])),
+        ("out_of_stock=false", json!(["file", "tea"])),
+    ] {
+        let found = get(&harness, &format!("products?sort=title&{query}")).await;
+        assert_eq!(each(&found["data"], "/slug"), slugs, "{query}");
+    }
+    let page = open(&harness, "/console/products?tag=oko&out_of_stock=true").await;
+    assert!(page.contains("Tag: oko") && page.contains(&gone) && !page.contains(&file), "{page}");
+    let reader = format!("authorization: Bearer {}", harness.client("catalog:read").1);
+    harness.call("GET /admin/v1/products?out_of_stock=true", &[&reader], "").await.expect(403);
+}
+
+#[tokio::test]
+async fn a_hundred_variants_are_grouped_and_keep_their_order() {
+    let harness = upgraded().await;
+    let variant = |at: usize| json!({"sku": format!("S{at}"), "options": {"Colour": format!("C{}", at % 5), "Size": (at / 5).to_string()}});
+    let mut variants: Value = (0..100).map(variant).collect();
+    let id = create(&harness, json!({"title": "Shirt", "variants": variants})).await;
+    let page = open(&harness, &format!("/console/products/{id}")).await;
+    let groups = Vec::from_iter(page.split("<details class=\"variant-group\"").skip(1));
+    assert_eq!(groups.len(), 5);
+    assert!(
+        ["Colour: C1", "20 variants", "\"S1\"", "\"S96\""].iter().all(|text| groups[1].contains(text)),
+        "{page}"
+    );
+    let stored = get(&harness, "products/shirt").await;
+    let field = format!("variants/@{}/options/=Size", stored["variants"][1]["id"].as_str().unwrap());
+    send(&harness, &page, "product", &[(field.as_str(), "XS")]).await;
+    variants[1]["options"]["Size"] = json!("XS");
+    assert_eq!(
+        each(&get(&harness, "products/shirt").await["variants"], "/options"),
+        each(&variants, "/options")
+    );
+}
