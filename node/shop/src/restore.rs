@@ -50,6 +50,7 @@ pub fn forget_secrets(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
     clear::<staff::Invitations>(tx)?;
     clear::<user::SigningKeys>(tx)?;
     clear::<user::AccountMails>(tx)?;
+    change_all::<crate::cart::CartCheckouts>(tx, |checkout| checkout.sealed_codes.clear())?;
     clear::<oauth::IdTokenKeys>(tx)?;
     clear::<providers::StripeTable>(tx)?;
     clear::<providers::health::StripeHealthTable>(tx)?;

@@ -79,6 +79,9 @@ prefixes! {
     CARTS = 0x58;
     CART_PRICES = 0x59;
     CART_CUSTOMERS = 0x5a;
+    CART_CHECKOUTS = 0x5c;
+    CARTS_BY_EMAIL = 0x5d;
+    CUSTOMER_CARTS = 0x5e;
     // order
     ORDERS = 0x60;
     ORDERS_BY_STATUS = 0x61;

@@ -114,6 +114,8 @@ pub const WITHDRAWN_DELIVERY_SINCE: u32 = 10;
 pub const RESTOCK_AT_SOURCE_SINCE: u32 = 10;
 /// A provider's object leaves the list of unmatched ones when an order takes it, and a resolved one stays off it.
 pub const LATE_MATCH_SINCE: u32 = 10;
+/// The storefront keeps a cart until its order is paid, with the input of its checkout.
+pub const KEPT_CARTS_SINCE: u32 = 10;
 /// A lost dispute can be under appeal.
 pub const APPEALS_SINCE: u32 = 10;
 /// A refund that the provider has accepted is looked up as rarely as a payment that is clearing.

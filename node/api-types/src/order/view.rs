@@ -153,7 +153,8 @@ impl OrderView {
             credited: Some(order.credited()).filter(|credited| *credited > 0).map(money),
             adjustments: OrderAdjustmentView::all(order).filter(|it| it.reason != Reason::WriteOff).collect(),
             written_off: None,
-            cancel_requested: order.cancel_wanted && order.status != Status::Canceled,
+            cancel_requested: order.cancel_wanted
+                && !matches!(order.status, Status::Canceled | Status::Expired),
             is_test: order.is_test(),
             cancel_reason: None,
             currency: order.currency,

@@ -3,6 +3,7 @@
 //! A cart never holds stock. It stores prices only to show when they have changed. Placing the order checks
 //! stock and prices.
 
+mod checkout;
 mod commands;
 mod model;
 pub mod queries;
@@ -10,11 +11,16 @@ mod recipients;
 mod record;
 #[cfg(test)]
 mod tests;
+pub mod unpaid;
+#[cfg(test)]
+mod unpaid_tests;
 
 use serde::{Deserialize, Serialize};
 
 use crate::ids::CartId;
 
+pub use checkout::{CartCheckouts, CartsByEmail, CheckoutInput, CheckoutState, CustomerCarts};
+pub(crate) use checkout::{erase, erase_of_customer};
 pub use commands::*;
 pub use model::{Cart, CartCustomers, CartPrices, Carts, Item, ItemPrices, MAX_ITEMS, State};
 pub use recipients::{CartRecipients, Recipients};

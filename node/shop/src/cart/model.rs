@@ -64,7 +64,7 @@ pub struct Item {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
     Open,
-    /// The cart became an order; nothing changes it any more.
+    /// The cart became an order; only [`ResumeCart`](super::ResumeCart) opens it again.
     Placed {
         order: OrderId,
         at: Timestamp,

@@ -1,13 +1,19 @@
 //! Reads carts.
 
-use storage::{Fault, Read, ReadBytes};
+use storage::{Fault, Read, ReadBytes, Span};
 
-use crate::cart::{Cart, CartCustomers, CartPrices, Carts, Item, Recipients, State};
+use crate::cart::checkout::hash_of;
+use crate::cart::{
+    Cart, CartCustomers, CartPrices, Carts, CartsByEmail, CustomerCarts, Item, Recipients, State,
+};
 use crate::catalog::{SkuRecord, Skus, sku_history};
 use crate::ids::{CartId, CustomerId};
 use crate::inventory::queries::{Availability, availability};
 use crate::order::Recipient;
 use crate::private::Private;
+
+/// The most carts that one look-up finds under an email address.
+pub const MAX_OF_EMAIL: usize = 100;
 
 /// Returns one cart. The items of an open one have the SKUs that their variants have today.
 pub fn get(read: &dyn ReadBytes, id: CartId) -> Result<Option<Cart>, Fault> {
@@ -25,6 +31,31 @@ pub fn get(read: &dyn ReadBytes, id: CartId) -> Result<Option<Cart>, Fault> {
 /// Returns the customer who created a cart while signed in.
 pub fn customer(read: &dyn ReadBytes, id: CartId) -> Result<Option<CustomerId>, Fault> {
     read.get::<CartCustomers>(&id)
+}
+
+/// Returns the cart that the storefront shows to a customer.
+pub fn of_customer(read: &dyn ReadBytes, customer: CustomerId) -> Result<Option<CartId>, Fault> {
+    read.get::<CustomerCarts>(&customer)
+}
+
+/// Returns the storefront's carts of these customers, and those whose checkout has this normalised email address.
+pub fn of_person(
+    read: &dyn ReadBytes,
+    customers: &[CustomerId],
+    email: Option<&str>,
+) -> Result<Vec<CartId>, Fault> {
+    let mut carts = Vec::new();
+    if let Some(hash) = email.map(hash_of) {
+        for entry in read.scan(Span::<CartsByEmail>::prefix(&hash)).take(MAX_OF_EMAIL) {
+            let ((_, cart), _) = entry?;
+            carts.push(cart);
+        }
+    }
+    for customer in customers {
+        let own = of_customer(read, *customer)?.filter(|cart| !carts.contains(cart));
+        carts.extend(own);
+    }
+    Ok(carts)
 }
 
 /// The current offer for an item in a cart.

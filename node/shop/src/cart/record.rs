@@ -1,9 +1,11 @@
 //! Loads a cart to change it, and stores it.
 
-use storage::Read;
+use storage::{Fault, Read};
 
 use crate::actor::Caller;
-use crate::cart::{self, Cart, CartPrices, Carts, Item, ItemPrices, State};
+use crate::cart::{
+    self, Cart, CartCustomers, CartPrices, Carts, CheckoutState, Item, ItemPrices, Recipients, State,
+};
 use crate::catalog::Skus;
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -12,7 +14,7 @@ use crate::order::{LineRequest, MAX_QUANTITY, gift_cards};
 use crate::outcome::Outcome;
 use crate::pricing::public_price;
 use crate::rejection::{Halt, Rejection};
-use crate::version::CART_PRICES_SINCE;
+use crate::version::{CART_PRICES_SINCE, CUSTOMER_CARTS_SINCE};
 
 /// Loads an open cart of the caller's, at the revision that the caller has read. Without a revision, any will
 /// do.
@@ -45,6 +47,18 @@ pub(super) fn save(ctx: &mut Ctx<'_, '_>, id: CartId, mut cart: Cart) -> Result<
     ctx.tx.put::<Carts>(&id, &cart)?;
     remember_prices(ctx, id, &cart)?;
     Ok(Outcome::Cart(cart::Outcome::Cart(id, cart)))
+}
+
+/// Deletes a cart with all that is kept with it.
+pub(super) fn delete(ctx: &mut Ctx<'_, '_>, id: CartId) -> Result<(), Fault> {
+    ctx.tx.delete::<Carts>(&id)?;
+    ctx.tx.delete::<CartPrices>(&id)?;
+    // Below that version no cart has a customer, and a command may change fewer keys.
+    if ctx.active_version >= CUSTOMER_CARTS_SINCE {
+        ctx.tx.delete::<CartCustomers>(&id)?;
+    }
+    Recipients::default().store(ctx, id)?;
+    CheckoutState::default().store(ctx, id)
 }
 
 /// Stores the prices of items that are new in the cart, so that a later view can show a change of price.

@@ -12,7 +12,7 @@ use crate::order::{LineRequest, Wanted};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
-fn line(name: &str, quantity: u32) -> LineRequest {
+pub(super) fn line(name: &str, quantity: u32) -> LineRequest {
     LineRequest { sku: sku(name), quantity, recipient: None }
 }
 
@@ -23,7 +23,7 @@ fn cart(outcome: crate::Outcome) -> (CartId, Cart) {
     }
 }
 
-fn create(desk: &mut Desk, owner: Option<ClientId>) -> CartId {
+pub(super) fn create(desk: &mut Desk, owner: Option<ClientId>) -> CartId {
     cart(desk.harness.ok(CreateCart { owner, currency: Currency::EUR, items: vec![line("TEA-1", 1)] })).0
 }
 

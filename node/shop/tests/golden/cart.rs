@@ -1,12 +1,12 @@
 use shop::actor::Caller;
 use shop::cart::{
-    AddItem, Cart, ChangeItem, CreateCart, Item, ItemPrices, Outcome, RemoveItem, ReplaceItems, State,
-    TrimCarts,
+    AddItem, Cart, ChangeItem, CheckoutInput, CheckoutState, CreateCart, Item, ItemPrices, Outcome,
+    RemoveItem, ReplaceItems, State, TrimCarts,
 };
-use shop::ids::{CartId, CartItemId, ClientId, OrderId};
+use shop::ids::{CartId, CartItemId, ClientId, CustomerId, OrderId};
 use shop::lease::Fence;
 use shop::order::LineRequest;
-use shop::{Currency, Timestamp};
+use shop::{Currency, Private, Timestamp};
 
 use crate::{check, command, part, sixteen, value};
 
@@ -32,6 +32,15 @@ fn cart() {
     };
     let placed = State::Placed { order: OrderId(sixteen(4)), at: AT };
     let answer = |outcome| shop::Outcome::Cart(outcome);
+    let checkout = CheckoutState {
+        customer: Some(CustomerId(sixteen(5))),
+        earlier_order: Some(OrderId(sixteen(4))),
+        input: Private(CheckoutInput {
+            email: Some("ada@example.com".into()),
+            fields: [("city".into(), "Berlin".into())].into(),
+        }),
+        sealed_codes: vec![6, 7],
+    };
     let golden = vec![
         command(CreateCart { owner: None, currency: Currency::EUR, items: vec![line()] }),
         command(AddItem { cart: CART, caller: CALLER, revision: Some(2), item: line() }),
@@ -49,6 +58,8 @@ fn cart() {
         value("Cart open", &cart(State::Open)),
         value("Cart placed", &cart(placed)),
         value("ItemPrices", &ItemPrices { prices: vec![(ITEM, 999)] }),
+        value("CheckoutState", &checkout),
+        value("CartId", &CART),
     ];
     check("cart", golden);
 }

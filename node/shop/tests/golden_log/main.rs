@@ -28,6 +28,7 @@ mod hosted;
 mod imports;
 mod indexes;
 mod invoices;
+mod kept_carts;
 mod kept_errors;
 mod keys;
 mod ledger;
@@ -80,7 +81,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 48] = [
+const LOGS: [(&str, Script); 50] = [
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -90,6 +91,7 @@ const LOGS: [(&str, Script); 48] = [
     ("from7_indexes", indexes::play),
     ("from7_void", void::play),
     ("from7_answers", answers::play),
+    ("from7_kept_carts", kept_carts::play),
     ("from7_kept_errors", kept_errors::play),
     ("from7_failed_refunds", failed_refunds::play),
     ("from7_cancel_units", cancel_units::play),

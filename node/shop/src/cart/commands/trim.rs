@@ -1,7 +1,8 @@
 use serde::{Deserialize, Serialize};
 use storage::{Read, Span};
 
-use crate::cart::{self, CartCustomers, CartPrices, Carts, Recipients, State};
+use crate::cart::record::delete;
+use crate::cart::{self, Carts, State};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::CartId;
@@ -9,7 +10,6 @@ use crate::lease::Fence;
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
 use crate::settings::settings;
-use crate::version::CUSTOMER_CARTS_SINCE;
 
 /// How long a cart is kept after it became an order: 7 days, as long as the response to the order's request.
 const PLACED_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -40,13 +40,7 @@ impl Execute for TrimCarts {
                 State::Placed { .. } => PLACED_KEPT_MILLIS,
             };
             if ctx.now.since(cart.updated_at) >= kept {
-                ctx.tx.delete::<Carts>(&id)?;
-                ctx.tx.delete::<CartPrices>(&id)?;
-                // Below that version no cart has a customer, and a command may change fewer keys.
-                if ctx.active_version >= CUSTOMER_CARTS_SINCE {
-                    ctx.tx.delete::<CartCustomers>(&id)?;
-                }
-                Recipients::default().store(ctx, id)?;
+                delete(ctx, id)?;
                 removed += 1;
             }
         }

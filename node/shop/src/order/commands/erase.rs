@@ -38,6 +38,9 @@ pub fn erase(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<bool, Halt> {
     };
     metadata::relist(ctx.tx, Holder::Order, id.0, Some(&personal.reveal().details.metadata), None)?;
     metadata::relist(ctx.tx, Holder::InternalOrder, id.0, Some(&personal.reveal().internal.metadata), None)?;
+    if let Some(cart) = draft.order.cart {
+        crate::cart::erase(ctx, cart)?;
+    }
     if ctx.tx.contains::<OrderNotes>(&id)? {
         ctx.tx.delete::<OrderNotes>(&id)?;
     }

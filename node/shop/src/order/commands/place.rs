@@ -88,6 +88,9 @@ struct Ordered {
 impl Execute for PlaceOrder {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let ordered = self.ordered(&*ctx.tx)?;
+        if let Some((id, _)) = &ordered.cart {
+            cart::unpaid::replace_order(ctx, *id)?;
+        }
         let occasion = Occasion { now: ctx.now, active_version: ctx.active_version, actor: ctx.actor };
         let shopper = self.shopper(&*ctx.tx, occasion)?;
         let settings = settings(&*ctx.tx)?;

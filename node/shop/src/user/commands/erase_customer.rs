@@ -33,6 +33,9 @@ impl Execute for EraseCustomer {
         let mut customer = owned(ctx, self.id, self.client)?;
         let owner = customer.owner;
         if let Some(personal) = customer.personal.take() {
+            // An API client can give its customers any address, which must not reach the carts of others.
+            let email = owner.is_none().then_some(personal.reveal().email.as_str());
+            crate::cart::erase_of_customer(ctx, self.id, email)?;
             relist(ctx.tx, self.id, Some(&personal), None)?;
             order::drafts::erase(ctx.tx, self.id)?;
             ctx.tx.delete::<CustomersByEmail>(&(personal.into_inner().email, owner))?;
