@@ -255,7 +255,8 @@ def stumble(shopper: Shopper) -> None:
     expect(page.locator(".total")).to_contain_text("€63.00")
     first, shopper.page = page, shopper.tab()
     shopper.open("/checkout")
-    shopper.fill_form()
+    expect(shopper.page.get_by_label("Full name").first).to_have_value("Ada Lovelace")
+    expect(shopper.page.locator(".total")).to_contain_text("€63.00")
     second, shopper.page = shopper.page, first
 
     kill_the_leader()
@@ -331,7 +332,9 @@ def go_back_and_transfer(shopper: Shopper) -> None:
     expect(page.locator("button[value=pay]")).to_be_visible()
     page.go_back()
     shopper.arrive("Your order is waiting for payment")
-    shopper.button("Cancel the order and return to the cart").click()
+    shopper.open("/cart")
+    page.get_by_role("link", name="Check out").click()
+    shopper.button("Back to cart").click()
     shopper.arrive("Cart")
     # All five clicks come before the first response.
     five_times = "(button) => { for (let count = 0; count < 5; count++) button.click(); }"
@@ -339,7 +342,8 @@ def go_back_and_transfer(shopper: Shopper) -> None:
     expect(page.locator(".total")).to_contain_text("€215.00")
     shopper.button("Decrease the quantity of Linen shirt").evaluate(five_times)
     page.get_by_role("link", name="Check out").click()
-    shopper.fill_form()
+    shopper.arrive("Checkout")
+    expect(page.locator(".total")).to_contain_text("€59.00")
     page.get_by_role("radio", name="Bank transfer").click()
     shopper.button(ORDER_BUTTON).click()
     shopper.arrive("Thank you for your order")

@@ -180,7 +180,7 @@ pub async fn place_cart(
 }
 
 /// Returns the cart as the command left it, with current prices.
-async fn changed_cart(call: &Call, done: CommandResult) -> Result<ChangedCart, Problem> {
+pub(crate) async fn changed_cart(call: &Call, done: CommandResult) -> Result<ChangedCart, Problem> {
     let (id, cart): (CartId, Cart) = match &done.outcome {
         Outcome::Cart(cart::Outcome::Cart(id, cart)) => (*id, cart.clone()),
         other => return Err(unexpected(other)),
@@ -192,13 +192,14 @@ async fn changed_cart(call: &Call, done: CommandResult) -> Result<ChangedCart, P
 }
 
 /// Prices a cart as an order of its sellable items would be. No external service is called.
-fn priced(
+pub(crate) fn priced(
     call: &Call,
     view: &View<'_>,
     id: CartId,
     cart: &Cart,
     query: CartQuery,
 ) -> Result<CartView, Problem> {
+    let view = &cart::unpaid::without_holds(view, Some(id))?;
     let mut shown = CartView::of(id, cart, &queries::offers(view, id, cart)?, call.app.clock.now());
     let lines = shown.sellable();
     if lines.is_empty() {

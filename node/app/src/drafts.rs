@@ -69,7 +69,7 @@ pub(crate) fn draft_view(call: &Call, view: &View<'_>, id: DraftId, draft: Draft
 pub async fn quote_draft(call: &Call, input: DraftInput) -> Result<ReadResult<QuoteView>, Problem> {
     authorize(call)?;
     let currency = input.currency;
-    quote_order(call, content_of(call, input)?.order(), currency).await
+    quote_order(call, content_of(call, input)?.order(), currency, None).await
 }
 
 /// Checks a draft, and spells its SKUs as the shop does.

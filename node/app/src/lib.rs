@@ -10,6 +10,7 @@ pub mod audit;
 pub mod backlog;
 pub mod backups;
 pub mod books;
+pub mod browser_carts;
 pub mod carts;
 pub mod catalog;
 pub mod clients;

@@ -1,5 +1,7 @@
 //! The exports of all data about a customer or an email address.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use shop::{Private, Timestamp};
 use utoipa::{IntoParams, ToSchema};
@@ -84,6 +86,10 @@ pub struct PrivacyExport {
     /// The invoices and credit notes of `guest_orders`.
     pub guest_invoices: Vec<InvoiceView>,
     pub drafts: Vec<DraftView>,
+    /// What was typed into the storefront's checkout and is kept with a cart, by the name of each field.
+    #[serde(default)]
+    #[schema(value_type = Vec<BTreeMap<String, String>>)]
+    pub checkouts: Vec<Private<BTreeMap<String, String>>>,
     /// The withdrawals from `guest_orders`, and those with this address that match no order.
     #[serde(default)]
     pub withdrawals: Vec<WithdrawalView>,

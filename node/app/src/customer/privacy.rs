@@ -1,6 +1,7 @@
 //! Answers a privacy request for an email address, whether or not it has an account.
 
 use shop::calendar::Date;
+use shop::cart::{self, CheckoutState, EraseCarts};
 use shop::ids::{CustomerId, OrderId};
 use shop::order::{self, DeleteDraft, EraseOrders, drafts};
 use shop::payment::gift_card_details;
@@ -93,6 +94,11 @@ pub async fn export_person(
         }
         let drafts = drafts::of_person(view, &ids, Some(&email))?.into_iter();
         let drafts = drafts.map(|(id, draft)| draft_view(&asking, view, id, draft)).collect();
+        let mut checkouts = Vec::new();
+        for id in cart::queries::of_person(view, &ids, Some(&email))? {
+            let fields = CheckoutState::of(view, id)?.input.into_inner().fields;
+            checkouts.extend((!fields.is_empty()).then_some(Private(fields)));
+        }
         let guest_invoices = invoices_of(view, &orders)?;
         let guest_returns = returns_of_all(view, &orders)?;
         Ok(PrivacyExport {
@@ -102,6 +108,7 @@ pub async fn export_person(
             guest_returns,
             guest_invoices,
             drafts,
+            checkouts,
             withdrawals,
             notes,
         })
@@ -142,6 +149,17 @@ pub async fn named_on_invoices_until(call: &Call, request: PrivacyRequest) -> Re
     invoices_kept_until(call, customers, guest_orders).await
 }
 
+/// Deletes the carts whose checkout has this email address.
+async fn erase_carts(call: &Call, email: String) -> Result<(), Problem> {
+    let carts = call.read(move |view| Ok(cart::queries::of_person(view, &[], Some(&email))?)).await?.value;
+    let has_more = carts.len() == cart::queries::MAX_OF_EMAIL;
+    if !carts.is_empty() {
+        call.execute_further(EraseCarts { carts }).await?;
+    }
+    let detail = "this address has too many carts to erase in one request: repeat it to erase the rest";
+    if has_more { Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1)) } else { Ok(()) }
+}
+
 /// Erases all personal data under an email address. If it stops half-way, the same request erases the rest.
 ///
 /// # Errors
@@ -149,6 +167,7 @@ pub async fn named_on_invoices_until(call: &Call, request: PrivacyRequest) -> Re
 pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasure, Problem> {
     let Records { email, customers, guest_orders, has_more_orders } = Records::find(call, request).await?;
     let kept_until = invoices_kept_until(call, customers.clone(), guest_orders.clone()).await?;
+    erase_carts(call, email.clone()).await?;
     let address = email.clone();
     let unmatched = call.read(move |view| Ok(unmatched_of(view, &address)?)).await?.value;
     for some in unmatched.chunks(BATCH_SIZE.into()) {

@@ -1,5 +1,7 @@
 //! Prices an order without placing it.
 
+use shop::cart::unpaid::without_holds;
+use shop::ids::CartId;
 use shop::order::{PlaceOrder, Wanted};
 use shop::pricing::{Occasion, Priced};
 use shop::{Code, Currency, Halt};
@@ -7,7 +9,7 @@ use shopnode_api_types::pricing::{QuoteInput, QuoteView};
 use shopnode_api_types::user::AddressWarning;
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_integrations::tax::Purpose;
-use storage::View;
+use storage::ReadBytes;
 
 use super::tax_services::{self, NoTax};
 use crate::orders::placing;
@@ -16,7 +18,19 @@ use crate::orders::placing;
 ///
 /// # Errors
 /// `invalid_value`, and as [`Call::read`].
-pub async fn create_quote(call: &Call, mut input: QuoteInput) -> Result<ReadResult<QuoteView>, Problem> {
+pub async fn create_quote(call: &Call, input: QuoteInput) -> Result<ReadResult<QuoteView>, Problem> {
+    quote_for_cart(call, input, None).await
+}
+
+/// As [`create_quote`]. What the cart's earlier order holds counts as available.
+///
+/// # Errors
+/// As [`create_quote`].
+pub async fn quote_for_cart(
+    call: &Call,
+    mut input: QuoteInput,
+    cart: Option<CartId>,
+) -> Result<ReadResult<QuoteView>, Problem> {
     let currency = input.currency;
     let placing = placing(call);
     // With the address anybody could find out who has bought here. Where the total itself depends on that, a shopper
@@ -26,18 +40,19 @@ pub async fn create_quote(call: &Call, mut input: QuoteInput) -> Result<ReadResu
     {
         input.email = None;
     }
-    quote_order(call, input.order(placing)?, currency).await
+    quote_order(call, input.order(placing)?, currency, cart).await
 }
 
 pub(crate) async fn quote_order(
     call: &Call,
     mut order: PlaceOrder,
     currency: Currency,
+    cart: Option<CartId>,
 ) -> Result<ReadResult<QuoteView>, Problem> {
     let asking = call.clone();
-    let no_tax = Box::pin(tax_services::call_services(call, &mut order, &Purpose::Quote)).await?;
+    let no_tax = Box::pin(tax_services::call_services(call, &mut order, &Purpose::Quote, cart)).await?;
     let seen = call.read(move |view| {
-        let mut priced = quote(&asking, view, &order)?;
+        let mut priced = quote(&asking, &without_holds(view, cart)?, &order)?;
         if no_tax.is_some() {
             priced.obstacles.retain(|obstacle| obstacle.code != Code::TaxUnavailable);
         }
@@ -53,7 +68,7 @@ pub(crate) async fn quote_order(
 }
 
 /// Prices an order from this node's state. SKUs are read as they are when it is placed.
-pub(crate) fn quote(call: &Call, view: &View<'_>, order: &PlaceOrder) -> Result<Priced, Halt> {
+pub(crate) fn quote(call: &Call, view: &dyn ReadBytes, order: &PlaceOrder) -> Result<Priced, Halt> {
     let mut order = order.clone();
     if let Wanted::Lines { lines, .. } = &mut order.wanted {
         for line in lines {

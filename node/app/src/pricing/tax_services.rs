@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use shop::order::PlaceOrder;
+use shop::cart::unpaid::without_holds;
+use shop::ids::CartId;
+use shop::order::{PlaceOrder, Wanted};
 use shop::pricing::tax::problems::TaxProblemKind;
 use shop::pricing::tax::{TaxProvider, TaxRequest, TaxTable, VatCheck, VatResult};
 use shop::pricing::{Area, Priced, ReportTaxProblem};
@@ -34,9 +36,10 @@ pub(crate) async fn apply_tax_services(call: &Call, order: &mut PlaceOrder) -> R
     if !may_need_services(call, order) {
         return Ok(());
     }
+    let cart = if let Wanted::Cart { cart, .. } = order.wanted { Some(cart) } else { None };
     // Boxed, so that orders without these calls stay small futures.
     Box::pin(async {
-        match call_services(call, order, &Purpose::Order(call.dedupe(call.no_body()))).await? {
+        match call_services(call, order, &Purpose::Order(call.dedupe(call.no_body())), cart).await? {
             Some(NoTax::Refused(rejection)) if !call.is_repeated(order.clone()).await? => {
                 Err(rejection.into())
             }
@@ -54,6 +57,7 @@ pub(crate) async fn call_services(
     call: &Call,
     order: &mut PlaceOrder,
     purpose: &Purpose,
+    cart: Option<CartId>,
 ) -> Result<Option<NoTax>, Problem> {
     let app = &call.app;
     let rules = app.read_now(|view| Ok(app.rules.get(view)?))?.value;
@@ -64,7 +68,8 @@ pub(crate) async fn call_services(
     if table.provider == TaxProvider::Own {
         return Ok(None);
     }
-    let priced = call.read_records(|view| Ok(quote(call, view, order).ok())).await?.value;
+    let priced =
+        call.read_records(|view| Ok(quote(call, &without_holds(view, cart)?, order).ok())).await?.value;
     let Some(Priced { tax_question: Some(mut question), obstacles, breakdown, .. }) = priced else {
         return Ok(None);
     };

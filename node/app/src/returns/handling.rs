@@ -126,7 +126,8 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
     let mut total = prepared.exchange_total(call)?;
     if let Some(new_order) = prepared.new_order.clone() {
         // Unlike the check above, this asks the tax services.
-        total = Box::pin(quote_order(call, *new_order, prepared.order.currency)).await?.value.total.amount;
+        total =
+            Box::pin(quote_order(call, *new_order, prepared.order.currency, None)).await?.value.total.amount;
     }
     call.read_records(|view| {
         let (id, active_version) = (prepared.handling.order(), call.app.health.active_version());

@@ -150,6 +150,14 @@ impl Call {
         self.app.rate_limits.charge_customer(ClientAddress(self.address), RouteClass::Order).map(drop)
     }
 
+    /// Counts a link that changes something as a write.
+    ///
+    /// # Errors
+    /// `rate_limited` after too many from the caller's address.
+    pub fn charge_write(&self) -> Result<(), Problem> {
+        self.app.rate_limits.charge_customer(ClientAddress(self.address), RouteClass::Write).map(drop)
+    }
+
     /// Runs one bounded query on a consistent view of the state, on a blocking thread. The view is as fresh as the
     /// caller asked.
     ///

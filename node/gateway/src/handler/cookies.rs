@@ -37,6 +37,8 @@ pub const PASS: &str = "__Host-shop-pass";
 pub const PREVIEW: &str = "__Host-shop-preview";
 /// The cookie with the language of the storefront's page from which a customer came to the account or the sign-in.
 pub const LANGUAGE: &str = "__Host-shop-language";
+/// The cookie with the discount codes of a link, until the checkout keeps them with the cart.
+pub const DISCOUNT: &str = "__Host-shop-discount";
 
 /// The cookies that a storefront behind this node neither sees nor sets.
 pub const OWN: [&str; 10] =

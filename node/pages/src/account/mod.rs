@@ -20,6 +20,7 @@ use shopnode_gateway::{Call, Policy, Problem, Routes, get, post};
 use super::form::Form;
 use crate::language::entry_page;
 use crate::response::{page, see_other};
+use crate::storefront::{with_cart_units, with_units};
 
 pub use passkeys::{PASSKEY_NAME, Renamed};
 pub use sessions::{Device, devices};
@@ -63,7 +64,8 @@ struct Account {
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let (id, _) = current_session(&call)?;
     let (_, personal) = load_customer(&call, id).await?;
-    entry_page(&call, &uri, "account.html", &Account { email: personal.email, pages: PAGES })
+    let response = entry_page(&call, &uri, "account.html", &Account { email: personal.email, pages: PAGES })?;
+    with_cart_units(&call, response).await
 }
 
 /// Signs out. The session may have ended before.
@@ -71,5 +73,6 @@ async fn sign_out(call: Call, _: Form) -> Result<Response, Problem> {
     revoke_current_session(&call).await?;
     let mut response = see_other("/login");
     response.headers_mut().append(SET_COOKIE, clear_session_cookie()?);
-    Ok(response)
+    // The cart stays with the account.
+    with_units(0, 0, response)
 }

@@ -59,6 +59,7 @@ struct Row {
     /// Whether a return is in progress.
     has_return: bool,
     may_return: bool,
+    may_reorder: bool,
 }
 
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
@@ -108,6 +109,7 @@ async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, P
                 pay_by: order.pay_by(),
                 has_return: order.returns.iter().any(|one| one.status.is_open()),
                 may_return: (0..).zip(&order.lines).any(|(at, _)| order.requestable_units(at, days, now) > 0),
+                may_reorder: order.status != shop::order::Status::PendingPayment,
             });
         }
         let is_due = rows.iter().any(|row| row.due.is_some());

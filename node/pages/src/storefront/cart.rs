@@ -2,51 +2,81 @@
 
 use axum::response::Response;
 use http::header::{HeaderValue, SET_COOKIE};
-use http::{HeaderMap, StatusCode};
+use http::{StatusCode, Uri};
 use serde::Serialize;
+use shop::cart::unpaid::without_holds;
 use shop::ids::{CartId, CartItemId, ProductId};
-use shop::order::MAX_QUANTITY;
+use shop::inventory::queries::availability;
+use shop::order::{MAX_QUANTITY, Status};
 use shop::{Code, Currency, Private};
 use shopnode_api_types::cart::{CartInput, CartStatus, CartView, ItemPatch, ItemProblemCode};
 use shopnode_api_types::order::LineInput;
 use shopnode_api_types::pricing::CartQuery;
-use shopnode_app::carts::{add_to_cart, create_cart, find_cart, remove_item, update_item};
+use shopnode_app::browser_carts::{BrowserCart, put_cart};
+use shopnode_app::carts::{add_to_cart, remove_item, update_item};
 use shopnode_auth::CART_TOKEN;
 use shopnode_gateway::cookies::{self, cookie, set_cookie, set_readable_cookie};
 use shopnode_gateway::{Call, Problem, check_waiting_room};
 use shopnode_theme::format::encoded;
 
 use super::card::Card;
+use super::cart_links::with_linked_codes;
 use super::content::not_found;
 use super::free_shipping::FreeShipping;
 use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
 use super::summary::{Bill, Line, home_country, tax_note};
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
-use crate::form::Form;
+use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
+
+pub const DAY_S: u64 = 24 * 3_600;
 
 /// A cart, and the call that may use it.
 pub struct OwnCart {
     pub call: Call,
     pub view: CartView,
+    pub stored: BrowserCart,
+    /// The codes that are kept with the cart, and those of a link.
+    pub codes: Vec<String>,
 }
 
 impl OwnCart {
-    /// Returns the browser's cart, also after it was placed. It is priced for the shop's own country.
+    /// Returns the visitor's cart, also after it was placed.
     pub async fn find(visit: &Visit, call: &Call) -> Result<Option<OwnCart>, Problem> {
-        let Some((id, token)) = named(&call.headers) else { return Ok(None) };
-        let call = call.with_header(CART_TOKEN, token);
-        let query = CartQuery { country: home_country(visit).map(str::to_owned), ..CartQuery::default() };
-        match find_cart(&call, id, query).await {
-            Ok(found) => Ok(Some(OwnCart { call, view: found.value })),
-            Err(problem) if problem.code() == Code::NotFound => Ok(None),
-            Err(problem) => Err(problem),
-        }
+        Box::pin(OwnCart::read(visit, call, named(call), false)).await
     }
 
+    /// Returns the visitor's cart unless it is bought. One whose order is unpaid is opened again.
     pub async fn open(visit: &Visit, call: &Call) -> Result<Option<OwnCart>, Problem> {
-        Ok(OwnCart::find(visit, call).await?.filter(|cart| cart.view.status == CartStatus::Open))
+        Ok(Box::pin(OwnCart::read(visit, call, named(call), true))
+            .await?
+            .filter(|cart| cart.view.status == CartStatus::Open))
+    }
+
+    /// The cart is priced for the shop's own country.
+    async fn read(
+        visit: &Visit,
+        call: &Call,
+        id: Option<CartId>,
+        reopens: bool,
+    ) -> Result<Option<OwnCart>, Problem> {
+        let Some(stored) = BrowserCart::find(call, id, reopens).await? else { return Ok(None) };
+        let token = HeaderValue::try_from(call.app.keys.guests.for_cart(stored.id));
+        let call = call.with_header(CART_TOKEN, token.unwrap_or(HeaderValue::from_static("")));
+        let query = CartQuery { country: home_country(visit).map(str::to_owned), ..CartQuery::default() };
+        let codes = with_linked_codes(&call, stored.codes(&call));
+        let view = stored.view(&call, query, codes.clone()).await?;
+        Ok(Some(OwnCart { call, view, stored, codes }))
+    }
+
+    /// Returns the order that the next one replaces, while it can still be paid.
+    pub fn unpaid_order(&self, visit: &Visit) -> Option<UnpaidOrder> {
+        let (id, order) = self.stored.last_order.as_ref()?;
+        (order.status == Status::PendingPayment && !order.cancel_wanted).then(|| UnpaidOrder {
+            number: order.number,
+            url: visit.frame.order_path(*id, &visit.app.keys.guests.for_link(*id, order.link_generation)),
+        })
     }
 
     /// Returns whether an item has to be changed before the cart can be ordered.
@@ -56,25 +86,45 @@ impl OwnCart {
     }
 }
 
-fn named(headers: &HeaderMap) -> Option<(CartId, HeaderValue)> {
-    let (id, token) = cookie(headers, cookies::CART)?.split_once('.')?;
-    Some((id.parse().ok()?, token.parse().ok()?))
+#[derive(Serialize)]
+pub struct UnpaidOrder {
+    number: u64,
+    url: String,
 }
 
-/// Tells the browser its cart, and the script the number of units: a cached page cannot.
-pub fn remember(visit: &Visit, cart: Option<&CartView>, mut response: Response) -> Result<Response, Problem> {
-    let age_s = u64::from(visit.settings.cart_days) * 24 * 3_600;
+/// Returns the cart whose token the browser has.
+pub fn named(call: &Call) -> Option<CartId> {
+    let (id, token) = cookie(&call.headers, cookies::CART)?.split_once('.')?;
+    id.parse().ok().filter(|id| call.app.keys.guests.opens_cart(*id, token))
+}
+
+/// Tells the browser its cart.
+pub fn remember(visit: &Visit, cart: Option<&CartView>, response: Response) -> Result<Response, Problem> {
+    let age_s = u64::from(visit.settings.cart_days) * DAY_S;
     let units: u32 = cart.iter().flat_map(|cart| &cart.items).map(|item| item.quantity).sum();
-    let headers = response.headers_mut();
-    headers.append(
-        SET_COOKIE,
-        set_readable_cookie(cookies::CART_UNITS, &units.to_string(), if units > 0 { age_s } else { 0 })?,
-    );
+    let mut response = with_units(units, age_s, response)?;
     if let Some(cart) = cart {
         let value = format!("{}.{}", cart.id, visit.app.keys.guests.for_cart(cart.id));
-        headers.append(SET_COOKIE, set_cookie(cookies::CART, &value, age_s)?);
+        response.headers_mut().append(SET_COOKIE, set_cookie(cookies::CART, &value, age_s)?);
     }
     Ok(response)
+}
+
+/// Tells the script the number of units in the cart: a cached page cannot.
+pub fn with_units(units: u32, age_s: u64, mut response: Response) -> Result<Response, Problem> {
+    let cookie =
+        set_readable_cookie(cookies::CART_UNITS, &units.to_string(), if units > 0 { age_s } else { 0 })?;
+    response.headers_mut().append(SET_COOKIE, cookie);
+    Ok(response)
+}
+
+/// Updates that number on a page that follows a payment or a sign-in. The page matters more, so it is shown after an error too.
+pub async fn with_cart_units(call: &Call, response: Response) -> Result<Response, Problem> {
+    let Ok(Some(cart)) = Box::pin(BrowserCart::find(call, named(call), false)).await else {
+        return Ok(response);
+    };
+    let days = call.app.read_now(|view| Ok(shop::settings::settings(view)?.cart_days))?.value;
+    with_units(cart.units(call), u64::from(days) * DAY_S, response)
 }
 
 #[derive(Serialize)]
@@ -90,10 +140,11 @@ struct CartPage {
     problem: Option<&'static str>,
     /// Products for an empty cart.
     related: Vec<Card>,
+    unpaid_order: Option<UnpaidOrder>,
 }
 
-pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
-    page(&visit, &call, None).await
+pub async fn show(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
+    page(&visit, &call, parameter(&uri, "missing").map(|_| "items_missing")).await
 }
 
 async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Result<Response, Problem> {
@@ -119,21 +170,34 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
         is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),
         problem,
         related,
+        unpaid_order: cart.as_ref().and_then(|cart| cart.unpaid_order(visit)),
     };
-    let status = if problem.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let status = if problem.is_some() && !call.method.is_safe() {
+        StatusCode::UNPROCESSABLE_ENTITY
+    } else {
+        StatusCode::OK
+    };
     remember(visit, cart.as_ref().map(|cart| &cart.view), visit.personal(status, "pages/cart.html", &page)?)
 }
 
 /// Adds the variant that the product's form names. With the field `checkout`, it skips the cart's page.
 pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let Ok(id) = form.text("product").parse::<ProductId>() else { return not_found(&visit).await };
+    let cart = OwnCart::open(&visit, &call).await?;
+    let own = cart.as_ref().map(|cart| cart.view.id);
     let (reader, choice) = (visit.clone(), form.clone());
     let found = call.read(move |view| {
         let Some(product) = published(view, id)? else { return Ok(Err("unavailable")) };
         let offered = Offered::new(&reader, view, id, &product);
         Ok(match chosen_variant(&product, &choice) {
             Some(variant) if offered.offer(variant)?.is_none() => Err("no_price"),
-            Some(variant) if !offered.is_in_stock(variant)? => Err("sold_out"),
+            Some(variant)
+                if !offered.is_in_stock(variant)?
+                    && availability(&without_holds(view, own)?, &variant.sku)?
+                        .is_none_or(|stock| !stock.orderable) =>
+            {
+                Err("sold_out")
+            }
             Some(variant) => Ok((variant.sku.clone(), offered.url())),
             None => Err("unavailable"),
         })
@@ -147,7 +211,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             return product::refused(&visit, &call, id, form, found.err().unwrap_or("quantity")).await;
         }
     };
-    let added = match OwnCart::open(&visit, &call).await? {
+    let added = match cart {
         Some(cart) if cart.view.currency == visit.frame.currency => {
             add_to_cart(&cart.call, cart.view.id, item, form.fingerprint()).await.map(|changed| changed.view)
         }
@@ -194,7 +258,7 @@ pub async fn change(visit: Visit, call: Call, form: Form) -> Result<Response, Pr
     }
 }
 
-/// Sets the visitor's currency. A cart has one currency, so its items move to a new one.
+/// Sets the visitor's currency. The cart changes with it.
 pub async fn change_currency(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let mut response = see_other(local_path(form.text("next")).unwrap_or(&visit.frame.link("/")));
     let wanted =
@@ -209,19 +273,14 @@ pub async fn change_currency(visit: Visit, call: Call, form: Form) -> Result<Res
     }
 }
 
-/// Returns a new cart with the same items. The response has to [`remember`] it.
+/// Returns the cart with the same items, which may have a new id. The response has to [`remember`] it.
 async fn in_visitors_currency(visit: &Visit, cart: &OwnCart) -> Result<OwnCart, Problem> {
     let id = create(&cart.call.follow_up()?, visit.frame.currency, lines(&cart.view)).await?.id;
-    let token = HeaderValue::try_from(visit.app.keys.guests.for_cart(id));
-    let call = cart
-        .call
-        .with_header(CART_TOKEN, token.map_err(|_| Problem::new(Code::Internal, "invalid cart token"))?);
-    let query = CartQuery { country: home_country(visit).map(str::to_owned), ..CartQuery::default() };
-    let view = find_cart(&call, id, query).await?.value;
-    Ok(OwnCart { call, view })
+    let found = OwnCart::read(visit, &cart.call, Some(id), false).await?;
+    found.ok_or_else(|| Problem::new(Code::NotFound, "the cart no longer exists"))
 }
 
-fn lines(cart: &CartView) -> Vec<LineInput> {
+pub fn lines(cart: &CartView) -> Vec<LineInput> {
     cart.items
         .iter()
         .map(|item| LineInput {
@@ -232,17 +291,17 @@ fn lines(cart: &CartView) -> Vec<LineInput> {
         .collect()
 }
 
-/// Creates a cart with those of the items that are still for sale.
+/// Makes those of the items that are still for sale the contents of the visitor's cart.
 pub async fn create(call: &Call, currency: Currency, items: Vec<LineInput>) -> Result<CartView, Problem> {
     let mut kept = Vec::new();
     for item in items {
         let record = call.app.read_now(|view| Ok(shop::catalog::sku(view, &item.sku)?))?.value;
         kept.extend(record.filter(|record| record.sellable).map(|_| item));
     }
-    Ok(create_cart(call, CartInput { currency, items: kept }, call.no_body()).await?.view)
+    Box::pin(put_cart(call, named(call), CartInput { currency, items: kept })).await
 }
 
-fn quantity(typed: &str) -> Option<u32> {
+pub fn quantity(typed: &str) -> Option<u32> {
     typed.parse().ok().filter(|quantity| *quantity <= MAX_QUANTITY)
 }
 

@@ -6,6 +6,7 @@
 mod assets;
 mod card;
 mod cart;
+mod cart_links;
 mod checkout;
 mod content;
 mod entrance;
@@ -27,13 +28,14 @@ mod withdrawal;
 use shopnode_base::language::Language;
 use shopnode_gateway::{Methods, Policy, Routes, get, post};
 
+pub use cart::{with_cart_units, with_units};
 pub use visit::{AccountFrame, order_link};
 
 pub fn routes(routes: Routes) -> Routes {
     // Links from other sites bring parameters of their own.
     let public = Policy::open().takes_any_query().same_for_all();
     let personal = Policy::open().takes_any_query().linearizable().form();
-    let pages: [(&str, Methods, Policy); 27] = [
+    let pages: [(&str, Methods, Policy); 31] = [
         ("/", get(home::show), public),
         ("/collections", get(home::collections), public),
         ("/collections/{slug}", get(list::collection), public),
@@ -47,13 +49,17 @@ pub fn routes(routes: Routes) -> Routes {
         ("/cart", get(cart::show), personal),
         ("/cart/add", post(cart::add), personal),
         ("/cart/change", post(cart::change), personal),
+        ("/cart/{items}", get(cart_links::permalink), personal),
+        ("/discount/{code}", get(cart_links::discount), personal),
         ("/checkout", get(checkout::show).post(checkout::place), personal),
         ("/checkout/update", get(checkout::show).post(checkout::update), personal),
+        ("/checkout/save", post(checkout::save), personal),
         ("/orders/{id}/{token}", get(order::show), personal),
         ("/orders/{id}/{token}/pay", get(order::continue_payment).post(order::pay), personal),
         ("/orders/{id}/{token}/change-payment", post(order::change_payment), personal),
         ("/orders/{id}/{token}/invoices/{invoice}", get(order::invoice), personal),
         ("/orders/{id}/{token}/cancel", post(order::cancel), personal),
+        ("/orders/{id}/{token}/reorder", post(cart_links::reorder), personal),
         ("/orders/{id}/{token}/return", get(returns::show).post(returns::request), personal),
         ("/orders/{id}/{token}/cancel-return", post(returns::cancel), personal),
         (

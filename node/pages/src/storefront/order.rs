@@ -194,7 +194,7 @@ pub async fn show(visit: Visit, call: Call, link: Link) -> Result<Response, Prob
     if let Some(order) = look_up_session(&call, opened.id, &opened.order).await {
         opened.order = order;
     }
-    opened.page(None).await
+    cart::with_cart_units(&call, opened.page(None).await?).await
 }
 
 /// Downloads an invoice or a credit note of the order.

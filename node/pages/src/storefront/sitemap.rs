@@ -46,7 +46,7 @@ pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response
     if visit.is_open() {
         let roots = visit.frame.languages.iter().map(|language| visit.frame.root_of(*language));
         let own = roots.flat_map(|root| {
-            ["/cart", "/checkout", "/orders/", "/search"].map(|path| format!("{root}{path}"))
+            ["/cart", "/checkout", "/discount/", "/orders/", "/search"].map(|path| format!("{root}{path}"))
         });
         // Filters can be combined without end.
         let filtered = ["sort", "category", "option", "vendor", "in_stock", "price_m"]

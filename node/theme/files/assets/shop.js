@@ -149,7 +149,7 @@ async function updateCheckout(form, button) {
 addEventListener("submit", async (event) => {
   const [form, button] = [/** @type {HTMLFormElement} */ (event.target), event.submitter];
   if (form.method !== "post" || event.defaultPrevented) return;
-  if (form.dataset.checkout && button?.hasAttribute("formaction")) {
+  if (form.dataset.checkout && button?.matches("[formaction]:not([data-navigates])")) {
     event.preventDefault();
     return updateCheckout(form, button).catch(() => {});
   }
@@ -181,6 +181,13 @@ addEventListener("submit", async (event) => {
 const checkout = /** @type {HTMLFormElement | undefined} */ (one("[data-checkout]"));
 if (checkout) history.replaceState(null, "", checkout.action);
 checkout?.addEventListener("input", ({ target }) => /** @type {Element} */ (target).removeAttribute("aria-invalid"));
+
+// The shop keeps the input with the cart. Autofill changes many fields at once.
+let saving = 0;
+checkout?.addEventListener("change", () => {
+  clearTimeout(saving);
+  saving = setTimeout(() => navigator.sendBeacon(`${checkout.action}/save`, fields(checkout)));
+});
 
 const loadList = latest();
 

@@ -1,6 +1,7 @@
 //! The checkout's form, read and priced: the order that the button would place.
 
 use serde::Serialize;
+use shop::cart::unpaid::without_holds;
 use shop::catalog::{Slug, sku};
 use shop::payment::{Provider, gift_card};
 use shop::pricing::promotion::{MAX_CODES, PromotionStatus};
@@ -10,7 +11,7 @@ use shopnode_api_types::order::PlaceCartInput;
 use shopnode_api_types::payment::PaymentInput;
 use shopnode_api_types::payment::gift_card::{hash_of, test_obstacle};
 use shopnode_api_types::pricing::{CartQuery, PlaceInput, QuoteInput, QuoteView};
-use shopnode_app::pricing::quotes::create_quote;
+use shopnode_app::pricing::quotes::quote_for_cart;
 use shopnode_gateway::Problem;
 
 use super::delivery::{self, Delivery};
@@ -82,7 +83,12 @@ impl Draft {
         let mut question = Question::read(visit, &form, cart)?;
         // Each round drops at least one of the question's few parts.
         let quote = loop {
-            let quoted = Box::pin(create_quote(&cart.call, question.input(cart, &form, is_delivered))).await;
+            let quoted = Box::pin(quote_for_cart(
+                &cart.call,
+                question.input(cart, &form, is_delivered),
+                Some(cart.view.id),
+            ))
+            .await;
             match quoted {
                 Ok(quote) if !question.drop_unusable(&quote.value) => break quote.value,
                 Err(problem) if !question.drop_invalid(&problem) => return Err(problem),
@@ -130,8 +136,12 @@ impl Draft {
         chosen.or(self.payment_methods.first())
     }
 
+    pub fn code_values(&self) -> Vec<String> {
+        self.codes.iter().map(|code| code.value.clone()).collect()
+    }
+
     pub fn hidden(&self, cart: &OwnCart) -> Vec<(&'static str, String)> {
-        let codes = self.codes.iter().map(|code| code.value.as_str()).collect::<Vec<_>>().join("\t");
+        let codes = self.code_values().join("\t");
         let totals = format!("{} {}", self.bill.total, self.bill.due);
         vec![
             ("cart", format!("{} {}", cart.view.id, cart.view.revision)),
@@ -233,6 +243,7 @@ impl Draft {
             {
                 ("guest_limit", None)
             }
+            shop::Code::PaymentInProgress => ("earlier_payment", None),
             shop::Code::RateLimited => ("too_often", None),
             _ if problem.status().is_server_error() => ("try_again", None),
             _ => ("refused", None),
@@ -285,7 +296,7 @@ impl Question {
         let typed = form.text("codes").split('\t').chain([form.text("code")]).map(str::trim);
         for typed in typed.filter(|code| !code.is_empty() && *code != form.text("remove")).take(MAX_CODES + 1)
         {
-            match Code::read(visit, typed, cart.view.currency)? {
+            match Code::read(visit, typed, cart)? {
                 Ok(code) if code.balance.is_some() && buys_gift_cards => {
                     question.errors.push(("code".to_owned(), "gift_card_for_gift_card"))
                 }
@@ -380,9 +391,10 @@ impl Question {
 
 impl Code {
     /// Returns a gift card if one has this code, or else a discount code, or the name of the text for a card that cannot pay.
-    fn read(visit: &Visit, typed: &str, currency: Currency) -> Result<Result<Code, &'static str>, Problem> {
+    fn read(visit: &Visit, typed: &str, cart: &OwnCart) -> Result<Result<Code, &'static str>, Problem> {
         let value = shop::input::code(typed).to_uppercase();
         let found = visit.app.read_now(|view| {
+            let view = &without_holds(view, Some(cart.view.id))?;
             match hash_of(typed, "").map(|hash| gift_card::by_code(view, &hash, "")) {
                 Ok(Ok((_, card))) => Ok(Some(card)),
                 Ok(Err(Halt::Rejected(_))) | Err(_) => Ok(None),
@@ -392,7 +404,7 @@ impl Code {
         Ok(match found?.value {
             None => Ok(Code { label: value.clone(), value, balance: None }),
             Some(_) if test_obstacle(typed, visit.app.providers()).is_some() => Err("test_gift_card"),
-            Some(card) if card.balance.currency != currency => Err("gift_card_currency"),
+            Some(card) if card.balance.currency != cart.view.currency => Err("gift_card_currency"),
             Some(card) if card.balance.amount <= 0 || card.obstacle(visit.now).is_some() => Err("gift_card"),
             Some(card) => Ok(Code {
                 value: value.replace(['-', ' '], ""),

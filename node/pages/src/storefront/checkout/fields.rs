@@ -1,7 +1,7 @@
 //! The fields of the checkout's addresses. The country decides which there are.
 
 use serde::Serialize;
-use shop::user::{Address, Personal};
+use shop::user::Address;
 use shopnode_api_types::user::PostalCodeError;
 use shopnode_theme::address::AddressFormat;
 use shopnode_theme::countries::countries;
@@ -194,24 +194,4 @@ pub fn missing(form: &Form, prefix: &str) -> Vec<String> {
         .filter(|(is_unknown, name)| *is_unknown || form.optional(name).is_none())
         .map(|(_, name)| name)
         .collect()
-}
-
-/// Fills the form from a customer's account.
-pub fn of_customer(customer: Personal) -> Form {
-    let known =
-        Address { name: customer.name.unwrap_or_default(), phone: customer.phone, ..Address::default() };
-    let Address { name, line1, line2, city, region, postal_code, country, phone, company, district } =
-        customer.addresses.into_iter().next().unwrap_or(known);
-    let optional = [
-        ("line2", line2),
-        ("region", region),
-        ("postal_code", postal_code),
-        ("phone", phone),
-        ("company", company),
-        ("district", district),
-        ("vat_id", customer.details.vat_id),
-    ];
-    let values =
-        [("email", customer.email), ("name", name), ("line1", line1), ("city", city), ("country", country)];
-    Form::of(values.into_iter().chain(optional.map(|(name, value)| (name, value.unwrap_or_default()))))
 }

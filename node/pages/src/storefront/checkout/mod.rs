@@ -1,13 +1,14 @@
-//! The checkout: one page and one form. The form holds all input, so nothing personal is stored before the order.
+//! The checkout: one page and one form. The form holds all input, and a copy is kept with the cart.
 //!
-//! A cart becomes an order at most once, in the command that places it. So a repeated request from any tab, to any node, can
-//! only find that order.
+//! A form names a revision of its cart, which becomes an order at most once. So a repeated request from any tab, to any node,
+//! cannot place another.
 
 mod delivery;
 mod draft;
 mod fields;
+mod saved;
 
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use http::header::{HeaderValue, IF_MATCH};
 use serde::Serialize;
@@ -16,15 +17,16 @@ use shop::ids::OrderId;
 use shop::version::PURCHASE_ORDER_SINCE;
 use shopnode_api_types::cart::CartStatus;
 use shopnode_api_types::etag;
+use shopnode_app::browser_carts::BrowserCart;
 use shopnode_app::carts::place_cart;
-use shopnode_app::customer::load_customer;
 use shopnode_app::orders::{order_of, pay_order};
 use shopnode_gateway::{Call, Problem};
 
 use self::delivery::Delivery;
 use self::draft::{Code as EnteredCode, Draft, ShippingChoice};
 use self::fields::{AddressFields, Field};
-use super::cart::{OwnCart, remember};
+use super::cart::{OwnCart, UnpaidOrder, named, remember};
+use super::cart_links::with_codes;
 use super::order::with_token;
 use super::payment::PaymentMethod;
 use super::summary::{Bill, Line};
@@ -39,6 +41,9 @@ const PLACED_MILLIS: u64 = 2 * 60 * 60 * 1_000;
 struct CheckoutPage<'a> {
     head: Head,
     is_signed_in: bool,
+    unpaid_order: Option<UnpaidOrder>,
+    /// A customer's addresses, each on one line. The field `saved_address` takes a position.
+    saved_addresses: Vec<String>,
     /// What the form has to send back, by name: the cart, the total and the codes that the shopper has seen.
     hidden: Vec<(&'static str, String)>,
     email: Field,
@@ -72,19 +77,30 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
         Ok(cart) => cart,
         Err(elsewhere) => return Ok(elsewhere),
     };
-    let mut form = Form::default();
-    if let Some(customer) = call.principal.customer() {
-        form = fields::of_customer(load_customer(&call, customer).await?.1);
-    }
+    let form = saved::form(&cart).await?;
     page(&visit, &cart, Draft::read(&visit, &cart, form).await?, StatusCode::OK).await
 }
 
 /// Shows the page again after a change of the country, the shipping method or the codes.
 pub async fn update(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
-    match orderable(&visit, &call).await? {
-        Ok(cart) => page(&visit, &cart, Draft::read(&visit, &cart, form).await?, StatusCode::OK).await,
-        Err(elsewhere) => Ok(elsewhere),
+    let cart = match orderable(&visit, &call).await? {
+        Ok(cart) => cart,
+        Err(elsewhere) => return Ok(elsewhere),
+    };
+    let draft = Draft::read(&visit, &cart, saved::with_chosen_address(&call, form).await?).await?;
+    if draft.form.has("back") {
+        saved::keep(&call, &cart.stored, Some(&draft.form), Some(draft.code_values())).await;
+        return Ok(see_other(&visit.frame.link("/cart")));
     }
+    page(&visit, &cart, draft, StatusCode::OK).await
+}
+
+/// Keeps what the shopper has typed so far. The script sends it, and may overtake a change of the codes, so they stay.
+pub async fn save(_: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    if let Ok(Some(cart)) = BrowserCart::find(&call, named(&call), false).await {
+        saved::keep(&call, &cart, Some(&form), None).await;
+    }
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
 pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
@@ -105,7 +121,13 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
     let placing = cart
         .call
         .with_header(IF_MATCH, revision.map_err(|_| Problem::new(Code::Internal, "invalid revision"))?);
-    let problem = match Box::pin(place_cart(&placing, cart.view.id, input, fingerprint)).await {
+    // The order has the fields, and the codes have rarely changed. So most orders need no further command.
+    saved::keep(&call, &cart.stored, None, Some(draft.code_values())).await;
+    let placed = match cart.stored.end_earlier_payment(&call).await {
+        Ok(()) => Box::pin(place_cart(&placing, cart.view.id, input, fingerprint)).await,
+        Err(problem) => Err(problem),
+    };
+    let problem = match placed {
         Ok(done) => {
             let (order, _) = order_of(&done)?;
             for payment in later_payments {
@@ -117,7 +139,7 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
                     break;
                 }
             }
-            return to_order(&visit, order, "/pay");
+            return with_codes(&visit, "", to_order(&visit, order, "/pay")?);
         }
         Err(problem) => problem,
     };
@@ -159,10 +181,14 @@ fn to_order(visit: &Visit, order: OrderId, step: &str) -> Result<Response, Probl
     let generation =
         visit.app.read_now(|view| Ok(shop::order::queries::link_generation(view, order)?))?.value;
     let path = visit.frame.order_path(order, &visit.app.keys.guests.for_link(order, generation));
-    remember(visit, None, see_other(&format!("{path}{step}")))
+    Ok(see_other(&format!("{path}{step}")))
 }
 
 async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -> Result<Response, Problem> {
+    if !cart.call.method.is_safe() && !status.is_server_error() {
+        saved::keep(&cart.call, &cart.stored, Some(&draft.form), Some(draft.code_values())).await;
+    }
+    let addresses = saved::addresses(&cart.call).await?;
     let mut shown = cart.view.clone();
     shown.show(Some(draft.quote.clone()));
     let reader = visit.clone();
@@ -172,6 +198,11 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
     let page = CheckoutPage {
         head: visit.head("/checkout"),
         is_signed_in: cart.call.principal.customer().is_some(),
+        unpaid_order: cart.unpaid_order(visit),
+        saved_addresses: addresses
+            .iter()
+            .map(|address| shopnode_theme::address::lines(address, visit.frame.language).join(", "))
+            .collect(),
         hidden: draft.hidden(cart),
         email: Field::of(&draft, "email", "email").required(),
         is_delivered: draft.is_delivered,
@@ -195,5 +226,7 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         problem: draft.problem,
         errors: &draft.errors,
     };
-    visit.personal(status, "pages/checkout.html", &page)
+    let response = remember(visit, Some(&cart.view), visit.personal(status, "pages/checkout.html", &page)?)?;
+    // A link's code would otherwise come back after the shopper has removed it.
+    if draft.form.has("remove") { with_codes(visit, "", response) } else { Ok(response) }
 }
