@@ -9,6 +9,7 @@ mod delivery;
 mod drafts;
 mod examples;
 mod found;
+mod kept_cart;
 mod limits;
 mod postal_codes;
 mod withdrawal;
