@@ -187,7 +187,7 @@ impl<P: Platform> Scenario<P> {
         let address = json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
         for (path, patch) in [
             ("/admin/v1/settings", json!({"manual_payments": true})),
-            ("/admin/v1/storefront", json!({"identity": {"address": address}})),
+            ("/admin/v1/storefront", json!({"access": "open", "identity": {"address": address}})),
             (
                 "/admin/v1/invoice-settings",
                 json!({"issue_on": "payment", "tax_number": "1/2/3", "separate_test_orders": is_separate}),

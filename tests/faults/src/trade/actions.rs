@@ -1,11 +1,11 @@
 //! What buyers and staff do. They do not check whether an order is in the right state, so many are rejected.
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::api::answer;
 
-use super::{Acknowledged, INCIDENTS, Request, Trade, text};
+use super::{Acknowledged, INCIDENTS, PATIENCE, Request, Trade, text};
 use crate::invariants::repeated_keys;
 
 /// The products, with their stock at the start. One often runs out.
@@ -76,10 +76,9 @@ impl Trade {
                     format!("/store/v1/carts/{}/place", text(&cart, "id")),
                     order,
                 );
-                return self
-                    .write(Request { cart_token: text(&cart, "cart_token").to_owned(), ..place })
-                    .await
-                    .map(drop);
+                let place = Request { cart_token: text(&cart, "cart_token").to_owned(), ..place };
+                let Some(first) = self.write(place.clone()).await? else { return Ok(()) };
+                return self.buy_again(text(&cart, "id"), text(&first, "id"), place).await;
             }
             "order with a code" => {
                 let mut order = self.order("buyer", self.card());
@@ -135,6 +134,33 @@ impl Trade {
             _ => return self.cause(action).await,
         };
         self.write(self.request(action, Method::POST, path, body)).await.map(drop)
+    }
+
+    /// Opens the cart's page and orders again, while the first order's payment may be on its way.
+    async fn buy_again(&self, cart: &str, first: &str, mut place: Request) -> Result<()> {
+        if !self.has_ledger.get() {
+            return Ok(());
+        }
+        let page = self.any_node()?.request(Method::GET, "/cart").timeout(PATIENCE);
+        // If the page fails, the cart stays closed and the order is rejected.
+        let _ = answer(page.header("Cookie", format!("__Host-shop-cart={cart}.{}", place.cart_token))).await;
+        place.key = self.name("key");
+        place.body["email"] = json!(format!("{}@example.com", self.name("buyer")));
+        if self.write(place).await?.is_none() {
+            return Ok(());
+        }
+        self.count("replaced order", 1);
+        let path = format!("/admin/v1/orders/{first}");
+        let newest = self.history.borrow().newest_index.to_string();
+        let found = self.try_get(&path, &[("Shopnode-Min-Index", newest.as_str())]).await?;
+        if let Some(order) = found.filter(|response| response.status == 200) {
+            let order = order.json();
+            ensure!(
+                matches!(text(&order, "status"), "canceled" | "expired"),
+                "a cart was bought twice: {order}"
+            );
+        }
+        Ok(())
     }
 
     pub(super) fn order(&self, prefix: &str, payment: Value) -> Value {
