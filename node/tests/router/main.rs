@@ -56,6 +56,7 @@ mod tls;
 mod typed;
 mod undo;
 mod upstream;
+mod woocommerce;
 
 use axum::response::Response;
 use shopnode_gateway::testing::Site;
