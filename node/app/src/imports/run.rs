@@ -151,8 +151,9 @@ impl Run {
     async fn batch(&mut self, batch: Batch, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
         self.places.clear();
         self.refused.clear();
-        self.unreported.extend(batch.errors);
+        // Warnings come first, because only the job keeps them.
         self.note(batch.notes);
+        self.unreported.extend(batch.errors);
         // The import keeps all changes that staff have made until now. Only a change between this read and the write is
         // lost.
         let deadline = Instant::now() + LATEST_WITHIN;
@@ -292,6 +293,8 @@ impl Run {
         survey: &Arc<Survey>,
         about: &About,
     ) -> Result<Vec<Found>, Problem> {
+        let advice =
+            if survey.is_from_woocommerce() { "export all columns" } else { "import the inventory export" };
         let (survey, currency) = (Arc::clone(survey), about.currency);
         let (mut products, version) = (products, self.job.app.health.active_version());
         let gift_cards = products.iter().filter(|found| found.content.details.is_gift_card);
@@ -308,7 +311,16 @@ impl Run {
             Ok((merge::products(view, &survey, currency, products, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
-        let Merged { mut products, refused, mut notes, uncounted, gone, categories } = merged;
+        let Merged { mut products, refused, mut notes, uncounted, gone, mut categories } = merged;
+        for category in categories.iter_mut().filter(|_| version < STOREFRONT_SINCE) {
+            if category.details.parent.take().is_some() {
+                notes.warn(
+                    0,
+                    "Categories",
+                    format!("{}: has no parent, because that requires active version 9", category.slug),
+                );
+            }
+        }
         for found in products.iter_mut().filter(|_| version < STOREFRONT_SINCE) {
             self.summary.needs_upgrade |= merge::drop_storefront_data(&mut found.content);
             if gift_cards.contains(&found.content.slug) {
@@ -335,7 +347,8 @@ impl Run {
         }
         // A whole file may lack quantities, so one warning stands for all.
         if let Some((row, column)) = uncounted.first().filter(|_| self.summary.uncounted == 0) {
-            let detail = "new variants without a quantity, like this one, are out of stock: import the inventory export";
+            let detail =
+                format!("new variants without a quantity, like this one, are out of stock: {advice}");
             notes.warn(*row, column, detail);
         }
         self.summary.uncounted += uncounted.len();

@@ -7,7 +7,7 @@ use shopnode_files::import::Notes;
 /// The number of warnings that are reported, so that there is room for errors.
 const MAX_WARNINGS: usize = 30;
 /// The length to which a list of names is cut.
-const MAX_CHARS: usize = 2_000;
+const MAX_CHARS: usize = 8_000;
 /// The number of unknown locations that are named.
 const MAX_LOCATIONS: usize = 20;
 

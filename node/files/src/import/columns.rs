@@ -20,11 +20,11 @@ macro_rules! columns {
     };
 }
 
-// The first name is from Shopify's exports until 2026, the second from those since.
+// The first name is from Shopify's exports until 2026, the second from those since. Matrixify's names come last.
 columns! {
     Handle: "Handle", "URL handle";
     Title: "Title";
-    Body: "Body (HTML)", "Description";
+    Body: "Body (HTML)", "Description", "Body HTML";
     Vendor: "Vendor";
     Type: "Type";
     Tags: "Tags";
@@ -49,7 +49,7 @@ columns! {
     Grams: "Variant Grams", "Weight value (grams)";
     Barcode: "Variant Barcode", "Barcode";
     CompareAt: "Variant Compare At Price", "Compare-at price";
-    Cost: "Cost per item";
+    Cost: "Cost per item", "Variant Cost";
     RequiresShipping: "Variant Requires Shipping", "Requires shipping";
     Taxable: "Variant Taxable", "Charge tax";
     GiftCard: "Gift Card";
@@ -60,12 +60,16 @@ columns! {
     Committed: "Committed", "Committed (not editable)";
     Unavailable: "Unavailable", "Unavailable (not editable)";
     ImageAltText: "Image Alt Text";
-    SeoTitle: "SEO Title";
-    SeoDescription: "SEO Description";
+    SeoTitle: "SEO Title", "Metafield: title_tag [string]", "Metafield: title_tag";
+    SeoDescription: "SEO Description", "Metafield: description_tag [string]", "Metafield: description_tag";
     VariantImage: "Variant Image", "Variant image URL";
     Measure: "Unit Price Total Measure";
     MeasureUnit: "Unit Price Total Measure Unit";
     Collection: "Collection";
+    Weight: "Variant Weight";
+    WeightUnit: "Variant Weight Unit";
+    Command: "Command";
+    VariantCommand: "Variant Command";
     Fulfillment: "Variant Fulfillment Service";
     MoreVariantImages: "Shopnode More Variant Images";
     Swatches: "Shopnode Swatches";
@@ -104,7 +108,12 @@ pub(super) const RESPONSIBLE: [Column; 3] =
     [Column::Responsible, Column::ResponsibleAddress, Column::ResponsibleContact];
 
 /// Columns that make up one value. They are read only if the file has all of them.
-const TOGETHER: [&[Column]; 3] = [&MANUFACTURER, &RESPONSIBLE, &[Column::Measure, Column::MeasureUnit]];
+const TOGETHER: [&[Column]; 4] = [
+    &MANUFACTURER,
+    &RESPONSIBLE,
+    &[Column::Measure, Column::MeasureUnit],
+    &[Column::Weight, Column::WeightUnit],
+];
 
 /// The columns that are read only from lists of SKUs.
 const LIST_ONLY: [Column; 4] = [Column::Currency, Column::ListCompareAt, Column::ListCost, Column::ListUnits];

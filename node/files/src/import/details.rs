@@ -8,6 +8,7 @@ use super::amount::{ROUNDED, is_rounded, minor_units, whole_part};
 use super::columns::{Column, Columns};
 use super::group::Numbers;
 use super::truth;
+use super::woocommerce::SALE_LIST;
 
 pub(super) const COLUMNS: [Column; 6] = [
     Column::Grams,
@@ -20,6 +21,20 @@ pub(super) const COLUMNS: [Column; 6] = [
 
 /// The tax category of a variant that is not taxable.
 pub(crate) const EXEMPT: &str = "exempt";
+
+/// The most keys that the API accepts in metadata.
+const MAX_METADATA_KEYS: usize = 20;
+
+/// Returns the grams in a unit of weight.
+pub(super) fn grams_per(unit: &str) -> Option<f64> {
+    match unit.to_ascii_lowercase().as_str() {
+        "g" => Some(1.0),
+        "kg" => Some(1_000.0),
+        "oz" => Some(28.349_523),
+        "lb" | "lbs" => Some(453.592_37),
+        _ => None,
+    }
+}
 
 /// Reads a cell that is not empty.
 pub(super) fn read(
@@ -86,6 +101,12 @@ pub(super) fn merge(
         merged.compare_at.retain(|price| price.currency != currency);
         merged.compare_at.extend(&said.compare_at);
     }
+    if columns.is_converted && columns.has(Column::CompareAt) {
+        merged.price_rules.retain(|rule| rule.list.as_str() != SALE_LIST || said.price_rules.contains(rule));
+        merged
+            .price_rules
+            .extend(said.price_rules.iter().filter(|rule| !known.price_rules.contains(rule)).cloned());
+    }
     if columns.has(Column::VariantInventoryTracker) {
         merged.tracks_stock = said.tracks_stock;
     }
@@ -105,6 +126,11 @@ pub(super) fn merge_product(details: &mut ProductDetails, known: &ProductDetails
     details.seo_title = said.seo_title.or(details.seo_title.take());
     details.seo_description = said.seo_description.or(details.seo_description.take());
     details.image_texts.extend(said.image_texts);
+    for (key, value) in said.metadata.0 {
+        if details.metadata.0.len() < MAX_METADATA_KEYS {
+            details.metadata.0.insert(key, value);
+        }
+    }
     details.categories = joined(&known.categories, said.categories);
 }
 

@@ -22,7 +22,7 @@ use super::places::Places;
 use super::rows::hashed;
 use super::sku::{read_sku, unique_sku};
 use super::stock::count;
-use super::{Counted, Found, Inventory, Origin, Part, details, net_content, truth};
+use super::{Counted, Found, Inventory, Origin, Part, details, matrixify, net_content, truth};
 
 /// In this shop's exports: an option that is really named `Title`, although it has the value `Default Title`.
 pub(crate) const TITLE_OPTION: &str = "'Title";
@@ -131,6 +131,7 @@ impl Group {
         if self.columns.is_inventory {
             return inventory::read(row, self.numbers.decimal, &mut self.levels, &mut self.notes);
         }
+        matrixify::check_commands(row, &mut self.notes);
         let image = row.text(Column::ImageSrc);
         // One image more than allowed is kept, so that the excess is reported.
         if !image.is_empty()
@@ -150,6 +151,7 @@ impl Group {
             let (numbers, is_own) = (self.numbers, self.columns.is_own);
             let image = self.lenient(row, variant_image(row));
             let net_content = self.lenient(row, net_content::read(row, numbers.decimal));
+            let grams = self.lenient(row, matrixify::grams(row, numbers.decimal));
             self.variants.push(VariantRow {
                 line: row.line,
                 image,
@@ -164,6 +166,7 @@ impl Group {
                 details: details::COLUMNS
                     .into_iter()
                     .map(|column| (column, code(row.text(column))))
+                    .chain(grams.map(|grams| (Column::Grams, grams)))
                     .filter(|(_, text)| !is_own && !text.is_empty())
                     .collect(),
                 policy: row.text(Column::VariantInventoryPolicy).to_owned(),
@@ -286,6 +289,7 @@ impl Group {
                 handle: self.handle.clone(),
                 skus,
                 category_titles: std::mem::take(&mut self.own.category_titles),
+                source: None,
             },
         })
     }

@@ -98,7 +98,7 @@ impl Handle {
     }
 }
 
-fn with_hash(text: &str) -> Option<Slug> {
+pub(super) fn with_hash(text: &str) -> Option<Slug> {
     let hash = short_hash(text);
     let plain = Slug::derive(text);
     let start = plain.as_ref().map_or("product", Slug::as_str).chars().take(MAX_SLUG_CHARS - hash.len() - 1);

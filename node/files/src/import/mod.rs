@@ -22,6 +22,7 @@ mod group;
 mod handle;
 mod inventory;
 mod list;
+mod matrixify;
 mod net_content;
 mod notes;
 mod origin;

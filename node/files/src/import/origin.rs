@@ -1,6 +1,7 @@
 //! Matches a product of the file with the shop's, so that slugs and SKUs stay where earlier imports put them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use shop::catalog::{self, Content, CreateCategory, Sku, Slug, VariantContent};
 use shop::money::Currency;
@@ -9,6 +10,7 @@ use storage::{Fault, ReadBytes};
 use super::columns::Column;
 use super::handle::Handle;
 use super::sku::{came_from, unique_sku};
+use super::woocommerce::Source;
 use super::{Found, Notes};
 
 /// What the file says about a product, besides its content.
@@ -18,6 +20,8 @@ pub struct Origin {
     /// One for each variant.
     pub(super) skus: Vec<RowSku>,
     pub(super) category_titles: BTreeMap<Slug, String>,
+    /// Only in a file from WooCommerce.
+    pub(super) source: Option<Arc<Source>>,
 }
 
 /// A row's SKU before it is made unique.
@@ -39,6 +43,15 @@ impl Found {
     /// Returns the commands for the further categories that the shop lacks. Saving a product creates only its main one.
     pub fn missing_categories(&self, read: &dyn ReadBytes) -> Result<Vec<CreateCategory>, Fault> {
         let mut missing = Vec::new();
+        if let Some(source) = &self.origin.source {
+            // These include the main one, which needs its parent.
+            for category in &source.categories {
+                if catalog::category(read, &category.slug)?.is_none() {
+                    missing.push(category.clone());
+                }
+            }
+            return Ok(missing);
+        }
         for slug in
             self.content.details.categories.iter().filter(|slug| self.content.category.as_ref() != Some(slug))
         {
@@ -59,19 +72,29 @@ impl Found {
         claimed: &mut BTreeSet<Slug>,
         notes: &mut Notes,
     ) -> Result<Option<Content>, Fault> {
-        let Origin { handle, skus, .. } = &self.origin;
-        let given = skus.iter().filter(|row| row.is_given).map(|row| &row.sku).collect();
-        let known = handle.product(read, &self.content.title, &given, claimed)?;
+        let source = self.origin.source.clone();
+        let known = if let Some(source) = &source {
+            source.identify(self, read, claimed)?
+        } else {
+            let given = self.origin.skus.iter().filter(|row| row.is_given).map(|row| &row.sku).collect();
+            self.origin.handle.product(read, &self.content.title, &given, claimed)?
+        };
+        let handle = &self.origin.handle;
         match &known {
             Some(known) => self.content.slug = known.slug.clone(),
             None if handle.has_hash() => {
-                let detail =
-                    format!("this handle is not a valid slug: the product gets the slug {}", handle.slug);
+                let detail = format!(
+                    "this handle is not a valid slug: the product gets the slug {}",
+                    self.content.slug
+                );
                 notes.warn(self.places.line, self.places.columns.name(Column::Handle), detail);
             }
             None => {}
         }
         self.settle_skus(read, known.as_ref(), notes)?;
+        if let Some(source) = source {
+            source.settle(self, read, known.as_ref(), notes)?;
+        }
         if known.is_none() {
             self.assign_images(None);
         }

@@ -19,7 +19,7 @@ use super::group::Numbers;
 use super::notes::Notes;
 
 /// The most further categories of a product.
-const MAX_CATEGORIES: usize = 50;
+pub(super) const MAX_CATEGORIES: usize = 50;
 
 /// The further data of a product.
 #[derive(Debug, Default)]

@@ -140,6 +140,10 @@ impl<R: Read> Products<R> {
     }
 
     fn finish(&mut self, group: Group) -> Part {
-        group.finish(&self.survey.repeated_skus, &mut self.seen)
+        let mut part = group.finish(&self.survey.repeated_skus, &mut self.seen);
+        if let (Some(converted), Some(found)) = (&self.survey.converted, &mut part.product) {
+            converted.complete(found, self.numbers, &mut part.notes);
+        }
+        part
     }
 }

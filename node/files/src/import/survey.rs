@@ -64,8 +64,9 @@ impl Survey {
     fn read(&mut self, mut file: impl Read + Seek, hints: Hints) -> io::Result<()> {
         self.sheet = Spreadsheet::open(&mut file, hints.encoding, hints.charset, |header| {
             let columns = Columns::of(header);
-            let is_foreign = Layout::of(header).is_some() || systems::refusal(header, None).is_some();
-            (is_foreign, columns.missing().is_empty(), columns.known())
+            let layout = Layout::of(header);
+            let is_foreign = layout.is_export() || systems::refusal(header, None).is_some();
+            (is_foreign, columns.missing().is_empty(), layout.refusal().is_some(), columns.known())
         })?;
         self.columns = Arc::new(Columns::of(&self.sheet.header));
         // A file with handles is in Shopify's layout, whatever other columns it has.
@@ -73,9 +74,13 @@ impl Survey {
         if let Some(refusal) = foreign.and_then(|header| systems::refusal(header, None)) {
             return Err(unreadable(0, refusal));
         }
-        if let Some(layout) = foreign.and_then(Layout::of) {
-            self.converted = Some(Arc::new(layout.convert(self.sheet.rows(&mut file)?)?));
-            self.columns = Arc::new(layout.columns());
+        let layout = foreign.map(Layout::of);
+        if let Some(refusal) = layout.as_ref().and_then(Layout::refusal).filter(|_| !self.columns.is_list) {
+            return Err(unreadable(0, refusal));
+        }
+        if let Some(layout) = layout.filter(Layout::is_export) {
+            let (converted, columns) = layout.convert(self.sheet.rows(&mut file)?)?;
+            (self.converted, self.columns) = (Some(Arc::new(converted)), Arc::new(columns));
             file.rewind()?;
         }
         let mut rows = Rows::of(file, self)?;
@@ -147,6 +152,10 @@ impl Survey {
     /// Returns whether the file is a list of SKUs.
     pub fn is_list(&self) -> bool {
         self.columns.is_list
+    }
+
+    pub fn is_from_woocommerce(&self) -> bool {
+        self.converted.is_some()
     }
 
     /// Returns the names of the columns that the import does not read.

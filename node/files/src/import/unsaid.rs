@@ -55,8 +55,10 @@ impl Survey {
             if lacks_options {
                 variant.options.clone_from(&known.options);
             }
-            // A row whose stock is not tracked allows backorders itself.
-            let is_said = !lacks(Column::VariantInventoryTracker) && variant.backorder == Backorder::Allow;
+            // A row whose stock is not tracked allows backorders itself. In WooCommerce, that ends when it is counted or sold out.
+            let was_untracked = columns.is_converted && !known.details.tracks_stock;
+            let is_said = !lacks(Column::VariantInventoryTracker)
+                && (variant.backorder == Backorder::Allow || was_untracked);
             if lacks(Column::VariantInventoryPolicy) && !is_said {
                 variant.backorder = known.backorder;
             }

@@ -3,78 +3,134 @@
 //! A variation may stand anywhere in the file, so the conversion keeps the file in memory. Formats:
 //! <https://woocommerce.com/document/product-csv-importer-exporter/>, and the class `WC_Product_CSV_Exporter`.
 
+mod categories;
+mod family;
 mod layout;
+mod line;
+mod losses;
+mod names;
 mod product;
+mod sale;
+mod source;
+mod stock;
 #[cfg(test)]
 mod tests;
+mod text;
+mod variants;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
+use std::sync::Arc;
 
 use csv::StringRecord;
 use shop::catalog::Slug;
+use shop::job::JobError;
 
+use self::layout::Field;
 pub(super) use self::layout::Layout;
-use self::layout::{Field, Line};
-use super::{MAX_ROWS, Notes};
+use self::line::Line;
+use self::losses::Losses;
+pub(super) use self::sale::SALE_LIST;
+use self::sale::Sale;
+pub(super) use self::source::Source;
+use super::columns::{Column, Columns};
+use super::{MAX_KEPT_ITEMS, MAX_ROWS, Notes};
 use crate::spreadsheet::{Rows, unreadable};
 
 const MAX_BYTES: usize = 64 << 20;
+/// A product becomes several rows.
+const MAX_CONVERTED_BYTES: usize = 2 * MAX_BYTES;
+
+type Cells = Vec<(Column, String)>;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Converted {
     /// Each with the line of the file that it comes from.
     pub rows: Vec<(u32, StringRecord)>,
     pub notes: Notes,
+    /// By the line of the product.
+    sources: BTreeMap<u32, Arc<Source>>,
+    /// By the line of the variant.
+    sales: BTreeMap<u32, Sale>,
+    /// The category path that has taken each slug.
+    paths: BTreeMap<Slug, String>,
+    losses: Losses,
     bytes: usize,
 }
 
-impl Layout {
-    pub(super) fn convert(&self, mut rows: Rows<impl Read>) -> io::Result<Converted> {
-        let (mut lines, mut converted, mut bytes) = (Vec::new(), Converted::default(), 0);
-        while rows.advance()? {
-            bytes += rows.record.as_slice().len() + 8 * rows.record.len();
-            check_size(rows.number, lines.len(), bytes)?;
-            match self.line(rows.number, &rows.record) {
-                Ok(line) => lines.push(line),
-                Err(detail) => converted.notes.fail(rows.number, "", detail),
-            }
+impl Converted {
+    /// Keeps more errors than [`Notes::fail`], because these are the errors of the whole file.
+    fn fail(&mut self, row: u32, column: &str, detail: impl Into<String>) {
+        self.notes.error_count = self.notes.error_count.saturating_add(1);
+        if self.notes.error_count <= MAX_KEPT_ITEMS {
+            self.notes.errors.push(JobError { row, column: column.to_owned(), detail: detail.into() });
         }
-        let (variations, products): (Vec<_>, Vec<_>) = lines.iter().partition(|line| line.is("variation"));
-        let mut children = BTreeMap::<&str, Vec<&Line<'_>>>::new();
-        variations
-            .into_iter()
-            .for_each(|line| children.entry(line.text(Field::Parent)).or_default().push(line));
-        let mut handles = BTreeSet::new();
-        for product in products {
-            let names = [product.text(Field::Sku).to_owned(), format!("id:{}", product.text(Field::Id))];
-            let names = names.iter().filter(|name| !name.is_empty() && product.is("variable"));
-            let own: Vec<_> = names.flat_map(|name| children.remove(name.as_str())).flatten().collect();
-            converted.add_product(product, &own, &handle(product, &mut handles));
-            check_size(product.number, converted.rows.len(), converted.bytes)?;
-        }
-        for orphan in children.into_values().flatten() {
-            let detail =
-                "the file has no variable product with this SKU or id: export the variation with its product";
-            converted.notes.fail(orphan.number, Field::Parent.name(), detail);
-        }
-        Ok(converted)
+    }
+
+    fn warn(&mut self, line: &Line<'_>, field: Field, detail: &'static str) {
+        self.losses.add(line, field.name(), detail);
     }
 }
 
-fn check_size(line: u32, rows: usize, bytes: usize) -> io::Result<()> {
-    match rows > MAX_ROWS as usize || bytes > MAX_BYTES {
+impl Layout {
+    pub(super) fn convert(&self, mut rows: Rows<impl Read>) -> io::Result<(Converted, Columns)> {
+        let (mut lines, mut converted, mut bytes) = (Vec::new(), Converted::default(), 0);
+        if !self.assumed.is_empty() {
+            let detail = format!("unknown columns are read by their position: {}", self.assumed.join(", "));
+            converted.notes.warn(rows.number, "", detail);
+        }
+        let mut filled = BTreeSet::new();
+        while rows.advance()? {
+            bytes += rows.record.as_slice().len() + 8 * rows.record.len();
+            check_size(rows.number, lines.len(), bytes > MAX_BYTES)?;
+            if rows.record.iter().skip(self.header.len()).any(|cell| !cell.is_empty()) {
+                converted.fail(
+                    rows.number,
+                    "",
+                    "the row has more fields than the header: check for an unquoted comma",
+                );
+                continue;
+            }
+            filled.extend(
+                rows.record.iter().enumerate().filter(|(_, cell)| !cell.is_empty()).map(|(at, _)| at),
+            );
+            // A clone would keep the capacity of the longest row so far.
+            let line = Line {
+                number: rows.number,
+                index: lines.len(),
+                layout: self,
+                record: rows.record.iter().collect(),
+            };
+            lines.push(line);
+        }
+        let mut handles = BTreeMap::new();
+        for family in converted.families(&lines) {
+            converted.add_product(&family, &handle(&family.name, &mut handles));
+            check_size(family.product.number, converted.rows.len(), converted.bytes > MAX_CONVERTED_BYTES)?;
+        }
+        std::mem::take(&mut converted.losses).report(&mut converted.notes);
+        converted.notes.errors.sort_by_key(|error| error.row);
+        Ok((converted, self.columns(filled)))
+    }
+}
+
+fn check_size(line: u32, rows: usize, has_too_many_bytes: bool) -> io::Result<()> {
+    match rows > MAX_ROWS as usize || has_too_many_bytes {
         true => Err(unreadable(line, "the file is too large: export it category by category")),
         false => Ok(()),
     }
 }
 
-/// The export has no slugs. WordPress derives them from names, and numbers the repeated ones.
-fn handle(product: &Line<'_>, taken: &mut BTreeSet<String>) -> String {
-    let name = product.plain(Field::Name);
-    let plain = Slug::derive(&name).map_or(name.to_lowercase(), |slug| slug.to_string());
-    let numbered = (2..).map(|number| format!("{plain}-{number}"));
-    let handle = std::iter::once(plain.clone()).chain(numbered).find(|handle| !taken.contains(handle));
-    taken.extend(handle.clone());
-    handle.unwrap_or(plain)
+/// The export has no slugs. WordPress derives them from names, and numbers the repeated ones. `taken` has the last number
+/// of each.
+fn handle(name: &str, taken: &mut BTreeMap<String, u32>) -> String {
+    let plain = Slug::derive(name).map_or(name.to_lowercase(), |slug| slug.to_string());
+    let mut handle = plain.clone();
+    while taken.contains_key(&handle) {
+        let number = taken.entry(plain.clone()).or_default();
+        *number += 1;
+        handle = format!("{plain}-{number}");
+    }
+    taken.insert(handle.clone(), 1);
+    handle
 }

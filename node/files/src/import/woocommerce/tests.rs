@@ -2,6 +2,7 @@ use shop::catalog::{Backorder, Content, Status};
 use shop::job::JobError;
 use shop::money::Currency;
 
+use super::text::{html, plain};
 use crate::import::tests::parse;
 
 fn places(notes: &[JobError]) -> Vec<String> {
@@ -29,8 +30,8 @@ fn products_keep_their_variations_prices_and_stock() {
 16,variation,,Mug,1,,,,1,,0,,,3,,,MUG,Color,Red,,1,Size,S
 "#;
     let import = parse(file.as_bytes(), Currency::EUR);
-    assert_eq!(places(&import.errors), ["8 Type", "10 Published", "12 Attribute name", "9 Parent"]);
-    assert_eq!(places(&import.warnings), ["5 Published", "2 Stock", "6 Sale price"]);
+    assert_eq!(places(&import.errors), ["8 Type", "9 Parent", "10 Published", "12 Attribute name"]);
+    assert_eq!(places(&import.warnings), ["5 Published", "6 Sale price"]);
     let [hood, cap, other] = &import.products[..] else { panic!("{import:#?}") };
     assert_eq!(
         (hood.title.as_str(), hood.description.as_str()),
@@ -53,7 +54,7 @@ fn products_keep_their_variations_prices_and_stock() {
         ("name", "name-2", false)
     );
     let stock = Vec::from_iter(import.stock.iter().map(|counted| (counted.sku.as_str(), counted.on_hand)));
-    assert_eq!(stock, [("H-RM", 3), ("CAP", 0)]);
+    assert_eq!(stock, [("H-RM", 3), ("hood-co-Red-S", 4), ("CAP", 0)]);
 }
 
 #[test]
@@ -89,9 +90,43 @@ fn columns_in_another_language_are_found_by_position() {
 }
 
 #[test]
+fn a_language_without_known_names_is_read_by_position_with_a_warning() {
+    let header = format!(
+        "{}w (kg),l (cm),b (cm),h (cm),{}d 1,d 1,d 1 URL,a 1,a 1,a 1,a 1",
+        "x,".repeat(19),
+        "x,".repeat(17)
+    );
+    let mut row = [""; 47];
+    for (at, text) in
+        [(1, "simple"), (4, "Tea"), (5, "1"), (20, "12"), (26, "3"), (43, "Leaf"), (44, "Whole")]
+    {
+        row[at] = text;
+    }
+    let import = parse(format!("{header}\n{}", row.join(",")).as_bytes(), Currency::EUR);
+    assert_eq!(variants(&import.products[0]), [" 300"]);
+    assert_eq!(import.products[0].description, "<ul><li>Leaf: Whole</li><li>l (cm): 12</li></ul>");
+    assert_eq!(places(&import.warnings), ["1 "]);
+}
+
+#[test]
+fn texts_look_as_they_do_in_wordpress() {
+    for (stored, shown) in [
+        (r"<ul>\n <li>A\nB</li>\n</ul>\nC<br />\nD", "<ul><li>A<br>B</li></ul><p>C<br>D</p>"),
+        (r"<!-- wp:paragraph -->\n<p>A</p>\n<!-- /wp:paragraph -->", "<p>A</p>"),
+        (r#"<div\nclass="[&>p]:m [a_b]">A</div>"#, r#"<div class="[&>p]:m [a_b]">A</div>"#),
+        (r#"[caption id="1"]A[/caption] [x64] [Größe] 1 < 2 ["#, "<p>A [x64] [Größe] 1 < 2 [</p>"),
+        ("[one_half]A[/one_half][one_half]B[/one_half]", "<p>A</p><p>B</p>"),
+    ] {
+        assert_eq!(html(stored).0, shown);
+    }
+    assert_eq!(["Caf&eacute;<br>noir", "R&D <5 cm"].map(plain), ["Café noir", "R&D <5 cm"]);
+}
+
+#[test]
 fn the_file_of_another_system_is_named() {
     for (file, name) in [
         ("sku,store_view_code,attribute_set_code,price\nA,,Default,1\n", "Magento"),
+        ("ID,Name,Veröffentlicht,Regulärer Preis\n1,Tee,1,3\n", "WooCommerce"),
         ("Product ID;Active (0/1);Name *\n1;1;Tea\n", "PrestaShop"),
         ("Name,Email,Financial Status,Lineitem name\n#1,,paid,Tea\n", "import it as orders"),
     ] {

@@ -1,0 +1,79 @@
+//! Reads prices. A sale with dates becomes a price rule.
+
+use shop::money::Money;
+use shop::pricing::PriceRule;
+use shop::time::Timestamp;
+
+use super::Converted;
+use super::layout::Field;
+use super::line::Line;
+use crate::import::group::Numbers;
+use crate::import::minor_units;
+use crate::import::own::parse;
+
+/// The price list of these rules. A later import replaces only the rules of this list.
+pub(in crate::import) const SALE_LIST: &str = "woocommerce-sale";
+
+/// The times are those on the shop's clocks, as if they were UTC.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Sale {
+    price: String,
+    from: Option<Timestamp>,
+    until: Option<Timestamp>,
+}
+
+impl Sale {
+    fn of(line: &Line<'_>) -> Option<Self> {
+        let read = |field: Field, default: &str| -> Option<Option<Timestamp>> {
+            let (day, clock) = line.text(field).split_once(' ').unwrap_or((line.text(field), default));
+            if day.is_empty() { Some(None) } else { format!("{day}T{clock:0>8}Z").parse().ok().map(Some) }
+        };
+        let from = read(Field::SaleStarts, "00:00:00")?;
+        // The file has the last second of the sale.
+        let until = read(Field::SaleEnds, "23:59:59")?.map(|last| last.plus_millis(1_000));
+        let is_period = from.zip(until).is_none_or(|(from, until)| from < until);
+        is_period.then(|| Self { price: line.amount(Field::SalePrice), from, until })
+    }
+
+    pub fn rule(&self, numbers: Numbers) -> Result<PriceRule, String> {
+        Ok(PriceRule {
+            price: Money::new(minor_units(&self.price, numbers.currency, numbers.decimal)?, numbers.currency),
+            list: parse(SALE_LIST)?,
+            from: self.from,
+            until: self.until,
+            min_quantity: None,
+            group: None,
+            areas: Vec::new(),
+        })
+    }
+}
+
+impl Converted {
+    /// Returns the price and the compare-at price of a row, and keeps its sale if that has dates.
+    pub(super) fn prices(&mut self, line: &Line<'_>) -> (String, String) {
+        let (regular, sale) = (line.amount(Field::Price), line.amount(Field::SalePrice));
+        if sale.is_empty() {
+            return (regular, sale);
+        }
+        // A spreadsheet may have written a thousand as `1.000`, which cannot be compared yet.
+        let is_clear = [&regular, &sale]
+            .iter()
+            .all(|text| text.rsplit_once(['.', ',']).is_none_or(|(_, end)| end.len() != 3));
+        let both = line.float(Field::SalePrice).zip(line.float(Field::Price));
+        if is_clear && both.is_some_and(|(sale, regular)| sale >= regular) {
+            self.warn(
+                line,
+                Field::SalePrice,
+                "a sale price that is not below the regular price is not imported",
+            );
+        } else if !line.has(Field::SaleStarts) && !line.has(Field::SaleEnds) {
+            return (sale, regular);
+        } else if let Some(dated) = Sale::of(line) {
+            self.sales.insert(line.number, dated);
+        } else {
+            let detail = "the sale is not imported: write its dates like 2027-01-31 23:59:59, with the start before the end";
+            self.warn(line, Field::SalePrice, detail);
+        }
+        (regular, String::new())
+    }
+}
