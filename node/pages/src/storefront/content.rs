@@ -92,6 +92,7 @@ pub async fn unmatched(State(app): State<App>, request: Request) -> Result<Respo
     if let Some(response) = visit.diversion(&parts.uri, &parts.headers).await? {
         return Ok(response);
     }
+    let visit = visit.screened(&parts.headers).await;
     // `/de/` has lost its slash already.
     if visit.path.ends_with('/') {
         return Ok(moved(&visit.frame.link(&format!("/{}", visit.path.trim_matches(['/', '\\'])))));
@@ -105,6 +106,9 @@ pub async fn unmatched(State(app): State<App>, request: Request) -> Result<Respo
 pub async fn not_found(visit: &Visit) -> Result<Response, Problem> {
     let reader = visit.clone();
     let found = visit.app.read_local(move |view| {
+        if reader.hides_catalogue {
+            return Ok(Ok(Vec::new()));
+        }
         let (frame, path) = (&reader.frame, &reader.path);
         if let Some(target) = redirect(view, &redirect_key(&format!("{}{path}", frame.root)))? {
             return Ok(Err(target.url));

@@ -45,6 +45,7 @@ static THEME_POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
 #[derive(Clone)]
 pub struct Visit(Arc<Shown>);
 
+#[derive(Clone)]
 pub struct Shown {
     pub app: App,
     pub frame: Frame,
@@ -54,6 +55,8 @@ pub struct Shown {
     pub now: Timestamp,
     /// The path of the request, without the language.
     pub path: String,
+    /// Whether the visitor lacks the storefront's password, on a page that needs none.
+    pub hides_catalogue: bool,
     theme: Arc<Theme>,
     is_preview: bool,
     /// Whether a link has chosen the currency, which a cookie then remembers.
@@ -118,7 +121,7 @@ impl FromRequestParts<App> for Visit {
         let visit = Visit::read(app, uri, headers).map_err(IntoResponse::into_response)?;
         match visit.diversion(uri, headers).await.map_err(IntoResponse::into_response)? {
             Some(response) => Err(response),
-            None => Ok(visit),
+            None => Ok(visit.screened(headers).await),
         }
     }
 }
@@ -144,6 +147,7 @@ impl Visit {
                 rules: app.rules.get(view)?,
                 now,
                 path: path.to_owned(),
+                hides_catalogue: false,
                 is_preview: preview.is_some(),
                 theme: preview.map_or_else(|| app.themes.live(view), Ok)?,
                 sets_currency: linked.is_some(),
@@ -178,6 +182,16 @@ impl Visit {
             return Ok(Some(moved(&format!("/{}{query}", self.path.trim_start_matches(['/', '\\'])))));
         }
         Ok(None)
+    }
+
+    /// Takes the catalogue out of a visit that was just read, unless the visitor may see it.
+    pub async fn screened(mut self, headers: &HeaderMap) -> Visit {
+        if !self.is_admitted(headers).await.unwrap_or(false) {
+            let shown = Arc::make_mut(&mut self.0);
+            shown.frame = shown.frame.clone().without_content();
+            shown.hides_catalogue = true;
+        }
+        self
     }
 
     pub async fn is_admitted(&self, headers: &HeaderMap) -> Result<bool, Problem> {

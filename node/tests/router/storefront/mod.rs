@@ -6,6 +6,7 @@ mod cache;
 mod checkout;
 mod continuity;
 mod delivery;
+mod closed;
 mod drafts;
 mod examples;
 mod found;
