@@ -15,7 +15,7 @@ use shopnode_base::language::Language;
 use storage::{Fault, Read, ReadBytes};
 
 use crate::format::encoded;
-use crate::{Accent, address};
+use crate::{Accent, Theme, address};
 
 /// The most collections in a menu that the merchant has not written, and the most links below each.
 const MENU_COLLECTIONS: usize = 6;
@@ -243,9 +243,10 @@ impl Frame {
         items.iter().map(item).collect()
     }
 
-    /// Reads one page of categories, because this runs for every page. A shop with more needs a menu of its own.
+    /// Reads one page of categories, because this runs for every page. A last item leads to those that do not fit.
     fn collections_menu(&self, read: &dyn ReadBytes) -> Result<Vec<MenuLink>, Fault> {
-        let mut all = categories(read, None, shop::pagination::MAX_LIMIT)?.items;
+        let page = categories(read, None, shop::pagination::MAX_LIMIT)?;
+        let mut all = page.items;
         all.sort_by_key(|(_, category)| category.details.position);
         let below =
             |parent: Option<Slug>| all.iter().filter(move |(_, category)| category.details.parent == parent);
@@ -255,7 +256,14 @@ impl Frame {
                 .map(|(slug, inner)| self.collection_link(slug, inner));
             MenuLink { links: links.collect(), ..self.collection_link(slug, category) }
         };
-        Ok(below(None).take(MENU_COLLECTIONS).map(item).collect())
+        let mut menu = Vec::from_iter(below(None).take(MENU_COLLECTIONS).map(item));
+        let rest = below(None).skip(MENU_COLLECTIONS).take(MENU_LINKS);
+        let links = Vec::from_iter(rest.map(|(slug, category)| self.collection_link(slug, category)));
+        if !links.is_empty() || page.next.is_some() {
+            let title = Theme::built_in().text(self.language, "home", "all_collections").unwrap_or_default();
+            menu.push(MenuLink { title, url: Some(self.link("/collections")), links });
+        }
+        Ok(menu)
     }
 }
 

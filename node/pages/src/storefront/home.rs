@@ -84,7 +84,7 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
 pub async fn collections(visit: Visit, call: Call) -> Result<Response, Problem> {
     let (reader, mut shows) = (visit.clone(), Dependencies::default());
     shows.add(PRODUCTS);
-    let found = call.read(move |view| Ok(tiles(&reader, view, children(view, None)?, MAX_LIMIT)?));
+    let found = call.read(move |view| Ok(tiles(&reader, view, children(view, None)?, MAX_CATEGORIES)?));
     let head = Head { is_indexed: true, ..visit.head("/collections") };
     visit.public("pages/collections.html", &CollectionsPage { head, collections: found.await?.value }, shows)
 }
@@ -159,15 +159,16 @@ pub fn children(view: &View<'_>, parent: Option<&Slug>) -> Result<Vec<(Slug, Cat
     Ok(found)
 }
 
-/// A collection without an image shows one of its products.
+/// A collection without an image shows one of its products. In a long list, only the first have images.
 fn tiles(
     visit: &Visit,
     view: &View<'_>,
     collections: Vec<(Slug, Category)>,
     limit: usize,
 ) -> Result<Vec<Tile>, Fault> {
-    let tile = |(slug, category): (Slug, Category)| {
+    let tile = |(position, (slug, category)): (usize, (Slug, Category))| {
         let url = match category.details.image.clone() {
+            _ if position >= MAX_LIMIT => None,
             None => newest(view, Some(&slug), None, TILES)?
                 .into_iter()
                 .find_map(|(_, product)| product.images.into_iter().next()),
@@ -176,5 +177,5 @@ fn tiles(
         let image = url.map(|url| stored_image(view, &url, "")).transpose()?.flatten();
         Ok(Tile { link: visit.frame.collection_link(&slug, &category), image })
     };
-    collections.into_iter().take(limit).map(tile).collect()
+    collections.into_iter().take(limit).enumerate().map(tile).collect()
 }

@@ -13,6 +13,7 @@ mod found;
 mod kept_cart;
 mod limits;
 mod postal_codes;
+mod menu;
 mod withdrawal;
 
 use std::collections::BTreeMap;

@@ -151,11 +151,7 @@ pub async fn collection(
         let parents =
             ancestors(&reader, view, found.as_ref().and_then(|(_, found)| found.details.parent.as_ref()))?;
         let below = children(view, found.as_ref().map(|(slug, _)| slug))?;
-        let below = below
-            .iter()
-            .take(MAX_LIMIT)
-            .map(|(slug, child)| reader.frame.collection_link(slug, child))
-            .collect();
+        let below = below.iter().map(|(slug, child)| reader.frame.collection_link(slug, child)).collect();
         Ok((found, parents, below))
     });
     let (found, parents, children) = found.await?.value;
