@@ -3,9 +3,11 @@
 use serde::Serialize;
 use shop::catalog::{Filter, Product, Slug, Status, products};
 use shop::ids::ProductId;
+use shopnode_api_types::catalog::SearchQuery;
 use shopnode_theme::Image;
 use storage::{Fault, View};
 
+use super::matching::Matching;
 use super::offer::{Offer, Offered, Swatch};
 use super::visit::{Dependencies, Visit};
 
@@ -29,14 +31,18 @@ pub struct Card {
 }
 
 impl Card {
-    pub fn of(offered: &Offered<'_>, shows: &mut Dependencies) -> Result<Card, Fault> {
+    /// The price, the stock, the images and the link are those of the variants that match the filters of `query`.
+    pub fn of(offered: &Offered<'_>, query: &SearchQuery, shows: &mut Dependencies) -> Result<Card, Fault> {
         let variants = &offered.product.variants;
+        let matching = Matching::of(offered, query)?;
         let (mut offers, mut in_stock, mut swatches) = (Vec::new(), None, Vec::new());
-        for variant in variants {
+        for variant in matching.variants {
             offers.extend(offered.offer(variant)?);
             if in_stock.is_none() && offered.is_in_stock(variant)? {
                 in_stock = Some(std::slice::from_ref(variant));
             }
+        }
+        for variant in variants {
             for swatch in variant.options.iter().filter_map(|value| offered.swatch(value)) {
                 if swatches.len() < MAX_SWATCHES && !swatches.contains(&swatch) {
                     swatches.push(swatch);
@@ -45,10 +51,10 @@ impl Card {
         }
         offered.add_to(shows, in_stock.unwrap_or(variants));
         let offer = offers.iter().min_by_key(|offer| offer.price.amount).copied();
-        let mut images = offered.images().map(|url| offered.image(url));
+        let mut images = matching.images.into_iter().map(|url| offered.image(url));
         Ok(Card {
             title: offered.title().to_owned(),
-            url: offered.url(),
+            url: matching.url,
             vendor: offered.product.vendor.clone(),
             image: images.next().transpose()?.flatten(),
             second_image: images.next().transpose()?.flatten(),
@@ -79,7 +85,9 @@ impl Card {
         found
             .iter()
             .take(ROW)
-            .map(|(id, product)| Card::of(&Offered::new(visit, view, *id, product), shows))
+            .map(|(id, product)| {
+                Card::of(&Offered::new(visit, view, *id, product), &SearchQuery::default(), shows)
+            })
             .collect()
     }
 }

@@ -14,6 +14,7 @@ mod feed;
 mod free_shipping;
 mod home;
 mod list;
+mod matching;
 mod offer;
 mod order;
 mod payment;

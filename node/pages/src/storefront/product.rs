@@ -188,7 +188,7 @@ pub fn chosen_variant<'a>(product: &'a Product, choice: &Form) -> Option<&'a Var
     product.variants.iter().find(|variant| is_only || Some(variant.id) == id || has_values(variant))
 }
 
-fn field(option: usize) -> String {
+pub fn field(option: usize) -> String {
     format!("option{}", option + 1)
 }
 

@@ -9,6 +9,7 @@ mod delivery;
 mod closed;
 mod drafts;
 mod examples;
+mod filtered;
 mod found;
 mod kept_cart;
 mod limits;

@@ -116,7 +116,7 @@ impl Listing {
             let mut covered = Dependencies::default();
             for (id, product) in &products {
                 let offered = Offered::new(&reader, view, *id, product);
-                listing.cards.push(Card::of(&offered, &mut covered)?);
+                listing.cards.push(Card::of(&offered, &query, &mut covered)?);
                 let values = product.variants.iter().flat_map(|variant| &variant.options);
                 for text in product.options.iter().chain(values).filter(|_| query.facets) {
                     if !listing.labels.contains_key(text) {
