@@ -42,6 +42,9 @@ pub struct SearchQuery {
     /// An option's name and value, such as `Size:M`. Repeat the parameter for more values or options.
     #[param(required = false)]
     pub option: Vec<String>,
+    /// The handles of tags, all of which a product must have. Only the storefront's pages set it.
+    #[param(ignore)]
+    pub tags: Vec<String>,
     /// The lowest price, in minor units.
     #[param(rename = "price[gte]", minimum = 0)]
     pub min_price: Option<i64>,

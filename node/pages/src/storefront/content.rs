@@ -11,6 +11,7 @@ use shopnode_api_types::storefront::redirect_key;
 use shopnode_gateway::{App, Call, Problem, Reader, is_page};
 use shopnode_theme::format::encoded;
 
+use super::aliases;
 use super::card::Card;
 use super::visit::{Dependencies, Head, Visit, no_route};
 use crate::response::moved;
@@ -98,6 +99,11 @@ pub async fn unmatched(State(app): State<App>, request: Request) -> Result<Respo
         return Ok(moved(&visit.frame.link(&format!("/{}", visit.path.trim_matches(['/', '\\'])))));
     }
     let response = not_found(&visit).await?;
+    if response.status() == StatusCode::NOT_FOUND
+        && let Some(target) = aliases::target(&visit, &parts.uri)
+    {
+        return Ok(moved(&target));
+    }
     // A program that has mistyped a path of the API gets a problem, as for any other error.
     if is_browser || response.status() != StatusCode::NOT_FOUND { Ok(response) } else { Err(no_route()) }
 }

@@ -3,6 +3,7 @@
 //! Pages that are the same for every visitor are cached until a commit changes what they show. Their content has nothing of
 //! the visitor but the language and the currency. The cart, the checkout and an order's page are never cached.
 
+mod aliases;
 mod assets;
 mod card;
 mod cart;

@@ -49,7 +49,7 @@ pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response
             ["/cart", "/checkout", "/discount/", "/orders/", "/search"].map(|path| format!("{root}{path}"))
         });
         // Filters can be combined without end.
-        let filtered = ["sort", "category", "option", "vendor", "in_stock", "price_m"]
+        let filtered = ["sort", "category", "option", "vendor", "tag", "in_stock", "price_m"]
             .map(|name| format!("/*collections/*?*{name}"));
         let paths =
             own.chain(filtered).chain(["/account", "/login", "/console", "/admin/"].map(str::to_owned));

@@ -48,6 +48,19 @@ pub(super) fn tag_key(tag: &str) -> u64 {
     xxh3_64(format!("tag:{}", fold(tag.trim())).as_bytes())
 }
 
+/// Returns a tag as links have it: `Men's Sale` is `mens-sale`.
+fn handle(tag: &str) -> String {
+    let folded = fold(tag).replace(['\'', '\u{2019}'], "");
+    let parts = folded.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty());
+    parts.collect::<Vec<_>>().join("-")
+}
+
+/// Returns the keys by which a link finds a tag: that of a tag which is its own handle, and that of any other.
+pub(super) fn handle_keys(tag: &str) -> [u64; 2] {
+    let handle = handle(tag);
+    [tag_key(&handle), xxh3_64(format!("handle:{handle}").as_bytes())]
+}
+
 pub(super) fn vendor_key(vendor: &str) -> u64 {
     xxh3_64(format!("vendor:{}", fold(vendor.trim())).as_bytes())
 }
@@ -82,6 +95,10 @@ pub(crate) fn encode(id: ProductId, product: &Product) -> Vec<u8> {
     card.extend(sales_key(&id.to_string()).to_le_bytes());
     card.push(u8::try_from(words(&product.title).len()).unwrap_or(u8::MAX));
     let keys = product.tags.iter().map(|tag| tag_key(tag)).chain(product.vendor.as_deref().map(vendor_key));
+    let keys = keys.chain(product.tags.iter().filter_map(|tag| {
+        let [own, other] = handle_keys(tag);
+        (own != tag_key(tag)).then_some(other)
+    }));
     for part in [keys.flat_map(u64::to_le_bytes).collect(), fold(&product.title).into_bytes()] {
         card.extend((part.len() as u32).to_le_bytes());
         card.extend(part);

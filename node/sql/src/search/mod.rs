@@ -23,7 +23,7 @@ use shop::{Code, Timestamp};
 use shopnode_api_types::Cursor;
 use shopnode_api_types::catalog::{Facets, SearchQuery, SearchSort};
 
-use self::card::Card;
+use self::card::{Card, handle_keys};
 pub use self::collection::Collection;
 use self::collection::UNPLACED;
 use self::facets::{Passed, Sieve};
@@ -77,6 +77,7 @@ pub fn search(
         further.filter(|other| **other != currency).map(|other| Card::new(*other, now)).collect();
     let skipped = limit.saturating_mul(query.page.unwrap_or(1).saturating_sub(1) as usize);
     let end = skipped.saturating_add(limit);
+    let tags = Vec::from_iter(query.tags.iter().map(|tag| handle_keys(tag)));
     let (mut count, mut best) = (0, BinaryHeap::new());
     each_listing(db, hits.as_ref(), |bytes, in_stock, score| {
         for card in others.iter_mut().chain([&mut card]) {
@@ -85,6 +86,9 @@ pub fn search(
         let position =
             collection.map_or(Some(UNPLACED), |collection| collection.position(&card, &others, bytes));
         let Some(position) = position else { return Ok(()) };
+        if !tags.iter().all(|keys| card.keys(bytes).any(|key| keys.contains(&key))) {
+            return Ok(());
+        }
         let Some(passed) = sieve.sift(&card, bytes) else { return Ok(()) };
         count += 1;
         let rank = order.rank(&card, passed, score, position);

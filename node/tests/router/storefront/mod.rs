@@ -2,6 +2,7 @@
 
 mod access;
 mod amounts;
+mod aliases;
 mod cache;
 mod checkout;
 mod continuity;

@@ -47,6 +47,7 @@ impl Choices {
                 "sort" => is_first && SORTS.contains(&value.as_str()),
                 "in_stock" => is_first && value == "true",
                 "price_min" | "price_max" => is_first,
+                "tag" => true,
                 "category" | "vendor" | "option" => {
                     SearchQuery::parse(&[(name.clone(), value.clone())]).is_ok()
                 }
@@ -60,14 +61,19 @@ impl Choices {
     }
 
     pub fn query(&self) -> SearchQuery {
-        let others: Vec<_> =
-            self.pairs.iter().filter(|(name, _)| !PRICES.contains(&name.as_str())).cloned().collect();
+        let others: Vec<_> = self
+            .pairs
+            .iter()
+            .filter(|(name, _)| name != "tag" && !PRICES.contains(&name.as_str()))
+            .cloned()
+            .collect();
         let (min_price, max_price) = match PRICES.map(|name| self.price(name)) {
             [Some(min), Some(max)] => (Some(min.min(max)), Some(min.max(max))),
             [min, max] => (min, max),
         };
         let page = Some(self.page).filter(|page| *page > 1);
-        SearchQuery { min_price, max_price, page, ..SearchQuery::parse(&others).unwrap_or_default() }
+        let tags = self.tags().cloned().collect();
+        SearchQuery { min_price, max_price, page, tags, ..SearchQuery::parse(&others).unwrap_or_default() }
     }
 
     /// Returns whether the list has its own products in its own order.
@@ -89,6 +95,10 @@ impl Choices {
 
     fn get(&self, wanted: &str) -> Option<&str> {
         self.pairs.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str())
+    }
+
+    fn tags(&self) -> impl Iterator<Item = &String> {
+        self.pairs.iter().filter(|(name, _)| name == "tag").map(|(_, value)| value)
     }
 
     fn price(&self, name: &str) -> Option<i64> {
@@ -257,7 +267,14 @@ fn groups(visit: &Visit, choices: &Choices, listing: &Listing) -> Vec<Group> {
     } else {
         &[]
     };
-    let own = [("in_stock", &[in_stock][..]), ("category", categories)]
+    // Only a link chooses tags. The form has them so that they stay when another filter changes.
+    let tags = Vec::from_iter(choices.tags().map(|tag| FacetValue {
+        value: tag.clone(),
+        label: tag.clone(),
+        count: listing.count,
+        selected: true,
+    }));
+    let own = [("tag", &tags[..]), ("in_stock", &[in_stock][..]), ("category", categories)]
         .map(|(name, values)| group(name, visit.text("list", name), values));
     let options = facets.options.iter().map(|option| group("option", label(&option.name).0, &option.values));
     own.into_iter()

@@ -1,0 +1,39 @@
+//! Shopify's paths for pages that have another path here. They are no routes, so that the merchant's redirects come first.
+
+use http::Uri;
+use percent_encoding::percent_decode_str;
+use shopnode_theme::format::encoded;
+
+use super::visit::Visit;
+use crate::form::parameter;
+use crate::response::local_path;
+
+/// Returns where a path that has no route leads.
+pub fn target(visit: &Visit, uri: &Uri) -> Option<String> {
+    let segments = Vec::from_iter(visit.path.split('/').skip(1));
+    Some(match segments[..] {
+        // One form signs in and creates an account, and there is no password to recover.
+        ["account", "login" | "register" | "recover" | "reset" | "activate", ..]
+        | ["customer_authentication", "login"] => {
+            let next =
+                ["return_url", "return_to", "checkout_url"].into_iter().find_map(|name| parameter(uri, name));
+            match next.as_deref().and_then(local_path) {
+                Some(next) => format!("/login?next={}", encoded(next)),
+                None => "/login".to_owned(),
+            }
+        }
+        // Another site's link must not sign anybody out, so it leads to the button.
+        ["account"] | ["account", "logout"] => "/account".to_owned(),
+        ["account", "addresses"] => "/account/addresses".to_owned(),
+        ["account", "orders", ..] => "/account/orders".to_owned(),
+        // As in "Filter collections by tag" on shopify.dev.
+        ["collections", slug, tags] => {
+            let pairs = tags
+                .split('+')
+                .map(|tag| format!("tag={}", encoded(&percent_decode_str(tag).decode_utf8_lossy())));
+            let query = Vec::from_iter(pairs.chain(uri.query().map(str::to_owned))).join("&");
+            visit.frame.link(&format!("/collections/{slug}?{query}"))
+        }
+        _ => return None,
+    })
+}
