@@ -14,7 +14,7 @@
 use std::sync::LazyLock;
 
 use minijinja::value::{Kwargs, Serde, Value};
-use minijinja::{Environment, Error, UndefinedBehavior, context};
+use minijinja::{Environment, Error, State, UndefinedBehavior, context};
 use serde::Serialize;
 use shop::Money;
 use shopnode_base::language::Language;
@@ -39,7 +39,10 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
     environment.set_fuel(Some(FUEL));
     environment.add_filter("with", with);
-    environment.add_filter("date", |time: &str, lang: &str| format::date(time, Language::accepted(lang)));
+    environment.add_filter("date", |state: &State, time: &str, lang: &str| {
+        let zone = state.lookup("time_zone");
+        format::local_date(time, zone.as_ref().and_then(Value::as_str), Language::accepted(lang))
+    });
     environment.add_filter("money", money);
     for (name, source) in TEMPLATES {
         if let Err(error) = environment.add_template(name, source) {

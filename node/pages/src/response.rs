@@ -44,15 +44,18 @@ pub fn page(
     rendered(status, template, language, &shop, frame.as_ref(), &with_banner(&call.app, content))
 }
 
-/// Adds what `base.html` needs to mark the pages of a rehearsal.
+/// Adds what `base.html` needs to mark the pages of a rehearsal, and the zone in which the filter `date` counts days.
 pub fn with_banner(app: &App, content: impl Serialize) -> impl Serialize {
     #[derive(Serialize)]
     struct Marked<T> {
         is_rehearsal: bool,
+        time_zone: Option<String>,
         #[serde(flatten)]
         content: T,
     }
-    Marked { is_rehearsal: app.backups.settings.is_rehearsal, content }
+    // An error page must appear even if the state cannot be read.
+    let time_zone = app.read_now(|view| Ok(settings(view)?.time_zone)).ok().and_then(|seen| seen.value);
+    Marked { is_rehearsal: app.backups.settings.is_rehearsal, time_zone, content }
 }
 
 /// Answers with the page of a form that was refused. The content has the form after [`Form::refused`](super::Form::refused).

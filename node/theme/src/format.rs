@@ -4,6 +4,7 @@ use std::fmt;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 use shop::{Currency, Money};
+use shopnode_api_types::settings::local_time;
 use shopnode_base::language::Language;
 
 const MONTHS: [&str; 12] = [
@@ -68,9 +69,27 @@ pub fn date(time: &str, language: Language) -> String {
     format!("{} {} {year}", day.trim_start_matches('0'), name.unwrap_or(&month))
 }
 
+/// As [`date`], but a time in UTC gets the day that it has in `zone`.
+pub fn local_date(time: &str, zone: Option<&str>, language: Language) -> String {
+    match time.parse::<shop::Timestamp>() {
+        Ok(at) if time.ends_with('Z') => date(&local_time(at, zone), language),
+        _ => date(time, language),
+    }
+}
+
+/// Writes a time in a zone to the minute: `31 January 2026, 13:00 CET`.
+pub fn deadline(at: shop::Timestamp, zone: Option<&str>, language: Language) -> String {
+    let local = local_time(at, zone);
+    let (minute, name) = (local.get(11..16).unwrap_or_default(), local.get(20..).unwrap_or_default());
+    let unit = if language == Language::German { " Uhr" } else { "" };
+    // Many zones have no abbreviation, only an offset such as `-03`.
+    let base = if name.starts_with(['+', '-']) { "UTC" } else { "" };
+    format!("{}, {minute}{unit} {base}{name}", date(&local, language))
+}
+
 /// Writes a time in a zone, and names the zone: `31 January 2026, 13:00:00 CET (Europe/Berlin)`.
 pub fn moment(at: shop::Timestamp, zone: Option<&str>, language: Language) -> String {
-    let local = shopnode_api_types::settings::local_time(at, zone);
+    let local = local_time(at, zone);
     let name = zone.filter(|name| *name != "UTC").map(|name| format!(" ({name})")).unwrap_or_default();
     format!("{}, {}{name}", date(&local, language), local.split_once('T').unwrap_or_default().1)
 }
@@ -114,7 +133,16 @@ mod tests {
     use shop::Money;
     use shopnode_base::language::Language::{English, German};
 
-    use super::{decimal, money};
+    use super::{deadline, decimal, local_date, money};
+
+    #[test]
+    fn a_time_moves_to_the_zone_and_a_day_stays() {
+        let (time, zone) = ("2026-02-01T01:30:00.000Z", Some("America/Sao_Paulo"));
+        assert_eq!(local_date(time, zone, German), "31.01.2026");
+        assert_eq!(local_date("2026-02-01", zone, German), "01.02.2026");
+        assert_eq!(deadline(time.parse().unwrap(), zone, English), "31 January 2026, 22:30 UTC-03");
+        assert_eq!(deadline(time.parse().unwrap(), None, German), "01.02.2026, 01:30 Uhr UTC");
+    }
 
     #[test]
     fn money_follows_the_language_and_the_currency() {

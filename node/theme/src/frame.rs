@@ -49,6 +49,8 @@ pub struct Frame {
     pub currency: Currency,
     /// The shop's currencies, the default first.
     pub currencies: Vec<Currency>,
+    /// Such as `Europe/Berlin`. Null stands for UTC.
+    pub time_zone: Option<String>,
     pub logo: Option<Image>,
     pub icon: Option<String>,
     #[serde(skip)]
@@ -134,6 +136,7 @@ impl Frame {
                 .filter(|wanted| currencies.contains(wanted))
                 .unwrap_or(settings.currency),
             currencies,
+            time_zone: settings.time_zone.clone(),
             logo: identity
                 .logo
                 .as_ref()

@@ -103,7 +103,10 @@ fn environment() -> Environment<'static> {
     environment
         .add_filter("money", |state: &State, money: Serde<Money>| format::money(money.0, language(state)));
     environment.add_filter("decimal", |money: Serde<Money>| format::decimal(money.0));
-    environment.add_filter("date", |state: &State, time: &str| format::date(time, language(state)));
+    environment.add_filter("date", |state: &State, time: &str| {
+        let zone = state.lookup("shop").and_then(|shop| shop.get_attr("time_zone").ok());
+        format::local_date(time, zone.as_ref().and_then(Value::as_str), language(state))
+    });
     environment
 }
 

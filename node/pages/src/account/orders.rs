@@ -16,6 +16,7 @@ use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
 use shopnode_app::past_orders::own_past_orders;
 use shopnode_gateway::{get, language};
+use shopnode_theme::format::deadline;
 
 use super::{Call, Form, Policy, Problem, Routes, page, see_other};
 use crate::form::parameter;
@@ -55,7 +56,7 @@ struct Row {
     /// The name of a text in `[order]`.
     status: &'static str,
     due: Option<Money>,
-    pay_by: Option<Timestamp>,
+    pay_by: Option<String>,
     /// Whether a return is in progress.
     has_return: bool,
     may_return: bool,
@@ -94,9 +95,10 @@ async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, P
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
     let link = order_link(&call.app, language(&call.headers))?;
-    let now = call.app.clock.now();
+    let (now, language) = (call.app.clock.now(), language(&call.headers));
     let seen = call.read(move |view| {
         let (days, mut rows) = (shop::returns::settings(view)?.settings.window_days, Vec::new());
+        let settings = settings(view)?;
         for id in ids {
             let Some(order) = queries::get(view, id)? else { continue };
             rows.push(Row {
@@ -104,16 +106,19 @@ async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, P
                 url: link(id, order.link_generation),
                 created_at: order.created_at,
                 total: order.total(),
-                status: progress(&order, Deliveries::of(view, &order)?.of_order()),
+                status: match progress(&order, Deliveries::of(view, &order)?.of_order()) {
+                    "open" if order.awaits_prepayment() => "awaiting_payment",
+                    other => other,
+                },
                 due: order.manual_payment_due(),
-                pay_by: order.pay_by(),
+                pay_by: order.pay_by().map(|at| deadline(at, settings.time_zone.as_deref(), language)),
                 has_return: order.returns.iter().any(|one| one.status.is_open()),
                 may_return: (0..).zip(&order.lines).any(|(at, _)| order.requestable_units(at, days, now) > 0),
                 may_reorder: order.status != shop::order::Status::PendingPayment,
             });
         }
         let is_due = rows.iter().any(|row| row.due.is_some());
-        Ok((rows, settings(view)?.payment_instructions.filter(|_| is_due)))
+        Ok((rows, settings.payment_instructions.filter(|_| is_due)))
     });
     let (orders, instructions) = seen.await?.value;
     let query = MyPastOrdersQuery { limit: Limit::new(MAX_PAST_ORDERS), cursor: None };

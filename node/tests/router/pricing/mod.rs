@@ -1,5 +1,6 @@
 //! Prices at the API, to the cent. Each example is quoted first, and then placed at the quoted total.
 
+mod awaited_transfer;
 mod books;
 mod collections;
 mod discounts;

@@ -232,6 +232,15 @@ impl Facts<'_> {
         self.words().say(name, values)
     }
 
+    /// Says a text with a `{deadline}`. Themes may still have `{day}, {time} UTC` instead, so those two stay in UTC.
+    fn say_deadline(&self, name: &str, at: shop::Timestamp) -> String {
+        let (utc, language) = (at.to_string(), self.frame.language);
+        let deadline = format::deadline(at, self.settings.time_zone.as_deref(), language);
+        let (day, time) = (format::date(&utc, language), utc.get(11..16).unwrap_or_default());
+        let amount = self.money(self.order.due());
+        self.say(name, &[("deadline", &deadline), ("day", &day), ("time", time), ("amount", &amount)])
+    }
+
     fn money(&self, minor: i64) -> String {
         format::money(Money::new(minor, self.order.currency), self.frame.language)
     }

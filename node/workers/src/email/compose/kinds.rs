@@ -39,13 +39,10 @@ impl Facts<'_> {
     }
 
     pub(super) fn payment_link(&self) -> Result<Option<Page>, Fault> {
-        let Ok(until) = self.order.payable_until().map(|until| until.to_string()) else { return Ok(None) };
-        let (amount, day) = (self.money(self.order.due()), format::date(&until, self.frame.language));
-        let values =
-            [("amount", amount.as_str()), ("day", &day), ("time", until.get(11..16).unwrap_or_default())];
-        let mut page = self.begin("payment_link", self.order.due(), self.say("payment_link", &values));
+        let Ok(until) = self.order.payable_until() else { return Ok(None) };
+        let mut page = self.begin("payment_link", self.order.due(), self.say_deadline("payment_link", until));
         let Some(button) = page.button.as_mut() else { return Ok(None) };
-        button.label = self.say("pay_now", &values);
+        button.label = self.say_deadline("pay_now", until);
         self.with_order(page).map(Some)
     }
 

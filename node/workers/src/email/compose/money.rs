@@ -9,7 +9,7 @@ use shop::payment::{
     self, Attempt, DisputeStatus, Intent, Provider, Refund, RefundCause, RefundState, State, queries,
 };
 use shopnode_integrations::email::templates::{harmless, one_line};
-use shopnode_theme::{PaymentDue, format};
+use shopnode_theme::PaymentDue;
 use storage::{Fault, Read};
 
 use super::Facts;
@@ -63,10 +63,7 @@ impl Facts<'_> {
         if due.kind == Some(OfflineKind::Prepayment) {
             sentences.push(self.say("due_first", &[]));
         }
-        if let Some(deadline) = due.pay_by.map(|deadline| deadline.to_string()) {
-            let (day, time) = (format::date(&deadline, self.frame.language), deadline.get(11..16));
-            sentences.push(self.say("due_by", &[("day", &day), ("time", time.unwrap_or_default())]));
-        }
+        sentences.extend(due.pay_by.map(|at| self.say_deadline("due_by", at)));
         if due.instructions.is_none() && due.kind.is_none() {
             sentences.push(self.say("due_how", &[]));
         }

@@ -31,10 +31,13 @@ pub fn sample(
     let total = Money::new(2_500, settings.currency);
     let (amount, card) = (format::money(total, frame.language), words.say("to_card", &[]));
     let day = format::date("2030-01-31T12:00:00Z", frame.language);
+    let (at, zone) = (shop::Timestamp::from_millis(DECLARED_AT), settings.time_zone.as_deref());
+    let deadline = format::deadline(at, zone, frame.language);
     let values = [
         ("amount", &*amount),
         ("to", &card),
         ("email", "ada@example.com"),
+        ("deadline", &deadline),
         ("day", &day),
         ("time", "12:00"),
         ("return", "1001-R1"),
@@ -76,11 +79,7 @@ pub fn sample(
     page.paragraphs.extend((event == "confirmed").then(|| say("charged")));
     page.paragraphs.extend((event == "return_approved").then(|| say("return_send")));
     if kind.contains("withdrawal") {
-        let time = format::moment(
-            shop::Timestamp::from_millis(DECLARED_AT),
-            settings.time_zone.as_deref(),
-            frame.language,
-        );
+        let time = format::moment(at, zone, frame.language);
         let (name, email, contract) = (CUSTOMER.to_owned(), "ada@example.com".to_owned(), NUMBER.to_string());
         let declared = Declaration { name, email, contract, ..Declaration::default() };
         page.paragraphs[0] = words.say(lead, &[("time", &time)]);
