@@ -1,11 +1,9 @@
-"""Uses the customers' pages in Chromium. The arguments are a guest's order and its token."""
+"""Uses the customers' pages in Chromium. Ada has placed an order as a guest."""
 
 import re
 
-from browser import ADA, ARGUMENTS, Visitor, code_mails, kill_the_leader, launch, mailed
+from browser import ADA, Visitor, code_mails, kill_the_leader, launch, mailed
 from playwright.sync_api import Browser, expect, sync_playwright
-
-ORDER, TOKEN = ARGUMENTS
 
 
 def sign_up(browser: Browser) -> Visitor:
@@ -83,9 +81,8 @@ def main() -> None:
         change_addresses(ada)
 
         ada.open("/account/orders")
-        ada.page.get_by_label("Order ID").fill(ORDER)
-        ada.page.get_by_label("Token").fill(TOKEN)
-        ada.press("Add an order", "/account/orders")
+        ada.page.locator("#postal_code").fill("10115")
+        ada.press("Add to my account", "/account/orders")
         expect(ada.page.get_by_text("9.99")).to_be_visible()
 
         phone = sign_in_without_scripts(browser)

@@ -9,7 +9,6 @@ async fn customers_manage_their_account_in_a_browser() -> Result<()> {
     let mut site = Site::start(&[]).await?;
     orders::sell(&site.dev.admin(), "TEA-1", 5).await?;
     let order = orders::order("TEA-1", 1, "sandbox", "card_ok");
-    let placed = site.dev.guest().post("/store/v1/orders", &order).await?.expect(201)?;
-    let order = ["id", "order_token"].map(|name| placed[name].as_str().unwrap_or_default());
-    site.visit("pages_check.py", &order).await
+    site.dev.guest().post("/store/v1/orders", &order).await?.expect(201)?;
+    site.visit("pages_check.py", &[]).await
 }

@@ -31,7 +31,7 @@ pub fn routes(routes: Routes) -> Routes {
     routes.page(LIST, &["cursor"], get(show).post(add), Policy::customer().form())
 }
 
-/// The content of `account/orders.html`. One form has the fields `postal_code` and `number`, the other `order` and `token`.
+/// The content of `account/orders.html`. One form has the fields `postal_code` and `number`, the other `order`.
 #[derive(Serialize)]
 struct List {
     orders: Vec<Row>,
@@ -73,14 +73,20 @@ async fn add(call: Call, form: Form) -> Result<Response, Problem> {
     let added = if form.has("postal_code") {
         add_by_postal_code(&call, &form).await
     } else {
-        match form.parse::<OrderId>("order") {
-            Ok(order) => claim(&call, order, form.optional("token")).await.map(drop),
-            Err(problem) => Err(problem),
-        }
+        add_by_link(&call, &form).await
     };
     let Err(problem) = added else { return Ok(see_other(LIST)) };
     let content = list(&call, None, form.refused(&problem)).await?;
     refused_page(&call, &problem, "account/orders.html", &content)
+}
+
+/// Adds the order whose link is in the field `order`. A merchant's own form can send an id there, with a `token`.
+async fn add_by_link(call: &Call, form: &Form) -> Result<(), Problem> {
+    let typed = form.text("order");
+    let mut parts = typed.split_once("/orders/").map_or(typed, |(_, rest)| rest).split(['/', '?', '#']);
+    let order: OrderId = Form::of([("order", parts.next().unwrap_or_default())]).parse("order")?;
+    let token = parts.next().or(form.optional("token"));
+    claim(call, order, token).await.map(drop)
 }
 
 /// Adds one or all of the orders that were placed as a guest with the customer's email address.

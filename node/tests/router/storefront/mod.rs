@@ -2,6 +2,7 @@
 
 mod access;
 mod amounts;
+mod added_order;
 mod aliases;
 mod cache;
 mod checkout;
