@@ -3,6 +3,7 @@
 mod awaited_transfer;
 mod books;
 mod collections;
+mod confirmation;
 mod discounts;
 mod gift_cards;
 mod internal;

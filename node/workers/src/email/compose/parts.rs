@@ -49,7 +49,16 @@ impl Facts<'_> {
         rows.push(("total", amounts.total));
         let adjusted: i64 = self.order.adjustments.iter().map(|it| it.credit.total()).sum();
         rows.extend((adjusted > 0).then_some(("adjusted", -adjusted)));
-        page.totals = rows.into_iter().map(|(label, minor)| self.row(label, self.money(minor))).collect();
+        let method =
+            self.order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref()?.title.as_deref());
+        let row = |(label, minor): (&str, i64)| {
+            let mut row = self.row(label, self.money(minor));
+            if let ("shipping", Some(title)) = (label, method) {
+                row.label += &format!(" ({})", harmless(&self.frame.translate(title)));
+            }
+            row
+        };
+        page.totals = rows.into_iter().map(row).collect();
         Ok(())
     }
 
