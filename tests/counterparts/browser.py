@@ -74,9 +74,12 @@ def mailed(to: str, before: list[int]) -> tuple[str, str]:
         assert time.monotonic() < deadline, f"no mail with a code for {to}"
         time.sleep(0.1)
     message = email.message_from_bytes(fetch(f"/mail/{mails[0]}"), policy=email.policy.default)
-    text = message.get_content()
+    plain, html = message.get_body(("plain",)), message.get_body(("html",))
+    assert plain and html, message
+    text = plain.get_content()
     link = re.search(r"\S+/login/code#c=(\d{8})", text)
     assert link, text
+    assert f'href="{link[0]}"' in html.get_content(), html
     return link[1], link[0]
 
 

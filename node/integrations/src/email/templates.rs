@@ -1,4 +1,4 @@
-//! Writes the emails about accounts. Those about orders come from the theme.
+//! Writes the text of the emails about accounts. The mail worker adds their HTML. Those about orders come from the theme.
 //!
 //! Every value comes from outside and is sanitized. Control characters, line breaks and marks that reverse the
 //! text direction become spaces.

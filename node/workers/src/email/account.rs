@@ -8,10 +8,10 @@ use shop::Timestamp;
 use shop::email::Delivery;
 use shop::ids::AccountMailId;
 use shop::oauth::{MisuseNotice, Person, misuse_notices, registered};
-use shop::settings::settings;
 use shop::staff::member;
 use shop::user::{account_mails, customer};
 use shopnode_auth::{AccountMail, AccountMailKeys, Message};
+use shopnode_base::language::Language;
 use shopnode_integrations::email::templates::{
     Gift, Rendered, render_address_changed, render_app_signed_out, render_code, render_gift_card,
     render_invitation, render_new_address,
@@ -21,6 +21,7 @@ use shopnode_telemetry::adopt;
 use storage::{Fault, View};
 use tracing::{debug, warn};
 
+use super::compose::{Highlights, Letterhead};
 use super::send::{History, Sender, Tried};
 use crate::outbox::Called;
 
@@ -35,8 +36,7 @@ pub struct Waiting {
     /// From then on, the email is of no use.
     pub expires_at: Timestamp,
     source: Source,
-    /// The shop's name.
-    shop: Arc<str>,
+    letterhead: Arc<Letterhead>,
 }
 
 /// What a mail is made from.
@@ -56,13 +56,17 @@ struct SignedOut {
 
 /// Returns the emails that wait. Those with codes come last, because the last urgent job starts first.
 pub fn waiting(view: &View<'_>) -> Result<Vec<Waiting>, Fault> {
-    let shop = Arc::<str>::from(settings(view)?.store_name);
-    let waiting = |id, expires_at, source| Waiting { id, expires_at, source, shop: shop.clone() };
+    let (notices, sealed) = (misuse_notices(view, NOTICES_READ)?, account_mails(view, MAILS_READ)?);
+    if notices.is_empty() && sealed.is_empty() {
+        return Ok(Vec::new());
+    }
+    let letterhead = Arc::new(Letterhead::read(view)?);
+    let waiting = |id, expires_at, source| Waiting { id, expires_at, source, letterhead: letterhead.clone() };
     let mut mails = Vec::new();
-    for (id, notice) in misuse_notices(view, NOTICES_READ)? {
+    for (id, notice) in notices {
         mails.push(waiting(id, notice.expires_at, Source::SignedOut(signed_out(view, &notice)?)));
     }
-    let sealed = account_mails(view, MAILS_READ)?.into_iter();
+    let sealed = sealed.into_iter();
     mails.extend(sealed.map(|(id, mail)| waiting(id, mail.expires_at, Source::Sealed(mail.sealed))));
     Ok(mails)
 }
@@ -86,7 +90,7 @@ pub async fn send(
     waiting: Waiting,
     history: History,
 ) -> Called<Tried> {
-    let (Sender { context, mail, .. }, Waiting { id, expires_at, source, shop }) = (sender, waiting);
+    let (Sender { context, mail, .. }, Waiting { id, expires_at, source, letterhead }) = (sender, waiting);
     if context.now() >= expires_at {
         // The next pass gives it up.
         return Called::not(None);
@@ -98,10 +102,13 @@ pub async fn send(
                      release than the node that encrypted it");
                 return Called::not(Some(Tried::failed("mail_sealed")));
             };
-            let content = render(&opened, &mail.public_base, keys, &shop, id);
-            (opened.to, content)
+            let (content, highlights) = render(&opened, &mail.public_base, keys, &letterhead.shop, id);
+            (opened.to, letterhead.apply(mail, content, opened.language, highlights))
         }
-        Source::SignedOut(Some(SignedOut { to, app })) => (to, render_app_signed_out(&shop, &app)),
+        Source::SignedOut(Some(SignedOut { to, app })) => {
+            let content = render_app_signed_out(&letterhead.shop, &app);
+            (to, letterhead.apply(mail, content, Language::English, Highlights::default()))
+        }
         Source::SignedOut(None) => return Called::not(Some(Tried::failed("account_gone"))),
     };
     let letter = Letter {
@@ -132,14 +139,17 @@ fn render(
     keys: &AccountMailKeys,
     shop: &str,
     id: AccountMailId,
-) -> Rendered {
+) -> (Rendered, Highlights) {
     let language = opened.language;
-    match &opened.message {
-        Message::SignInCode(code) => render_code(shop, code, &format!("{public_base}/login/code"), language),
-        Message::NewAddressCode(code) => render_new_address(shop, code, language),
+    let (content, code, link) = match &opened.message {
+        Message::SignInCode(code) => {
+            let page = format!("{public_base}/login/code");
+            (render_code(shop, code, &page, language), Some(code), Some(format!("{page}#c={code}")))
+        }
+        Message::NewAddressCode(code) => (render_new_address(shop, code, language), Some(code), None),
         Message::AddressChanged => {
             let link = format!("{public_base}/login/undo?token={}", keys.undo_token(id));
-            render_address_changed(shop, &link, language)
+            (render_address_changed(shop, &link, language), None, Some(link))
         }
         Message::GiftCard { code, balance, last_day, message, recipient, sender } => {
             let gift = Gift {
@@ -150,10 +160,16 @@ fn render(
                 recipient: recipient.as_deref(),
                 sender: sender.as_deref(),
             };
-            render_gift_card(shop, public_base, &gift, language)
+            (render_gift_card(shop, public_base, &gift, language), Some(code), Some(public_base.to_owned()))
         }
         Message::Invitation(secret) => {
-            render_invitation(shop, &format!("{public_base}/console/invitation"), secret, language)
+            let page = format!("{public_base}/console/invitation");
+            (
+                render_invitation(shop, &page, secret, language),
+                Some(secret),
+                Some(format!("{page}#c={secret}")),
+            )
         }
-    }
+    };
+    (content, Highlights { code: code.cloned(), link })
 }

@@ -6,6 +6,7 @@
 mod common;
 mod kinds;
 mod links;
+mod letterhead;
 mod money;
 mod page;
 mod parts;
@@ -33,6 +34,7 @@ use shopnode_theme::{Frame, Theme, Themes, format};
 use storage::{Fault, Read, View};
 
 pub use self::common::Common;
+pub use self::letterhead::{Highlights, Letterhead};
 use self::page::Page;
 pub use self::sample::sample;
 use self::words::Words;

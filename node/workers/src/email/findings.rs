@@ -11,13 +11,14 @@ use std::time::{Duration, Instant};
 use futures::future::{BoxFuture, join_all};
 use shop::email::{MailedFindings, MailedFindingsTable, QUEUE, SetMailedFindings};
 use shop::lease::{Fence, Lease};
-use shop::settings::settings;
 use shopnode_api_types::cluster::FindingView;
+use shopnode_base::language::Language;
 use shopnode_integrations::email::templates::Rendered;
 use shopnode_integrations::email::{self, MailError, message_id};
 use storage::Read;
 use tokio::time::sleep;
 
+use super::compose::{Highlights, Letterhead};
 use crate::Mail;
 use crate::context::{WorkerContext, WorkerError};
 
@@ -114,9 +115,8 @@ impl FindingMails {
         fence: &Fence,
         changes: &mut Changes,
     ) -> Result<(), WorkerError> {
-        let read =
-            context.read(|view| Ok((view.get::<MailedFindingsTable>(&())?, settings(view)?.store_name)));
-        let (mailed, shop) = read.await?;
+        let read = context.read(|view| Ok((view.get::<MailedFindingsTable>(&())?, Letterhead::read(view)?)));
+        let (mailed, letterhead) = read.await?;
         let MailedFindings(mailed) = mailed.unwrap_or_default();
         let Some(found) = (self.find)().await else { return Ok(()) };
         let lasting = changes.lasting(
@@ -135,11 +135,13 @@ impl FindingMails {
             .submit(SetMailedFindings { findings: MailedFindings(mailed.clone()), ..record.clone() }, None)
             .await?;
         let now_ms = context.now().millis();
+        let content = compose(&letterhead.shop, &found, &(&lasting - &mailed), &(&lasting & &mailed));
+        let content = letterhead.apply(mail, content, Language::English, Highlights::default());
         let letter = |to: &String| email::Mail {
             to: to.clone(),
             message_id: message_id(&format!("findings-{now_ms}"), &mail.domain),
             date_s: now_ms / 1_000,
-            content: compose(&shop, &found, &(&lasting - &mailed), &(&lasting & &mailed)),
+            content: content.clone(),
             attachments: Vec::new(),
         };
         join_all(self.to.iter().map(|to| self.send(mail, letter(to)))).await;

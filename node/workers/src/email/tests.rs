@@ -399,6 +399,24 @@ async fn a_prepayment_brings_one_reminder_and_one_notice_for_each_address() {
 }
 
 #[tokio::test]
+async fn a_code_has_the_design_of_the_other_emails() {
+    let harness = Harness::new(0, Vec::new()).await;
+    for to in 4..=8 {
+        harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
+    }
+    harness.request_code(1, "eve@example.com").await;
+    let worker = harness.work();
+    until("the code is not sent", || harness.heard(".") == 1).await;
+    end(worker).await;
+    // The HTML is quoted-printable.
+    let sent = harness.server.said().join("\n").replace("=\n", "").replace("=3D", "=");
+    for part in ["class=\"card\"", "center\">12345678</p>", "/login/code#c=12345678</a>"] {
+        assert!(sent.contains(part), "no {part} in {sent}");
+    }
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
 async fn a_code_goes_first_a_stop_reports_what_runs_and_throttling_costs_no_try() {
     let harness = Harness::new(3, vec![("RCPT", "451 4.7.1 greylisted")]).await;
     for to in 4..=8 {

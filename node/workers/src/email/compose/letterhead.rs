@@ -1,0 +1,78 @@
+//! Gives an email that is written as plain text the design of the emails about orders.
+//!
+//! It always uses the built-in template. These emails have codes and links that open accounts, and a merchant's template
+//! could send them to another host in the address of an image.
+
+use std::sync::Arc;
+
+use serde::Serialize;
+use shop::settings::settings;
+use shop::storefront::storefront;
+use shopnode_base::language::Language;
+use shopnode_integrations::email::templates::{Rendered, harmless};
+use shopnode_theme::{Frame, Locale, Theme};
+use storage::{Fault, View};
+
+use super::page::Page;
+use super::parts::logo;
+use crate::Mail;
+
+pub struct Letterhead {
+    /// The shop's name.
+    pub shop: String,
+    theme: Arc<Theme>,
+    /// One for each language.
+    frames: Vec<Frame>,
+}
+
+/// The lines of a text that stand out. No other line becomes a link, whatever it looks like.
+#[derive(Default, Serialize)]
+pub struct Highlights {
+    pub code: Option<String>,
+    pub link: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Letter {
+    #[serde(flatten)]
+    page: Page,
+    highlights: Highlights,
+}
+
+impl Letterhead {
+    pub fn read(view: &View<'_>) -> Result<Self, Fault> {
+        let (settings, mut storefront) = (settings(view)?, storefront(view)?.settings);
+        let mut frames = Vec::new();
+        for language in Language::ALL {
+            storefront.languages = vec![language.tag().to_owned()];
+            frames.push(Frame::read(view, &settings, &storefront, Locale::default(), "")?);
+        }
+        Ok(Self { shop: settings.store_name, theme: Theme::built_in(), frames })
+    }
+
+    /// Adds the HTML part. If that fails, the email still has its text.
+    pub fn apply(
+        &self,
+        mail: &Mail,
+        mut content: Rendered,
+        language: Language,
+        highlights: Highlights,
+    ) -> Rendered {
+        let Some(frame) = self.frames.iter().find(|frame| frame.language == language) else { return content };
+        // The footer takes the place of the signature.
+        let signature = harmless(&self.shop);
+        let lines = content.text.lines().filter(|line| !line.is_empty() && *line != signature);
+        let page = Page {
+            subject: content.subject.clone(),
+            heading: content.subject.clone(),
+            logo: logo(frame, mail.is_public.then_some(mail.public_base.as_str())),
+            paragraphs: lines.map(str::to_owned).collect(),
+            ..Page::default()
+        };
+        match self.theme.render("emails/order.html", frame, &Letter { page, highlights }) {
+            Ok(html) => content.html = html,
+            Err(error) => tracing::error!(%error, "an email's template failed"),
+        }
+        content
+    }
+}
