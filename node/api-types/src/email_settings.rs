@@ -14,9 +14,12 @@ use crate::user::read_email;
 use crate::{Checks, from_value, member, merge_patch};
 
 /// The emails that can have the merchant's words, by the names that the theme's texts have for them.
-pub const EMAIL_KINDS: [&str; 26] = [
+pub const EMAIL_KINDS: [&str; 29] = [
     "confirmed",
     "under_way",
+    "payment_failed",
+    "expired",
+    "payment_received",
     "payment_link",
     "reminder",
     "shipped",

@@ -120,6 +120,8 @@ pub const KEPT_CARTS_SINCE: u32 = 10;
 pub const APPEALS_SINCE: u32 = 10;
 /// A refund that the provider has accepted is looked up as rarely as a payment that is clearing.
 pub const CLEARING_REFUNDS_SINCE: u32 = 10;
+/// An order whose delayed payment fails keeps its stock for another payment.
+pub const FAILED_DEBIT_SINCE: u32 = 10;
 /// The shop records Stripe's refusals, and whether its webhooks arrive.
 pub const STRIPE_HEALTH_SINCE: u32 = 10;
 /// An order records the refunds that were made at the provider, or by a shop that was lost.

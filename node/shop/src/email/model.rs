@@ -104,6 +104,12 @@ pub enum Kind {
     NewReturn(u8, u32),
     /// Staff have reduced a price or corrected the tax.
     Adjusted,
+    /// The payment with this ordinal was under way, and has failed.
+    PaymentFailed(u8),
+    /// An order whose payment was under way has expired.
+    Expired,
+    /// The payment with this ordinal has arrived, and no other email says so.
+    PaymentReceived(u8),
 }
 
 impl Kind {
@@ -127,6 +133,9 @@ impl Kind {
             Self::Adjusted => "order_adjusted",
             Self::PaymentReminder => "payment_reminder",
             Self::PaymentUnderWay => "payment_under_way",
+            Self::PaymentFailed(_) => "payment_failed",
+            Self::Expired => "order_expired",
+            Self::PaymentReceived(_) => "payment_received",
             Self::NewOrder(_) => "new_order",
             Self::PaymentLink => "payment_link",
             Self::Invoice(_) => "invoice",
@@ -151,6 +160,7 @@ impl Kind {
             Self::Invoice(_) | Self::CreditNote(_) => 9,
             Self::PaymentLink => 9,
             Self::Adjusted => 10,
+            Self::PaymentFailed(_) | Self::Expired | Self::PaymentReceived(_) => 10,
             Self::WithdrawalReceived(_)
             | Self::NewWithdrawal(..)
             | Self::Return(..)

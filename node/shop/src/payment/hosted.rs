@@ -15,12 +15,13 @@ use serde::{Deserialize, Serialize};
 use storage::Fault;
 
 use crate::ctx::Ctx;
+use crate::order::{Hold, Order};
 use crate::payment::{
     Attempt, Choice, Operation, PaymentReport, PaymentStatus, Provider, RESEND_MILLIS, Sent, State,
 };
 use crate::providers::health::stripe_health;
 use crate::time::Timestamp;
-use crate::version::STRIPE_HEALTH_SINCE;
+use crate::version::{FAILED_DEBIT_SINCE, STRIPE_HEALTH_SINCE};
 
 /// The payment method that stands for the provider's hosted page.
 pub const HOSTED_METHOD: &str = "checkout";
@@ -28,6 +29,9 @@ pub const HOSTED_METHOD: &str = "checkout";
 /// How long after its first call a session expires by itself. Stripe accepts 30 minutes to 24 hours from the moment of
 /// a call. This is within both bounds for as long as the call is repeated, even if the clocks differ by 15 minutes.
 const SESSION_MILLIS: u64 = RESEND_MILLIS + 45 * 60 * 1_000;
+
+/// How long a customer has for another payment after a delayed one has failed. It covers a weekend.
+const PAY_AGAIN_MILLIS: u64 = 3 * 24 * 60 * 60 * 1_000;
 
 /// After this many tries, the pause before a look-up is 64 seconds.
 const SKIPPED_TRIES: u16 = 7;
@@ -104,6 +108,16 @@ pub(super) fn note_session(attempt: &mut Attempt, session: &str, status: Payment
     let begins = is_open && !hosted.is_delayed && status == PaymentStatus::Processing;
     hosted.is_delayed |= begins;
     begins
+}
+
+/// Extends the hold after a clearing payment has failed. It ran out days ago, so the order would expire before its
+/// customer knows.
+pub(super) fn allow_another_payment(ctx: &Ctx<'_, '_>, order: &mut Order) {
+    if ctx.active_version >= FAILED_DEBIT_SINCE
+        && let Hold::Active { expires_at } = &mut order.hold
+    {
+        *expires_at = ctx.now.plus_millis(PAY_AGAIN_MILLIS).max(*expires_at);
+    }
 }
 
 /// Skips the early look-ups of a session that has just opened, if Stripe's webhooks arrive. They would take most of

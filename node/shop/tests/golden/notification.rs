@@ -71,6 +71,9 @@ fn notification() {
         part("notification kind payment_reminder", &Kind::PaymentReminder),
         part("notification kind payment_under_way", &Kind::PaymentUnderWay),
         part("notification kind payment_link", &Kind::PaymentLink),
+        part("notification kind payment_failed", &Kind::PaymentFailed(2)),
+        part("notification kind expired", &Kind::Expired),
+        part("notification kind payment_received", &Kind::PaymentReceived(2)),
         part("notification recipient", &shop::email::recipient_key("Ada@example.com")),
     ];
     check("notification", golden);

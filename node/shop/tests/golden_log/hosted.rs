@@ -53,6 +53,26 @@ pub fn play() -> Vec<Entry> {
     player.into_entries()
 }
 
+/// From active version 10, a payment that fails while it clears extends the hold.
+pub fn play_failed_debit() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    let sku = "rooibos-1".parse().expect("a SKU");
+    player.ok(SetStock { sku, location: None, on_hand: 1_000, if_on_hand: None });
+    player.ok(RaiseActiveVersion { to: 8, program: "0.4.0".into() });
+    for to in [9, 10] {
+        player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
+        let choice = Choice { provider: Provider::Sandbox, method: HOSTED_METHOD.into(), capture: None };
+        let place = PlaceOrder { payment: Some(choice), ..order(lines(&[("rooibos-1", UNITS)]), None) };
+        let payment = PaymentId::of(placed(player.play(place, Dedupe::Request)), 1);
+        send(&mut player, payment, Operation::Authorize, 1);
+        hear(&mut player, payment, "pi", PaymentStatus::Processing);
+        hear(&mut player, payment, "pi", PaymentStatus::Declined);
+    }
+    player.into_entries()
+}
+
 fn report(payment: PaymentId, prefix: &str, status: PaymentStatus) -> PaymentReport {
     let amount = i64::from(UNITS);
     let paid = if status == PaymentStatus::Captured { amount } else { 0 };

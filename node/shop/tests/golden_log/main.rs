@@ -125,6 +125,7 @@ const LOGS: [(&str, Script); 50] = [
     ("from7_gift_cards", gift_cards::play),
     ("from7_bought_cards", bought_cards::play),
     ("from7_hosted", hosted::play),
+    ("from7_failed_debit", hosted::play_failed_debit),
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_receivables", receivables::play),
     ("from7_ledger", ledger::play),

@@ -227,7 +227,7 @@ async fn a_manual_refund_waits_until_staff_record_that_they_sent_it() {
         assert_eq!(shop.send(&record, json!({})).await.expect(200)["status"], "succeeded");
     }
     shop.says("30.00 EUR of order 1001 refunded", &["We have refunded €30.00 to you."]);
-    assert_eq!((waiting().await, shop.emails().len()), (json!([]), 3));
+    assert_eq!((waiting().await, shop.emails().len()), (json!([]), 4));
     assert_eq!(shop.get(&order).await["payment_status"], "refunded");
     assert_eq!(shop.backlog().refunds_to_send, 0);
 }

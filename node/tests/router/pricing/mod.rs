@@ -8,6 +8,7 @@ mod discounts;
 mod gift_cards;
 mod internal;
 mod invoices;
+mod late_payments;
 mod limits;
 mod messages;
 mod names;

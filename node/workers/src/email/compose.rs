@@ -6,6 +6,7 @@
 mod common;
 mod kinds;
 mod links;
+mod late_payments;
 mod letterhead;
 mod money;
 mod page;
@@ -180,6 +181,9 @@ pub fn draft(
         }
         Kind::PaymentUnderWay if !has_ended => Some(facts.payment_pending()?),
         Kind::PaymentReminder | Kind::PaymentUnderWay => None,
+        Kind::PaymentFailed(_) => facts.payment_failed()?,
+        Kind::Expired => facts.expired()?,
+        Kind::PaymentReceived(ordinal) => facts.payment_received(ordinal)?,
         Kind::PaymentLink => facts.payment_link()?,
         Kind::Return(ordinal, status) => facts.returned(ordinal, status)?,
         Kind::NewReturn(ordinal, _) => facts.new_return(ordinal)?,

@@ -7,6 +7,7 @@ use shop::ledger::Reason;
 use shop::{Money, Timestamp, inventory, order, outbox, payment, returns};
 use storage::{Fault, View};
 
+use super::late_payments;
 use crate::outbox::{Cause, Derived};
 
 /// Events older than this bring no mail. That matters in a shop whose mail was off for a while.
@@ -39,6 +40,9 @@ pub fn after(
         failed_refunds.extend(failed_refund(event));
         if now.since(batch.at) >= NEWS_MILLIS {
             return Ok(None);
+        }
+        if let Some(item) = late_payments::email(view, cause)? {
+            return Ok((item.kind.min_active_version() <= active_version).then_some(item));
         }
         match notification(event) {
             Some((kind, order))
@@ -176,7 +180,6 @@ fn is_said_for_exchange(view: &View<'_>, kind: Kind, id: OrderId, events: &[Even
 
 /// Returns whether the email is about a cancellation for which staff chose not to notify the customer, or about its refund.
 pub(super) fn is_muted(view: &View<'_>, kind: Kind, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
-    let mutes = |event: &Event| matches!(event, Event::Order(order::Event::CancelOptions(options)) if !options.notify);
     let Kind::Refunded(ordinal) = kind else { return Ok(events.iter().any(mutes)) };
     let Some(found) = order::queries::get(view, id)? else { return Ok(false) };
     let creates = |event: &Event| matches!(event, Event::Payment(payment::Event::RefundCreated { refund_id, .. }) if refund_id.ordinal() == ordinal);
@@ -186,8 +189,13 @@ pub(super) fn is_muted(view: &View<'_>, kind: Kind, id: OrderId, events: &[Event
     }))
 }
 
+fn mutes(event: &Event) -> bool {
+    matches!(event, Event::Order(order::Event::CancelOptions(options)) if !options.notify)
+}
+
 /// Returns whether the shop had confirmed the canceled order to its customer. Such an order releases committed
 /// stock, and not only a hold, unless it has only custom lines. The confirmation's event may be trimmed.
+/// The email about a payment that is under way counts as a confirmation.
 fn was_confirmed(view: &View<'_>, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
     let releases = |event: &Event| match event {
         Event::Inventory(inventory::Event::Moved(movement)) => {
@@ -201,5 +209,10 @@ fn was_confirmed(view: &View<'_>, id: OrderId, events: &[Event]) -> Result<bool,
     let Some(found) = order::queries::get(view, id)? else { return Ok(false) };
     let steps = order::queries::timeline(view, id, &found)?;
     let mut past = steps.iter().flat_map(|step| &step.events);
+    if found.attempts.iter().any(late_payments::was_under_way)
+        && !past.clone().any(|recorded| mutes(&recorded.event))
+    {
+        return Ok(true);
+    }
     Ok(past.any(|recorded| matches!(recorded.event, Event::Order(order::Event::Confirmed(_)))))
 }

@@ -79,6 +79,11 @@ fn carrier(view: &View<'_>, events: &[Event], order: OrderId) -> Result<Carrier,
     Ok(started.map_or(Carrier::Own, Carrier::Refund))
 }
 
+/// Returns whether a command has issued documents that get an email of their own.
+pub(super) fn have_own_email(view: &View<'_>, events: &[Event], order: OrderId) -> Result<bool, Fault> {
+    Ok(!issued(events, order).is_empty() && carrier(view, events, order)? == Carrier::Own)
+}
+
 /// Returns the documents that have waited for the event `seq`, which ends a refund. Only its first end counts: a bank
 /// can return a refund that had succeeded.
 fn waiting(view: &View<'_>, seq: u64, order: OrderId, refund: RefundId) -> Result<Vec<InvoiceId>, Fault> {

@@ -19,6 +19,7 @@ mod derive;
 mod documents;
 mod findings;
 mod gift_cards;
+mod late_payments;
 mod send;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

@@ -134,9 +134,13 @@ impl Observer {
             && (draft.order.captured() == 0 || draft.order.is_test());
         let attempt = &mut draft.order.attempts[position];
         attempt.is_test |= is_test;
+        let fails_late = attempt.is_clearing() && matches!(next, Some(State::Declined | State::Canceled));
         change(attempt, next, gained, report, ctx.now, act_until);
         hosted::rely_on_webhooks(ctx, attempt)?;
         emit_change(ctx, payment, currency, attempt, gained);
+        if fails_late {
+            hosted::allow_another_payment(ctx, &mut draft.order);
+        }
         settle(ctx, &mut draft, position, gained)?;
         release(ctx, self.provider, &report.object)?;
         draft.save(ctx)?;

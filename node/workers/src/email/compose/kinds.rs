@@ -189,14 +189,7 @@ impl Facts<'_> {
         page.paragraphs.extend(self.reserved());
         self.ask_for_payment(&mut page);
         if self.order.awaits_further_payment() {
-            let amount = self.money(self.order.due());
-            // An API client's order is paid through that client.
-            let button = page.button.as_mut().filter(|_| self.order.owner.is_none());
-            let text = if button.is_some() { "balance_due" } else { "balance_due_how" };
-            if let Some(button) = button {
-                button.label = self.say("pay_balance", &[("amount", &amount)]);
-            }
-            page.paragraphs.push(self.say(text, &[("amount", &amount)]));
+            self.ask_for_balance(&mut page);
         }
         let added =
             self.units(|position, line| if edit.added.contains(&position) { line.quantity } else { 0 });
@@ -231,6 +224,7 @@ impl Facts<'_> {
             let last = documents.last()?;
             let mut page =
                 self.begin(last.kind.as_str(), last.total().amount, self.say(last.kind.as_str(), &[]));
+            page.paragraphs.extend(self.new_payment());
             self.ask_for_payment(&mut page);
             Some(page)
         })?;
@@ -240,7 +234,7 @@ impl Facts<'_> {
         Some(page)
     }
 
-    fn with_order(&self, mut page: Page) -> Result<Page, Fault> {
+    pub(super) fn with_order(&self, mut page: Page) -> Result<Page, Fault> {
         self.add_bill(&mut page, "list_items")?;
         page.place = self.place(self.deliveries.of_order());
         Ok(page)

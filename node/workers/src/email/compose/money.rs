@@ -83,6 +83,18 @@ impl Facts<'_> {
         });
     }
 
+    /// Adds what is due while the customer has yet to choose how to pay it.
+    pub(super) fn ask_for_balance(&self, page: &mut Page) {
+        let amount = self.money(self.order.due());
+        // An API client's order is paid through that client.
+        let button = page.button.as_mut().filter(|_| self.order.owner.is_none());
+        let text = if button.is_some() { "balance_due" } else { "balance_due_how" };
+        if let Some(button) = button {
+            button.label = self.say("pay_balance", &[("amount", &amount)]);
+        }
+        page.paragraphs.push(self.say(text, &[("amount", &amount)]));
+    }
+
     /// Returns whether the order was canceled because its manual payment was late.
     pub(super) fn is_overdue(&self) -> bool {
         self.order
@@ -178,7 +190,7 @@ impl Facts<'_> {
         }
     }
 
-    fn created_refunds(&self) -> impl Iterator<Item = RefundId> {
+    pub(super) fn created_refunds(&self) -> impl Iterator<Item = RefundId> {
         self.events.iter().filter_map(|event| match event {
             Event::Payment(payment::Event::RefundCreated { refund_id, .. })
                 if refund_id.order() == self.id =>

@@ -58,6 +58,7 @@ pub fn sample(
     let button = match event {
         "new_order" | "new_withdrawal" | "new_return" => "open_console",
         "payment_link" => "pay_now",
+        "payment_failed" => "pay_balance",
         _ => "view_order",
     };
     let mut page = Page {
@@ -98,6 +99,9 @@ fn outline(event: &str) -> (&'static str, &'static str, &'static str) {
     match event {
         "under_way" => ("payment_under_way", "under_way", "list_items"),
         "payment_link" => ("payment_link", "payment_link", "list_items"),
+        "payment_failed" => ("payment_failed", "payment_failed", "list_items"),
+        "expired" => ("order_expired", "expired", "list_canceled"),
+        "payment_received" => ("payment_received", "paid", ""),
         "reminder" => ("payment_reminder", "reminder", "list_items"),
         "shipped" => ("order_shipped", "shipped_all", "list_shipped"),
         "partly_shipped" => ("order_shipped", "shipped_part", "list_shipped"),

@@ -8,9 +8,11 @@ use shop::actor::Caller;
 use shop::catalog::{CreateProduct, image_url};
 use shop::email::{Item, Kind, Notification, State, recipient_key};
 use shop::inventory::SetStock;
-use shop::order::testing::{Desk, lines, refund_report};
+use shop::order::testing::{Desk, hosted, lines, refund_report, session};
 use shop::order::{CancelOrder, CancelUnits, FulfilOrder, PlaceOrder, Tracking};
-use shop::payment::{Choice, MarkPaid, MarkRefundSent, Provider, RefundStatus, Source};
+use shop::payment::{
+    CaptureMode, Choice, MarkPaid, MarkRefundSent, Operation, PaymentStatus, Provider, RefundStatus, Source,
+};
 use shop::returns::{
     ApproveReturn, Receipt, ReceiveReturn, RejectReturn, RequestReturn, ReturnRefund, WantedLine,
 };
@@ -175,7 +177,7 @@ fn the_examples_of_the_theme_are_what_the_worker_makes() {
         kinds.insert(page.kind);
         pages.push(serde_json::to_string(&page).unwrap());
     });
-    assert_eq!(kinds.len(), 8, "{kinds:?}");
+    assert_eq!(kinds.len(), 9, "{kinds:?}");
     for template in ["order.html", "order.txt"] {
         golden(
             &format!("../theme/examples/emails/{template}.json"),
@@ -229,6 +231,33 @@ fn each_step_of_a_return_has_one_email() {
     for (text, part) in texts.iter().zip(expected) {
         assert!(text.contains(part), "no {part} in {text}");
     }
+}
+
+#[test]
+fn a_failed_debit_has_a_link_to_pay_and_its_cancellation_is_told() {
+    let mut desk = open("");
+    let order =
+        desk.place(PlaceOrder { payment: Some(hosted(CaptureMode::Automatic)), ..lines(&[("TEA-1", 2)]) });
+    let payment = shop::ids::PaymentId::of(order, 1);
+    desk.send(payment, Operation::Authorize, 1);
+    for status in [PaymentStatus::Processing, PaymentStatus::Declined] {
+        desk.harness.ok(session(payment, status, 1998, Source::Webhook));
+    }
+    desk.see_by(payment, PaymentStatus::Canceled, Source::Webhook);
+    let now = desk.harness.now();
+    let kinds = |desk: &Desk, version: u32| {
+        let items = derive::after(&desk.harness.view(), 0, now, version, usize::MAX).unwrap().0.items;
+        Vec::from_iter(items.iter().map(|item| item.kind))
+    };
+    assert_eq!(kinds(&desk, 9), [Kind::PaymentUnderWay]);
+    assert_eq!(kinds(&desk, 10), [Kind::PaymentUnderWay, Kind::PaymentFailed(1)]);
+    let state = State::Pending { next_at: now };
+    let due = Notification { kind: Kind::PaymentFailed(1), order, created_at: now, tries: 0, state };
+    let text = mail(&desk.harness.view(), 1, &due, &site(&Themes::default())).unwrap().unwrap().content.text;
+    assert!(text.contains(&format!("Pay €19.98:\nhttps://shop.example/orders/{order}/TOKEN")), "{text}");
+    assert!(text.contains("until 4 January 2026"), "{text}");
+    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
+    assert_eq!(kinds(&desk, 10).last(), Some(&Kind::Canceled));
 }
 
 #[test]
