@@ -49,7 +49,7 @@ operations! { "catalog":
     ExportProducts: GET "/admin/v1/exports/products", Policy::only(CatalogRead).download(),
         (Query<ProductsQuery>) -> 200 "The file": String as CSV;
 
-    /// Imports products and stock from an export of this shop, Shopify or WooCommerce, as CSV or as an `.xlsx` workbook.
+    /// Imports products and stock from an export of this shop, Shopify or WooCommerce, as CSV, zipped CSV or an `.xlsx` workbook.
     ///
     /// Poll the job for progress and for errors by row and column. Values that have no column in the file are left
     /// unchanged. Variants that are missing from a product file are removed, unless the file has no option columns. An
@@ -61,7 +61,7 @@ operations! { "catalog":
     /// Quantities require `stock:write`, except with a key or a client from before active version 10.
     ImportProducts: POST "/admin/v1/imports",
         Policy::only(CatalogWrite).key_required().reads(Media::Csv, Some(MAX_FILE_BYTES as usize)),
-        (Query<ImportQuery>, Unread<String> as CSV = "At most 256 MiB, or 32 MiB for a workbook")
+        (Query<ImportQuery>, Unread<String> as CSV = "At most 256 MiB, or 32 MiB for a workbook or a ZIP archive")
         -> 202 "The job": JobAccepted;
 
     /// Lists the dry runs of the last day and the imports of the last 30 days, newest first.

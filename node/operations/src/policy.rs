@@ -54,7 +54,7 @@ pub enum Media {
     /// `application/json`; for a PATCH also `application/merge-patch+json` (RFC 7396).
     Json,
     Form,
-    /// CSV, or an `.xlsx` workbook.
+    /// CSV, zipped CSV, or an `.xlsx` workbook.
     Csv,
     /// An image in a format that browsers display.
     Image,
@@ -71,7 +71,9 @@ impl Media {
             Self::Csv => {
                 matches!(
                     essence,
-                    "text/csv" | "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+                    "text/csv"
+                        | "application/zip"
+                        | "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
                 )
             }
             Self::Image => ImageType::parse(essence).is_some(),

@@ -25,6 +25,7 @@ mod guard;
 mod idempotency;
 mod image_copies;
 mod images;
+mod import_archives;
 mod import_files;
 mod imports;
 mod limits;

@@ -32,7 +32,7 @@ use crate::subcommands::words::word;
 /// `shopctl export`, only to those that you edited. Exits with 1 if a row could not be imported, and lists the errors by row and column.
 #[derive(Debug, clap::Args)]
 pub struct Import {
-    /// CSV or .xlsx file with columns such as Handle, Title, SKU, Price (`-` for stdin)
+    /// CSV, zipped CSV or .xlsx file with columns such as Handle, Title, SKU, Price (`-` for stdin)
     file: PathBuf,
 
     /// Keep the stock of variants that already have a stock count. Use this if the file predates recent sales
@@ -46,7 +46,7 @@ pub struct Import {
 // The arguments of the verbs that import anything but products.
 #[derive(Debug, clap::Args)]
 pub struct ImportContent {
-    /// CSV or .xlsx file (`-` for stdin)
+    /// CSV, zipped CSV or .xlsx file (`-` for stdin)
     file: PathBuf,
 
     #[command(flatten)]

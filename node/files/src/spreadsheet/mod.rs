@@ -1,17 +1,20 @@
-//! Reads the tables that merchants upload: CSV in any encoding and with any separator, and `.xlsx` workbooks.
+//! Reads the tables that merchants upload: CSV in any encoding and with any separator, also zipped, and `.xlsx` workbooks.
 //!
 //! The module turns a file into rows of text, and knows nothing about their meaning. It never replaces or skips
 //! what it cannot read: that is an [`Unreadable`] error. Callers read all rows before they change anything.
 
+mod archive;
 mod encoding;
 mod text;
 mod workbook;
+mod workbook_size;
 
 use std::io::{self, Chain, Cursor, Read, Seek, Take};
 use std::sync::Arc;
 
 use csv::StringRecord;
 
+use self::archive::Unpacked;
 pub use self::encoding::{Encoding, UnknownEncoding};
 use self::text::Text;
 
@@ -39,8 +42,9 @@ pub(crate) fn unreadable(row: u32, detail: impl Into<String>) -> io::Error {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Spreadsheet {
     encoding: Encoding,
-    /// A workbook's worksheet as CSV. It is read in place of the file.
-    worksheet: Option<Arc<[u8]>>,
+    /// A workbook's worksheet as CSV, or the CSV in an archive. It is read in place of the file.
+    unpacked: Option<Arc<[u8]>>,
+    is_workbook: bool,
     separator: u8,
     /// The number of rows before the header: a title, or the `sep=;` of Excel.
     above: usize,
@@ -62,17 +66,17 @@ impl Spreadsheet {
         rank: impl Fn(&StringRecord) -> K,
     ) -> io::Result<Self> {
         let mut sheet = Self { separator: b',', ..Self::default() };
-        let mut first = Vec::new();
-        file.by_ref().take(4).read_to_end(&mut first)?;
-        file.rewind()?;
-        if workbook::is_one(&first) {
-            let (csv, read_as) = workbook::to_csv(file)?;
-            (sheet.worksheet, sheet.read_as) = (Some(csv.into()), Some(read_as));
+        if archive::is_one(&first_bytes(file)?) {
+            let Unpacked { csv, is_workbook, mut read_as } = archive::unpack(&mut *file)?;
+            if !is_workbook {
+                let (found, note) = encoding_of(&mut Cursor::new(&csv[..]), encoding, charset)?;
+                sheet.encoding = found;
+                read_as.extend(note.map(|note| format!("; {note}")));
+            }
+            (sheet.unpacked, sheet.is_workbook, sheet.read_as) =
+                (Some(csv.into()), is_workbook, Some(read_as));
         } else {
-            (sheet.encoding, sheet.read_as) = match Encoding::shown_by(&first).or(encoding) {
-                Some(known) => (known, known.read_as()),
-                None => Encoding::detect(file, charset)?,
-            };
+            (sheet.encoding, sheet.read_as) = encoding_of(file, encoding, charset)?;
         }
         file.rewind()?;
         let mut start = Vec::new();
@@ -93,7 +97,7 @@ impl Spreadsheet {
 
     /// Returns whether the file is a workbook. Its numbers have a decimal point, whatever the user's language.
     pub fn is_workbook(&self) -> bool {
-        self.worksheet.is_some()
+        self.is_workbook
     }
 
     /// Begins to read, with the header as the current row. `file` is the opened file, at its beginning.
@@ -111,12 +115,31 @@ impl Spreadsheet {
     }
 
     fn text<R: Read>(&self, file: R) -> Text<Source<R>> {
-        let file = file.take(if self.is_workbook() { 0 } else { u64::MAX });
-        Text::of(Cursor::new(self.worksheet.clone().unwrap_or_default()).chain(file), self.encoding)
+        let file = file.take(if self.unpacked.is_some() { 0 } else { u64::MAX });
+        Text::of(Cursor::new(self.unpacked.clone().unwrap_or_default()).chain(file), self.encoding)
     }
 }
 
-/// A worksheet or a file: the other one is empty.
+fn first_bytes(file: &mut (impl Read + Seek)) -> io::Result<Vec<u8>> {
+    let mut first = Vec::new();
+    file.by_ref().take(4).read_to_end(&mut first)?;
+    file.rewind()?;
+    Ok(first)
+}
+
+/// Returns the encoding of a text, and a note about it.
+fn encoding_of(
+    file: &mut (impl Read + Seek),
+    chosen: Option<Encoding>,
+    charset: Option<Encoding>,
+) -> io::Result<(Encoding, Option<String>)> {
+    match Encoding::shown_by(&first_bytes(file)?).or(chosen) {
+        Some(known) => Ok((known, known.read_as())),
+        None => Encoding::detect(file, charset),
+    }
+}
+
+/// Unpacked text or a file: the other one is empty.
 type Source<R> = Chain<Cursor<Arc<[u8]>>, Take<R>>;
 
 fn reader<R: Read>(text: R, separator: u8) -> csv::Reader<R> {
